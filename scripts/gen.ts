@@ -21,6 +21,7 @@ async function generate(): Promise<Files> {
   const { commandPage, mainPage, pageName } = await import('./man.js');
   const { reference } = await import('./reference.js');
   const { settingsPage } = await import('./settingsPage.js');
+  const { limitsPage } = await import('./limitsPage.js');
   const { withDataFiles } = await import('./dataFilesPage.js');
   const commands = (await describeAll()).filter((command) => !command.hidden);
   const files = new Map<string, string>();
@@ -29,7 +30,7 @@ async function generate(): Promise<Files> {
     files.set(`man/${pageName(command)}.1`, commandPage(command, VERSION));
   }
   const options = await resolveConfig(join(ROOT, 'docs/reference/cli.md'));
-  const references = { cli: reference(commands), settings: settingsPage() };
+  const references = { cli: reference(commands), settings: settingsPage(), limits: limitsPage() };
   for (const [name, text] of Object.entries(references))
     files.set(`docs/reference/${name}.md`, await format(text, { ...options, parser: 'markdown' }));
   const formatPage = withDataFiles(current('docs/design/format.md') ?? '');

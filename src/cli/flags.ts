@@ -6,6 +6,7 @@ import * as OclifArgs from '@oclif/core/args';
 import * as OclifFlags from '@oclif/core/flags';
 import type { InferredFlags } from '@oclif/core/interfaces';
 
+import { checkCommitMessage } from '../core/model/gate.js';
 import { parseDuration } from '../tree/fields/dates.js';
 
 export const Flags = {
@@ -14,6 +15,12 @@ export const Flags = {
   integer: OclifFlags.integer,
   option: OclifFlags.option,
   custom: OclifFlags.custom,
+  /** A commit's message. Checking it here refuses a bad one before the command has done anything. */
+  message: OclifFlags.custom<string>({
+    char: 'm',
+    helpValue: 'TEXT',
+    parse: (text) => Promise.resolve((checkCommitMessage(text), text)),
+  }),
   /** In milliseconds. */
   duration: OclifFlags.custom<number>({
     helpValue: 'DURATION',

@@ -78,10 +78,8 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     commit: Flags.boolean({
       description: 'With -- COMMAND: commit its changes before the claim is released.',
     }),
-    message: Flags.string({
-      char: 'm',
+    message: Flags.message({
       dependsOn: ['commit'],
-      helpValue: 'TEXT',
       description: 'Describe that commit. Default: the program’s name and the claimed path.',
     }),
     'kill-after': Flags.duration({

@@ -55,7 +55,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     }),
     force: Flags.boolean({ char: 'f', description: 'Move the tag if it exists.' }),
     delete: Flags.boolean({ char: 'd', description: 'Delete the tag on every copy.' }),
-    message: Flags.string({ char: 'm', helpValue: 'TEXT', description: 'Say why.' }),
+    message: Flags.message({ description: 'Say why.' }),
     // Git's ways to ask for what each tag of wn has.
     annotate: Flags.boolean({ char: 'a', hidden: true }),
     sign: Flags.boolean({ char: 's', hidden: true }),

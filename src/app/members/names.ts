@@ -4,7 +4,7 @@ import type { Roster } from '../../caps/roster/roster.js';
 import { orNull, WnError } from '../../core/errors.js';
 import type { Replica } from '../../repo/replica.js';
 
-const NAME_CHARS_MAX = 40;
+export const NAME_CHARS_MAX = 40;
 /** Without spaces and brackets, so that no name reads like the rest of a line in `wn log`. */
 const NAME = /^[\p{L}\p{N}][\p{L}\p{M}\p{N}._@-]*$/u;
 

@@ -34,6 +34,7 @@ import { forgetGoneFiles } from '../../tree/commit/revival.js';
 import type { TreeState } from '../../tree/snapshot/state.js';
 import { loweredNumbers } from '../../tree/history/decidedNumbers.js';
 import { notice } from '../workspace/context.js';
+import { checkStrongFieldCounts, withLargestFile } from './oversized.js';
 import { addSavesToDraft, NO_SAVES, type TakenSaves } from './savedEdits.js';
 import { closeSaves, readSaveRecord } from '../../tree/commit/saveRecord.js';
 import { commitAfterDecision, recordStrongCommitMessage } from './strongMessage.js';
@@ -187,7 +188,9 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       this.group,
       proposal,
       this.options.timeoutMs,
-    );
+    ).catch((error: unknown) => {
+      throw withLargestFile(replica, draft, error);
+    });
     await recordStrongCommitMessage(this.group, message, strong.index, overrules);
     await this.group.write(() => commitDeferredEdits(own, draft));
     const { noRoomText } = this.group.route.carrier;
@@ -201,6 +204,7 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
     const { repository } = this.group;
     const { replica } = repository;
     const { writes } = draft;
+    checkStrongFieldCounts(replica, draft);
     const given = this.options.expect.map((text) => {
       const expectation = parseExpectation(repository, text, saves);
       if (writes.length === 0) requireExpectation(replica, expectation, text);

@@ -31,7 +31,7 @@ const STEADY_MS = 10_000;
 /** A hole punch through random ports takes up to 20 s, and may have to wait for another. */
 const DIAL_MS = 45_000;
 /** Further callers are refused, and try another device. Only a remote of many gets near this. */
-const LINKED_DEVICES_MAX = 128;
+export const LINKED_DEVICES_MAX = 128;
 /** Announcements come one by one. Waiting for more avoids links that would soon be closed. */
 const ANNOUNCEMENTS_MS = 250;
 /** A link that nobody wants stays while a command uses it, and is looked at again after this time. */

@@ -7,11 +7,7 @@ import { renderCommitted } from '../render/committed.js';
 import { strongCommitFlags } from './groupFlags.js';
 
 export const commitFlags = {
-  message: Flags.string({
-    char: 'm',
-    helpValue: 'TEXT',
-    description: 'Describe the change for the history.',
-  }),
+  message: Flags.message({ description: 'Describe the change for the history.' }),
   ...strongCommitFlags,
 };
 

@@ -23,11 +23,7 @@ export const exchangeArgs = {
   remote: Args.string({ multiple: true, description: 'Names of remotes. Default: all.' }),
 };
 export const exchangeFlags = {
-  message: Flags.string({
-    char: 'm',
-    helpValue: 'TEXT',
-    description: 'Commit your changes first, with this message.',
-  }),
+  message: Flags.message({ description: 'Commit your changes first, with this message.' }),
   commit: Flags.boolean({ description: 'Commit your changes first.' }),
   token: tokenFlag,
   'dry-run': Flags.boolean({

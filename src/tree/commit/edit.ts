@@ -2,6 +2,7 @@
  * Changes single worknodes without a scan: new, mv, rm. A change is one commit of that worknode
  * alone; uncommitted edits of others stay as they are.
  */
+import { TREE_DEPTH_MAX } from '../../core/limits.js';
 import { WnError } from '../../core/errors.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { CommitId, NodeId } from '../../core/model/ids.js';
@@ -11,6 +12,8 @@ import { denied } from '../../repo/rights/api.js';
 import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
+import { checkRulesText } from './brokenRules.js';
+import { checkFieldEdits } from '../fields/fieldLimits.js';
 import { fieldOps, registerWriteOp } from '../fields/fieldOps.js';
 import {
   whyBadName,
@@ -19,6 +22,7 @@ import {
   joinPath,
   linkStaysInWorkspace,
   parentPath,
+  splitPath,
 } from '../paths/names.js';
 import { statOf } from '../write/onDisk.js';
 import { supportsFields } from '../text/renderFields.js';
@@ -111,6 +115,8 @@ export function initialContent(
   const { set, unset } = applyAssignments(assigned, new Map(), schema, made.path, made.type);
   const kept = [...defaults].filter(([key]) => !unset.has(key));
   const edits = { set: new Map([...kept, ...set]), unset: new Set<string>() };
+  checkFieldEdits(made.path, edits);
+  if (!made.folder) checkRulesText(made.path, body);
   return { body, quoted: withQuotedDates(body, assigned, edits), assigned, edits };
 }
 
@@ -189,6 +195,7 @@ function addMove(work: WorkCopyWithoutCommit, draft: OpSink, from: string, to: s
     throw new WnError('exists', `${path} exists already`, { hint: 'nothing was changed' });
   }
   refuseEscapingLink(work, from, path);
+  refuseDeepMove(work.replica, from, path);
   const parent = foldersFor(work, draft, parentPath(path));
   const united = view.entry(from)?.united ?? [];
   for (const op of placeOps(work.replica, united, parent, baseName(path))) draft.add(op);
@@ -199,6 +206,23 @@ function addMove(work: WorkCopyWithoutCommit, draft: OpSink, from: string, to: s
       draft.add(op);
     }
   }
+}
+
+/** No device would write a file that a move of its folder has put too deep. */
+function refuseDeepMove({ view }: Replica, from: string, to: string): void {
+  if (splitPath(to).length <= splitPath(from).length) return;
+  const visit = (folder: string): void => {
+    for (const entry of view.children(folder) ?? []) {
+      const path = to + entry.path.slice(from.length);
+      if (splitPath(path).length > TREE_DEPTH_MAX) {
+        throw new WnError('invalid', `${path} would lie over ${TREE_DEPTH_MAX} folders deep`, {
+          hint: 'nothing was moved; choose a higher folder',
+        });
+      }
+      if (entry.type === 'folder') visit(entry.path);
+    }
+  };
+  visit(from);
 }
 
 /** The hint for a move that would write a field that the strong log owns. */
@@ -226,6 +250,7 @@ function opsForNewExtension(
   const { fields } = currentBase(replica, node);
   const { text } = renderDocumentAtPath(docText, from, fields);
   const read = parseSavedFile(to, renderDocumentAtPath(docText, to, fields), text, work.schema());
+  checkFieldEdits(to, read.fields, { states: replica.view.record(node).fields, seen: fields });
   const changes = fieldOps(replica, node, fields, read.fields);
   return [...replaceTextOps(work, draft, node, read.docText), ...changes];
 }

@@ -6,6 +6,8 @@ import { orNull, WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
+import { checkRulesText } from './brokenRules.js';
+import { checkFieldEdits } from '../fields/fieldLimits.js';
 import { fieldOps } from '../fields/fieldOps.js';
 import { addOpsUnlessOwned } from '../fields/owned.js';
 import { unpackBase, type BaseVersion } from '../snapshot/entry.js';
@@ -39,6 +41,12 @@ export function editBody<Done>(
     const { text } = projection;
     const front = isWholeFile ? '' : text.slice(0, text.length - bodyText(path, text).length);
     const read = parseSavedFile(path, projection, front + body, work.schema());
+    checkFieldEdits(path, read.fields, {
+      states: replica.view.record(node).fields,
+      seen: base.fields,
+    });
+    // Nothing merges into a strong commit's text, and the group's decision is final.
+    if (draft.whole) checkRulesText(path, read.docText);
     const retyped = replaceTextOps(work, draft, node, read.docText, base.heads);
     const changed = fieldOps(replica, node, base.fields, read.fields);
     const ops = [...markedAsDeclared(work.schemaOrNone(), path, retyped), ...changed];

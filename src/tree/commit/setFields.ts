@@ -7,6 +7,7 @@ import type { TextOpId } from '../../crdt/text/op.js';
 import type { OpSink } from '../../repo/draft.js';
 import type { ChangeCommitter, WorkCopyWithoutCommit } from './edit.js';
 import { equalFieldsOrUnset, type FieldEdits, type FieldOrUnset } from '../fields/field.js';
+import { checkFieldEdits } from '../fields/fieldLimits.js';
 import { fieldOps, registerWriteOp, replacingOnlySeen } from '../fields/fieldOps.js';
 import { withQuotedHandles } from '../fields/handles.js';
 import { joinPath } from '../paths/names.js';
@@ -52,6 +53,7 @@ export function setFields<Done>(
     if (draft.whole) refuseUnseen(work, node, change);
     const before = assignedFields(work, node, change);
     const edits = applyAssignments(change.assignments, before, work.schema(), path, null);
+    checkFieldEdits(path, edits, { states: work.replica.view.record(node).fields, seen: before });
     const cleared = overUnread.length === 0 ? docText : withoutUnsupportedValues(docText, edits);
     const quoted = withQuotedDates(withQuotedHandles(cleared), change.assignments, edits);
     const isLater =

@@ -8,7 +8,7 @@ import { REGISTER_BYTES_MAX } from '../../core/limits.js';
 import { bufferOf } from '../../core/bytes.js';
 import { decodeText } from '../../core/text/textForm.js';
 import { parseSchemaFile, SCHEMA_PATH, schemaTextOnDisk } from '../fields/committedSchema.js';
-import { whyFieldEditsTooLarge } from '../fields/fieldLimits.js';
+import { checkFieldEdits } from '../fields/fieldLimits.js';
 import type { Schema } from '../fields/schema.js';
 import type { SkippedPath } from '../paths/names.js';
 import type { Findings } from '../scan/moves.js';
@@ -81,7 +81,13 @@ function whyNoteRefused(
   if (saved?.ok !== true) return null;
   const edit = from && orNull(() => readSavedEdit(places, from, path, saved.text));
   const { seen, fields } = edit ?? readAsNew(path, saved.text, schema);
-  return whyFieldEditsTooLarge(replica, from?.node ?? null, seen, fields);
+  try {
+    checkFieldEdits(path, fields, from && { states: replica.view.record(from.node).fields, seen });
+    return null;
+  } catch (error) {
+    const { message, ofPath = message, hint = 'shorten it' } = rethrowIfBug(error);
+    return `${ofPath}; ${hint}`;
+  }
 }
 
 function mayHaveLongFields({ dir }: Places, path: string): boolean {

@@ -33,7 +33,7 @@ export function crdtOfShown(shown: FieldOrUnset | undefined): CrdtName | null {
   return shown === 'unset' ? 'register' : (shown?.crdt ?? null);
 }
 
-const KEY_BYTES_MAX = 255;
+export const KEY_BYTES_MAX = 255;
 // eslint-disable-next-line no-control-regex -- control characters are what it looks for
 const UNPRINTABLE = /[\u0000-\u001f\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]|[\ud800-\udfff]/u;
 

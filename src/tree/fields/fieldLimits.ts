@@ -1,31 +1,32 @@
-/** Applies the limits of fields to an edit before any op is made, so that its file can be left out. */
-import { rethrowIfBug } from '../../core/errors.js';
-import type { NodeId } from '../../core/model/ids.js';
-import { fieldState } from '../../crdt/registry.js';
+/** Applies the limits of fields to an edit before any op is made, and names the field and its file. */
+import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { emptyFields, fieldState, type NodeFieldStates } from '../../crdt/registry.js';
 import { set } from '../../crdt/set.js';
 import { checkFieldValueSize } from '../../crdt/value.js';
-import type { Replica } from '../../repo/replica.js';
 import type { FieldEdits, FieldOrUnset } from './field.js';
 import { setChangeArg } from './fieldOps.js';
 
-/** Null if `fieldOps` would take the edits. `node` is null for a new file. */
-export function whyFieldEditsTooLarge(
-  { view }: Replica,
-  node: NodeId | null,
-  seen: ReadonlyMap<string, FieldOrUnset>,
-  edits: FieldEdits,
-): string | null {
+/** The fields of a tracked file: their states, and the values that the editing user saw. */
+export interface FieldsBefore {
+  readonly states: NodeFieldStates;
+  readonly seen: ReadonlyMap<string, FieldOrUnset>;
+}
+
+/** Throws `too_large` unless `fieldOps` would take the edits. `before` is absent for a new file. */
+export function checkFieldEdits(path: string, edits: FieldEdits, before?: FieldsBefore): void {
   for (const name of [...edits.set.keys(), ...edits.unset]) {
-    const [had = 'unset', has] = [seen.get(name), edits.set.get(name)];
-    const before = had !== 'unset' && had.crdt === 'set' ? had.value : [];
-    const state = node === null ? set.empty() : fieldState(view.record(node).fields, [name], set);
+    const [had = 'unset', has] = [before?.seen.get(name), edits.set.get(name)];
+    const from = had !== 'unset' && had.crdt === 'set' ? had.value : [];
+    const to = has?.crdt === 'set' ? has.value : [];
     try {
       if (has?.crdt === 'register') checkFieldValueSize(has.value);
-      set.check(state, setChangeArg(state, before, has?.crdt === 'set' ? has.value : []));
+      if (from.length + to.length === 0) continue;
+      const state = fieldState(before?.states ?? emptyFields(), [name], set);
+      set.check(state, setChangeArg(state, from, to));
     } catch (error) {
-      const { message, hint = 'shorten it' } = rethrowIfBug(error);
-      return `its field ${name} is too large: ${message.replace(/; .*/, '')}; ${hint}`;
+      const { code, message, hint } = rethrowIfBug(error);
+      const why = `its field ${name} is too large: ${message.replace(/; .*/, '')}`;
+      throw new WnError(code, `${path}: ${why}; nothing was written`, { hint, ofPath: why });
     }
   }
-  return null;
 }

@@ -3,7 +3,7 @@ import type { WorkDir } from '../../core/ports.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
 import { baseName, joinPath, linkDestination, splitPath, whyUnsafePath } from '../paths/names.js';
 import { IgnoreRules, patternOfPath, whyRulesPastLimit, whyStignorePastLimit } from './ignore.js';
-import { readStignore, ST_IGNORE } from './stignore.js';
+import { INCLUDED_FILES_MAX, readStignore, ST_IGNORE } from './stignore.js';
 import { utf8 } from '../../core/bytes.js';
 
 export const WN_IGNORE = '.wnignore';
@@ -68,7 +68,12 @@ export function enterFolder(
       onUnreadable?.(joinPath(folder, ST_IGNORE), `includes ${file}, which is ${where}`);
     return text;
   };
-  const included = stignore === undefined ? [] : readStignore(readIncluded);
+  const onTooMany = (): void =>
+    onPastLimit?.(
+      joinPath(folder, ST_IGNORE),
+      `has over ${INCLUDED_FILES_MAX} files with those that it includes`,
+    );
+  const included = stignore === undefined ? [] : readStignore(readIncluded, onTooMany);
   if (onPastLimit !== undefined) {
     const reasons = [
       gitignore && whyRulesPastLimit(gitignore),

@@ -9,15 +9,19 @@ import { joinPath, parentPath } from '../paths/names.js';
 
 export const ST_IGNORE = '.stignore';
 
-const INCLUDED_FILES_MAX = 100;
+export const INCLUDED_FILES_MAX = 100;
 /** Each `{a,b}` multiplies the patterns of a line. */
 const ALTERNATIVES_MAX = 256;
 
 /** The rules of a `.stignore` and of the files that it includes. `read` takes paths from its folder. */
-export function readStignore(read: (path: string) => string | undefined): readonly string[] {
+export function readStignore(
+  read: (path: string) => string | undefined,
+  onTooMany?: () => void,
+): readonly string[] {
   const seen = new Set<string>();
   const rulesOf = (file: string): readonly string[] => {
-    if (seen.has(file) || seen.add(file).size > INCLUDED_FILES_MAX) return [];
+    if (seen.has(file)) return [];
+    if (seen.add(file).size > INCLUDED_FILES_MAX) return (onTooMany?.(), []);
     return (read(file) ?? '').split('\n').flatMap((untrimmed) => {
       const line = untrimmed.trim();
       const included = /^#include\s+(?:\.?\/)?(.+)/.exec(line)?.[1];

@@ -24,6 +24,7 @@ import { branchOfSuccessions } from '../../../sync/storage/publish.js';
 import type { StrongSpan } from '../../../sync/storage/segment.js';
 import type { CommitOutcome } from '../../../tree/commit/workCopy.js';
 import { applyAssignments, parseAssignment } from '../../../tree/fields/assignments.js';
+import { checkRulesText } from '../../../tree/commit/brokenRules.js';
 import { parseSchema } from '../../../tree/fields/parseSchema.js';
 import { baseName, parentPath } from '../../../tree/paths/names.js';
 import { firstTextOp } from '../../../tree/text/textOps.js';
@@ -145,6 +146,7 @@ export class SlotPlanner {
   /** The commit goes into a slot without entries, so it needs no folder that somebody must merge. */
   addText({ path, body, message }: NewTextFile): PlannedSlot<CommitOutcome> {
     checkCommitMessage(message);
+    checkRulesText(path, body);
     const { clock, rng } = this.context;
     const { signer, summary } = this;
     const { state, base } = summary;

@@ -37,7 +37,7 @@ import { readCsv, withDelimiter } from './readCsv.js';
 import { valueAt, type Cell, type Row, type Table } from './table.js';
 
 /** More clashing rows are listed as one conflict, which nobody could decide row by row. */
-const ROW_CLASHES_MAX = 200;
+export const ROW_CLASHES_MAX = 200;
 
 /** Null if a version is no table. */
 export function mergeCsv(

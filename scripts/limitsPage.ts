@@ -1,0 +1,222 @@
+/** Generates docs/reference/limits.md from the constants that the code applies. */
+import { NAME_CHARS_MAX } from '../src/app/members/names.js';
+import { LINKED_DEVICES_MAX } from '../src/app/up/links.js';
+import { MEMBER_KEYS_MAX } from '../src/caps/roster/changes.js';
+import { QUEUED_WAITERS_MAX } from '../src/consensus/driver/claimQueue.js';
+import * as consensus from '../src/consensus/limits.js';
+import * as core from '../src/core/limits.js';
+import { TAG_NAME_CHARS_MAX } from '../src/core/text/tagName.js';
+import { ROW_CLASHES_MAX } from '../src/crdt/merge/tables/mergeTable.js';
+import * as engine from '../src/jobs/engine/limits.js';
+import * as jobs from '../src/jobs/model/limits.js';
+import { KEY_BYTES_MAX } from '../src/tree/fields/field.js';
+import { STRONG_TEXT_BYTES_MAX } from '../src/tree/scan/readContent.js';
+import { INCLUDED_FILES_MAX } from '../src/tree/scan/stignore.js';
+
+export const CONSTANTS = {
+  ...{ ...core, ...consensus, ...engine, ...jobs },
+  ...{ NAME_CHARS_MAX, LINKED_DEVICES_MAX, MEMBER_KEYS_MAX, QUEUED_WAITERS_MAX, KEY_BYTES_MAX },
+  ...{ TAG_NAME_CHARS_MAX, ROW_CLASHES_MAX, STRONG_TEXT_BYTES_MAX, INCLUDED_FILES_MAX },
+};
+
+type Constants = typeof CONSTANTS;
+export type LimitName = {
+  [Name in keyof Constants]: Constants[Name] extends number ? Name : never;
+}[keyof Constants];
+
+/** The constant, what it limits, and what happens above it if that isn't the section's rule. */
+type Row = readonly [name: LimitName, what: string, above?: string];
+
+interface Section {
+  readonly title: string;
+  readonly rule: string;
+  readonly rows: readonly Row[];
+}
+
+const BY_LINES = 'merges by lines';
+
+export const COMMIT_SECTIONS: readonly Section[] = [
+  {
+    title: 'Files and commits',
+    rule: 'A commit leaves out a file that is above a limit, names it, commits the others, and exits with 3. Commands such as `wn new` and `wn set` refuse such a change, but make a new file of any size.',
+    rows: [
+      ['COMMIT_MESSAGE_BYTES_MAX', 'a message', 'nothing is committed'],
+      [
+        'NEW_FILE_BYTES_MAX',
+        'a new file',
+        '[a setting raises it](../guide/your-folder.md#large-files)',
+      ],
+      ['NEW_MEDIA_BYTES_MAX', 'a new photo, video, PDF or office file', 'a setting raises it'],
+      ['NEW_FILE_BYTES_MAX_WHEN_UP', 'a new file under `wn up`', 'a setting raises it'],
+      ['WORKDIR_FILE_BYTES_MAX', 'any file'],
+      ['WORKNODES_MAX', 'files and folders'],
+      ['TREE_DEPTH_MAX', 'names in a path'],
+      ['NAME_BYTES_MAX', 'the name of a file'],
+      ['LINK_TARGET_BYTES_MAX', 'the target of a link'],
+      ['TAG_NAME_CHARS_MAX', 'the name of a tag'],
+      ['REGISTER_BYTES_MAX', 'a field’s value, or an element of a set'],
+      ['SET_ELEMENTS_MAX', 'elements of a set'],
+      ['OP_GROUP_BYTES_TARGET', 'one change of a set'],
+      ['KEY_BYTES_MAX', 'the name of a field', 'stays text'],
+      ['VALUE_DEPTH_MAX', 'nesting of a value', 'stays text'],
+    ],
+  },
+  {
+    title: 'Rules',
+    rule: 'A commit leaves out a `wn.yaml` or an ignore file that is above a limit. The last valid `wn.yaml` stays in force, and new files below the ignore file wait. Front matter above a limit of YAML is committed as text, and named.',
+    rows: [
+      ['YAML_CHARS_MAX', 'YAML in `wn.yaml` or front matter'],
+      ['YAML_BRACKETS_MAX', 'pairs of brackets in YAML'],
+      ['YAML_INDICATORS_MAX', 'keys in one line of YAML'],
+      ['YAML_INDENT_MAX', 'spaces before a line of YAML'],
+      ['IGNORE_PATTERNS_MAX', 'ignore patterns in a folder'],
+      ['IGNORE_PATTERN_CHARS_MAX', 'a pattern'],
+      ['IGNORE_GLOBSTARS_MAX', '`**` between slashes in a pattern'],
+      ['INCLUDED_FILES_MAX', 'files of a `.stignore`, with its includes'],
+    ],
+  },
+  {
+    title: 'Strong commits',
+    rule: 'The group takes all of a commit or nothing, so a strong commit above one of these limits is refused.',
+    rows: [
+      ['STRONG_REQUEST_BYTES_MAX', 'all texts and values'],
+      ['STRONG_ACTIONS_MAX', 'writes; a changed field can take four'],
+      ['STRONG_FIELDS_PER_NODE_MAX', 'strong fields of a file'],
+      ['STRONG_TEXT_BYTES_MAX', 'a text', 'stored whole, without fields'],
+    ],
+  },
+];
+
+export const OTHER_SECTIONS: readonly Section[] = [
+  {
+    title: 'Merging',
+    rule: 'No version is lost. `wn conflicts` names a limit that causes a conflict, in JSON as `reason`.',
+    rows: [
+      ['TEXT_BYTES_MAX', 'a text', 'doesn’t merge, as with `merge: whole`'],
+      [
+        'HANDWRITTEN_LINE_BYTES_MAX',
+        'a line near the start, except in prose',
+        'counts as generated; `merge: text` lets it merge',
+      ],
+      ['DATA_CHARS_MAX', 'JSON', BY_LINES],
+      ['DATA_VALUES_MAX', 'values in the changed parts of JSON', BY_LINES],
+      ['DATA_YAML_CHARS_MAX', 'YAML or TOML', BY_LINES],
+      ['DATA_YAML_VALUES_MAX', 'values in YAML or TOML', BY_LINES],
+      ['DATA_TOML_TOKEN_CHARS_MAX', 'a string in TOML', BY_LINES],
+      ['DATA_DEPTH_MAX', 'nesting of data', BY_LINES],
+      ['ROW_CLASHES_MAX', 'conflicting rows of a table', 'one conflict'],
+    ],
+  },
+  {
+    title: 'Input',
+    rule: 'Larger input is refused.',
+    rows: [
+      ['STDIN_BYTES_MAX', 'standard input'],
+      ['BATCH_LINE_BYTES_MAX', 'a line of `wn batch`'],
+      ['QUERY_BYTES_MAX', 'a query'],
+      ['QUERY_DEPTH_MAX', 'nesting of a query'],
+      ['SETTING_CHARS_MAX', 'a setting'],
+      ['TASK_EXPORT_BYTES_MAX', 'a list of tasks to import'],
+      ['BOARD_BODY_BYTES_MAX', 'an edit on the board'],
+      ['CRON_LINE_BYTES_MAX', 'the cron line of a schedule'],
+      ['ANCHOR_CONFIG_BYTES_MAX', 'an anchor’s configuration'],
+    ],
+  },
+  {
+    title: 'Members and servers',
+    rule: '`wn` refuses what is above a limit. An anchor’s configuration can change its connections.',
+    rows: [
+      ['NAME_CHARS_MAX', 'the name of a member'],
+      ['MEMBER_KEYS_MAX', 'devices of a member'],
+      ['DEVICE_LOGS_MAX', 'copies, ever, that commit with one device key'],
+      ['CAP_DEPTH_MAX', 'capabilities in a chain'],
+      ['CAP_FIELDS_MAX', 'fields that a right names'],
+      ['TICKET_BYTES_MAX', 'a ticket'],
+      ['TICKET_ADDRESSES_MAX', 'addresses in a ticket'],
+      ['TICKET_ADDRESS_BYTES_MAX', 'each of them'],
+      ['STRONG_MEMBERS_MAX', 'voters'],
+      ['QUEUED_WAITERS_MAX', 'waiters for a claim', 'the others wait in no fixed order'],
+      ['PENDING_COMMITS_MAX', 'pending commits of a device'],
+      ['PENDING_BYTES_MAX', 'their size'],
+      ['LINKED_DEVICES_MAX', 'devices linked to one `wn up`'],
+      [
+        'LAN_PEERS_MAX',
+        'devices that a search of the local network uses',
+        'the others are counted',
+      ],
+      ['CONNECTIONS_DEFAULT', 'connections of an anchor'],
+      ['ANCHOR_DEVICES_MAX', 'devices that an anchor’s configuration lists'],
+      ['RELAY_CONNECTIONS_MAX', 'connections of a relay'],
+      ['RELAY_PER_ADDRESS_MAX', 'those from one address'],
+      ['MAILBOX_BYTES_MAX', 'a mailbox at a relay'],
+      ['MAILBOX_ITEMS_MAX', 'its items'],
+      ['MAILBOXES_BYTES_MAX', 'all mailboxes of a relay'],
+      ['MAILBOX_BYTES_PER_ADDRESS_PER_DAY', 'mail from one address in a day'],
+    ],
+  },
+  {
+    title: 'Jobs',
+    rule: 'Above a limit, `wn job submit` refuses the job, or its step fails. Steps stay in the history, so write large data to files.',
+    rows: [
+      ['JOB_PACKED_PROGRAM_BYTES_MAX', 'a script with its imports, compressed'],
+      ['JOB_SOURCE_BYTES_MAX', 'the same, uncompressed'],
+      ['JOB_SOURCE_FILES_MAX', 'its files'],
+      ['SCRIPT_MEMORY_BYTES_MAX', 'its memory'],
+      ['SCRIPT_STACK_BYTES_MAX', 'its stack'],
+      ['JOB_STEPS_MAX', 'steps in an attempt'],
+      ['SCRIPT_PENDING_STEPS_MAX', 'open steps'],
+      ['JOB_STEP_CHARS_MAX', 'a step with its result; its arguments may take half'],
+      ['JOB_QUERIES_CHARS_MAX', 'the queries that a script waits for'],
+      ['JOB_HTTP_RESPONSE_BYTES_MAX', 'an HTTP answer'],
+      ['JOB_REDIRECTS_MAX', 'its redirects'],
+      ['JOB_RESULT_CHARS_MAX', 'a script’s result'],
+      ['JOB_STEP_OUTPUT_CHARS_MAX', 'the output that `job.run` returns', 'its end is kept'],
+      ['JOB_MESSAGE_CHARS_MAX', 'a question, or the reason of a failure', 'its start is kept'],
+      ['JOB_OUTPUT_HEAD_MAX', 'characters kept from the start of a job’s output'],
+      ['JOB_OUTPUT_TAIL_MAX', 'characters kept from its end'],
+      ['JOB_MODULE_BYTES_MAX', 'a WebAssembly module'],
+      ['MODULE_MEMORY_PAGES_MAX', 'its memory, in pages of 64 KiB'],
+      ['MODULE_FILES_MAX', 'its input files; its output files'],
+      ['MODULE_FILES_BYTES_MAX', 'their size'],
+      ['MODULE_WRITTEN_BYTES_MAX', 'all that it writes while it runs', '`ENOSPC`'],
+    ],
+  },
+];
+
+const UNITS = [
+  [10 ** 9, 'GB'],
+  [10 ** 6, 'MB'],
+  [2 ** 30, 'GiB'],
+  [2 ** 20, 'MiB'],
+  [2 ** 10, 'KiB'],
+] as const;
+
+/** The constant's name has its unit. */
+function amountOf(name: LimitName): string {
+  const value = CONSTANTS[name];
+  const count = value.toLocaleString('en-US');
+  if (name.includes('_CHARS')) return `${count} characters`;
+  if (!name.includes('_BYTES')) return count;
+  const unit = UNITS.find(([size]) => value % size === 0);
+  return unit === undefined ? `${count} bytes` : `${value / unit[0]} ${unit[1]}`;
+}
+
+function sectionText({ title, rule, rows }: Section): string {
+  const hasNotes = rows.some(([, , above]) => above !== undefined);
+  const lines = [
+    ['what', 'at most', 'above that'],
+    ['---', '---', '---'],
+    ...rows.map(([name, what, above = '']) => [what, amountOf(name), above]),
+  ].map((cells) => `| ${cells.slice(0, hasNotes ? 3 : 2).join(' | ')} |`);
+  return `## ${title}\n\n${rule}\n\n${lines.join('\n')}\n`;
+}
+
+export function limitsPage(): string {
+  return `<!-- Generated by npm run gen. -->
+
+# Limits
+
+The limits of size, count and nesting. A field's value counts as it is stored, with a few bytes for its type and length. [The format](../design/format.md) and [the sync protocol](../design/sync-protocol.md) have further bounds, which \`wn\` keeps by splitting its data.
+
+${[...COMMIT_SECTIONS, ...OTHER_SECTIONS].map(sectionText).join('\n')}`;
+}
