@@ -3,7 +3,6 @@ import { nullOn, WnError } from '../core/errors.js';
 import { BOARD_BODY_BYTES_MAX } from '../core/limits.js';
 import { sleep } from '../core/retry.js';
 import { resolveRevision } from '../app/results/revision.js';
-import { schemaOrEmpty } from '../app/results/worknode.js';
 import { addAttachment, checkAttachment, fileLimitsOf } from './cards/attachments.js';
 import { loadBoard } from './cards/board.js';
 import { toBoardAuthor } from './cards/cardClaims.js';
@@ -231,7 +230,7 @@ async function workspace(session: BoardSession): Promise<api.WorkspaceInfo> {
   const { live, repository, pairing } = session;
   const { replica, work } = repository;
   return live.read(() => {
-    const fields = declaredFields(schemaOrEmpty(work));
+    const fields = declaredFields(work.schemaInForce());
     const { author: own } = replica;
     return {
       name: replica.config.name,

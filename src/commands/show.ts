@@ -4,7 +4,7 @@ import { forbidRepeating } from '../app/workspace/repeatAction.js';
 import { styleFor } from '../cli/output.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { tagPlaceNamed, type Revision } from '../app/results/revision.js';
-import { schemaOrEmpty, worknodeResult, type WorknodeResult } from '../app/results/worknode.js';
+import { worknodeResult, type WorknodeResult } from '../app/results/worknode.js';
 import { timeoutFlag } from '../cli/options/groupFlags.js';
 import { ConsensusClient } from '../app/group/client.js';
 import { receiptOf } from '../app/strong/makeReceipt.js';
@@ -134,7 +134,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     if (version !== null && this.args.what?.length === 1)
       return this.showVersion(repository, version);
     const folded = await this.foldedAt(repository);
-    const schema = schemaOrEmpty(work);
+    const schema = work.schemaInForce();
     const [what, ...more] = this.args.what ?? [];
     const node = what === undefined ? replica.root : nodeAtPath(repository, folded, what);
     if (more.length > 0) return this.showPathsOfCommit(repository, what ?? '', more);
@@ -161,7 +161,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     const commit = await this.commitNamed(repository, what);
     if (commit !== null) return this.showCommit(repository, commit);
     const hidden = await this.otherNode(repository, what, this.flags.at === undefined);
-    if (hidden !== null) return worknodeResult(replica, folded, hidden, schemaOrEmpty(work));
+    if (hidden !== null) return worknodeResult(replica, folded, hidden, work.schemaInForce());
     throw new WnError('not_found', `nothing at ${what}, and no id here begins with it`, {
       hint: 'see wn list and wn log; a new file is known once it is committed',
     });
@@ -263,12 +263,12 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     }
     if (this.flags.raw) return this.writeFile(state, node);
     if (json || state.view.typeOf(node) === 'folder')
-      return worknodeResult(replica, state, node, schemaOrEmpty(work));
+      return worknodeResult(replica, state, node, work.schemaInForce());
     if (!stdout.isTty) return this.writeFile(state, node);
     const text = fileContentOf(state, node, state.view.pathOf(node) ?? path)?.text;
     if (text == null) {
       await this.notice(`to get this file: wn show ${shellQuoteIfNeeded(`${at}:${path}`)} > FILE`);
-      return worknodeResult(replica, state, node, schemaOrEmpty(work));
+      return worknodeResult(replica, state, node, work.schemaInForce());
     }
     await showInPager(this.context, escapeTerminalMultiline(withFinalNewline(text)));
     return undefined;

@@ -9,7 +9,7 @@ import { realWorld } from '../node/world/world.js';
 import { applyOnlyWriterSetting } from '../node/deviceSettings.js';
 import { splitQueryWords, withPlainWordsQuoted } from '../app/results/findFiles.js';
 import { listItemResult } from '../app/results/listing.js';
-import { schemaOrEmpty, worknodeResult } from '../app/results/worknode.js';
+import { worknodeResult } from '../app/results/worknode.js';
 import { checkLeaseMs, renewClaim, type ClaimResult } from '../app/claims/claims.js';
 import { claimTask } from '../app/claims/wait.js';
 import { findUpToDateItems, type Warn } from '../app/claims/findCurrent.js';
@@ -109,7 +109,7 @@ class OpenedWorkspace implements api.Workspace {
       const { replica, work } = repository;
       const entry = replica.view.entry(repository.printedPath(fromRoot(repository, path)));
       if (entry === null) return null;
-      return worknodeResult(replica, replica, entry.node, schemaOrEmpty(work));
+      return worknodeResult(replica, replica, entry.node, work.schemaInForce());
     });
   }
 

@@ -107,8 +107,8 @@ const CASES: Partial<Record<LimitName, Case>> = {
   },
   VALUE_DEPTH_MAX: {
     make: (size, name) => ({
-      ...fields(name, [`tags=${'['.repeat(size)}1${']'.repeat(size)}`]),
-      set: undefined,
+      path: `${name}.md`,
+      text: note([`tags: ${'['.repeat(size)}1${']'.repeat(size)}`]),
     }),
     ways: ON_DISK,
     losesField: () => 'tags',

@@ -3,7 +3,6 @@ import { currentStateOf, possiblyDifferingNodes, type StateAtMoment } from '../.
 import { comparedFileIn, compareViews, compareViewWithDisk } from '../../tree/history/changes.js';
 import { compareFiles, type FileComparison } from '../../tree/history/compare.js';
 import { byPath } from '../../tree/paths/names.js';
-import { schemaOrEmpty } from '../results/worknode.js';
 import type { Repository } from '../workspace/repository.js';
 
 /** `after` is null for the files on disk. Sorted by path. A moved folder is one change. */
@@ -18,7 +17,7 @@ export async function diffFiles(
     possiblyDifferingNodes(replica, before, after ?? currentStateOf(replica), under),
   );
   return after === null
-    ? compareViewWithDisk(work, schemaOrEmpty(work), before, touched, under)
+    ? compareViewWithDisk(work, work.schemaInForce(), before, touched, under)
     : progress.interruptible(() => compareViews(before, after, touched, under));
 }
 

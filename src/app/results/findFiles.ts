@@ -18,7 +18,6 @@ import { TaskReadiness } from '../../tree/tasks/readiness.js';
 import { filesWithInvalidFields, type FileWithInvalidFields } from '../../tree/text/invalid.js';
 import { QueryableFile } from './listing.js';
 import type { Repository } from '../workspace/repository.js';
-import { schemaOrEmpty } from './worknode.js';
 
 export interface FileSearch {
   readonly found: readonly QueryableFile[];
@@ -36,7 +35,7 @@ export function search(
 ): FileSearch {
   const { replica, work } = repository;
   const { top, query } = parsePathAndQuery(repository, words);
-  const schema = schemaOrEmpty(work);
+  const schema = work.schemaInForce();
   const readiness = new TaskReadiness(replica, schema);
   const found: QueryableFile[] = [];
   const mayMatch = (status: string | undefined): boolean =>
@@ -106,7 +105,7 @@ export function wordsOfListQuery(repository: Repository, query: string): readonl
 
 /** True if this copy knows that the task at a path is done. */
 export function isTaskDone({ replica, work }: Repository, path: string): boolean {
-  return new TaskReadiness(replica, schemaOrEmpty(work)).isDone(replica.view.entry(path));
+  return new TaskReadiness(replica, work.schemaInForce()).isDone(replica.view.entry(path));
 }
 
 interface ItemSelector {

@@ -15,7 +15,6 @@ import type { Schema } from '../../tree/fields/schema.js';
 import { TaskReadiness } from '../../tree/tasks/readiness.js';
 import type { Task } from '../../tree/tasks/references.js';
 import { readFields } from '../../tree/text/readFields.js';
-import type { WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
 import { authorship, ownerOf, type Authorship, type ClaimOwner } from './authorship.js';
 import { fieldName } from './operations.js';
 
@@ -120,11 +119,6 @@ function fileFacts(folded: FoldedState, node: NodeId, path: string): Facts {
     ...(executable && { executable }),
     ...(file?.missing === true && { missing: true }),
   };
-}
-
-/** Returns the last valid schema if `wn.yaml` is broken, so that reading still works. */
-export function schemaOrEmpty(work: WorkCopyWithoutCommit): Schema {
-  return work.schemaOrNone();
 }
 
 /** Nested fields have their path as name. */

@@ -228,7 +228,7 @@ class RunnerSession implements Handlers {
           const subject = failedExpectationText(replica, signed, settled) ?? about;
           const effects = effectsOrThrow(replica, settled, subject);
           const nodes = effects.flatMap((one) => (one.effect === 'set' ? one.node : []));
-          const files = { replica, schemaOrNone: () => committedSchema(replica) };
+          const files = { replica, schemaInForce: () => committedSchema(replica) };
           const notes = {
             bound: filesBoundBy(files, settled.index, nodes),
             claimed: claimedByOthers(this.planner.replica, nodes),

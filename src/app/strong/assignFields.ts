@@ -6,7 +6,6 @@ import type { CommitOutcome } from '../../tree/commit/workCopy.js';
 import { firstStrongOnlyField } from '../../tree/fields/owned.js';
 import type { Schema } from '../../tree/fields/schema.js';
 import { tokenFromFlagOrEnv } from '../claims/token.js';
-import { schemaOrEmpty } from '../results/worknode.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { committerOf, type CommitLevelFlags } from './commitLevel.js';
@@ -23,7 +22,7 @@ export async function assignFields(
     expect.length > 0 || tokenFromFlagOrEnv(context, repository, token) === undefined;
   const strong =
     flags.strong === true ||
-    needsGroupForFields(schemaOrEmpty(repository.work), request, cannotSplit);
+    needsGroupForFields(repository.work.schemaInForce(), request, cannotSplit);
   if (strong && takesOverCount(repository, request)) {
     await catchUpWithRemotes(context, repository, (flags.timeout ?? STRONG_TIMEOUT_MS) / 2);
   }

@@ -21,7 +21,6 @@ import { keyOfField } from '../../tree/commit/strongDraft.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
 import type { Repository } from '../workspace/repository.js';
 import { fieldName, fieldValueForJson } from '../results/operations.js';
-import { schemaOrEmpty } from '../results/worknode.js';
 
 /**
  * Parses `PATH#FIELD=VALUE` or `PATH#FIELD@INDEX`. Throws `usage`, or `conflict` if it is already
@@ -41,7 +40,7 @@ export function parseExpectation(
   if (!/^[^=]+[^=+-]=/.test(rest) && !/^[^=+-]=/.test(rest)) throw notAnExpectation(text);
   const assignment = parseAssignment(rest);
   const { key } = assignment;
-  const schema = schemaOrEmpty(repository.work);
+  const schema = repository.work.schemaInForce();
   const value = applyAssignments([assignment], new Map(), schema, path, null).set.get(key)?.value;
   return expectValue(repository.replica, node, [key], value ?? undefined, text, saves);
 }

@@ -28,7 +28,6 @@ import type { ConsensusClient } from '../group/client.js';
 import type { PendingRequest } from '../group/pendingRequests.js';
 import { claimOn } from '../group/requests/claimsHere.js';
 import { newNonce } from '../group/requests/requests.js';
-import { schemaOrEmpty } from '../results/worknode.js';
 import {
   fieldsNotWrittenError,
   guardWrites,
@@ -232,7 +231,7 @@ export class FencedCommitter implements ChangeCommitter<CommitOutcome> {
   private isDeclaredStrong({ node, path }: FieldOfNode): boolean {
     const { replica, work } = this.group.repository;
     const file = replica.view.pathOf(node) ?? '';
-    return firstStrongOnlyField(schemaOrEmpty(work), file, path) !== null;
+    return firstStrongOnlyField(work.schemaInForce(), file, path) !== null;
   }
 
   /** Guards the writes, and releases each field unless `wn.yaml` declares it as strong. */

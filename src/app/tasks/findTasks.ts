@@ -12,7 +12,7 @@ import { findUpToDateItems, type Warn } from '../claims/findCurrent.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
 import { search } from '../results/findFiles.js';
 import type { QueryableFile } from '../results/listing.js';
-import { schemaOrEmpty, worknodeResult, type WorknodeResult } from '../results/worknode.js';
+import { worknodeResult, type WorknodeResult } from '../results/worknode.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 
@@ -42,7 +42,7 @@ export function taskNamedOrNull(repository: Repository, word: string): Task | nu
   const isOutside = orNull(() => repository.path('.')) === null;
   const found = entry ?? (isOutside && word !== '' ? replica.view.entry(word) : null);
   if (found !== null || path === '') return found;
-  const [task = null, other] = new TaskReferences(replica, schemaOrEmpty(work)).calledBy(word);
+  const [task = null, other] = new TaskReferences(replica, work.schemaInForce()).calledBy(word);
   // A file at that path, which isn't committed yet, is what the user means.
   if (task === null || (path !== null && work.dir.stat(path) !== null)) return null;
   if (other === undefined) return task;
@@ -68,7 +68,7 @@ export function taskNamed(repository: Repository, word: string): Task {
 /** True if the workspace has tasks, and a file's name looks like the title of one, but makes none. */
 export function isTitleAmongTasks(repository: Repository, path: string): boolean {
   if (supportsFields(path) || !/\s|^[^.]*$/.test(baseName(path))) return false;
-  if (placeOfNewTasks(schemaOrEmpty(repository.work)).type !== undefined) return true;
+  if (placeOfNewTasks(repository.work.schemaInForce()).type !== undefined) return true;
   return search(repository, ['ready'], repository.replica.ports.clock.wallMs()).found.length > 0;
 }
 
@@ -102,7 +102,7 @@ function summaryOf(item: QueryableFile): TaskSummary {
 }
 
 export function taskDetails({ replica, work }: Repository, { node }: Task): TaskDetails {
-  const schema = schemaOrEmpty(work);
+  const schema = work.schemaInForce();
   const { path, fields, body, notReady } = worknodeResult(replica, replica, node, schema);
   return { path, fields, body, ...(notReady && { notReady }) };
 }

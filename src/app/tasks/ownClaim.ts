@@ -9,7 +9,6 @@ import { claimPath, requireOwnClaimedNode } from '../claims/claims.js';
 import { holderName, isClaimedHere } from '../claims/worktreeClaims.js';
 import type { ConsensusClient } from '../group/client.js';
 import { activeClaims, claimOn } from '../group/requests/claimsHere.js';
-import { schemaOrEmpty } from '../results/worknode.js';
 import type { Repository } from '../workspace/repository.js';
 import { taskNamed } from './findTasks.js';
 
@@ -47,7 +46,8 @@ export async function chooseTask(
     if (task.node === node) return { task, token };
     return chooseTask(group, { name, token: undefined, timeoutMs, findsToken });
   }
-  const readiness = (): TaskReadiness => new TaskReadiness(replica, schemaOrEmpty(repository.work));
+  const readiness = (): TaskReadiness =>
+    new TaskReadiness(replica, repository.work.schemaInForce());
   const task = name === undefined ? ownTask(repository, readiness()) : taskNamed(repository, name);
   const own = replica.fold.claims.lastClaimOn(task.node);
   const isHeld = claimOn(replica, task.node) !== null;

@@ -104,7 +104,7 @@ function revertedTasks(checkout: Checkout, tasks: readonly TreeEntry[]): readonl
 
 function lossIn(work: WorkCopy, { node, path }: TreeEntry, text: string): Loss | null {
   const { replica } = work;
-  const { done } = work.schemaOrNone().taskRulesOf(path);
+  const { done } = work.schemaInForce().taskRulesOf(path);
   const { matter } = readWithHandles(text.replace(/^\ufeff/, '').replaceAll('\r\n', '\n'));
   const status = matter.ok ? matter.entries.find(({ key }) => key === STATUS)?.value : undefined;
   if (isAmong(readField(replica, node, path, STATUS), done) && !isAmong(status, done)) {

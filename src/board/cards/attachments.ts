@@ -235,7 +235,7 @@ function mergeableText(
   path: string,
   bytes: Uint8Array,
 ): DecodedText | null {
-  const schema = work.schemaOrNone();
+  const schema = work.schemaInForce();
   const head = bytes.subarray(0, CLASSIFY_HEAD_BYTES);
   if (classifyContent(path, bytes.byteLength, head, schema.mergeOf(path)) !== 'text') return null;
   const decoded = decodeText(bytes);
@@ -256,7 +256,7 @@ function contentOps(
   return [
     ...(eol === EMPTY_BASE.form.eol ? [] : [set(ATTRIBUTE.eol, eol)]),
     ...(bom ? [set(ATTRIBUTE.bom, true)] : []),
-    ...(newTextOps(replica, node, path, text, work.schemaOrNone())?.ops ??
+    ...(newTextOps(replica, node, path, text, work.schemaInForce())?.ops ??
       firstTextOps(node, text)),
   ];
 }

@@ -9,7 +9,6 @@ import { TaskReadiness } from '../../tree/tasks/readiness.js';
 import { PRIORITY, urgencyRank } from '../../tree/tasks/urgency.js';
 import { supportsFields } from '../../tree/text/renderFields.js';
 import { QueryableFile } from '../../app/results/listing.js';
-import { schemaOrEmpty } from '../../app/results/worknode.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { foldText } from '../common/search.js';
 import { fillColumns, ORDER_FIELD, SHARED_WITH_NOTES, valuesOf } from '../common/fields.js';
@@ -35,7 +34,7 @@ export function loadBoard(
   by: string,
   filter: string,
 ): Board {
-  const schema = schemaOrEmpty(repository.work);
+  const schema = repository.work.schemaInForce();
   const { all, board } = layOut(schema, files, by);
   const cards = new CardReader(repository.replica, schema);
   const filterable = all.map((file) => cards.filterable(file));

@@ -9,7 +9,6 @@ import { readFields } from '../../tree/text/readFields.js';
 import { bodyText, fileContentOf } from '../../tree/text/readFile.js';
 import { supportsFields } from '../../tree/text/renderFields.js';
 import { currentBase } from '../../tree/text/renderFile.js';
-import { schemaOrEmpty } from '../../app/results/worknode.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { CardReader, isTask } from './board.js';
 import { claimOnCard } from './cardClaims.js';
@@ -42,7 +41,7 @@ export function fileIsGone(): WnError {
 export function loadCard(repository: Repository, id: string): Card {
   const { replica, work } = repository;
   const entry = cardFileById(repository, id);
-  const cards = new CardReader(replica, schemaOrEmpty(work));
+  const cards = new CardReader(replica, work.schemaInForce());
   return {
     ...readCard(repository, cards, summariseFile(replica, entry)),
     history: loadHistory(replica, entry).entries,

@@ -7,7 +7,6 @@ import { applyAssignments, parseValue, type Assignment } from '../../tree/fields
 import { isValidFieldKey, type FieldOrUnset } from '../../tree/fields/field.js';
 import type { BaseVersion } from '../../tree/snapshot/entry.js';
 import { currentBase } from '../../tree/text/renderFile.js';
-import { schemaOrEmpty } from '../../app/results/worknode.js';
 import { decodeEditVersion } from '../common/editVersion.js';
 import { fieldValueAsJson } from './fieldInfo.js';
 import type { BoardSession } from './session.js';
@@ -39,7 +38,7 @@ export function baseOfEdit(
     const heads = saved?.heads ?? (textBase === '' ? [] : unpack(textBase).heads);
     return { ...(stored ?? current), heads, isOnUnsent: saved !== undefined };
   }
-  const schema = schemaOrEmpty(work);
+  const schema = work.schemaInForce();
   const asField = (name: string, value: Json): FieldOrUnset => {
     const now = current.fields.get(name) ?? 'unset';
     if (now !== 'unset' && isDeepStrictEqual(fieldValueAsJson(now.value), value)) return now;

@@ -17,7 +17,6 @@ import {
 import { joinPath, parentPath } from '../../tree/paths/names.js';
 import { newTaskFile, placeOfNewTasks } from '../../tree/tasks/newTask.js';
 import { bodyText } from '../../tree/text/readFile.js';
-import { schemaOrEmpty } from '../../app/results/worknode.js';
 import { ORDER_FIELD } from '../common/fields.js';
 import type { BoardSession } from './session.js';
 import type { Repository } from '../../app/workspace/repository.js';
@@ -94,7 +93,7 @@ function needsGroup(
   const names = Object.keys(edit.set);
   const { strong } = repository.replica.view.record(node);
   const isOwned = names.some((name) => whyWriteIgnored(strong, [[name]]) !== null);
-  return isOwned || firstStrongOnlyField(schemaOrEmpty(repository.work), path, names) !== null;
+  return isOwned || firstStrongOnlyField(repository.work.schemaInForce(), path, names) !== null;
 }
 
 async function change(
@@ -145,7 +144,7 @@ export async function createCard(
   const where = folder ?? usualFolder(repository, files);
   const name = [...(isNote ? noteName(title) : cardName(title))].slice(0, NAME_CHARS_MAX).join('');
   const { path, body } =
-    !isNote && hasRuleForNames(schemaOrEmpty(work), where)
+    !isNote && hasRuleForNames(work.schemaInForce(), where)
       ? newTaskFile(replica, work, { title: line, body: '', priority: undefined, blockedBy: [] })
       : { path: freePath(repository, where, name.replace(/[-. ]$/, '')), body: `# ${line}\n` };
   const assignments = toAssignments(set).map(({ key, text }) => `${key}=${text}`);
@@ -163,7 +162,7 @@ function hasRuleForNames(schema: Schema, where: string): boolean {
 
 /** The folder with most cards, of those in which this device may create files. */
 function usualFolder({ replica, work }: Repository, files: readonly FileSummary[]): string {
-  const schema = schemaOrEmpty(work);
+  const schema = work.schemaInForce();
   const cards = files.filter((one) => isTask(schema, one));
   const byFolder = groupBy(cards, ({ entry }) => parentPath(entry.path));
   const { type, folder: declared } = placeOfNewTasks(schema);

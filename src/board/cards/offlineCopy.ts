@@ -6,7 +6,6 @@ import type { Schema } from '../../tree/fields/schema.js';
 import { parentPath } from '../../tree/paths/names.js';
 import { supportsFields } from '../../tree/text/renderFields.js';
 import { isPrivateNode } from '../../tree/text/renderFile.js';
-import { schemaOrEmpty } from '../../app/results/worknode.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { bucketOf, COPY_BUCKETS } from '../common/copyBuckets.js';
 import { CardReader, isTask, loadEmptyBoards } from './board.js';
@@ -87,7 +86,7 @@ export class CopyReader {
     private readonly all: readonly FileSummary[],
   ) {
     const { replica, work } = repository;
-    this.schema = schemaOrEmpty(work);
+    this.schema = work.schemaInForce();
     this.cards = new CardReader(replica, this.schema);
     this.plan = getOrInsert(plans, all, () => planCopy(replica, this.schema, all));
     this.mayEditAll = replica.author.may(['write'], [replica.root]);

@@ -30,7 +30,7 @@ export interface BoundFile {
 interface Files {
   readonly replica: Replica;
   readonly dir: WorkDir;
-  schemaOrNone(): Schema;
+  schemaInForce(): Schema;
 }
 
 /** What the entry `index` has bound. Leaves out fields that `wn.yaml` reserves anyway. */
@@ -47,7 +47,7 @@ export function filesBoundBy(
       .filter(([name]) => typeof name === 'string' || name === BODY_FIELD_PATH[0]);
     const path = taken.length === 0 ? null : view.pathOf(node);
     if (path === null) return [];
-    const schema = work.schemaOrNone();
+    const schema = work.schemaInForce();
     const bound = taken.filter(([name]) => firstStrongOnlyField(schema, path, [name]) === null);
     return bound.length === 0 ? [] : [{ path, fields: releaseNamesOf(bound) }];
   });
@@ -60,7 +60,7 @@ export function changesNeedingStrong(
   changes: readonly UncommittedChange[],
 ): readonly SkippedPath[] {
   const { replica, dir } = work;
-  const schema = work.schemaOrNone();
+  const schema = work.schemaInForce();
   const reserving = schema.types.filter(({ fields }) =>
     [...fields.values()].some(({ strong }) => strong),
   );

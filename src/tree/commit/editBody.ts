@@ -49,7 +49,7 @@ export function editBody<Done>(
     if (draft.whole) checkRulesText(path, read.docText);
     const retyped = replaceTextOps(work, draft, node, read.docText, base.heads);
     const changed = fieldOps(replica, node, base.fields, read.fields);
-    const ops = [...markedAsDeclared(work.schemaOrNone(), path, retyped), ...changed];
+    const ops = [...markedAsDeclared(work.schemaInForce(), path, retyped), ...changed];
     addOpsUnlessOwned(draft, replica, ops, EDIT_STRONGLY);
   });
 }

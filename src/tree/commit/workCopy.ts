@@ -237,7 +237,7 @@ export class WorkCopy {
 
   /** After a change of the schema, checks again which files have fields that it doesn't allow. */
   private async revalidateFields(state: TreeState): Promise<void> {
-    const schema = this.schemaOrNone();
+    const schema = this.schemaInForce();
     const put = filesToValidate(state, schema).flatMap((entry) => {
       const invalid = filesWithInvalidFields(this.dir, [entry.path], schema).length > 0;
       return invalid === entry.invalid ? [] : { ...entry, invalid };
@@ -247,7 +247,7 @@ export class WorkCopy {
 
   private materialiseInput(state: TreeState, beforeOwn?: MaterialiseResult): WritePlanInput {
     const { replica, dir } = this;
-    const places = { replica, dir, state, schema: this.schemaOrNone() };
+    const places = { replica, dir, state, schema: this.schemaInForce() };
     return {
       ...places,
       mixingTest: () => mixingTest(places),
@@ -258,7 +258,7 @@ export class WorkCopy {
   }
 
   /** Like `schema`, but a broken edit doesn't count, so that it blocks no commit and no sync. */
-  schemaOrNone(): Schema {
+  schemaInForce(): Schema {
     const schema = orNull(() => this.schema()) ?? committedSchema(this.shown);
     return schema.withDefaultMerge(mergeByGitAttributes(this.dir));
   }
@@ -306,7 +306,7 @@ export class WorkCopy {
   async status(under?: readonly string[], known?: TreeState): Promise<WorkDirStatus> {
     const state = known ?? (await this.treeStateForScan(under));
     const { replica, dir } = this;
-    const [{ progress }, schema] = [replica, this.schemaOrNone()];
+    const [{ progress }, schema] = [replica, this.schemaInForce()];
     const { unsynced, found, moves, privateRecord } = await progress.interruptible(() =>
       findChanges({ replica, dir, state }, { ...(under && { under }) }),
     );
@@ -374,7 +374,7 @@ export class WorkCopy {
       const notices = last && {
         late: late.filter((path) => options.staleSaveAnswers?.has(path) !== true),
         claimed: claimedInDraft(replica, draft),
-        invalid: filesWithInvalidFields(this.dir, marked, this.schemaOrNone()),
+        invalid: filesWithInvalidFields(this.dir, marked, this.schemaInForce()),
       };
       return { commit: last, ...outcome, remade, materialised, ...notices };
     });
@@ -437,7 +437,7 @@ export class WorkCopy {
     const { found, moves, unsynced, privateRecord } = await replica.progress.interruptible(() =>
       findChanges(
         { replica, dir, state, commitsEachSave: this.commitsEachSave },
-        { ...options, keepsPaths: draft.whole, schema: this.schemaOrNone() },
+        { ...options, keepsPaths: draft.whole, schema: this.schemaInForce() },
         true,
       ),
     );

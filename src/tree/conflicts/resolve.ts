@@ -288,7 +288,7 @@ function textOpsOf(
   });
   return [...groupBy(chosen, ({ node }) => node)].flatMap(([node, clashes]) => {
     const ops = decisionOps(replica, node, clashes, dropsWaiting);
-    const byLines = work.schemaOrNone().mergesByLines(clashes[0]!.path);
+    const byLines = work.schemaInForce().mergesByLines(clashes[0]!.path);
     return byLines ? markedWith({ byLines }, ops) : ops;
   });
 }

@@ -21,7 +21,7 @@ export const SCHEMA_PATH = 'wn.yaml';
 /** Stand for contents that aren't read. Neither is the text of a valid schema. */
 const [LINK, TOO_LARGE] = ['\0link', '\0too large'];
 
-interface SchemaInForce {
+interface KnownSchema {
   /** The committed text. If it is broken, also the time of its last change. */
   readonly newest: string;
   readonly changed: Hlc | null;
@@ -30,18 +30,18 @@ interface SchemaInForce {
   readonly schema: Schema;
 }
 
-const known = new WeakMap<View, SchemaInForce>();
+const known = new WeakMap<View, KnownSchema>();
 
 export function committedSchema(folded: FoldedState): Schema {
-  return schemaInForce(folded).schema;
+  return readSchema(folded).schema;
 }
 
 /** The text of `committedSchema`. Empty if there is none. */
 export function committedSchemaText(folded: FoldedState): string {
-  return schemaInForce(folded).text;
+  return readSchema(folded).text;
 }
 
-function schemaInForce(folded: FoldedState): SchemaInForce {
+function readSchema(folded: FoldedState): KnownSchema {
   const newest = newestSchemaText(folded);
   const last = known.get(folded.view);
   if (last?.newest === newest && (last.changed === null || last.changed === lastChange(folded)))
@@ -56,7 +56,7 @@ function schemaInForce(folded: FoldedState): SchemaInForce {
 }
 
 /** Goes back by the times of the commits, so that all devices find the same version. */
-function lastValid(folded: FoldedState): Pick<SchemaInForce, 'text' | 'schema'> {
+function lastValid(folded: FoldedState): Pick<KnownSchema, 'text' | 'schema'> {
   const replica = replicaOf(folded);
   for (let time = lastChange(folded); time > 0n;) {
     const before = time - 1n;
