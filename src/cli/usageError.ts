@@ -46,7 +46,8 @@ export function toUsageError(
     const noun = args.length === 1 ? 'argument' : 'arguments';
     return new WnError('usage', `${what} ${noun}: ${names.join(', ')}`, { hint });
   }
-  if (error instanceof WnError && error.code !== 'usage') return error;
+  if (error instanceof WnError && error.code !== 'usage')
+    return Object.assign(error, { message: cleanMessage(error.message) });
   const own = error instanceof WnError ? error.hint : undefined;
   return new WnError('usage', cleanMessage(error.message), { hint: own ?? hint, cause: error });
 }

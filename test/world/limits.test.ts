@@ -66,7 +66,7 @@ const ORDINARY = /^(?!.*strong)/;
 const CASES: Partial<Record<LimitName, Case>> = {
   COMMIT_MESSAGE_BYTES_MAX: {
     make: (size, name) => ({ ...fields(name, ['k=v']), message: `é${x(size - 2)}`, tag: name }),
-    names: /the message has \d+ bytes/,
+    names: /the message has \d+ bytes.*committed$/,
   },
   NEW_FILE_BYTES_MAX: {
     make: (size, name) => ({ path: `${name}.bin`, text: x(size) }),
@@ -369,7 +369,9 @@ describe('the limits of commits', () => {
       inWorld(async (world) => {
         const { desk, job, invite } = await setUp(world, decider);
         await invite('--act', 'write,strong,execute');
-        for (const limit of limits.filter((each) => ALL_ROUNDS || /MESSAGE|REGISTER|GLOBSTARS/.test(each))) {
+        for (const limit of limits.filter(
+          (each) => ALL_ROUNDS || /MESSAGE|REGISTER|GLOBSTARS/.test(each),
+        )) {
           await desk.ok('sync');
           await crossAll({ author: job, desk, reader: desk }, limit, TICKET_WAYS);
         }

@@ -29,6 +29,7 @@ import { needsGroupForFields } from '../strong/assignFields.js';
 import { expectWithoutStrongError } from '../strong/commitLevel.js';
 import { parseExpectation } from '../strong/expectations.js';
 import { NO_SAVES } from '../strong/savedEdits.js';
+import { checkStrongFieldCounts, withLargestFile } from '../strong/oversized.js';
 import { guardWrites } from '../strong/sendWrites.js';
 import { mayOverrule } from '../strong/strongCommit.js';
 import type { CommitPlace, RunnerAnswer, RunnerQuestion } from './calls.js';
@@ -82,14 +83,22 @@ export class RunnerPlanner {
     void setFields(work, change, fillerOf(draft));
     const { writes } = draft;
     if (writes.length === 0 || draft.later.length > 0) return null;
+    checkStrongFieldCounts(replica, draft);
     const files = { replica, work, path: pathFromTop };
     const given = expect.map((text) => parseExpectation(files, text, NO_SAVES));
     const guarded = guardWrites(replica, draft, writes, given);
     const expects = [...claim, ...guarded.expects];
     const { node, path } = fieldHolder(work, change.path);
+    const encode = (): Uint8Array => {
+      try {
+        return this.draft(ledger, { actions: guarded.actions, expects, nonce });
+      } catch (error) {
+        throw withLargestFile(replica, draft, error);
+      }
+    };
     return {
       ...{ node, path, schema: committedSchemaText(replica) },
-      draft: this.draft(ledger, { actions: guarded.actions, expects, nonce }),
+      draft: encode(),
       before: [...assignedFields(work, node, change)].flatMap(([key, field]) =>
         field === 'unset' ? [] : [{ key, ...field }],
       ),
