@@ -13,6 +13,7 @@ import { orNull } from '../core/errors.js';
 import { readDeviceSettings, writeDeviceSetting } from '../node/deviceSettings.js';
 import {
   checkSettingName,
+  defaultOf,
   isDeviceSetting,
   parseSetting,
   settingOf,
@@ -54,7 +55,7 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
   static override readonly description =
     'Without KEY, wn lists all settings. They belong to this copy, and wn never sends them to ' +
     'others. Only core.sshCommand, key.passphraseCommand and the hooks can run a program.\n\n' +
-    'receive.tag, receive.localEdits and publish.link take effect at once. If the files can’t be ' +
+    'receive.tag, receive.conflicts, receive.localEdits and publish.link take effect at once. If the files can’t be ' +
     'written or published yet, wn keeps the setting and exits with 3.\n\n' +
     'discovery.internet, discovery.relay, disk.onlyWriter, key.passphraseCommand and ' +
     'up.bytesPerSecondMax belong to the ' +
@@ -136,12 +137,12 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
     const settings = isDeviceSetting(name)
       ? readDeviceSettings(this.context.env)
       : (await this.repository()).replica.config.settings;
-    const { default: fallback, allowed, description } = SETTINGS[name];
+    const { allowed, description } = SETTINGS[name];
     const set = Object.hasOwn(settings, name);
     const value = isSizeLimit(name)
       ? sizeLimitOf({ settings }, name)
       : settingOf({ settings }, name);
-    return { key: name, value, default: fallback, set, allowed, description };
+    return { key: name, value, default: defaultOf({ settings }, name), set, allowed, description };
   }
 
   /** A null `value` restores the default. */

@@ -61,7 +61,7 @@ function checkFitsAnchor(changes: Partial<Record<SettingName, SettingValue | nul
 
 /** Whether a change of this setting may change the files or the published state. */
 export function affectsDelivery(name: SettingName, { arrivals }: Repository): boolean {
-  if (name === 'receive.tag' || name === 'receive.localEdits') return true;
+  if (['receive.tag', 'receive.conflicts', 'receive.localEdits'].includes(name)) return true;
   return arrivals.isPublishing && (name === 'publish.link' || name === 'hooks.check');
 }
 

@@ -38,11 +38,12 @@ export function parseGivenSettings(context: Context, pairs: readonly string[] = 
 
 /**
  * The settings for the first sync. The link waits until it can be compared with the copy's folder.
- * The hook waits with it, or it would run for files that no check has passed.
+ * The hook waits with it, or it would run for files that no check has passed. Their default for
+ * conflicts can't wait, since the first sync would take a disputed state.
  */
 export function settingsFromStart(given: GivenSettings): GivenSettings {
   const { 'publish.link': link, 'hooks.arrived': _hook, ...others } = given;
-  return link === undefined ? given : others;
+  return link === undefined ? given : { 'receive.conflicts': 'hold', ...others };
 }
 
 /** Ends a join or clone, which may have renewed a copy that lacks the settings. Null without any. */

@@ -9,6 +9,7 @@ import { CONFIRM_MASS_CHANGE } from '../../tree/scan/massChange.js';
 import type { WorkDirStatus } from '../../tree/scan/uncommitted.js';
 import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
 import { lacksChunks, pathsInUse, unwrittenPaths } from '../../tree/write/upToDate.js';
+import { unwrittenText } from '../results/committed.js';
 import { countWithNoun } from '../results/counted.js';
 import { blockedByIgnored, type BlockedPath } from '../trouble/blockedPaths.js';
 import { readFailedCommit, readHeldBackCommit } from '../workspace/heldBack.js';
@@ -31,6 +32,8 @@ export interface FilesStatus extends Omit<WorkDirStatus, 'files' | 'bytes'> {
   readonly inUse?: readonly SkippedPath[];
   /** The part of `waiting` whose place an ignored file takes. Absent if there is none. */
   readonly blocked?: readonly BlockedPath[];
+  /** The part of `waiting` that stays until a conflict is decided. Absent if there is none. */
+  readonly disputed?: readonly SkippedPath[];
   /** Why wn doesn't commit the changes by itself. Absent unless it has held a commit back. */
   readonly heldBack?: string;
   /** Changes that an ordinary commit leaves out. Absent if there are none. */
@@ -56,6 +59,8 @@ export async function readFilesStatus(
   const waiting = unwritten.filter((path) => matchesPathFilter(path, under) && waits(path));
   const inUse = pathsInUse(replica, state, work.dir, waiting);
   const blocked = blockedByIgnored(repository, state, waiting);
+  const { reasonAt } = work.heldFiles(state);
+  const disputed = waiting.flatMap((path) => reasonAt(path) ?? []);
   const clean = tree.changes.length === 0;
   const heldBack = clean ? null : readHeldBackCommit(replica);
   const needStrong = clean ? [] : changesNeedingStrong(work, state, tree.changes);
@@ -66,6 +71,7 @@ export async function readFilesStatus(
     incomplete: waiting.filter((path) => lacksChunks(shown ?? replica, path)),
     ...(inUse.length > 0 && { inUse }),
     ...(blocked.length > 0 && { blocked }),
+    ...(disputed.length > 0 && { disputed }),
     ...(heldBack !== null && { heldBack }),
     ...(needStrong.length > 0 && { needStrong }),
   };
@@ -149,7 +155,15 @@ function inUseFinding({ path, why }: SkippedPath): CopyFinding {
 }
 
 function unwrittenFindings(
-  { waiting, incomplete, inUse = [], keptBack = [], blocked = [], denied }: FilesStatus,
+  {
+    waiting,
+    incomplete,
+    inUse = [],
+    keptBack = [],
+    blocked = [],
+    disputed = [],
+    denied,
+  }: FilesStatus,
   dir: WorkDir,
   retryHint: (path: string) => string,
 ): readonly CopyFinding[] {
@@ -157,7 +171,11 @@ function unwrittenFindings(
   const hints = new Map(blocked.map(({ path, hint }) => [path, hint]));
   const keptEdits = keptBack.filter(({ path }) => !hints.has(path));
   const explained = new Set([...denied, ...inUse, ...keptEdits].map(({ path }) => path));
+  const reasons = new Map(disputed.map((each) => [each.path, each]));
   const unwritten = (path: string): CopyFinding => {
+    const reason = reasons.get(path);
+    if (reason !== undefined)
+      return findingFromText('unwritten', unwrittenText(reason), 'wn conflicts', path);
     if (lacking.has(path)) {
       const message = `${path}: its newest content is not here yet`;
       const repair = 'run wn sync with a copy that has it';

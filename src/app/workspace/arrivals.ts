@@ -215,7 +215,9 @@ export class Arrivals {
     if (this.isPublishing) return paths;
     const state = await work.treeState();
     const unwritten = unwrittenPaths(work.shown, state, work.dir);
-    return unwritten.length === 0 ? paths : null;
+    // Files that a conflict holds back are whole and fit the others, so the hook may see them.
+    const { reasonAt, lacksOlderFiles } = work.heldFiles(state);
+    return !lacksOlderFiles && unwritten.every(reasonAt) ? paths : null;
   }
 
   private read(file: string): readonly string[] {

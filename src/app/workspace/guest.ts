@@ -27,6 +27,7 @@ import { commitDeviceIntroduction } from '../../repo/introduction.js';
 import type { Replica } from '../../repo/replica.js';
 import { FilelessCopy } from '../../tree/commit/filelessCopy.js';
 import { WorkCopy } from '../../tree/commit/workCopy.js';
+import { findHeldFiles } from '../../tree/hold/heldFiles.js';
 import { FollowedTag } from '../../tree/follow/followedTag.js';
 import type { Context } from './context.js';
 import { Arrivals } from './arrivals.js';
@@ -115,6 +116,7 @@ export async function openGuest(
   const Copy = settingOf(host.config, 'receive.materialise') ? WorkCopy : FilelessCopy;
   const work = new Copy(replica, dir, signer, context.lockTimeoutMs);
   work.followed = new FollowedTag(replica, host);
+  work.heldFiles = (state) => findHeldFiles(replica, state, host);
   // The hooks are the host's, whose live workspace runs the hook for what the guest has noted.
   const copy = { location, replica: host };
   work.hooks = workCopyHooks(context, copy, replica, new Arrivals(context, copy, work));

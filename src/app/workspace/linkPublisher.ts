@@ -10,14 +10,13 @@
 import { dirname } from 'node:path';
 import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
-import { showId, type LogId } from '../../core/model/ids.js';
+import { showId } from '../../core/model/ids.js';
 import { toFileError } from '../../node/disk/faults.js';
 import { PublishedLink, type DraftFolder } from '../../node/disk/publishedLink.js';
-import { settingOf } from '../../repo/config/api.js';
+import { holdsConflicts, settingOf } from '../../repo/config/api.js';
 import { waitForLock } from '../../repo/lock.js';
-import { OmittedFolders } from '../../repo/omittedFolders.js';
 import { tryCatchUp } from '../../repo/openIndex.js';
-import { currentStateOf, stateAtFrontier, type StateAtMoment } from '../../repo/past/api.js';
+import { currentStateOf } from '../../repo/past/api.js';
 import { distrustText, isDistrusted } from '../../repo/trustedCommands.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import type { Context } from './context.js';
@@ -25,28 +24,19 @@ import type { Arrivals, Exclusive, Publisher } from './arrivals.js';
 import { runCheck } from './checkHook.js';
 import { OldFolders, type OldFoldersRecord } from './oldFolders.js';
 import { hasHook, type CopyWithHooks } from './runHook.js';
+import { checkChangesAreWhole, fillDraft, hashOfFiles, pathsForHooks } from './publishedFiles.js';
 import {
-  checkChangesAreWhole,
-  fillDraft,
-  hashOfFiles,
-  listStateFiles,
-  pathsForHooks,
-  type StateFile,
-} from './publishedFiles.js';
+  formerState,
+  undisputedState,
+  withFiles,
+  type ChosenState,
+  type ShownState,
+} from './publishedState.js';
 
 const RECORD = 'published.json';
 const LOCK = 'published.lock';
 
 type PublishProblem = Pick<WnError, 'message' | 'hint'>;
-
-/** Enough to build a state again while the check refuses the newer ones. */
-interface ShownState {
-  readonly link: string;
-  /** Of its files. */
-  readonly hash: string;
-  readonly frontier: readonly (readonly [LogId, number])[];
-  readonly strongIndex: number;
-}
 
 interface PublishRecord extends OldFoldersRecord {
   /** The state that was last published or tried; see `stateKey`. */
@@ -58,13 +48,6 @@ interface PublishRecord extends OldFoldersRecord {
   readonly shown?: ShownState | undefined;
   /** For each link that this copy has published at, its `purges`. Absent in earlier versions. */
   readonly links?: Readonly<Record<string, number>>;
-}
-
-interface ChosenState {
-  readonly state: StateAtMoment;
-  readonly files: readonly StateFile[];
-  /** The hash of a tag, which then is in the folder's name. */
-  readonly id?: string | undefined;
 }
 
 interface Prepared {
@@ -172,13 +155,13 @@ export class LinkPublisher implements Publisher {
       const damaged = await this.noteDamage(link);
       const repairFormer = async (former = shown): Promise<void> => {
         if (former === undefined || (damaged.length === 0 && link.current() !== null)) return;
-        await this.show(link, damaged, exclusive, () => this.formerState(former));
+        await this.show(link, damaged, exclusive, () => formerState(work.replica, former));
       };
       if (seenKey === null) return repairFormer();
       const chooseNewest = (): ChosenState => {
         key = this.stateKey() ?? '';
         purges = work.replica.purges.all.length;
-        return this.newestState();
+        return this.newestState(link, shown);
       };
       shown = await this.show(link, damaged, exclusive, chooseNewest).catch(
         async (refusal: unknown) => {
@@ -254,30 +237,24 @@ export class LinkPublisher implements Publisher {
     return shown;
   }
 
-  private newestState(): ChosenState {
+  private newestState(link: PublishedLink, shown: ShownState | undefined): ChosenState {
     const { replica, followed } = this.work;
     const tagged = followed.name === null ? null : followed.open();
     if (tagged instanceof WnError) throw tagged;
-    if (tagged === null) checkChangesAreWhole(replica);
-    const state = tagged?.state ?? currentStateOf(replica);
-    return { state, files: listStateFiles(state, new OmittedFolders(replica)), id: tagged?.id };
-  }
-
-  /** Throws if a purge, a revocation or a restore has changed that part of the history. */
-  private formerState({ frontier, strongIndex, hash }: ShownState): ChosenState {
-    const { replica } = this.work;
-    const isHere = frontier.every(([log, seq]) => seq <= (replica.history.log(log)?.folded ?? -1));
-    if (isHere && strongIndex <= replica.strong.index) {
-      const state = stateAtFrontier(replica, new Map(frontier), strongIndex);
-      const files = listStateFiles(state, new OmittedFolders(replica));
-      if (hashOfFiles(files) === hash) return { state, files };
-    }
-    throw new WnError('not_found', 'the published state isn’t in the history any more');
+    if (tagged !== null) return { ...withFiles(replica, tagged.state), id: tagged.id };
+    checkChangesAreWhole(replica);
+    if (!holdsConflicts(replica.config)) return withFiles(replica, currentStateOf(replica));
+    const current = link.current();
+    return undisputedState(
+      replica,
+      shown,
+      current === null ? null : link.folder(current).readList(),
+    );
   }
 
   private prepare(
     link: PublishedLink,
-    { state, files, id }: ChosenState,
+    { state, files, id, later }: ChosenState,
     damaged: readonly string[],
   ): Prepared {
     if (isDistrusted(this.work.replica.config, 'hooks.check')) {
@@ -286,7 +263,7 @@ export class LinkPublisher implements Publisher {
     }
     const { frontier, strongIndex } = state;
     const hash = hashOfFiles(files);
-    const shown = { link: link.path, hash, frontier: [...frontier], strongIndex };
+    const shown = { link: link.path, hash, frontier: [...frontier], strongIndex, later };
     const before = link.current();
     const list = before === null ? null : link.folder(before).readList();
     const paths = pathsForHooks(files, list ?? new Map(), damaged);
@@ -361,7 +338,9 @@ export class LinkPublisher implements Publisher {
       followed.name === null
         ? [...view.frontier(), strong.index, purges.all.length].join(' ')
         : followed.key;
-    return state && JSON.stringify([this.folder(), settingOf(config, 'receive.without'), state]);
+    const parts = [this.folder(), settingOf(config, 'receive.without'), state];
+    if (settingOf(config, 'receive.conflicts') === 'take') parts.push('take');
+    return state && JSON.stringify(parts);
   }
 
   private get link(): PublishedLink {

@@ -50,6 +50,7 @@ import { EMPTY_STRONG_LOG_UPDATE } from '../../repo/strong/api.js';
 import { chunkBoundaries } from '../../tree/text/chunker.js';
 import type { WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
 import { ALL_CONTENTS, WITHOUT } from '../../repo/omittedFolders.js';
+import { findHeldFiles } from '../../tree/hold/heldFiles.js';
 import { FilelessCopy } from '../../tree/commit/filelessCopy.js';
 import { WorkCopy } from '../../tree/commit/workCopy.js';
 import { VoidedWork } from '../../tree/history/voidedWork.js';
@@ -363,6 +364,7 @@ export function repositoryFromReplica(
     if (gitWorkTreeRoot(location.root) === null) return found;
     return withoutChangesByGit({ location, work, state }, found, moves);
   };
+  work.heldFiles = (state) => findHeldFiles(replica, state);
   const repository = new Repository(location, replica, work, context, signer);
   work.hooks = workCopyHooks(context, repository, replica, repository.arrivals);
   work.onAside = (paths, folder) => {

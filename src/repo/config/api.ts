@@ -23,7 +23,9 @@ export {
 export { folderListText, normaliseFolder } from './folderList.js';
 export {
   checkSettingName,
+  defaultOf,
   followedTagName,
+  holdsConflicts,
   isDeviceSetting,
   parseSetting,
   settingOf,

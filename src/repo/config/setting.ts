@@ -173,6 +173,12 @@ export const SETTINGS = {
     'Symlink that wn switches to a complete folder for each state that passes hooks.check.',
     ['a path outside of the workspace', text[1]],
   ),
+  'receive.conflicts': spec(
+    'take',
+    'Whether code and settings with a conflict are written, or stay as they are until it is decided. ' +
+      'With hooks.arrived, publish.link or receive.localEdits aside, the default is hold.',
+    oneOf('take', 'hold'),
+  ),
   'receive.fileTime': spec(
     'edit',
     'Whether a received file gets the time of its last edit, or of its arrival, as make needs it.',
@@ -240,7 +246,27 @@ export function settingOf<Name extends SettingName>(
   const isPlain =
     typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean';
   const parsed = isPlain ? known.parse(String(value)) : null;
-  return parsed ?? known.default;
+  return parsed ?? defaultOf(config, name);
+}
+
+export function defaultOf<Name extends SettingName>(
+  config: Parameters<typeof settingOf>[0],
+  name: Name,
+): (typeof SETTINGS)[Name]['default'] {
+  return name === 'receive.conflicts' && runsPrograms(config) ? 'hold' : SETTINGS[name].default;
+}
+
+function runsPrograms(config: Parameters<typeof settingOf>[0]): boolean {
+  return (
+    settingOf(config, 'hooks.arrived') !== '' ||
+    settingOf(config, 'publish.link') !== '' ||
+    settingOf(config, 'receive.localEdits') === 'aside'
+  );
+}
+
+/** False for a copy that follows a tag, because somebody has chosen the tagged files. */
+export function holdsConflicts(config: Parameters<typeof settingOf>[0]): boolean {
+  return settingOf(config, 'receive.conflicts') === 'hold' && followedTagName(config) === null;
 }
 
 /** Null unless the copy follows a tag. A mistyped name counts, or the copy would show the newest files. */

@@ -10,6 +10,8 @@ import { parseJson } from '../../core/encoding/json.js';
 import type { FileStat, Storage, WorkDir } from '../../core/ports.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
+import type { TreeState } from '../snapshot/state.js';
+import type { HeldFiles } from '../write/held.js';
 import { statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
 import { privacyAsFound } from '../snapshot/privacy.js';
 import { whyFieldsInvalid } from '../text/invalid.js';
@@ -93,12 +95,20 @@ function readMarker(storage: Storage): AdoptionMarker | null {
  * Compares the workspace's files with the local files at the same paths. Call it under the writer
  * lock. If the process is killed, the next call continues where this one stopped.
  */
-export async function reconcileExistingFiles(input: WritePlanInput): Promise<void> {
+export async function reconcileExistingFiles(
+  input: WritePlanInput,
+  heldFiles: (state: TreeState) => HeldFiles,
+): Promise<void> {
   const noted = readMarker(input.replica.ports.storage);
-  if (noted !== null) await keepingPrivate(input, () => reconcile(input, noted));
+  if (noted !== null)
+    await keepingPrivate(input, () => reconcile(input, noted, heldFiles(input.state)));
 }
 
-async function reconcile(input: WritePlanInput, noted: AdoptionMarker): Promise<void> {
+async function reconcile(
+  input: WritePlanInput,
+  noted: AdoptionMarker,
+  held: HeldFiles,
+): Promise<void> {
   const { replica, state } = input;
   const { storage } = replica.ports;
   const seen = { ...noted, merged: [...noted.merged], apart: [...noted.apart] };
@@ -112,7 +122,7 @@ async function reconcile(input: WritePlanInput, noted: AdoptionMarker): Promise<
   };
   for (const entry of replica.view.walk()) {
     const { path } = entry;
-    if (omitted.has(entry)) continue;
+    if (omitted.has(entry) || held.nodes.has(entry.node)) continue;
     if (state.entries.has(path) || whyUnsafePath(path) !== null || isUnsynced(entry)) continue;
     // A file that can't be read or written waits, like anything else that is in the way.
     const met = unlessPathFault(() => compareWithLocal(input, entry, noted.name));

@@ -18,7 +18,6 @@ import { claimedInDraft } from './claimedFiles.js';
 import { restampFutureCommits } from './clockAhead.js';
 import type { CommitOptions, CommitOutcome } from './commitTypes.js';
 import { refuseWhileDeciding } from './decidingLock.js';
-import { findOvertakenEdits } from './overtakenEdits.js';
 import { closeSaves, noteSave } from './saveRecord.js';
 import { commitDespiteIndexDamage, type BeforeWrite } from './indexDamage.js';
 import {
@@ -30,13 +29,8 @@ import {
 import { FollowedTag } from '../follow/followedTag.js';
 import { awaitedKeptFiles } from '../follow/awaitKeptFiles.js';
 import { stayBehind, writeTagged } from '../follow/writeTagged.js';
-import {
-  findEditsInTheWay,
-  putAside,
-  putsEditsAside,
-  type AsideListener,
-} from '../write/editsInTheWay.js';
-import { keepEditedFiles } from './keepEdited.js';
+import type { AsideListener } from '../write/editsInTheWay.js';
+import { NOTHING_HELD, type HeldFiles } from '../write/held.js';
 import { mergeByGitAttributes } from '../scan/mergeAttributes.js';
 import { withoutMassChange } from '../scan/massChange.js';
 import {
@@ -54,7 +48,6 @@ import {
 } from '../scan/uncommitted.js';
 import { hadSeenCurrentVersion } from '../write/conflictingDeletes.js';
 import {
-  materialise,
   NOTHING_MATERIALISED,
   withoutEarlierFailures,
   type MaterialiseResult,
@@ -62,14 +55,12 @@ import {
 import type { DetectedMoves } from '../scan/moves.js';
 import { forbiddenChanges, withoutForbiddenChanges } from './forbidden.js';
 import { withBasesAfterCommit } from '../text/editedBase.js';
-import { commitFormMerges } from './mergeForms.js';
 import { restorePurgedEntries, savePurgedEntries } from './purgedEntries.js';
 import { finishPurgedFiles, releasePurgedFiles } from './purgedFiles.js';
 import type { PurgeStep } from './purgeStep.js';
 import { addScanToDraft, type ScanToDraftResult } from './record.js';
-import { uniteNewNotes } from './uniteNewNotes.js';
+import { writeView } from './writeView.js';
 import { noteUnrecordedModes } from '../write/applyPrivacy.js';
-import { unmarkUnchangedFiles } from '../write/batches.js';
 import { recoverInterruptedWrites } from '../write/recover.js';
 import { checkAfterNewIndex } from './repairTreeState.js';
 import { TreeStateCache } from './treeStateCache.js';
@@ -119,6 +110,8 @@ export class WorkCopy {
   hooks: WorkCopyHooks | null = null;
   onAside: AsideListener = () => undefined;
   followed: FollowedTag;
+  /** Finds the files that stay as they are until a conflict is decided. */
+  heldFiles: (state: TreeState) => HeldFiles = () => NOTHING_HELD;
   /** Wraps each update of the files, under the lock, and may commit before it. */
   aroundUpdate: (
     state: TreeState,
@@ -209,7 +202,8 @@ export class WorkCopy {
     await recoverInterruptedWrites(this.materialiseInput(state));
     await checkAfterNewIndex({ replica: this.shown, dir: this.dir, state });
     await noteUnrecordedModes(this.materialiseInput(state));
-    if (this.followed.name === null) await reconcileExistingFiles(this.materialiseInput(state));
+    if (this.followed.name === null)
+      await reconcileExistingFiles(this.materialiseInput(state), this.heldFiles);
     const isPurging = await this.beginPurges(state);
     const finished = await this.materialise(state);
     if (isPurging) await finishPurgedFiles(this.materialiseInput(state));
@@ -275,17 +269,7 @@ export class WorkCopy {
     this.updates += 1;
     await applyOmissions(this.replica);
     if (this.followed.name !== null) return writeTagged(input, this.followed, this.onAside);
-    return this.aroundUpdate(state, () => this.writeView(input));
-  }
-
-  private async writeView(input: WritePlanInput): Promise<MaterialiseResult> {
-    await unmarkUnchangedFiles(input);
-    if (putsEditsAside(this.replica)) await putAside(input, findEditsInTheWay(input), this.onAside);
-    await keepEditedFiles(this.replica, this.signer);
-    await commitFormMerges(input, this.signer);
-    await uniteNewNotes(input, this.signer);
-    await findOvertakenEdits(input);
-    return materialise(input);
+    return this.aroundUpdate(state, () => writeView(input, this));
   }
 
   /** Makes the files match the view. */

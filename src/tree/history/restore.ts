@@ -23,6 +23,7 @@ import { keepingPrivate } from '../private/review.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { savedCopyPath } from '../write/materialise.js';
 import { compareWithDisk, blockingPath, statOf } from '../write/onDisk.js';
+import { restoreHeldFile } from './restoreHeld.js';
 import { isUpToDate } from '../write/upToDate.js';
 import { isCommittedSideFile } from '../write/withheld.js';
 import { hashOfFile, interruptiblyIfLarge } from '../text/fileBytes.js';
@@ -493,6 +494,9 @@ function writeOut(
   entry: ViewEntry,
   isPrivate = isPrivateNode(past.view, entry.node),
 ): Promise<readonly SkippedPath[]> {
+  const options = () => ({ ...backupOptions(work, state, entry), isPrivate });
+  const held = restoreHeldFile(work, state, past, entry, options);
+  if (held !== null) return Promise.resolve(held);
   restoreFolders(work.dir, { past, present: work.replica }, parentPath(entry.path));
   const known = state.entries.get(entry.path);
   return withRestoredPrivacy(work.dir, entry, { known, isPrivate }, (isNewPrivate) =>

@@ -21,12 +21,19 @@ export const FILES_PER_BATCH = 256;
 /** Marks are spread over the index, so removing a few rewrites as many pages as removing thousands. */
 export const MARKS_PER_WRITE = 4_096;
 
-/** The first batch has all that moves, vanishes or waits for a place. */
+/**
+ * The first batch has all that moves, vanishes or waits for a place. The worknodes that are `held` are
+ * in none, and so keep their files and their marks.
+ */
 export async function targetBatches(
   { replica, state }: WritePlanInput,
   dirty: readonly NodeId[],
+  held: ReadonlySet<NodeId> = new Set(),
 ): Promise<Iterable<WriteTargets>> {
-  if (dirty.length <= FILES_PER_BATCH) return [writeTargetsOf(replica, state, dirty)];
+  if (dirty.length <= FILES_PER_BATCH)
+    return [
+      new Map([...writeTargetsOf(replica, state, dirty)].filter(([node]) => !held.has(node))),
+    ];
   // A worknode without a mark of its own would be forgotten if the process ended before its batch.
   const marked = new Set(dirty);
   const targets = await replica.progress.interruptible(() =>
@@ -36,6 +43,7 @@ export async function targetBatches(
   const folders = new Map<string, ViewEntry>();
   const independent: ViewEntry[] = [];
   for (const [node, entry] of targets) {
+    if (held.has(node)) continue;
     const isInPlace =
       entry !== null && state.pathOf(node) === (state.entries.has(entry.path) ? entry.path : null);
     if (entry?.type === 'folder') folders.set(entry.path, entry);

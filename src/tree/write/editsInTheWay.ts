@@ -3,6 +3,7 @@
  * `receive.localEdits aside`. They go into `.wn/aside`, where only the user deletes them.
  */
 import { utf8 } from '../../core/bytes.js';
+import type { NodeId } from '../../core/model/ids.js';
 import type { Storage } from '../../core/ports.js';
 import { settingOf } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -42,7 +43,11 @@ export function putsEditsAside({ config }: Replica): boolean {
   return settingOf(config, 'receive.localEdits') === 'aside';
 }
 
-export function findEditsInTheWay(input: WritePlanInput): EditsInTheWay {
+/** `held` are worknodes whose incoming changes aren't written now. */
+export function findEditsInTheWay(
+  input: WritePlanInput,
+  held?: ReadonlySet<NodeId>,
+): EditsInTheWay {
   const { replica, dir, state } = input;
   const found = {
     edited: new Set<TreeEntry>(),
@@ -68,6 +73,7 @@ export function findEditsInTheWay(input: WritePlanInput): EditsInTheWay {
     for (const path of untrackedAt(input, at)) found.foreign.add(path);
   };
   for (const [node, target] of writeTargetsOf(replica, state, replica.dirtyNodes())) {
+    if (held?.has(node) === true) continue;
     const known = state.entryOf(node);
     const item = target ?? known;
     if (item === undefined || whyUnsafePath(item.path) !== null || isUnsynced(item)) continue;

@@ -50,6 +50,7 @@ import { FILES_PER_BATCH, MARKS_PER_WRITE, targetBatches, unmark } from './batch
 import { settingOf } from '../../repo/config/api.js';
 import { stepsThatFit } from './room.js';
 import { onePerHeldDisk } from '../scan/heldDisks.js';
+import type { HeldFiles } from './held.js';
 
 export interface MaterialiseResult {
   readonly written: number;
@@ -147,10 +148,14 @@ const ATTEMPTS = 3;
  * Makes the working directory match the view. Call it under the writer lock. The result is durable
  * when the promise resolves.
  */
-export async function materialise(input: WritePlanInput): Promise<MaterialiseResult> {
+export async function materialise(
+  input: WritePlanInput,
+  held?: HeldFiles,
+): Promise<MaterialiseResult> {
   const attempts: Outcome[] = [];
-  do attempts.push(await materialiseOnce(input));
+  do attempts.push(await materialiseOnce(input, held));
   while (attempts.length < ATTEMPTS && attempts.at(-1)!.overtaken.size > 0);
+  for (const { path, why } of held?.reasons ?? []) attempts.at(-1)!.faults.set(path, why);
   const result = resultOf(input, attempts);
   await saveUnwrittenRecord(input.replica.ports.storage, result.unwritten, result.waiting);
   return result;
@@ -205,16 +210,20 @@ export function withoutEarlierFailures(
   };
 }
 
-async function materialiseOnce(input: WritePlanInput): Promise<Outcome> {
+async function materialiseOnce(input: WritePlanInput, held?: HeldFiles): Promise<Outcome> {
   const { replica, state } = input;
   const dirty = replica.dirtyNodes();
   if (dirty.length === 0 && state.leftovers.size === 0) return emptyOutcome();
-  const write = (): Promise<Outcome> => writeNodes(input, dirty);
+  const write = (): Promise<Outcome> => writeNodes(input, dirty, held?.nodes);
   const changesRules = mayChangeRules(input, dirty, (entry) => isUpToDate(replica, entry));
   return changesRules ? keepingPrivate(input, write) : write();
 }
 
-async function writeNodes(input: WritePlanInput, dirty: readonly NodeId[]): Promise<Outcome> {
+async function writeNodes(
+  input: WritePlanInput,
+  dirty: readonly NodeId[],
+  held?: ReadonlySet<NodeId>,
+): Promise<Outcome> {
   const { replica, state } = input;
   const sent = await readStrongSentFiles(replica.ports.storage);
   const put = sentSuccessors(replica, state, sent).filter(
@@ -232,7 +241,7 @@ async function writeNodes(input: WritePlanInput, dirty: readonly NodeId[]): Prom
   const newFolders = new Set<string>();
   const isFree = (path: string): boolean =>
     newFolders.has(parentPath(path)) && !state.entries.has(path) && !mayFoldNames(input.dir.traits);
-  for (const targets of await targetBatches(input, dirty)) {
+  for (const targets of await targetBatches(input, dirty, held)) {
     const modes = new PrivacyUpdate(input);
     await modes.close(targets);
     const plan = (): WritePlan => makeWritePlan({ ...input, isFree }, targets, sent);

@@ -97,7 +97,7 @@ END
 }
 
 start_copies() {
-  sudo -u wn WN_HOME=/var/lib/wn-sync wn join - /srv/notes </home/ann/sync.ticket
+  sudo -u wn WN_HOME=/var/lib/wn-sync wn join - /srv/notes --config receive.conflicts=hold </home/ann/sync.ticket
   sudo -u wn WN_HOME=/var/lib/wn-worker wn join - /srv/jobs </home/ann/jobs.ticket
   systemctl enable --now wn-sync@srv-notes.timer wn-worker@srv-jobs
 }

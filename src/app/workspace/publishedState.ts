@@ -1,0 +1,128 @@
+/** Builds a published state again, and the next one if a conflict holds some of its files back. */
+import { WnError } from '../../core/errors.js';
+import type { LogId, NodeId } from '../../core/model/ids.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import type { FolderList } from '../../node/disk/publishedFolder.js';
+import { liveOpLocationsOnNode } from '../../repo/fold/api.js';
+import { includes } from '../../repo/history/api.js';
+import { OmittedFolders } from '../../repo/omittedFolders.js';
+import {
+  currentStateOf,
+  possiblyDifferingNodes,
+  stateAtFrontier,
+  type StateAtMoment,
+} from '../../repo/past/api.js';
+import type { Replica } from '../../repo/replica.js';
+import { nodesToHold, openDisputes, type DeliveredFiles } from '../../tree/hold/disputes.js';
+import { hashOfFiles, listStateFiles, type StateFile } from './publishedFiles.js';
+
+interface StoredMoment {
+  readonly frontier: readonly (readonly [LogId, number])[];
+  readonly strongIndex: number;
+}
+
+/** Worknodes that went on while others were held. Oldest first. */
+type LaterParts = readonly (StoredMoment & { readonly nodes: readonly NodeId[] })[];
+
+/** Enough to build a state again while the check refuses the newer ones. */
+export interface ShownState extends StoredMoment {
+  readonly link: string;
+  /** Of its files. */
+  readonly hash: string;
+  readonly later?: LaterParts | undefined;
+}
+
+export interface ChosenState {
+  readonly state: StateAtMoment;
+  readonly files: readonly StateFile[];
+  /** The hash of a tag, which then is in the folder's name. */
+  readonly id?: string | undefined;
+  readonly later?: LaterParts | undefined;
+}
+
+export function withFiles(replica: Replica, state: StateAtMoment): ChosenState {
+  return { state, files: listStateFiles(state, new OmittedFolders(replica)) };
+}
+
+/** Throws if a purge, a revocation or a restore has changed that part of the history. */
+export function formerState(replica: Replica, shown: ShownState): ChosenState {
+  const { later, hash } = shown;
+  const former = isInHistory(replica, shown) && withFiles(replica, stateOf(replica, shown, later));
+  if (former && hashOfFiles(former.files) === hash) return { ...former, later };
+  throw new WnError('not_found', 'the published state isn’t in the history any more');
+}
+
+/**
+ * The newest state, but with the held files as `shown` has them. `listed` are the files behind the
+ * link. Throws `conflict` if there is no such state, so that the link stays.
+ */
+export function undisputedState(
+  replica: Replica,
+  shown: ShownState | undefined,
+  listed: FolderList | null,
+): ChosenState {
+  const [now, disputes] = [currentStateOf(replica), openDisputes(replica)];
+  if (disputes[0] === undefined) return withFiles(replica, now);
+  const refusal = new WnError('conflict', `${disputes[0].path} has a conflict`, {
+    hint: `decide in a copy that may write: wn conflicts ${pathAsShellArgument(disputes[0].path)}`,
+  });
+  if (shown === undefined || !isInHistory(replica, shown)) throw refusal;
+  const held = nodesToHold(replica, disputes, publishedFilesOf(replica, shown));
+  if (held.size === 0) return withFiles(replica, now);
+  const changed = possiblyDifferingNodes(replica, stateOf(replica, shown), now);
+  const later = [
+    ...(shown.later ?? []).map((part) => ({
+      ...part,
+      nodes: part.nodes.filter((node) => held.has(node)),
+    })),
+    {
+      frontier: [...now.frontier],
+      strongIndex: now.strongIndex,
+      nodes: [...changed].filter((node) => !held.has(node) && node !== replica.root),
+    },
+  ].filter(({ nodes }) => nodes.length > 0);
+  const chosen = withFiles(replica, stateOf(replica, shown, later));
+  // After a kill, the link may be ahead of its record.
+  const isAsListed = ({ node, path, version }: StateFile): boolean =>
+    !held.has(node) || listed === null || listed.get(path)?.version === version;
+  if (!chosen.files.every(isAsListed)) throw refusal;
+  return { ...chosen, later };
+}
+
+function publishedFilesOf(replica: Replica, shown: ShownState): DeliveredFiles {
+  const { later = [] } = shown;
+  const state = stateOf(replica, shown, later);
+  const changed = possiblyDifferingNodes(replica, state, currentStateOf(replica));
+  const frontiers = new Map(
+    later.flatMap((part) => {
+      const frontier = new Map(part.frontier);
+      return part.nodes.map((node) => [node, frontier] as const);
+    }),
+  );
+  return {
+    pathOf(node) {
+      const entry = state.view.entryOf(node);
+      return entry?.node === node ? entry.path : null;
+    },
+    nodeAt: (path) => state.view.entry(path)?.node,
+    hasContentOf: (node) => !changed.has(node),
+    commitsLackedBy(node) {
+      const all = Array.from(liveOpLocationsOnNode(replica, node), ({ ref }) => ref);
+      return all.filter((ref) => !includes(frontiers.get(node) ?? state.frontier, ref));
+    },
+  };
+}
+
+function isInHistory({ history, strong }: Replica, shown: ShownState): boolean {
+  return [shown, ...(shown.later ?? [])].every(
+    ({ frontier, strongIndex }) =>
+      strongIndex <= strong.index &&
+      frontier.every(([log, seq]) => seq <= (history.log(log)?.folded ?? -1)),
+  );
+}
+
+function stateOf(replica: Replica, base: StoredMoment, parts: LaterParts = []): StateAtMoment {
+  const later = parts.map((part) => ({ ...part, frontier: new Map(part.frontier) }));
+  const moment = later.length > 0 ? { later } : {};
+  return stateAtFrontier(replica, new Map(base.frontier), base.strongIndex, moment);
+}

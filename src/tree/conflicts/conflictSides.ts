@@ -1,0 +1,83 @@
+/** Finds the writes that compete in a conflict, and the commits behind them. */
+import type { Stamp } from '../../core/model/hlc.js';
+import type { NodeId } from '../../core/model/ids.js';
+import type { TextOpId } from '../../crdt/text/op.js';
+import { commitOfStamp, type CommitRef } from '../../repo/history/api.js';
+import type { Replica } from '../../repo/replica.js';
+import type { Conflict } from './conflicts.js';
+import type { TextClash } from './textClashes.js';
+
+export interface ConflictSides<Write> {
+  /** The writes whose effect the files show. */
+  readonly shown: readonly Write[];
+  readonly hidden: readonly Write[];
+}
+
+export function sidesOfConflict(
+  { history, view }: Replica,
+  conflict: Conflict,
+): ConflictSides<Stamp> {
+  const stampsOf = (refs: readonly CommitRef[]): Stamp[] => refs.map((ref) => history.stampOf(ref));
+  const inText = (places: readonly TextClash[] = []): ConflictSides<Stamp> => ({
+    shown: stampsOf(places.map(({ clash }) => clash.keptBy)),
+    hidden: stampsOf(places.map(({ clash }) => clash.lostBy)),
+  });
+  const placing = (node: NodeId): Stamp[] => [view.record(node).placed?.at ?? []].flat();
+  const { touches, deletes } = view.record(conflict.node);
+  switch (conflict.kind) {
+    case 'field':
+    case 'type':
+    case 'body': {
+      const { at, losers } = conflict.field;
+      const { shown, hidden } = inText(conflict.places);
+      return { shown: [at, ...shown], hidden: [...losers.map((loser) => loser.at), ...hidden] };
+    }
+    case 'text':
+      return inText([conflict.place, ...(conflict.waiting ?? [])]);
+    case 'delete':
+      return { shown: stampsOf(history.newestOf(touches)), hidden: stampsOf(conflict.deletes) };
+    case 'edit':
+      return { shown: stampsOf(deletes), hidden: conflict.edits };
+    case 'name':
+      return {
+        shown: placing(conflict.node),
+        hidden: conflict.others.flatMap(({ node }) => placing(node)),
+      };
+    case 'move':
+      return { shown: placing(conflict.node), hidden: conflict.moves.map(({ at }) => at) };
+    case 'replace':
+      return { shown: stampsOf(conflict.edits), hidden: [] };
+    case 'late':
+      return { shown: stampsOf(conflict.changes), hidden: [] };
+  }
+}
+
+/** Leaves out the writes of the strong log, which are no commits. */
+export function commitsOfConflict(replica: Replica, conflict: Conflict): ConflictSides<CommitRef> {
+  const { shown, hidden } = sidesOfConflict(replica, conflict);
+  const commitsOf = (stamps: readonly Stamp[]): CommitRef[] =>
+    [...new Set(stamps)].flatMap((at) => commitOfStamp(replica.history, at) ?? []);
+  return { shown: commitsOf(shown), hidden: commitsOf(hidden) };
+}
+
+/**
+ * The edits that the version `heads` of a text is made of, and the version `others` isn't. The past
+ * of a commit can't tell, because its author may have edited an older version than the copy had.
+ */
+export function editsOnlyIn(
+  { view, fold }: Replica,
+  node: NodeId,
+  heads: readonly TextOpId[],
+  others: readonly TextOpId[],
+): readonly CommitRef[] {
+  const { document } = view.record(node);
+  const nameOf = ({ log, seq, index }: TextOpId): string => `${log}/${seq}/${index}`;
+  const [inHeads, inOthers] = [new Set(heads.map(nameOf)), new Set(others.map(nameOf))];
+  const edits: CommitRef[] = [];
+  for (const op of document === null ? [] : [...fold.documents.ops(node, document)].reverse()) {
+    const version = [inOthers, inHeads].find((ops) => ops.has(nameOf(op)));
+    for (const base of op.base) version?.add(nameOf(base));
+    if (version === inHeads && op.live) edits.push({ log: op.log, seq: op.seq });
+  }
+  return edits;
+}

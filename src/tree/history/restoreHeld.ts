@@ -1,0 +1,41 @@
+/** Keeps a restore of the newest version from bringing a disputed one into a copy that holds conflicts. */
+import { encodeText } from '../../core/text/textForm.js';
+import type { WriteOptions } from '../../core/ports.js';
+import type { FoldedState } from '../../repo/past/api.js';
+import type { ViewEntry } from '../../repo/view.js';
+import type { WorkCopy } from '../commit/workCopy.js';
+import type { SkippedPath } from '../paths/names.js';
+import { unpackBase } from '../snapshot/entry.js';
+import type { TreeState } from '../snapshot/state.js';
+import { textOfEntry } from '../text/editedBase.js';
+import { fileHash, renderNode } from '../text/renderFile.js';
+import { compareWithDisk } from '../write/onDisk.js';
+
+/**
+ * Null unless `past` has the version that a conflict holds back. Then this writes the text that the
+ * copy had instead, or returns the reason why the file stays.
+ */
+export function restoreHeldFile(
+  work: WorkCopy,
+  state: TreeState,
+  past: FoldedState,
+  { node, path }: ViewEntry,
+  options: () => WriteOptions,
+): readonly SkippedPath[] | null {
+  const { replica, dir } = work;
+  if (state.pathOf(node) === path && !replica.index.isOutdated(node)) return null;
+  if (replica.view.pathOf(node) !== path) return null;
+  const reason = work.heldFiles(state).reasonAt(path);
+  const hashIn = (folded: FoldedState): string | undefined => {
+    const shown = renderNode(folded, node, path);
+    return shown?.type === 'folder' ? '' : shown?.hash;
+  };
+  if (reason === undefined || hashIn(past) !== hashIn(replica)) return null;
+  const known = state.entryOf(node);
+  if (known?.path !== path || known.base === null) return [reason];
+  const bytes = encodeText(textOfEntry(replica, known) ?? '', unpackBase(known.base).form);
+  if (fileHash(bytes) !== known.hash) return [reason];
+  if (compareWithDisk(dir, known).is !== 'same')
+    dir.write(path, bytes, { executable: known.stamp?.executable === true, ...options() });
+  return [];
+}

@@ -1,0 +1,112 @@
+/**
+ * The files of the working directory that wait for a decision (`disputes.ts`). Nothing about them is
+ * stored: their worknodes stay marked as outdated, and the tree state has the versions on disk.
+ */
+import { memoize } from '../../core/collections.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { ATTRIBUTE } from '../../core/model/op.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { register } from '../../crdt/register.js';
+import { holdsConflicts } from '../../repo/config/api.js';
+import { liveOpLocationsOnNode, liveOpsExceptText, type NodeOp } from '../../repo/fold/api.js';
+import { commitKey, type CommitRef } from '../../repo/history/api.js';
+import type { Replica } from '../../repo/replica.js';
+import { editsOnlyIn } from '../conflicts/conflictSides.js';
+import { baseName, isBelowAnyFolder, parentPath } from '../paths/names.js';
+import { unpackBase, type TreeEntry } from '../snapshot/entry.js';
+import type { TreeState } from '../snapshot/state.js';
+import { textHeadsOf } from '../text/renderFile.js';
+import { isPrivacyUpToDate } from '../write/applyPrivacy.js';
+import { NOTHING_HELD, type HeldFiles } from '../write/held.js';
+import { fileHashOfBodyValue, isUpToDate } from '../write/upToDate.js';
+import { nodesOfChange, nodesToHold, openDisputes, type DeliveredFiles } from './disputes.js';
+
+/** `owner` has the settings. For a guest, that is the copy which hosts it. */
+export function findHeldFiles(
+  replica: Replica,
+  state: TreeState,
+  owner: Pick<Replica, 'config'> = replica,
+): HeldFiles {
+  if (!holdsConflicts(owner.config) || !replica.hasDirtyNodes()) return NOTHING_HELD;
+  const disputes = openDisputes(replica);
+  if (disputes.length === 0) return NOTHING_HELD;
+  const held = nodesToHold(replica, disputes, filesOnDisk(replica, state));
+  const all = Array.from(held, ([node, cause]) => {
+    const path = replica.view.pathOf(node) ?? state.pathOf(node) ?? '';
+    return { path, why: whyHeld(path, cause) };
+  });
+  const byPath = new Map(all.map((each) => [each.path, each]));
+  const paths = new Set(byPath.keys());
+  const disputed = new Set(disputes.flatMap(({ commits }) => commits.map(commitKey)));
+  const isOlder = (node: NodeId): boolean => {
+    const [first] = liveOpLocationsOnNode(replica, node);
+    return first !== undefined && !disputed.has(commitKey(first.ref));
+  };
+  const conflicted = disputes.flatMap(({ nodes }) => nodes).filter((node) => held.has(node));
+  return {
+    nodes: new Set(held.keys()),
+    reasonAt: (path) => byPath.get(path),
+    reasons: all.filter(({ path }) => !isBelowAnyFolder(path, paths)),
+    lacksOlderFiles: conflicted.some((node) => state.pathOf(node) === null && isOlder(node)),
+  };
+}
+
+function whyHeld(path: string, conflicted: string): string {
+  const why =
+    path === conflicted
+      ? 'it has a conflict, and receive.conflicts is hold'
+      : `its change waits for the conflict in ${conflicted}`;
+  return `${why}; decide in a copy that may write: wn conflicts ${pathAsShellArgument(conflicted)}`;
+}
+
+function filesOnDisk(replica: Replica, state: TreeState): DeliveredFiles {
+  const commits = new Map<string, CommitRef>();
+  const hasArrivedInPart = memoize(Infinity, (key: string): boolean => {
+    const ref = commits.get(key)!;
+    return [...nodesOfChange(replica, ref)].some((node) => {
+      const known = state.entryOf(node);
+      if (known?.type !== 'file') return false;
+      if (known.path === replica.view.pathOf(node) && isUpToDate(replica, known)) return true;
+      return !commitsAfter(replica, state, known).some((each) => commitKey(each) === key);
+    });
+  });
+  return {
+    pathOf: (node) => state.pathOf(node),
+    nodeAt: (path) => state.entries.get(path)?.node,
+    hasContentOf(node) {
+      const known = state.entryOf(node)!;
+      const hasMode = known.privacy === undefined || isPrivacyUpToDate(replica, known);
+      return hasMode && isUpToDate(replica, known);
+    },
+    commitsLackedBy(node) {
+      const known = state.entryOf(node);
+      if (known !== undefined) return commitsAfter(replica, state, known);
+      // A new copy lacks the first commit, too, which would hold nearly all files back.
+      if (state.entries.size === 0) return [];
+      const all = Array.from(liveOpLocationsOnNode(replica, node), ({ ref }) => ref);
+      for (const ref of all) commits.set(commitKey(ref), ref);
+      return all.filter((ref) => !hasArrivedInPart(commitKey(ref)));
+    },
+  };
+}
+
+/** The commits that have changed a worknode since the version that its entry records. */
+function commitsAfter(replica: Replica, state: TreeState, known: TreeEntry): readonly CommitRef[] {
+  const { node, path, base, hash } = known;
+  const heads = base === null ? null : unpackBase(base).heads;
+  const folder = parentPath(path) === '' ? replica.root : state.entries.get(parentPath(path))?.node;
+  const isOnDisk = ({ op, ref }: NodeOp): boolean => {
+    if (op.op === 'place') return op.name === baseName(path) && op.parent === folder;
+    if (heads !== null) return heads.some((head) => replica.history.inPast(ref, head));
+    if (op.op !== 'field' || op.path[0] !== ATTRIBUTE.body) return false;
+    return fileHashOfBodyValue(register.decode(op.arg, ref.log).value) === hash;
+  };
+  const ops = [...liveOpsExceptText(replica, node)];
+  // The folder has at least the commit that created the worknode.
+  const last = ops[Math.max(0, ops.findLastIndex(isOnDisk))];
+  const later = ops.filter(
+    ({ at, ref }) => at > last!.at && commitKey(ref) !== commitKey(last!.ref),
+  );
+  const edits = heads === null ? [] : editsOnlyIn(replica, node, textHeadsOf(replica, node), heads);
+  return [...later.map(({ ref }) => ref), ...edits];
+}

@@ -1,0 +1,20 @@
+/** The files that stay as they are until a conflict is decided. `../hold/heldFiles.ts` finds them. */
+import type { NodeId } from '../../core/model/ids.js';
+import type { SkippedPath } from '../paths/names.js';
+
+export interface HeldFiles {
+  readonly nodes: ReadonlySet<NodeId>;
+  /** Takes the path after the incoming changes, or for a deleted file the one on disk. */
+  readonly reasonAt: (path: string) => SkippedPath | undefined;
+  /** A folder stands for its contents. */
+  readonly reasons: readonly SkippedPath[];
+  /** True if a file from before the dispute is missing, as in a copy that was made during it. */
+  readonly lacksOlderFiles: boolean;
+}
+
+export const NOTHING_HELD: HeldFiles = {
+  nodes: new Set(),
+  reasonAt: () => undefined,
+  reasons: [],
+  lacksOlderFiles: false,
+};
