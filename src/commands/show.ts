@@ -5,6 +5,8 @@ import { styleFor } from '../cli/output.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { tagPlaceNamed, type Revision } from '../app/results/revision.js';
 import { worknodeResult, type WorknodeResult } from '../app/results/worknode.js';
+import { disputedReadText } from '../app/results/openConflicts.js';
+import { warnEvenIfQuiet } from '../app/workspace/context.js';
 import { timeoutFlag } from '../cli/options/groupFlags.js';
 import { ConsensusClient } from '../app/group/client.js';
 import { receiptOf } from '../app/strong/makeReceipt.js';
@@ -182,11 +184,11 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
       const read = isVersion
         ? { ...how, path, at: rev || 'HEAD' }
         : { ...how, path: pathFromTop(what), at: flags.at ?? null };
-      if (!flags.raw) {
-        const shown = await access.show(read);
-        if (!isVersion || context.json || context.stdout.isTty || shown.type === 'folder')
-          return shown;
-      }
+      // A job has no `wn status` that would name the conflict.
+      const shown = await access.show(read);
+      if (shown.conflict) await warnEvenIfQuiet(context, disputedReadText(shown.path));
+      const isText = isVersion && !context.json && !context.stdout.isTty && shown.type !== 'folder';
+      if (!flags.raw && !isText) return shown;
       await access.readFile(read, (piece) => context.stdout.write(piece));
       return undefined;
     });

@@ -6,31 +6,38 @@ import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { listConflicts } from '../../tree/conflicts/conflicts.js';
+import { conflictsInProgramFiles } from '../../tree/conflicts/programConflicts.js';
 import { unwrittenPaths } from '../../tree/write/upToDate.js';
 import type { ConsensusClient } from '../group/client.js';
 import { claimOn } from '../group/requests/claimsHere.js';
+import { openConflictsText } from '../results/openConflicts.js';
+import { warnEvenIfQuiet } from '../workspace/context.js';
+import { findConflictHidingWork } from './hiddenByConflict.js';
 import { hiddenWorkError, HOLDERS_WORK } from './hiddenWork.js';
 import { HoldersWork } from './holdersWork.js';
 import { skipTask } from './skippedTasks.js';
 
 /**
  * Throws `conflict` or `failed`. An uncommitted edit is an obstacle only if a holder has changed that
- * file elsewhere since this copy's last command.
+ * file elsewhere since this copy's last command. Warns of conflicts that are no obstacle.
  */
 export async function checkHoldersFiles(
   group: ConsensusClient,
   node: NodeId,
   uncommitted: readonly string[],
 ): Promise<void> {
-  const { repository } = group;
+  const { context, repository } = group;
   const { replica } = repository;
   const lastRun = replica.note(`last run ${node}`);
   const fault = await findFault(group, node, lastRun.number() ?? 0, uncommitted);
-  if (fault === null)
-    return group.write(() => Promise.resolve(lastRun.write(claimOn(replica, node)?.entry ?? 0)));
-  // Otherwise a loop over `--next` would meet the same task again and again.
-  await skipTask(repository, node);
-  throw fault;
+  if (fault !== null) {
+    // Otherwise a loop over `--next` would meet the same task again and again.
+    await skipTask(repository, node);
+    throw fault;
+  }
+  await group.write(() => Promise.resolve(lastRun.write(claimOn(replica, node)?.entry ?? 0)));
+  const open = conflictsInProgramFiles(replica);
+  if (open.length > 0) await warnEvenIfQuiet(context, `wn: ${openConflictsText(repository, open)}`);
 }
 
 async function findFault(
@@ -44,14 +51,17 @@ async function findFault(
   const conflicts = listConflicts(replica);
   const unwritten = unwrittenPaths(replica, state, work.dir).filter((at) => state.entries.has(at));
   if (uncommitted.length + conflicts.length + unwritten.length === 0) return null;
-  const holders = new HoldersWork(replica, await group.ledger(), claimed, lastRun);
+  const ledger = await group.ledger();
+  const holders = new HoldersWork(replica, ledger, claimed, lastRun);
   const isOthersWork = (path: string): boolean => {
     const node = (state.entries.get(path) ?? replica.view.entry(path))?.node;
     return node !== undefined && holders.hasChangedElsewhere(node, path);
   };
   const edited = uncommitted.filter(isOthersWork);
   if (edited.length > 0) return hiddenWorkError(group.repository, edited, 'the command wasn’t run');
-  const conflict = conflicts.find((each) => holders.isSideOf(each));
+  const conflict =
+    conflicts.find((each) => holders.isSideOf(each)) ??
+    findConflictHidingWork(replica, ledger, claimed, conflicts);
   if (conflict !== undefined) {
     const argument = pathAsShellArgument(group.repository.pathFromCurrentFolder(conflict.path));
     return new WnError('conflict', `a conflict in ${conflict.path} may hide ${HOLDERS_WORK}`, {

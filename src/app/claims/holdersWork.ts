@@ -14,7 +14,7 @@ import { commitKey, commitOfStamp, commitsOfChange } from '../../repo/history/ap
 import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Conflict } from '../../tree/conflicts/conflicts.js';
-import type { TextClash } from '../../tree/conflicts/textClashes.js';
+import { sidesOfConflict } from '../../tree/conflicts/conflictSides.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { hasExpired } from '../group/events.js';
@@ -109,7 +109,7 @@ export class HoldersWork {
 }
 
 /** The claims on a worknode that have ended, from the entry `first` on. */
-function holdsFrom(ledger: Ledger, node: NodeId, first: number): readonly Hold[] {
+export function holdsFrom(ledger: Ledger, node: NodeId, first: number): readonly Hold[] {
   const ended: Hold[] = [];
   let open: Omit<Hold, 'end' | 'to'> | null = null;
   for (const { index: entry, author, hlc, outcome } of ledger.effects(Math.max(0, first - 1))) {
@@ -125,27 +125,8 @@ function holdsFrom(ledger: Ledger, node: NodeId, first: number): readonly Hold[]
 }
 
 /** The writes that compete for a file's content. A conflict of names or places has none. */
-function sidesOf({ history }: Replica, conflict: Conflict): readonly Stamp[] {
-  const stampsOf = (refs: readonly CommitRef[]): Stamp[] => refs.map((ref) => history.stampOf(ref));
-  const authorsOf = (places: readonly TextClash[] = []): Stamp[] =>
-    stampsOf(places.flatMap(({ clash }) => [clash.keptBy, clash.lostBy]));
-  switch (conflict.kind) {
-    case 'field':
-    case 'type':
-    case 'body': {
-      const { field, places } = conflict;
-      return [field.at, ...field.losers.map(({ at }) => at), ...authorsOf(places)];
-    }
-    case 'text':
-      return authorsOf([conflict.place, ...(conflict.waiting ?? [])]);
-    case 'delete':
-      return stampsOf(conflict.deletes);
-    case 'late':
-      return stampsOf(conflict.changes);
-    case 'edit':
-    case 'name':
-    case 'move':
-    case 'replace':
-      return [];
-  }
+function sidesOf(replica: Replica, conflict: Conflict): readonly Stamp[] {
+  if (['edit', 'name', 'move', 'replace'].includes(conflict.kind)) return [];
+  const { shown, hidden } = sidesOfConflict(replica, conflict);
+  return conflict.kind === 'delete' ? hidden : [...shown, ...hidden];
 }

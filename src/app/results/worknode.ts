@@ -63,7 +63,10 @@ export function worknodeResult(
   const path = shownAt ?? lastKnownPath(view, node);
   const record = view.record(node);
   const type = view.typeOf(node);
-  const isContested = view === replica.view ? hasConflict(replica, node) : record.conflict;
+  const isContested =
+    view === replica.view
+      ? hasConflict(replica, node)
+      : record.conflict || folded.fold.documents.clashes(node).length > 0;
   const by = (at: Stamp): Authorship =>
     authorship(replica, at, strongAuthor(record.strong, at) ?? undefined);
   return {

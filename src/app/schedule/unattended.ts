@@ -12,6 +12,7 @@ import { interruptedError } from '../workspace/failure.js';
 import { findRepository } from '../workspace/location.js';
 import { resultOf, ResultWithExitCode } from '../workspace/outcome.js';
 import { checkScheduledFolder } from './goneFolder.js';
+import { remindOfConflicts } from './remindOfConflicts.js';
 import { showConflicts, showProblemsOfRun, type RunProblem } from './scheduledTrouble.js';
 import { createDiskPorts, openRepositoryToHeal } from '../workspace/repository.js';
 import { timeAgoText } from '../results/counted.js';
@@ -108,6 +109,7 @@ async function syncAndShowTrouble(
   const result = resultOf(ending);
   const synced = result instanceof WnError ? (result.result as SyncResult | undefined) : result;
   await warnOfNewConflicts(context, synced?.conflicted);
+  await remindOfConflicts(context, repository, synced?.conflicted).catch(rethrowIfBug);
   const found = await showProblemsOfRun(context, repository, result).catch(rethrowIfBug);
   const problems = found instanceof WnError ? null : found;
   const hasNewConflicts = newConflicts > 0;
