@@ -92,9 +92,10 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'Any other value replaces them; for a name conflict, it is the new name. For a ' +
     'field, ours and both are values, too, and so are kept and lost if one of the versions or ' +
     'wn.yaml has that value. With --literal, every word is a value. The conflict is then gone on every device.\n\n' +
-    'While a file of code or settings has a conflict, it is one author’s whole version. The other ' +
-    'changes are listed as waiting, and go into the file when --resolve decides its last conflict. ' +
-    'If you edit the conflict instead, they stay listed: lost takes them, and kept drops them.\n\n' +
+    'While a file of code or settings has a conflict, it is the one author’s whole version that ' +
+    'lacks the fewest changed lines. The other changes are listed as waiting, and go into the file when --resolve decides its last conflict. ' +
+    'If you edit the conflict instead, they stay listed: lost takes them, and kept drops them. ' +
+    'mine takes only those of this device, and theirs only the others.\n\n' +
     'With --mergetool, each file with conflicts opens in the tool that Git’s merge.tool names, and ' +
     'wn commits what you save. LOCAL is mine, and REMOTE is theirs. If the tool fails, saves ' +
     'nothing or leaves conflict markers, the file stays as it is.\n\n' +

@@ -33,10 +33,10 @@ describe('merge attributes', () => {
     assertWhole(files, ['c/x', 'd/x', 'd/in/x'], ['a/x', 'b/x', 'c/in/x']);
   });
 
-  it('make a log of a file with merge=union', () => {
+  it('make a union of a file with merge=union', () => {
     const read = () => Buffer.from('*.sh merge=union\nrun.sh merge\n');
     assert.deepEqual(['a.sh', 'run.sh'].map(mergeByGitAttributes({ read, stat })), [
-      'log',
+      'union',
       undefined,
     ]);
   });

@@ -1,8 +1,10 @@
 /** Three authors change files for programs at random. No conflict leaves half of a change, or loses one. */
 import assert from 'node:assert/strict';
 import { conflictResult } from '../../src/app/results/conflict.js';
+import { isWaitingChange } from '../../src/crdt/text/clashes.js';
 import { listConflicts } from '../../src/tree/conflicts/conflicts.js';
-import { resolveConflicts } from '../../src/tree/conflicts/resolve.js';
+import { resolveConflicts, type ResolveRequest } from '../../src/tree/conflicts/resolve.js';
+import { redo, undo } from '../../src/tree/history/undo.js';
 import { Seeded } from '../sim/random.js';
 import { checkFromScratch, settle } from '../simulation/agreement.js';
 import type { Device } from '../simulation/device.js';
@@ -41,11 +43,13 @@ class Authors {
   /** The words that no author has overwritten. */
   readonly alive = new Set<string>();
   readonly saved = new Set<string>();
+  readonly lastTexts = new Map<Device, string>();
   private count = 0;
 
   constructor(private readonly random: Seeded) {}
 
-  edit({ files }: Device, { path, line }: Format): void {
+  edit(device: Device, { path, line }: Format): void {
+    const { files } = device;
     let text = files.text(path)!;
     for (let left = this.random.int(1, 2); left > 0; left--) {
       const key = `k${this.random.int(0, 11)}k`;
@@ -61,6 +65,7 @@ class Authors {
       this.alive.add(word);
     }
     this.saved.add(text);
+    this.lastTexts.set(device, text);
     files.overwrite(path, text);
   }
 
@@ -115,8 +120,12 @@ describe('files for programs, changed at random', () => {
         assert.deepEqual(listConflicts(replica), listConflicts(world.first.replica));
       await checkFromScratch(world.first);
       const { work } = random.pick(world.devices);
-      const choice = { take: random.pick(['mine', 'theirs', 'lost'] as const) };
-      await resolveConflicts(work, { path: '', matches: () => true, choice }, work);
+      const decide = (take: 'mine' | 'theirs' | 'lost', matches: ResolveRequest['matches']) =>
+        listConflicts(work.replica).some(matches) &&
+        resolveConflicts(work, { path: '', matches, choice: { take } }, work);
+      // For a change that only waits, `mine` or `theirs` would drop it.
+      await decide('lost', (each) => each.kind === 'text' && isWaitingChange(each.place.clash));
+      await decide(random.pick(['mine', 'theirs', 'lost'] as const), () => true);
       await settle(world);
       assert.deepEqual(listConflicts(world.first.replica), []);
       for (const [at, { format, authors }] of files.entries()) {
@@ -129,5 +138,65 @@ describe('files for programs, changed at random', () => {
         if (format.path.endsWith('.json')) JSON.parse(text);
       }
     });
+  }
+});
+
+describe('files in which three authors have made conflicts', () => {
+  const NOTE: Format = { path: 'note.md', line: (key, value) => `- ${key}: ${value}.\n` };
+
+  function stateOf({ files, replica }: Device, path: string) {
+    const items = listConflicts(replica, [path]).map((each) => conflictResult(replica, each));
+    return { text: files.text(path)!, items };
+  }
+
+  for (const seed of firstSeeds([1, 2])) {
+    for (const format of [...FORMATS, NOTE]) {
+      const { path, line, frame = String } = format;
+      it(`keep them through an undo and a restore of ${path} (seed ${seed})`, async () => {
+        const random = new Seeded(seed * 100 + path.length);
+        const [world, authors] = [await World.begin(seed, 3), new Authors(random)];
+        const start = frame(Array.from({ length: 12 }, (_, at) => line(`k${at}k`, 'old')).join(''));
+        world.first.files.save(path, start);
+        await settle(world);
+        while (stateOf(world.first, path).items.length === 0) {
+          for (const device of world.devices) {
+            world.passTime();
+            for (let left = random.int(1, 3); left > 0; left--) authors.edit(device, format);
+            await device.work.commit({ message: null });
+          }
+          await settle(world);
+        }
+        const device = random.pick(world.devices);
+        const { work } = device;
+        const open = stateOf(device, path);
+        const choice = { take: random.pick(['mine', 'theirs', 'kept', 'lost'] as const) };
+        await resolveConflicts(work, { path, matches: () => true, choice }, work);
+        const decided = stateOf(device, path);
+        await undo(work, null);
+        assert.deepEqual(stateOf(device, path), open, 'the undo of a decision');
+        await redo(work);
+        assert.deepEqual(stateOf(device, path), decided, 'its redo');
+        await undo(work, null);
+        await settle(world);
+        await checkFromScratch(world.first);
+
+        const hidden = wordsIn(JSON.stringify(open.items)).filter((w) => !open.text.includes(w));
+        const assertHas = (words: readonly string[], after: string): void => {
+          const now = JSON.stringify(stateOf(device, path));
+          for (const word of words) assert.ok(now.includes(word), `${after} has lost ${word}`);
+        };
+        device.files.overwrite(path, start);
+        await work.commit({ message: null, restored: { paths: new Set([path]), deleted: [] } });
+        assertHas(hidden, 'the restore');
+        await undo(work, null);
+        assertHas(hidden, 'the undo of the restore');
+        const { undone } = await undo(work, null);
+        const own = wordsIn(authors.lastTexts.get(device)!);
+        assertHas(
+          hidden.filter((word) => !own.includes(word)),
+          `the undo of ${undone}`,
+        );
+      });
+    }
   }
 });

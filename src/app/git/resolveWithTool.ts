@@ -227,7 +227,7 @@ async function commitMerged(
   const edit = await committer.commit({
     message: FILE_MESSAGES.resolve(path, 'merge tool'),
     under: [path],
-    restored: { paths: new Set([path]), deleted: [] },
+    restored: { paths: new Set([path]), deleted: [], isDecision: true },
   });
   const [refused] = edit.refused;
   if (refused !== undefined) return { why: `your result is in the file, but ${refused.why}` };

@@ -3,6 +3,8 @@ import { utf8 } from '../../core/bytes.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import type { Stamp } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
+import { isNote } from '../../crdt/merge/cautious/fileKinds.js';
+import type { Clash } from '../../crdt/merge/common/merged.js';
 import { isWaitingChange } from '../../crdt/text/clashes.js';
 import type { Value } from '../../crdt/value.js';
 import { commitOfStamp } from '../../repo/history/api.js';
@@ -71,6 +73,11 @@ export interface TextConflictLocation {
   readonly before: string | null;
   readonly after: string | null;
   readonly keptBy: Omit<LosingValue, 'value'>;
+  /** In code, settings and data: the rest of its line, if the conflict covers only a part. */
+  readonly lead?: string;
+  readonly tail?: string;
+  /** True if the file has a third author's lines here, so that the version for `kept` waits, too. */
+  readonly keptWaits?: true;
 }
 
 /** The field's name as `--field` takes it. */
@@ -105,18 +112,24 @@ function waitingOf(
 /** A change within a line shows with this many characters of the line on each side. */
 const CONTEXT_CHARS = 60;
 
-function waitingResult(replica: Replica, text: string, change: TextClash): WaitingChangeResult {
-  const {
-    range: [start, end],
-    lost,
-    lostBy,
-  } = change.clash;
+function restOfLine(text: string, [start, end]: Clash['range']): { lead: string; tail: string } {
   const lead = text
     .slice(Math.max(0, start - CONTEXT_CHARS), start)
     .split('\n')
     .at(-1)!;
   const isInLine = end > 0 && text[end - 1] !== '\n';
   const tail = isInLine ? text.slice(end, end + CONTEXT_CHARS).split('\n')[0]! : '';
+  return { lead: lead.toWellFormed(), tail: tail.toWellFormed() };
+}
+
+/** A version of a conflict, in its whole line. */
+export function inItsLine(place: TextConflictLocation | undefined, value: unknown): unknown {
+  return typeof value === 'string' ? (place?.lead ?? '') + value + (place?.tail ?? '') : value;
+}
+
+function waitingResult(replica: Replica, text: string, change: TextClash): WaitingChangeResult {
+  const { range, lost, lostBy } = change.clash;
+  const { lead, tail } = restOfLine(text, range);
   const [shown, value] = [change.shown, lost].map((piece) => (lead + piece + tail).toWellFormed());
   const author = lostSide(replica, null, replica.history.stampOf(lostBy));
   return { ...author, line: change.line, shown: shown!, value: value! };
@@ -159,18 +172,24 @@ function sides(replica: Replica, conflict: Conflict): Sides {
       return { kept: show(value), mine: chosen('mine'), theirs: chosen('theirs'), lost };
     }
     case 'text': {
-      const { clash, shown: kept, line, before, after } = conflict.place;
-      const { value: _, ...keptBy } = lostSide(
-        replica,
-        kept,
-        replica.history.stampOf(clash.keptBy),
-      );
+      const { clash, shown: kept, shownBy, line, before, after } = conflict.place;
+      const text = isNote(conflict.path) ? '' : view.text(conflict.node);
+      const { lead, tail } = restOfLine(text, clash.range);
+      const { value: _, ...keptBy } = lostSide(replica, kept, replica.history.stampOf(shownBy));
       return {
         kept,
         mine: chosenClashText(replica, conflict.node, conflict.place, 'mine'),
         theirs: chosenClashText(replica, conflict.node, conflict.place, 'theirs'),
         lost: [lostSide(replica, clash.lost, replica.history.stampOf(clash.lostBy))],
-        place: { line, before, after, keptBy },
+        place: {
+          line,
+          before,
+          after,
+          keptBy,
+          ...(lead !== '' && { lead }),
+          ...(tail !== '' && { tail }),
+          ...(shownBy.log !== clash.keptBy.log && { keptWaits: true }),
+        },
       };
     }
     case 'delete': {

@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { isDataFile } from '../../crdt/merge/data/mergeData.js';
 import { deviceNameOrShortKey, shortTime } from '../results/authorship.js';
-import type { ConflictResult, LosingValue } from '../results/conflict.js';
+import { inItsLine, type ConflictResult, type LosingValue } from '../results/conflict.js';
 import { countWithNoun } from '../results/counted.js';
 import { sideOf, type ConflictNote } from './conflictNotes.js';
 import type { OpenQuestion } from './questions.js';
@@ -172,12 +172,15 @@ function describe(conflict: ConflictResult): Description {
       if (conflict.isWaiting) return describeWaiting(conflict);
       const other = conflict[sideOf(conflict, false)];
       const taken = lost.find(({ value }) => isDeepStrictEqual(value, other)) ?? lost[0];
+      const keep = waiting.length > 0 ? 'Keep this version' : 'Keep the file as it is';
       const canJoin = place !== undefined && !isDataFile(path);
       return {
         paragraphs: [
-          ...(place?.before?.trim() ? ['It comes after:', block(place.before)] : []),
+          ...(place?.before?.trim() && !place.lead?.trim()
+            ? ['It comes after:', block(place.before)]
+            : []),
           `The file has this version${place === undefined ? '' : `, by ${author(place.keptBy)}`}:`,
-          block(kept),
+          block(inItsLine(place, kept)),
           ...lostVersions(conflict),
           ...waiting.flatMap((change) => [
             `A change by ${author(change)} waits until you have decided this file’s conflicts. At line ${change.line}, it replaces:`,
@@ -187,7 +190,7 @@ function describe(conflict: ConflictResult): Description {
           ]),
         ],
         choices: {
-          keep: waiting.length > 0 ? 'Keep this version' : 'Keep the file as it is',
+          keep: place?.keptWaits ? 'Take the change that waits at this place' : keep,
           other: `Take the version by ${taken === undefined ? 'the other device' : author(taken)}`,
           ...(canJoin && { both: 'Keep both' }),
           ...(kind === 'body' && { both: 'Keep both, as two files' }),
@@ -197,13 +200,13 @@ function describe(conflict: ConflictResult): Description {
   }
 }
 
-function describeWaiting({ kept, lost }: ConflictResult): Description {
+function describeWaiting({ kept, lost, place }: ConflictResult): Description {
   return {
     paragraphs: lost.flatMap((side) => [
       `A change by ${author(side)} has waited since this file had a conflict. It replaces:`,
-      block(kept),
+      block(inItsLine(place, kept)),
       'by:',
-      block(side.value),
+      block(inItsLine(place, side.value)),
     ]),
     choices: { keep: 'Drop the change', other: 'Put it into the file' },
   };
@@ -219,13 +222,17 @@ function describeTypedOver(conflict: ConflictResult): Description {
   };
 }
 
-function lostVersions({ kind, path, lost }: ConflictResult): readonly string[] {
+function lostVersions({ kind, path, lost, place }: ConflictResult): readonly string[] {
   return lost.flatMap((side) => {
     const isWholeFile = kind === 'body' && side.commit !== null && typeof side.value !== 'string';
     const command = `wn show ${pathAsShellArgument(path)} --at ${side.commit?.slice(0, 10)} --raw`;
     return [
       `The other version, by ${author(side)}:`,
-      block(isWholeFile ? `${valueText(side.value)}; to get them: ${command}` : side.value),
+      block(
+        isWholeFile
+          ? `${valueText(side.value)}; to get them: ${command}`
+          : inItsLine(place, side.value),
+      ),
     ];
   });
 }

@@ -1,6 +1,6 @@
 /** Shows a conflict on a plain screen: its versions, and the command that chooses each. */
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
-import type { ConflictResult, LosingValue } from '../../app/results/conflict.js';
+import { inItsLine, type ConflictResult, type LosingValue } from '../../app/results/conflict.js';
 import { sizeText } from '../../app/results/inWords.js';
 import { sideOf } from '../../app/trouble/conflictNotes.js';
 import { placeText } from '../../app/trouble/conflictsText.js';
@@ -63,9 +63,10 @@ export function renderConflictVersions(conflict: ConflictResult, out: TextOutput
   };
   const renderVersion = (title: string, author: Author | undefined, value: unknown): void => {
     out.prose`  ${style.yellow(title)}${author ? `, by ${authorText(author, style)}` : ''}:`;
-    around(place?.before);
-    for (const line of valueText(value).split(/\r?\n/)) out.line`  > ${lineOfFile(line)}`;
-    around(place?.after);
+    if (!place?.lead?.trim()) around(place?.before);
+    for (const line of valueText(inItsLine(place, value)).split(/\r?\n/))
+      out.line`  > ${lineOfFile(line)}`;
+    if (!place?.tail?.trim()) around(place?.after);
   };
   renderVersion('In the file', place?.keptBy, kept);
   for (const side of lost) {
@@ -89,14 +90,15 @@ export function renderConflictChoices(
         ? ` --field ${shellQuoteIfNeeded(field)}`
         : '';
   const command = `wn conflicts ${pathAsShellArgument(out.style.path(path))}${only} --resolve`;
-  const { keep = 'To keep the first', other = 'To take the other' } = WITHOUT_VERSIONS[kind] ?? {};
+  const first = place?.keptWaits ? 'To take the change that waits here' : 'To keep the first';
+  const { keep = first, other = 'To take the other' } = WITHOUT_VERSIONS[kind] ?? {};
   const isAlsoDecided = (each: ConflictResult): boolean =>
     each !== conflict && matchesPathFilter(each.path, [path]);
   if (only === '' && listed.some(isAlsoDecided))
     out.line('  These commands also decide the other conflicts at this path.');
   if (isWaiting) {
     out.nextStep('  To drop the change', `${command} kept`);
-    return out.nextStep('  To take it', `${command} theirs`);
+    return out.nextStep('  To take it', `${command} lost`);
   }
   out.nextStep(`  ${keep}`, `${command} ${sideOf(conflict, true)}`);
   out.nextStep(`  ${other}`, `${command} ${sideOf(conflict, false)}`);

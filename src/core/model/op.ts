@@ -26,7 +26,7 @@ import {
   type Decoded,
 } from '../encoding/codec.js';
 import { fromHex, cachedFromHex, cachedToHex, toHex } from '../bytes.js';
-import { WnError } from '../errors.js';
+import { orNull, WnError } from '../errors.js';
 import { stamp, stampLog, stampTime, type Stamp } from './hlc.js';
 import type { LogId, NodeId } from './ids.js';
 import { FIELD_PATH_PARTS_MAX, NAME_BYTES_MAX } from '../limits.js';
@@ -92,25 +92,42 @@ export const MERGE_RULES = {
   cautious: 5,
   /** Code and settings with a conflict show one author's version, and appended lines all stay. */
   whole: 6,
+  /** That version is the one that makes the fewest lines wait, and only a decision closes a conflict. */
+  fewest: 7,
 } as const;
 
 /** The rules that this program's edits name. */
-export const NEWEST_MERGE_RULES = MERGE_RULES.whole;
+export const NEWEST_MERGE_RULES = MERGE_RULES.fewest;
 
 /** Whether a decision settles the conflicts that its runs touch, or all of the file. */
 export type ResolvedConflicts = 'some' | 'all';
 const RESOLVED: readonly (ResolvedConflicts | undefined)[] = [undefined, 'some', 'all'];
+const RESTORE_SCOPE = 3;
 
 /** One run inserts text, or deletes `count` code points, at a position in code points. */
 export type TextRun = readonly [pos: number, text: string] | readonly [pos: number, count: number];
 
-/** The last op on a document in commit `seq` of `log`. A null log is the op's own. */
-const BASE = record('base', {
-  log: { encode: (log: LogId | null) => (log === null ? 0 : fromHex(log)), decode: asLogRef },
-  seq: uint('seq of a base'),
-});
+/** A null log is the op's own. */
+const LOG_REF: Codec<LogId | null> = {
+  encode: (log) => (log === null ? 0 : fromHex(log)),
+  decode: asLogRef,
+};
+
+/** The last op on a document in commit `seq` of `log`. */
+const BASE = record('base', { log: LOG_REF, seq: uint('seq of a base') });
 export type BaseRef = Decoded<typeof BASE>;
 const BASES = list('base', BASE);
+
+/** A text op that an undo takes back: its commit, and its index in there. */
+const UNDONE_OP = record('undone op', {
+  log: LOG_REF,
+  seq: uint('seq of an undone op'),
+  index: uint('index of an undone op'),
+});
+export type UndoneOpRef = Decoded<typeof UNDONE_OP>;
+const UNDONE_OPS = list('undone ops', UNDONE_OP);
+/** Readers ignore further ops, because each costs them a comparison of two texts. */
+export const UNDONE_OPS_MAX = 64;
 
 /** The last commit of a log that stays valid after a revocation. */
 const CUT_ENTRY = record('entry of a cut', {
@@ -154,31 +171,52 @@ interface TextOp {
   readonly byLines?: boolean;
   /** Stored with `rules`: the op is a decision, which alone may drop a change that waits. */
   readonly resolves?: ResolvedConflicts;
+  /** Stored with `isLog`: the file has `merge=union`, so equal additions at one place are one. */
+  readonly isUnion?: boolean;
+  /** Stored with `rules`: the op restores an earlier text, which decides no conflict. */
+  readonly isRestore?: boolean;
+  /**
+   * Stored with `rules`: the op is an undo, which decides no conflict either. These are the undone
+   * ops that had a part in conflicts, newest first.
+   */
+  readonly undoes?: readonly UndoneOpRef[];
 }
 
-type TextMark = Pick<TextOp, 'rules' | 'ending' | 'isLog' | 'byLines' | 'resolves'>;
+export type TextMark = Omit<TextOp, 'op' | 'node' | 'base' | 'runs' | 'tombstones' | 'instead'>;
 
-function encodeMark({ rules, ending, isLog, byLines, resolves }: TextMark): Canonical {
+function encodeMark(mark: TextMark): Canonical {
+  const { rules, ending, isLog, byLines, isUnion } = mark;
   if (rules === undefined) return false;
   const mode = byLines === true ? 'lines' : isLog === true;
-  if (resolves !== undefined) return [rules, ending ?? null, mode, RESOLVED.indexOf(resolves)];
+  const scope = encodeScope(mark);
+  if (isUnion === true) return [rules, ending ?? null, mode, scope, true];
+  if (scope !== 0) return [rules, ending ?? null, mode, scope];
   if (mode !== false) return [rules, ending ?? null, mode];
   return ending === undefined ? rules : [rules, ending];
+}
+
+function encodeScope({ resolves, isRestore, undoes }: TextMark): Canonical {
+  if (undoes !== undefined) return UNDONE_OPS.encode(undoes);
+  return isRestore === true ? RESTORE_SCOPE : RESOLVED.indexOf(resolves);
 }
 
 /** Never throws, because older programs accept any value here. */
 function decodeMark(value: Canonical | undefined): TextMark {
   const parts = Array.isArray(value) ? (value as readonly Canonical[]) : [value];
-  const [rules, ending, mode, resolved] = parts;
+  const [rules, ending, mode, scope, union] = parts;
   if (typeof rules !== 'number' || rules <= MERGE_RULES.units) return {};
   const mark = typeof ending === 'string' ? { rules, ending } : { rules };
   if (mode === undefined) return mark;
-  const resolves = typeof resolved === 'number' ? RESOLVED[resolved] : undefined;
+  const resolves = typeof scope === 'number' ? RESOLVED[scope] : undefined;
+  const undoes = Array.isArray(scope) ? orNull(() => UNDONE_OPS.decode(scope)) : null;
   return {
     ...mark,
     ...(mode === true && { isLog: true }),
     ...(mode === 'lines' && { byLines: true }),
     ...(resolves !== undefined && { resolves }),
+    ...(union === true && { isUnion: true }),
+    ...(scope === RESTORE_SCOPE && { isRestore: true }),
+    ...(undoes !== null && { undoes }),
   };
 }
 

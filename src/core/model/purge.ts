@@ -162,7 +162,8 @@ function erasedOp(op: Op, keepsFieldNames: boolean): Op {
       return { ...op, name: PURGED_NAME };
     case 'text': {
       // Programs that know only the number of a mark must compute the same stand-in.
-      const { ending: _ending, isLog: _isLog, byLines: _lines, resolves: _resolves, ...rest } = op;
+      const { ending: _ending, isLog: _isLog, byLines: _lines, resolves: _resolves, ...more } = op;
+      const { isUnion: _isUnion, isRestore: _isRestore, undoes: _undoes, ...rest } = more;
       return { ...rest, runs: [] };
     }
     case 'field': {

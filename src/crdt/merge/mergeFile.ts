@@ -1,13 +1,19 @@
 /** Chooses how two versions of a text file merge: by the rules of their mark, and the kind of file. */
 import { MERGE_RULES, NEWEST_MERGE_RULES } from '../../core/model/op.js';
 import { alignRecords } from './cautious/alignRecords.js';
+import type { ConflictWidth } from './cautious/conflictingRegions.js';
 import { holdsRecords, isNote, listFormatOf } from './cautious/fileKinds.js';
 import { withNamesakesAsConflicts } from './cautious/listEntries.js';
 import { isKnownAsCode, nameByContent } from './cautious/programFiles.js';
 import { mergeLikeGit } from './mergeLikeGit.js';
 import { leadingName, meetsOnlyAtEnd, mergeRecordLines } from './mergeRecordLines.js';
 import { mergeUntouching } from './mergeUntouching.js';
-import { trivialMerge, type TextMergeResult, type ThreeWay } from './common/merged.js';
+import {
+  trivialMerge,
+  type TextMerge,
+  type TextMergeResult,
+  type ThreeWay,
+} from './common/merged.js';
 import { isProse } from './common/units.js';
 import { dataNameOf } from './data/mergeData.js';
 import { mergeFrontMatter } from './data/mergeFrontMatter.js';
@@ -36,12 +42,13 @@ export function mergeFile(
   if (rules < MERGE_RULES.cautious) return mergeByUnits(path, texts);
   const trivial = trivialMerge(texts);
   if (trivial !== null) return trivial;
-  if (rules < MERGE_RULES.whole) return mergeCautiously(path, texts);
-  if (byLines) return mergeOnlyLines(path, texts);
+  const width = rules < MERGE_RULES.fewest ? 'wide' : 'narrow';
+  if (rules < MERGE_RULES.whole) return mergeCautiously(path, texts, width);
+  if (byLines) return mergeOnlyLines(path, texts, width);
   const name = nameByContent(path, texts);
   const list = listFormatOf(name, texts);
   if (list !== undefined && holdsRecords(name)) return mergeRecordLines(name, texts, list);
-  const merged = mergeCautiously(name, texts);
+  const merged = mergeCautiously(name, texts, width);
   if (merged.clashes.length === 0 || list !== undefined || isNote(name)) return merged;
   const isAppended =
     !isKnownAsCode(name, texts) &&
@@ -50,30 +57,39 @@ export function mergeFile(
 }
 
 /** What Git would merge is a conflict all the same if it fails the check. */
-function mergeOnlyLines(path: string, texts: ThreeWay<string>): TextMergeResult {
-  const merged = mergeLikeGit(texts);
+function mergeOnlyLines(
+  path: string,
+  texts: ThreeWay<string>,
+  width: ConflictWidth,
+): TextMergeResult {
+  const merged = mergeLikeGit(texts, width);
   if (merged.clashes.length > 0) return merged;
-  const checked = mergeLines(dataNameOf(isProse(path) ? 'file' : path, texts), texts);
+  const checked = mergeLines(dataNameOf(isProse(path) ? 'file' : path, texts), texts, width);
   return checked.clashes.length > 0 ? checked : merged;
 }
 
-function mergeCautiously(path: string, texts: ThreeWay<string>): TextMergeResult {
+function mergeCautiously(
+  path: string,
+  texts: ThreeWay<string>,
+  width: ConflictWidth,
+): TextMergeResult {
   const list = listFormatOf(path, texts);
   if (list !== undefined) return withNamesakesAsConflicts(mergeByUnits(path, texts), texts, list);
   if (isNote(path)) return mergeByUnits(path, texts);
   // `CMakeLists.txt` and the like must not be read as prose.
   const name = dataNameOf(isProse(path) ? 'file' : path, texts);
+  const byRecords = (named: string, parts: ThreeWay<string>): TextMergeResult | null =>
+    mergeValues(named, parts, alignRecords, (comparison, faults) =>
+      mergeUntouching(comparison, width, faults),
+    );
+  const byLines: TextMerge = (named, parts) => mergeLines(named, parts, width);
   return (
-    mergeRecords(name, texts) ??
-    mergeFrontMatter(name, texts, mergeLines, mergeRecords) ??
-    mergeLines(name, texts)
+    byRecords(name, texts) ??
+    mergeFrontMatter(name, texts, byLines, byRecords) ??
+    byLines(name, texts)
   );
 }
 
-function mergeRecords(path: string, texts: ThreeWay<string>): TextMergeResult | null {
-  return mergeValues(path, texts, alignRecords, mergeUntouching);
-}
-
-function mergeLines(path: string, texts: ThreeWay<string>): TextMergeResult {
-  return mergeBody(path, texts, mergeUntouching);
+function mergeLines(path: string, texts: ThreeWay<string>, width: ConflictWidth): TextMergeResult {
+  return mergeBody(path, texts, (comparison) => mergeUntouching(comparison, width));
 }

@@ -7,36 +7,63 @@
 import { internKey } from '../../core/collections.js';
 import { linesOf, sequenceEdits } from '../diff/lines.js';
 import { slideEditsToEnd, type DiffEdit } from '../diff/myers.js';
+import type { ConflictWidth } from './cautious/conflictingRegions.js';
 import {
   mapVersions,
-  winningSide,
+  shiftClashes,
+  trivialMerge,
   type Clash,
   type TextMergeResult,
   type ThreeWay,
 } from './common/merged.js';
 import { joinEditsAcross, regionsOf } from './common/regions.js';
 
-export function mergeLikeGit(texts: ThreeWay<string>): TextMergeResult {
+export function mergeLikeGit(
+  texts: ThreeWay<string>,
+  width: ConflictWidth = 'wide',
+): TextMergeResult {
+  return mergeByEdits(texts, widestEdits, (place) => {
+    const narrow = width === 'narrow' ? mergeByEdits(place, possibleEdits, asConflict) : null;
+    return narrow !== null && narrow.clashes.length > 0 ? narrow : asConflict(place);
+  });
+}
+
+function asConflict({ earlier, later }: ThreeWay<string>): TextMergeResult {
+  return { text: later, clashes: [{ range: [0, later.length], lost: earlier }] };
+}
+
+function mergeByEdits(
+  texts: ThreeWay<string>,
+  editsOf: (a: Int32Array, b: Int32Array) => readonly DiffEdit[],
+  mergeContested: (place: ThreeWay<string>) => TextMergeResult,
+): TextMergeResult {
   const lines = mapVersions(texts, (text) => [...linesOf(text)]);
   const numbers = new Map<string, number>();
   const ids = mapVersions(lines, (all) => Int32Array.from(all, (line) => internKey(line, numbers)));
-  const regions = regionsOf(widestEdits(ids.base, ids.earlier), widestEdits(ids.base, ids.later));
+  const regions = regionsOf(editsOf(ids.base, ids.earlier), editsOf(ids.base, ids.later));
   const clashes: Clash[] = [];
   let [text, done] = ['', 0];
   for (const region of regions) {
     const versions = mapVersions(lines, (all, name) => all.slice(...region[name]).join(''));
     text += lines.base.slice(done, region.base[0]).join('');
     [, done] = region.base;
-    const start = text.length;
-    text += versions[winningSide(versions)];
-    if (new Set(Object.values(versions)).size === 3)
-      clashes.push({ range: [start, text.length], lost: versions.earlier });
+    const merged = trivialMerge(versions) ?? mergeContested(versions);
+    for (const clash of shiftClashes(merged.clashes, text.length)) clashes.push(clash);
+    text += merged.text;
   }
   return { text: text + lines.base.slice(done).join(''), clashes };
 }
 
-/** Edits that cover each line which some shortest diff changes. */
+/** Git doesn't match frequent lines, such as blank ones, in the middle of a change. */
 function widestEdits(a: Int32Array, b: Int32Array): readonly DiffEdit[] {
+  const [repeatedInA, repeatedInB] = [repeatedIn(a), repeatedIn(b)];
+  return joinEditsAcross(possibleEdits(a, b), (from, to) =>
+    a.subarray(from, to).every((id) => repeatedInA.has(id) || repeatedInB.has(id)),
+  );
+}
+
+/** Edits that cover each line which some shortest diff changes. */
+function possibleEdits(a: Int32Array, b: Int32Array): readonly DiffEdit[] {
   const views = [partnersOf(a, b), inverse(partnersOf(b, a), a.length)];
   const [backA, backB] = [a.toReversed(), b.toReversed()];
   for (const back of [partnersOf(backA, backB), inverse(partnersOf(backB, backA), a.length)])
@@ -49,11 +76,7 @@ function widestEdits(a: Int32Array, b: Int32Array): readonly DiffEdit[] {
     if (aEnd > aStart || bEnd > bStart) edits.push({ aStart, aEnd, bStart, bEnd });
     [aStart, bStart] = [aEnd + 1, bEnd + 1];
   }
-  // Git doesn't match frequent lines, such as blank ones, in the middle of a change.
-  const [repeatedInA, repeatedInB] = [repeatedIn(a), repeatedIn(b)];
-  return joinEditsAcross(edits, (from, to) =>
-    a.subarray(from, to).every((id) => repeatedInA.has(id) || repeatedInB.has(id)),
-  );
+  return edits;
 }
 
 /** For each line of `a`, its position in `b`, or -1. */

@@ -13,12 +13,16 @@ import { asOneConflict, mergeAndCheck } from './mergeByUnits.js';
 import { isPlainMerge } from './mergeStructure.js';
 import { LineChanges, type LineComparison } from './outline/comparison.js';
 import { Outline } from './outline/outline.js';
-import { ConflictingRegions } from './cautious/conflictingRegions.js';
+import { ConflictingRegions, type ConflictWidth } from './cautious/conflictingRegions.js';
 import { isSettingsFile } from './cautious/fileKinds.js';
 
-/** `known` are the faults of an earlier attempt by values. The lines that caused them conflict. */
+/**
+ * `known` are the faults of an earlier attempt by values. The lines that caused them conflict.
+ * Conflicts are `narrow` only if the file is whole with either side of them.
+ */
 export function mergeUntouching(
   comparison: LineComparison,
+  width: ConflictWidth,
   known: readonly MergeFault[] = [],
 ): TextMergeResult {
   const { regions, path, isContested } = comparison;
@@ -35,6 +39,10 @@ export function mergeUntouching(
   for (const at of contested) conflicts.add(at);
   for (const span of touchingInPlainDiff(comparison)) conflicts.addAround(span);
   let faults = known;
+  if (faults.length === 0 && width === 'narrow' && !conflicts.isEmpty) {
+    const narrow = conflicts.write(width);
+    if (narrow.clashes.length > 0 && checkMerge(comparison, narrow).length === 0) return narrow;
+  }
   if (faults.length === 0) {
     const merged = conflicts.write();
     faults = checkMerge(comparison, merged);

@@ -15,7 +15,8 @@ import type { OpenClash } from './clashes.js';
 import type { EventGraph, Version } from './graph.js';
 import type { TextOpId } from './op.js';
 import { DOCUMENT_END, DOCUMENT_START } from './spans.js';
-import type { MergedVersion, MergeMark } from './versions.js';
+import type { MergeMark } from './opLookup.js';
+import type { MergedVersion } from './versions.js';
 import type { WalkerState } from './walkerState.js';
 
 /** Plain data. Versions refer to positions in `ops`. */

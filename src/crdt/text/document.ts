@@ -135,7 +135,9 @@ export class TextDocument {
 
   /** The conflicts that were open at earlier heads. */
   clashesAt(heads: readonly TextOpId[]): readonly OpenClash[] {
-    return this.#isLinear ? [] : this.#readEarlier((text) => text.clashesAt(heads));
+    // A document that was opened from a snapshot may have had conflicts before it.
+    if (this.#isLinear && sameHeads(heads, this.#heads)) return [];
+    return this.#readEarlier((text) => text.clashesAt(heads));
   }
 
   #readEarlier<T>(read: (text: ConcurrentText) => T): T {
@@ -218,7 +220,8 @@ export class TextDocument {
   }
 
   #isNext(op: TextOp): boolean {
-    return this.#isLinear && !ConcurrentText.needsWalker(op) && sameHeads(op.base, this.#heads);
+    const isPlain = !ConcurrentText.needsWalker(op) && !ConcurrentText.needsPast(op);
+    return this.#isLinear && isPlain && sameHeads(op.base, this.#heads);
   }
 
   #append(op: TextOp): AddOpResult {

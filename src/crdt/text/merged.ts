@@ -33,7 +33,8 @@ import {
 } from './op.js';
 import { toFullTextRuns, type FullTextRuns } from './translate.js';
 import type { OpenClash } from './clashes.js';
-import { TextVersions, type MergeMark } from './versions.js';
+import type { MergeMark } from './opLookup.js';
+import { TextVersions } from './versions.js';
 import { EgWalker } from './walker.js';
 
 /** Merges ops that are based on different versions. */
@@ -225,9 +226,10 @@ export class ConcurrentText {
     const op = this.#graph.add(change, parents);
     if (!change.live) this.#dead.add(op);
     const { runs, rules = MERGE_RULES.characters, ending, isLog, tombstones, isSettling } = change;
-    const { byLines, resolves } = change;
-    if (rules >= MERGE_RULES.units)
-      this.#byUnits.set(op, { runs, rules, ending, isLog, byLines, resolves, tombstones });
+    const { byLines, resolves, isUnion, isRestore, undoes } = change;
+    const mark = { runs, rules, ending, isLog, byLines, resolves, tombstones };
+    if (rules >= MERGE_RULES.fewest) this.#byUnits.set(op, { ...mark, isUnion, isRestore, undoes });
+    else if (rules >= MERGE_RULES.units) this.#byUnits.set(op, mark);
     else if (isSettling === true) this.#byUnits.set(op, { ...NO_MARK, isSettling });
     this.#hasUnits ||= rules >= MERGE_RULES.units;
     this.#needsTombstones ||= ConcurrentText.needsWalker(change);
@@ -261,8 +263,15 @@ export class ConcurrentText {
     this.#diamond = undefined;
   }
 
-  #requireHistoryFor({ live, tombstones }: TextOp, parents: Version, isBaseUnknown: boolean): void {
+  /** Checks for an undo that may open conflicts again, which only the history has. */
+  static needsPast(op: TextOp): boolean {
+    return (op.undoes?.length ?? 0) > 0;
+  }
+
+  #requireHistoryFor(change: TextOp, parents: Version, isBaseUnknown: boolean): void {
     if (this.#restored === 0) return;
+    if (ConcurrentText.needsPast(change)) throw new BelowFloorError();
+    const { live, tombstones } = change;
     const lacksTombstones = tombstones === true && !this.#needsTombstones;
     // The first void op also changes how earlier edits decide clashes: see `runsOf`.
     if (isBaseUnknown || lacksTombstones || (!live && !this.hasDead)) throw new BelowFloorError();
@@ -294,7 +303,9 @@ export class ConcurrentText {
 
   /** The conflicts that were open at earlier heads. */
   clashesAt(heads: readonly TextOpId[]): readonly OpenClash[] {
-    return this.#hasUnits ? this.#versions.at(this.#versionAt(heads)).clashes : [];
+    const version = this.#versionAt(heads);
+    this.#graph.requireFloor(version);
+    return this.#hasUnits ? this.#versions.at(version).clashes : [];
   }
 
   /** True if the text differs from a plain merge of characters. */

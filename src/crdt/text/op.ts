@@ -39,6 +39,12 @@ export interface TextOp extends TextOpId {
   readonly byLines?: boolean | undefined;
   /** Set if the op decides conflicts in a file with changes that wait. */
   readonly resolves?: ResolvedConflicts | undefined;
+  /** True for an edit of a log in which equal additions at one place are one. */
+  readonly isUnion?: boolean | undefined;
+  /** True if the op restores an earlier text. */
+  readonly isRestore?: boolean | undefined;
+  /** Set for an undo: the undone ops that had a part in conflicts, newest first. */
+  readonly undoes?: readonly TextOpId[] | undefined;
   /** True if the op is no edit, but turns a merge by characters into the text that its author saw. */
   readonly isSettling?: boolean;
 }

@@ -1,15 +1,16 @@
 /**
- * Completes a merge under `MERGE_RULES.whole`: carries over what the two sides have open, and chooses
+ * Completes a merge since `MERGE_RULES.whole`: carries over what the two sides have open, and chooses
  * the version that a file with conflicts shows. `waiting.ts` describes the changes that it holds back.
  */
 import { editsBetween } from '../diff/diff.js';
-import { withFinalNewline } from '../diff/lines.js';
+import { diffByLine, withFinalNewline } from '../diff/lines.js';
 import type { ConflictUnit } from '../merge/cautious/programFiles.js';
 import type { TextReplacement, ThreeWay } from '../merge/common/merged.js';
 import { authorsRowsOf } from '../merge/tables/mergeTable.js';
 import {
   clashName,
   compareClashes,
+  isWaitingChange,
   movedPastNewLines,
   rangesOverlap,
   undecidedClashes,
@@ -17,12 +18,13 @@ import {
   type OpenClash,
   type TextWithClashes,
 } from './clashes.js';
-import type { TextOpId } from './op.js';
+import type { ShownHead } from './shownHead.js';
 import {
   contestedWhereOverlapping,
   holdingBack,
   replacementsAround,
   waitingAfter,
+  withParkedChanges,
   type ChangeUnderWaiting,
 } from './waiting.js';
 
@@ -59,25 +61,20 @@ export function withCarriedClashes(
   };
 }
 
-export interface ShownHead {
-  readonly name: TextOpId;
-  readonly text: string;
-  /** The op of another head that has replaced `shown` by `parked`. */
-  readonly authorOf: (shown: string, parked: string) => TextOpId;
-}
-
 export interface MergeInputs {
   readonly unit: ConflictUnit;
   /** The texts that the two sides show, with their parked changes as clashes. */
   readonly sides: readonly TextWithClashes[];
   readonly headOf: (side: 'earlier' | 'later') => ShownHead;
+  /** The versions among which `MERGE_RULES.fewest` chooses, newest first. Null under older rules. */
+  readonly rivals: (() => readonly ShownHead[]) | null;
 }
 
 /** `merged` is `fresh` with the carried clashes. */
 export function asOneAuthorsVersion(
   merged: TextWithClashes,
   fresh: FreshMerge,
-  { unit, sides, headOf }: MergeInputs,
+  { unit, sides, headOf, rivals }: MergeInputs,
 ): TextWithClashes {
   if (unit === 'place' || !merged.clashes.some(hidesAVersion)) return merged;
   let shown: TextWithClashes;
@@ -89,11 +86,12 @@ export function asOneAuthorsVersion(
     );
   } else {
     const { base, earlier, later } = fresh.versions;
-    // The file doesn't turn to the version of an author who has no part in any conflict.
+    // The later author's version comes first only if that author has a part in a conflict.
     const isLater = [...fresh.clashes, ...undecidedClashes(later, base, [earlier, later])].some(
       hidesAVersion,
     );
-    const head = headOf(isLater ? 'later' : 'earlier');
+    const first = headOf(isLater ? 'later' : 'earlier');
+    const head = rivals === null ? first : withFewestWaiting(merged, [first, ...rivals()]);
     const known = new Map(
       sides.flatMap(({ text, clashes }) =>
         clashes
@@ -101,13 +99,64 @@ export function asOneAuthorsVersion(
           .map(({ range, lost, lostBy }) => [`${text.slice(...range)}\0${lost}`, lostBy] as const),
       ),
     );
-    const undo = replacementsAround(merged.text, head.text, merged.clashes);
-    shown = holdingBack(merged, undo, (piece, parked) => ({
+    shown = showing(rivals === null ? merged : turnedTo(head, merged), head, (piece, parked) => ({
       keptBy: head.name,
       lostBy: known.get(`${piece}\0${parked}`) ?? head.authorOf(piece, parked),
     }));
   }
   return { text: shown.text, clashes: withDistinctNames(shown.clashes) };
+}
+
+function showing(
+  merged: TextWithClashes,
+  { text }: ShownHead,
+  authorsOf: Parameters<typeof holdingBack>[2],
+): TextWithClashes {
+  return holdingBack(merged, replacementsAround(merged.text, text, merged.clashes), authorsOf);
+}
+
+/** The first of the heads that make the fewest lines wait. A replaced line counts once. */
+function withFewestWaiting(merged: TextWithClashes, heads: readonly ShownHead[]): ShownHead {
+  const tried = new Set<string>();
+  let [best, fewest] = [heads[0]!, Infinity];
+  for (const head of heads) {
+    if (fewest === 0 || tried.has(head.text)) continue;
+    tried.add(head.text);
+    const shown = showing(turnedTo(head, merged), head, placeholderAuthors(head));
+    const lines = diffByLine(shown.text, withParkedChanges(shown).text).edits.reduce(
+      (sum, { aStart, aEnd, bStart, bEnd }) => sum + Math.max(aEnd - aStart, bEnd - bStart),
+      0,
+    );
+    if (lines < fewest) [best, fewest] = [head, lines];
+  }
+  return best;
+}
+
+/**
+ * The merge with a head's own version at each of its conflicts. A diff alone could cut such a place
+ * otherwise than the merge did, and take a part of the rival version for a change that waits.
+ */
+function turnedTo(head: ShownHead, merged: TextWithClashes): TextWithClashes {
+  const turns: TextReplacement[] = [];
+  for (const clash of merged.clashes.toSorted(compareClashes)) {
+    const { range, lost, keptBy, lostBy } = clash;
+    if (isWaitingChange(clash) || !hidesAVersion(clash)) continue;
+    // If the head has seen both versions, only its text tells which one it shows.
+    const isOwn =
+      !head.lacks(lostBy) &&
+      head.text.includes(lost) &&
+      (head.lacks(keptBy) || !head.text.includes(merged.text.slice(...range)));
+    const last = turns.at(-1);
+    if (isOwn && (last === undefined || !rangesOverlap(last.range, range)))
+      turns.push({ range, by: lost });
+  }
+  if (turns.length === 0) return merged;
+  return withParkedChanges(holdingBack(merged, turns, placeholderAuthors(head)));
+}
+
+/** For waiting changes whose authors nobody reads. */
+function placeholderAuthors({ name }: ShownHead): () => Pick<OpenClash, 'keptBy' | 'lostBy'> {
+  return () => ({ keptBy: name, lostBy: name });
 }
 
 /** False if the text has the lines of both sides. */

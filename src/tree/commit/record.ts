@@ -47,6 +47,7 @@ import { deletedEntries, withoutTakenPaths } from '../scan/leftOut.js';
 import { unchangedItem, type Findings } from '../scan/moves.js';
 import { ReplacementFinder } from './replacement.js';
 import { placeOps } from './placeOps.js';
+import { addEditOps } from './restoreOps.js';
 import { fullyTrackedFolderEntries } from '../scan/listedFolders.js';
 import { mergeMovedFile } from '../write/mergeEdits.js';
 import { baseName, parentPath, type SkippedPath, byPath } from '../paths/names.js';
@@ -509,10 +510,10 @@ function writeText(
       whole === null
         ? markedAsDeclared(schema, item.path, typed())
         : textOpsVia(replica, node, base.heads, [docText, whole, read.docText]);
-    for (const op of ops) draft.add(op);
+    addEditOps(recording, ops);
     recording.texts.add(node);
   }
-  for (const op of changes) draft.add(op);
+  addEditOps(recording, changes);
   const next = { heads: base.heads, fields: read.shown, form: content.form };
   // The file can lack fields that were set while its front matter didn't parse. If it was moved, it
   // can lack later changes.
@@ -588,7 +589,7 @@ function setBody(
   const { entries } = fieldState(replica.view.record(node).fields, BODY_FIELD_PATH, register);
   const seen = entries.find((entry) => fileHashOfBodyValue(entry.value) === from?.hash);
   if (seen !== undefined || from === null || from.base !== null) {
-    draft.add(registerWriteOp(replica, node, BODY_FIELD_PATH, value, seen?.value));
+    addEditOps(recording, [registerWriteOp(replica, node, BODY_FIELD_PATH, value, seen?.value)]);
   } else draft.add(makeFieldOp(replica, node, BODY_FIELD_PATH, register, { replaces: [], value }));
 }
 

@@ -18,6 +18,8 @@ export interface RestoredFiles {
   /** These paths are committed even if the files are large or look like secrets. */
   readonly paths: ReadonlySet<string>;
   readonly deleted: readonly TreeEntry[];
+  /** True if the user has chosen these contents to settle conflicts. */
+  readonly isDecision?: boolean;
 }
 
 /** Entries among `wanted` that can be revived at their path, as if their files had stayed. */

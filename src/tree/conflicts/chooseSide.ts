@@ -27,13 +27,13 @@ export function chooseSide<S extends ConflictingWrite>(
   const [shown, newestLoser = shown] = sides;
   if (take === 'kept') return shown;
   if (take === 'lost') return newestLoser;
-  const mine = sides.find(({ at }) => isOwn(replica, node, at)) ?? shown;
+  const mine = sides.find(({ at }) => isOwnWrite(replica, node, at)) ?? shown;
   if (take === 'mine') return mine;
   const others = sides.filter((side) => side !== mine);
-  return others.find(({ at }) => !isOwn(replica, node, at)) ?? others[0] ?? shown;
+  return others.find(({ at }) => !isOwnWrite(replica, node, at)) ?? others[0] ?? shown;
 }
 
-function isOwn({ view, history, device }: Replica, node: NodeId, at: Stamp): boolean {
+export function isOwnWrite({ view, history, device }: Replica, node: NodeId, at: Stamp): boolean {
   const author = strongAuthor(view.record(node).strong, at) ?? history.log(stampLog(at))?.dev;
   return author === device;
 }

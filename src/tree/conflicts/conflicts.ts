@@ -24,6 +24,7 @@ import { fieldsWithIgnoredWrites } from '../fields/overruled.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import { editsLostToDelete } from './deletedEdits.js';
 import { waitingChanges } from './waitingChanges.js';
+import { withFirstAuthors } from './reopenedWrites.js';
 import { editsOfReplaced } from './replacedEdits.js';
 import { losingMoves, conflictingDeletes } from './treeConflicts.js';
 
@@ -139,7 +140,7 @@ function* inContentOf(replica: Replica, node: NodeId, path: string): Iterable<Co
       ? contentConflictSides(replica, node, shown)
       : resolveByLatestDate(replica, node, shown);
     const { losers = [], places = [] } = covered.get(shown.path.join('.')) ?? {};
-    const field = { ...own, losers: [...own.losers, ...losers] };
+    const field = withFirstAuthors(replica, node, { ...own, losers: [...own.losers, ...losers] });
     if (field.losers.length > 0) yield { node, path, kind: kindOf(field), field, places };
   }
   const hidden = waitingBehindStrongText(replica, node);

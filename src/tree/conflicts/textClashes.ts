@@ -10,7 +10,7 @@ import type { TextOpId } from '../../crdt/text/op.js';
 import { isWaitingChange, rangesOverlap, type OpenClash } from '../../crdt/text/clashes.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { chooseSide, type SideName } from './chooseSide.js';
+import { chooseSide, isOwnWrite, type SideName } from './chooseSide.js';
 import { textHeadsOf } from '../text/renderFile.js';
 import { textOps } from '../text/textOps.js';
 
@@ -22,6 +22,7 @@ export interface TextClash {
   /** The version of `clash.keptBy`. It differs from `shown` if a part of it waits. */
   readonly kept: string;
   readonly shown: string;
+  readonly shownBy: TextOpId;
   /** The nearest lines with text above and below; null at the text's ends. */
   readonly before: string | null;
   readonly after: string | null;
@@ -46,19 +47,20 @@ export function placesOfClashes(
   if (clashes.length === 0 || view.content(node).kind !== 'text') return [];
   if (view.strongText(node) !== null) return [];
   const text = view.text(node);
-  const held = new Map(all.filter(isWaitingChange).map(({ range, lost }) => [range.join(), lost]));
+  const held = new Map(all.filter(isWaitingChange).map((change) => [change.range.join(), change]));
   let [line, counted] = [1, 0];
   return clashes.map((clash) => {
     const [start, end] = clash.range;
     line += text.slice(counted, start).split('\n').length - 1;
     counted = start;
     const shown = text.slice(start, end);
-    const kept = isWaitingChange(clash) ? shown : (held.get(clash.range.join()) ?? shown);
+    const paired = isWaitingChange(clash) ? undefined : held.get(clash.range.join());
     return {
       clash,
       line,
-      kept,
+      kept: paired?.lost ?? shown,
       shown,
+      shownBy: (paired ?? clash).keptBy,
       before: lastLineOf(text.slice(0, start)),
       after: firstLineOf(text.slice(end)),
     };
@@ -99,8 +101,16 @@ export function chosenClashText(
   take: SideName,
 ): string {
   if (take === 'kept') return kept;
-  // Nobody has another version of a change that only waits.
-  if (isWaitingChange(clash)) return clash.lost;
+  const hidesOwn = ({ lostBy }: OpenClash): boolean =>
+    isOwnWrite(replica, node, stampOfTextOp(replica, lostBy));
+  // The file's lines are the version of everybody but the author of the change.
+  if (isWaitingChange(clash))
+    return take === 'lost' || (take === 'mine') === hidesOwn(clash) ? clash.lost : kept;
+  const isRival = (other: OpenClash): boolean =>
+    rangesOverlap(other.range, clash.range) && !isWaitingChange(other) && !hidesOwn(other);
+  // After a restore, two versions of a place may be this device's. A third one is `theirs`.
+  if (take === 'theirs' && clash.keptBy.log === clash.lostBy.log && hidesOwn(clash))
+    if (replica.fold.documents.clashes(node).some(isRival)) return kept;
   const { lost, keptOnly } = clash;
   const shown = { at: stampOfTextOp(replica, clash.keptBy), text: keptOnly ?? kept, rival: lost };
   const other = { at: stampOfTextOp(replica, clash.lostBy), text: lost, rival: shown.text };

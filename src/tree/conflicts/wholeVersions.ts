@@ -9,7 +9,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import { decodeText, encodeText } from '../../core/text/textForm.js';
 import { withFinalNewline } from '../../crdt/diff/lines.js';
 import { applyTextReplacements, lineReplacements } from '../../crdt/merge/common/merged.js';
-import { rangesOverlap } from '../../crdt/text/clashes.js';
+import { isWaitingChange, rangesOverlap } from '../../crdt/text/clashes.js';
 import type { Value } from '../../crdt/value.js';
 import { commitOfStamp, commonFrontier } from '../../repo/history/api.js';
 import { nodeAtFrontier } from '../../repo/past/api.js';
@@ -105,7 +105,7 @@ function sideOf(
     .toSorted((a, b) => a.clash.range[1] - b.clash.range[1])
     .map((place) => ({
       range: place.clash.range,
-      by: chosenClashText(replica, node, place, take),
+      by: chosenClashText(replica, node, place, isWaitingChange(place.clash) ? 'lost' : take),
     }));
   const { text } = renderDocumentAtPath(applyTextReplacements(body, edits), path, fields);
   return () => [encodeText(text, base.form)];

@@ -27,7 +27,7 @@ export interface WorknodeTypeSpec {
 }
 
 /** How a file merges for which `wn.yaml` has no `merge`. */
-export type DefaultMerge = (path: string) => 'whole' | 'log' | undefined;
+export type DefaultMerge = (path: string) => 'whole' | 'union' | undefined;
 
 const UNDECLARED_TASK = defaultTaskRules([]);
 
@@ -72,12 +72,17 @@ export class Schema {
     // `lines` only ever adds caution, so a lock file or a binary one stays whole.
     const merge =
       declared === undefined || declared === 'lines' ? this.defaultMergeOf(path) : declared;
-    return merge === 'log' ? 'text' : merge;
+    return merge === 'log' || merge === 'union' ? 'text' : merge;
   }
 
-  /** A log is a text in which equal additions both stay. */
+  /** A log is a text in which additions at one place both stay. */
   isLog(path: string): boolean {
-    return (this.typeOf(path)?.merge ?? this.defaultMergeOf(path)) === 'log';
+    return this.typeOf(path)?.merge === 'log' || this.isUnion(path);
+  }
+
+  /** True for a log that keeps equal additions at one place once, as Git's `merge=union` does. */
+  isUnion(path: string): boolean {
+    return (this.typeOf(path)?.merge ?? this.defaultMergeOf(path)) === 'union';
   }
 
   /** True if the file must merge no more boldly than in Git. */

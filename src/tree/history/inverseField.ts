@@ -6,7 +6,7 @@
 import { orNull } from '../../core/errors.js';
 import type { Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
-import type { FieldPath, Op } from '../../core/model/op.js';
+import { ATTRIBUTE, type FieldPath, type Op } from '../../core/model/op.js';
 import { counter } from '../../crdt/counter.js';
 import { register, type RegisterArg, type RegisterEntry } from '../../crdt/register.js';
 import {
@@ -208,8 +208,6 @@ function counterSteps(sum: bigint): readonly number[] {
 /**
  * The write that brings the former value back. If an undone write had settled a conflict, more
  * writes bring back its other values. All replace the same writes, so the conflict is listed again.
- * Whole contents aren't restored this way: a single commit would hold several, and `wn show --at`
- * gives only one.
  */
 function registerOps(
   field: UndoneField,
@@ -228,9 +226,10 @@ function registerOps(
   const isUndoneStamp = stampTest(undone);
   const present = entries.map(({ at }) => at);
   const replaces = present.filter((at) => isUndoneStamp(at) || at === winner?.at);
+  const isListed = (loser: RegisterEntry): boolean =>
+    typeof path[0] === 'string' || (path[0] === ATTRIBUTE.body && loser.value !== undefined);
   const reopened = losers.filter(
-    (loser) =>
-      typeof path[0] === 'string' && !present.includes(loser.at) && !sameValue(loser.value, value),
+    (loser) => isListed(loser) && !present.includes(loser.at) && !sameValue(loser.value, value),
   );
   return [...reopened.toReversed(), { value }].map((entry) =>
     makeFieldOp(replica, node, path, register, { replaces, value: entry.value }),

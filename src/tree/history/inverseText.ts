@@ -24,19 +24,14 @@ import { liveOpsAmong, type NodeOp } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { parseFrontMatterFields } from '../fields/frontMatter.js';
 import { lastKnownPath } from '../paths/lastPath.js';
-import { textOps } from '../text/textOps.js';
+import { IDLE_RUNS, markedWith, textOps } from '../text/textOps.js';
+import { conflictsOfUndo, type TextEdit } from './undoneConflicts.js';
 import type { UndoneCommits } from './undoneCommits.js';
 
 interface TextInverse {
   readonly ops: readonly Op[];
   /** Whether a part of the change stays, because it was changed again. */
   readonly isPartial: boolean;
-}
-
-interface TextEdit {
-  readonly base: readonly TextOpId[];
-  readonly before: string;
-  readonly after: string;
 }
 
 /** `changes`: the text ops to undo on this document, in order. */
@@ -50,7 +45,9 @@ export function inverseText(
   if (document === null) return { ops: [], isPartial: false };
   const now = replica.fold.documents.textAt(node, document, document.heads);
   const standing = changes.filter(({ ref }) => !undone.isCancelled(ref));
-  const without = (edits: readonly NodeOp[]) => textWithout(replica, node, now, edits, undone);
+  const conflicts = conflictsOfUndo(replica, node, textEdits(replica, node, standing));
+  const without = (edits: readonly NodeOp[]) =>
+    textWithout(replica, node, { now, withdrawn: conflicts.withdrawn }, edits, undone);
   let result;
   if (standing.length === changes.length) result = without(changes);
   else {
@@ -60,8 +57,16 @@ export function inverseText(
     if (result.isPartial) result = { ...without(standing), isPartial: true };
   }
   const { text, isPartial } = result;
-  const ops = text === now ? [] : textOps(replica, node, document.heads, diffToTextRuns(now, text));
-  return { ops, isPartial };
+  const undoes = conflicts.opsToName(isPartial);
+  if (text === now && undoes.length === 0) return { ops: [], isPartial };
+  const runs = text === now ? IDLE_RUNS : diffToTextRuns(now, text);
+  const ops = textOps(replica, node, document.heads, runs);
+  // The conflicts come back in the final text, which only the last op has.
+  const [first, last] = [ops.slice(0, -1), ops.slice(-1)];
+  return {
+    ops: [...markedWith({ undoes: [] }, first), ...markedWith({ undoes }, last)],
+    isPartial,
+  };
 }
 
 function passedOverTextOps(
@@ -81,7 +86,7 @@ function passedOverTextOps(
 function textWithout(
   replica: Replica,
   node: NodeId,
-  now: string,
+  { now, withdrawn }: { readonly now: string; readonly withdrawn: readonly OpenClash[] },
   changes: readonly NodeOp[],
   { isPassedOver }: UndoneCommits,
 ): { readonly text: string; readonly isPartial: boolean } {
@@ -95,7 +100,7 @@ function textWithout(
     : (name, texts) => mergeFile(name, texts, NEWEST_MERGE_RULES, { byLines });
   // Where an undone edit won against a concurrent one, that one comes back instead of the old text.
   const hidesOthers = ({ keptBy, lostBy }: OpenClash): boolean =>
-    isPassedOver(keptBy) && !isPassedOver(lostBy);
+    isPassedOver(keptBy) && !isPassedOver(lostBy) && !replica.history.inPast(lostBy, keptBy);
   // What waits behind these conflicts comes with them, or the file would have half of that edit.
   const hidden = (clashes: readonly OpenClash[]): readonly OpenClash[] => {
     const conflicts = clashes.filter((clash) => !isWaitingChange(clash));
@@ -114,7 +119,11 @@ function textWithout(
     // A merge may bring back what others have deleted, as the frame for an addition.
     const revived = merged.clashes.filter(({ keptSide }) => keptSide === 'earlier');
     text = withLostVersions(merged.text, revived);
-    isPartial ||= merged.clashes.length > 0;
+    // The undone version of a conflict isn't in the text, and goes from the list instead.
+    isPartial ||= merged.clashes.some(({ range }) => {
+      const place = merged.text.slice(...range);
+      return !withdrawn.some((clash) => place.includes(now.slice(...clash.range).trim()));
+    });
   }
   return { text, isPartial };
 }
@@ -151,20 +160,21 @@ export function textEdits(
   if (document === null) return [];
   const heads = changes.map(headOf);
   const bases = documents.basesOf(node, heads);
-  const runs: { readonly base: readonly TextOpId[]; last: TextOpId }[] = [];
+  const runs: { readonly base: readonly TextOpId[]; readonly ops: TextOpId[] }[] = [];
   for (const [at, head] of heads.entries()) {
     const base = bases[at]!;
     const run = runs.at(-1);
     const continues = (last: TextOpId): boolean =>
       belongToSameChange(history, last, head) ||
       (base.length === 1 && base.every((op) => sameTextOpId(op, last)));
-    if (run !== undefined && continues(run.last)) run.last = head;
-    else runs.push({ base, last: head });
+    if (run !== undefined && continues(run.ops.at(-1)!)) run.ops.push(head);
+    else runs.push({ base, ops: [head] });
   }
-  return runs.map(({ base, last }) => ({
+  return runs.map(({ base, ops }) => ({
     base,
+    ops,
     before: documents.textAt(node, document, base),
-    after: documents.textAt(node, document, [last]),
+    after: documents.textAt(node, document, ops.slice(-1)),
   }));
 }
 

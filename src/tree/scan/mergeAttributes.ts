@@ -48,7 +48,7 @@ function parseRules(folder: string, text: string): readonly MergeRule[] {
     const pattern = quoted ?? plain;
     const last = attributes.split(/\s+/).findLast((word) => ABOUT_MERGING.test(word));
     if (last === undefined || !isPatternWithinLimits(pattern)) return [];
-    const merge = WHOLE.includes(last) ? 'whole' : last === 'merge=union' ? 'log' : undefined;
+    const merge = WHOLE.includes(last) ? 'whole' : last === 'merge=union' ? 'union' : undefined;
     return [{ matches: matcherOf(folder, pattern), merge }];
   });
 }

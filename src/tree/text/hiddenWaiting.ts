@@ -11,7 +11,7 @@ import type { FieldLoser } from '../../crdt/registry.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import { withWaitingChanges } from '../../crdt/text/waiting.js';
 import type { Replica } from '../../repo/replica.js';
-import { markedWith, textOps } from './textOps.js';
+import { IDLE_RUNS, markedWith, textOps } from './textOps.js';
 
 /** The file's text with the changes that wait. With `replacement`, null if that has them already. */
 export function textWithWaiting(
@@ -53,13 +53,6 @@ export function endWaitingOps(replica: Replica, node: NodeId, chosen?: string): 
   if (document === null || textWithWaiting(replica, node) === null) return [];
   const text = replica.fold.documents.text(node, document);
   const runs = diffToTextRuns(text, chosen ?? text);
-  // Only an op with runs can carry the mark.
-  const typed =
-    runs.length > 0
-      ? runs
-      : ([
-          [0, ' '],
-          [0, 1],
-        ] as const);
+  const typed = runs.length > 0 ? runs : IDLE_RUNS;
   return markedWith({ resolves: 'all' }, textOps(replica, node, document.heads, typed));
 }

@@ -18,6 +18,7 @@ import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import { NEWEST_MERGE_RULES } from '../../core/model/op.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import { mergeLog } from '../../crdt/merge/mergeLog.js';
+import { mergeUnion } from '../../crdt/merge/mergeUnion.js';
 import type { Schema } from '../fields/schema.js';
 import { classifyContent, CLASSIFY_HEAD_BYTES, isProse } from './content.js';
 
@@ -36,7 +37,7 @@ interface Version {
  */
 export function mergeBytes(
   path: string,
-  schema: Pick<Schema, 'mergeOf' | 'isLog' | 'mergesByLines'>,
+  schema: Pick<Schema, 'mergeOf' | 'isLog' | 'isUnion' | 'mergesByLines'>,
   files: ThreeWay<Uint8Array>,
 ): Uint8Array | null {
   const found = mapVersions(files, (bytes) => ({ bytes, encoding: encodingOf(bytes) }));
@@ -55,9 +56,10 @@ export function mergeBytes(
   if (!base?.ok || !earlier?.ok || !later?.ok) return null;
   const texts = { base: base.text, earlier: earlier.text, later: later.text };
   // Equal lines of a log may be two entries, or the same merge that two devices have committed.
-  if (schema.isLog(path) && mergeLog(path, texts) !== null) return null;
+  const isUnion = schema.isUnion(path);
+  if (schema.isLog(path) && !isUnion && mergeLog(path, texts) !== null) return null;
   const { text, clashes } = schema.isLog(path)
-    ? mergeByUnits(path, texts)
+    ? ((isUnion ? mergeUnion(path, texts) : null) ?? mergeByUnits(path, texts))
     : mergeFile(path, texts, NEWEST_MERGE_RULES, { byLines: schema.mergesByLines(path) });
   if (clashes.length > 0) return null;
   const form = mergeEolAndBom(base, later, earlier);

@@ -6,6 +6,7 @@ import {
   NEWEST_MERGE_RULES,
   type BaseRef,
   type Op,
+  type TextMark,
   type TextRun,
 } from '../../core/model/op.js';
 import { unitsBefore } from '../../crdt/diff/codepoints.js';
@@ -71,16 +72,20 @@ export function textOps(
  * itself get no such mark, because several devices may make the same one.
  */
 export function markedAsDeclared(schema: Schema, path: string, ops: readonly Op[]): readonly Op[] {
+  if (schema.isUnion(path)) return markedWith({ isLog: true, isUnion: true }, ops);
   if (schema.isLog(path)) return markedWith({ isLog: true }, ops);
   return schema.mergesByLines(path) ? markedWith({ byLines: true }, ops) : ops;
 }
 
-export function markedWith(
-  mark: Pick<Extract<Op, { op: 'text' }>, 'isLog' | 'byLines' | 'resolves'>,
-  ops: readonly Op[],
-): readonly Op[] {
+export function markedWith(mark: TextMark, ops: readonly Op[]): readonly Op[] {
   return ops.map((op) => (op.op === 'text' && op.rules !== undefined ? { ...op, ...mark } : op));
 }
+
+/** Runs that change nothing. Only an op with runs can carry a mark. */
+export const IDLE_RUNS: readonly TextRun[] = [
+  [0, ' '],
+  [0, 1],
+];
 
 /** The one op with a new file's text. Null for an empty text, and for one that needs several ops. */
 export function firstTextOp(node: NodeId, text: string): Op | null {

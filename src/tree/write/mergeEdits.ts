@@ -11,6 +11,7 @@ import { conflictUnitOf } from '../../crdt/merge/cautious/programFiles.js';
 import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import { mergeLog } from '../../crdt/merge/mergeLog.js';
+import { mergeUnion } from '../../crdt/merge/mergeUnion.js';
 import { clashesOpenAfterEdits } from '../../crdt/text/clashes.js';
 import { isOwned } from '../../repo/fold/api.js';
 import { commitOfStamp, type CommitRef } from '../../repo/history/api.js';
@@ -90,7 +91,8 @@ export function mergeEdits(
     .some(({ keptOnly }) => keptOnly === undefined);
   if (hidesChanges && shown !== docText && isOneVersion()) return null;
   const merged = schema.isLog(path)
-    ? (mergeLog(path, versions) ?? mergeByUnits(path, versions))
+    ? ((schema.isUnion(path) ? mergeUnion : mergeLog)(path, versions) ??
+      mergeByUnits(path, versions))
     : mergeFile(path, versions, NEWEST_MERGE_RULES, { byLines });
   if (merged.clashes.length > 0 || hidesClash(replica, node, shown, merged.text)) return null;
   const now = currentBase(replica, node);

@@ -137,6 +137,10 @@ describe('a cautious merge', () => {
     ['a.yml', 'a: 1¶e:¶- A=1¶', 'a: 2¶e:¶- A=1¶- L=1¶- M=1¶', 'a: 1¶e:¶- A=1¶- L=2¶', 'a: 2¶e:¶- A=1¶- «L=2¦L=1»¶- M=1¶'],
     ['a.csv', 'id,a¶1,x¶', 'id,a¶2,y¶1,X¶', 'id,a,b¶1,x,5¶2,z,6¶', 'id,a,b¶1,X,5¶«2,z,6¶¦2,y,¶»'],
   ]);
+  merge('takes the changes that only blank lines or brackets separate from a conflict', [
+    ['a.conf', 'a 1¶¶b 1¶¶c 1¶', 'a 2¶¶b 2¶¶c 2¶', 'a 1¶¶b 3¶¶c 1¶', 'a 2¶¶«b 3¶¦b 2¶»¶c 2¶'],
+    ['a.js', 'f({¶ a: 1¶})¶g(1)¶', 'f({¶ a: 2¶})¶g(2)¶', 'f({¶ a: 3¶})¶g(1)¶', 'f({¶« a: 3¶¦ a: 2¶»})¶g(2)¶'],
+  ]);
   merge('takes neighbouring values', [
     ['package.json', '{"name":"a","d":{}}', '{"name":"b","d":{}}', '{"name":"a","d":{"x":1}}', '{"name":"b","d":{"x":1}}'],
     ['app.yml', 'name: a¶port: 1¶', 'name: b¶port: 1¶', 'name: a¶port: 2¶', 'name: b¶port: 2¶'],

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { hashOfHistories, hashOfMerges } from './frozenCorpus.js';
+import { hashOfHistories, hashOfMerges, hashOfReverts } from './frozenCorpus.js';
 import { mergeFile } from './inOrder.js';
 
 /**
- * Computed with the releases d830cb9f, e164762a for 4, and bd48f2e7 for 5, and with the first code for 6. Another hash means that
+ * Computed with the releases d830cb9f, e164762a for 4, and bd48f2e7 for 5, and with the first code for 6 and 7. Another hash means that
  * stored history changes.
  */
 const HASHES = [
@@ -13,6 +13,7 @@ const HASHES = [
   [4, 'd15f8538062f8945'],
   [5, 'ce413275b4c0ec58'],
   [6, '8255930012e8dc0d'],
+  [7, '8255930012e8dc0d'],
 ] as const;
 
 describe('the rules of old marks', () => {
@@ -32,5 +33,20 @@ describe('the rules of old marks', () => {
   it('give the same texts and conflicts as ever in histories of the mark 6', () => {
     const byLines = hashOfHistories(6, (device) => (device.byLines = true));
     assert.deepEqual([hashOfHistories(6), byLines], ['1e6bf9cd56e58b57', 'd649df27aae60728']);
+  });
+
+  it('give the same texts and conflicts as ever in histories of the mark 7', () => {
+    const hashes = [
+      hashOfHistories(7),
+      hashOfHistories(7, (device) => (device.byLines = true)),
+      hashOfHistories(7, (device) => (device.isLog = device.isUnion = true)),
+      hashOfReverts(7),
+    ];
+    assert.deepEqual(hashes, [
+      '12422680700b481c',
+      'be4af720211b5c89',
+      'af06768369b956b3',
+      '518d42931df93b38',
+    ]);
   });
 });

@@ -80,3 +80,29 @@ export function hashOfHistories(rules: number, prepare?: (device: Device) => voi
   }
   return hash.digest('hex').slice(0, 16);
 }
+
+/** Three devices also undo and restore, in files whose changes only blank lines separate. */
+export function hashOfReverts(rules: number): string {
+  const [hash, random] = [createHash('sha256'), new Seeded(3)];
+  for (const path of ['app.conf', 'app.yaml', 'notes.md']) {
+    const devices = ['a', 'b', 'c'].map((log) => new Device(log, 100, rules, path));
+    const texts = [Array.from({ length: 6 }, (_, at) => `k${at}: old\n`).join('\n')];
+    devices[0]!.save(texts[0]!, 0);
+    for (const device of devices) device.take(devices[0]!.ops);
+    for (let seq = 1; seq < 30; seq++) {
+      const device = random.pick(devices);
+      if (random.bool()) device.take(random.pick(devices).ops);
+      const before = device.document.text();
+      const keys = new RegExp(`(k[${random.int(0, 5)}${random.int(0, 5)}]): \\w+`, 'g');
+      if (seq % 5 === 0) device.save(random.pick(texts), seq, true, { isRestore: true });
+      else device.save(before.replace(keys, `$1: new${seq}`), seq);
+      texts.push(device.document.text());
+      if (seq % 3 === 0) device.save(before, (seq += 1), true, { undoes: device.document.heads() });
+      const clashes = device.document
+        .clashes()
+        .map((each) => [each.range, each.lost, each.waiting]);
+      hash.update(JSON.stringify([device.document.text(), clashes]));
+    }
+  }
+  return hash.digest('hex').slice(0, 16);
+}

@@ -1,10 +1,11 @@
 /** In a log, each addition stays, also beside an equal one. */
 import assert from 'node:assert/strict';
+import { MERGE_RULES } from '../../../src/core/model/op.js';
 import { Seeded } from '../../sim/random.js';
 import { Device } from '../text/storedDocument.js';
 
-function devicesWith(name: string, base: string, count: number): Device[] {
-  const devices = [...'abc'.slice(0, count)].map((log) => new Device(log, 5, undefined, name));
+function devicesWith(name: string, base: string, count: number, rules?: number): Device[] {
+  const devices = [...'abc'.slice(0, count)].map((log) => new Device(log, 5, rules, name));
   devices[0]!.save(base, 0);
   for (const device of devices) {
     device.isLog = true;
@@ -69,4 +70,37 @@ describe('the merge of a log', () => {
       }
     });
   }
+});
+
+describe('the merge of a union', () => {
+  /** A space stands for a line end. */
+  function united(base: string, earlier: string, later: string, name = 'a.conf'): string {
+    const [first, ...sides] = [base, earlier, later].map((text) =>
+      `${text} `.replaceAll(' ', '\n'),
+    );
+    const [ann, ben] = devicesWith(name, first!, 2, MERGE_RULES.fewest) as [Device, Device];
+    for (const [at, device] of [ann, ben].entries()) {
+      device.isUnion = true;
+      device.save(sides[at]!, at + 1);
+    }
+    ann.take(ben.ops);
+    assert.deepEqual(ann.document.clashes(), []);
+    return ann.document.text().replaceAll('\n', ' ').trim();
+  }
+
+  it('keeps the lines once that both sides have added at one place', () => {
+    for (const name of ['a.conf', 'CHANGELOG.md', 'a.log']) {
+      assert.equal(united('a z', 'a x z', 'a x z', name), 'a x z');
+      assert.equal(united('a m z', 'b a x m z', 'a x m z c', name), 'b a x m z c');
+      assert.equal(united('a z', 'a x z', 'a x b z', name), 'a x b z');
+      assert.equal(united('a z', 'a x b y z', 'a x c y z', name), 'a x c b y z');
+      assert.equal(united('a z', 'b x z', 'a x z', name), 'b x z');
+    }
+  });
+
+  it('keeps all other additions, and each new block whole', () => {
+    assert.match(united('a z', 'a b z', 'a c z'), /^a (?:b c|c b) z$/);
+    assert.equal(united('a z', 'x a z', 'a z x'), 'x a z x');
+    assert.equal(united('a', 'a b{ x }', 'a c{ y }'), 'a c{ y } b{ x }');
+  });
 });

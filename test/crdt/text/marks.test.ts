@@ -64,6 +64,10 @@ describe('the mark of merge rules', () => {
       [{ rules: 6, byLines: true }, [6, null, 'lines']],
       [{ rules: 6, resolves: 'some' }, [6, null, false, 1]],
       [{ rules: 6, ending: '.sh', byLines: true, resolves: 'all' }, [6, '.sh', 'lines', 2]],
+      [{ rules: 7, isLog: true, isUnion: true }, [7, null, true, 0, true]],
+      [{ rules: 7, isRestore: true }, [7, null, false, 3]],
+      [{ rules: 7, undoes: [] }, [7, null, false, []]],
+      [{ rules: 7, undoes: [{ log: null, seq: 5, index: 1 }] }, [7, null, false, [[0, 5, 1]]]],
     ] as const) {
       const encoded = encodeOp({ ...op, ...mark }) as unknown[];
       assert.deepEqual(encoded.slice(4), [stored, []]);

@@ -69,6 +69,7 @@ export class Device extends StoredDocument {
   /** The heads after each save. */
   readonly versions: (readonly TextOpId[])[] = [];
   isLog = false;
+  isUnion = false;
   byLines = false;
 
   constructor(
@@ -80,7 +81,8 @@ export class Device extends StoredDocument {
     super(name, everyOps);
   }
 
-  save(text: string, seq: number, live = true): void {
+  save(text: string, seq: number, live = true, more: Partial<TextOp> = {}): void {
+    const { isLog, isUnion, byLines } = this;
     let base = this.document.heads();
     const edit = this.document.edited(base, diffToTextRuns(this.document.text(), text));
     for (const [index, runs] of [edit.settling, edit.runs].entries()) {
@@ -89,8 +91,7 @@ export class Device extends StoredDocument {
       const rules = index === 1 ? this.rules : MERGE_RULES.characters;
       const time = BigInt(2 * seq + index);
       const op = { ...head, base, runs, live, time, rules, tombstones: edit.tombstones };
-      const mark =
-        index === 0 ? { isSettling: true } : { isLog: this.isLog, byLines: this.byLines };
+      const mark = index === 0 ? { isSettling: true } : { isLog, isUnion, byLines, ...more };
       assert.deepEqual(this.add({ ...op, ...mark }), { ok: true });
       base = [head];
     }

@@ -2,41 +2,22 @@
 import assert from 'node:assert/strict';
 import { MERGE_RULES } from '../../../src/core/model/op.js';
 import { Seeded } from '../../sim/random.js';
+import { meeting as meetingByRules, stateOf } from './meeting.js';
 import { Device } from './storedDocument.js';
 
 const { cautious, whole } = MERGE_RULES;
 const SCRIPT = 'DIR=/tmp\necho\ndate\nrm $DIR\n';
 const [RENAMED, MOVED] = [SCRIPT.replaceAll('DIR', 'WORK'), SCRIPT.replace('tmp', 'var')];
 
-/** Each text is saved on the first one, by a device of its own. The first device then gets them all. */
-function meeting(path: string, texts: readonly string[], rules: readonly number[] = []): Device[] {
-  const devices = texts
-    .slice(1)
-    .map((_, at) => new Device('abc'[at]!, 2, rules[at] ?? whole, path));
-  const first = devices[0]!;
-  first.save(texts[0]!, 0);
-  for (const [at, device] of devices.entries()) {
-    device.take(first.ops.slice(0, 1));
-    device.save(texts[at + 1]!, at + 1);
-  }
-  for (const { ops } of devices) first.take(ops);
-  return devices;
+function meeting(
+  path: string,
+  texts: readonly string[],
+  rules: readonly number[] = [whole, whole, whole],
+): Device[] {
+  return meetingByRules(path, texts, rules);
 }
 
-/** The text, and each clash as `state author: shown > other`. */
-function stateOf(device: Device): readonly string[] {
-  device.reopen();
-  const text = device.document.text();
-  const clashes = device.document
-    .clashes()
-    .map(
-      ({ range, lost, lostBy, waiting = 'conflict' }) =>
-        `${waiting} ${lostBy.log}: ${text.slice(...range).trim()} > ${lost.trim()}`,
-    );
-  return [text, ...clashes.sort()];
-}
-
-describe('a file for programs with a conflict', () => {
+describe('a file for programs with a conflict, under the mark 6', () => {
   const [conflict, parked] = ['conflict a: DIR=/var > WORK=/tmp', 'parked a: rm $DIR > rm $WORK'];
 
   it('is the later version, and lists each change of the other', () => {
@@ -159,7 +140,7 @@ describe('lines that three devices append', () => {
       const random = new Seeded(1);
       const line = (seq: number): string =>
         path.endsWith('l') ? `{"id":${seq >> 1},"n":${seq}}\n` : `${seq >> 1},went well,${seq}\n`;
-      const devices = meeting(path, Array(4).fill('id,what,n\n'));
+      const devices = meetingByRules(path, Array(4).fill('id,what,n\n'));
       for (let seq = 10; seq < 50; seq++) {
         const device = random.pick(devices);
         if (random.bool()) device.take(random.pick(devices).ops);

@@ -19,6 +19,9 @@ import type { LineChanges, LineComparison } from '../outline/comparison.js';
 import type { Outline } from '../outline/outline.js';
 import { hasWords, keySetBy, wordingOf } from '../outline/syntax.js';
 
+/** A `wide` conflict also covers the undisputed changes that only blank lines or brackets separate from it. */
+export type ConflictWidth = 'narrow' | 'wide';
+
 /** Regions are known by their index in the comparison. */
 export class ConflictingRegions {
   private readonly regions: readonly Region[];
@@ -91,18 +94,19 @@ export class ConflictingRegions {
   }
 
   /** Adds the changes that make no sense without one side of a conflict. */
-  private widen(): void {
+  private widen(width: ConflictWidth): void {
     for (const inside of this.regionsOfRenamedBlocks())
       if (inside.some((at) => this.conflicting.has(at))) this.add(inside[0]!, inside.at(-1));
-    this.joinNeighbours();
+    this.joinNeighbours(width);
     for (const side of MERGE_SIDES) this.linkMoves(side);
   }
 
   /** A diff divides one change at blank lines and brackets, which are equal by chance. */
-  private joinNeighbours(): void {
+  private joinNeighbours(width: ConflictWidth): void {
     const { regions } = this;
     const { base } = this.comparison.versions;
     const isNear = (at: number): boolean =>
+      (width === 'wide' || (this.conflicting.has(at - 1) && this.conflicting.has(at))) &&
       !hasWords(base.slice(regions[at - 1]!.base[1], regions[at]!.base[0]));
     for (let at = 1; at < regions.length; at += 1)
       if (this.conflicting.has(at - 1) && isNear(at)) this.add(at - 1, at);
@@ -149,8 +153,9 @@ export class ConflictingRegions {
     });
   }
 
-  write(): TextMergeResult {
-    if (!this.isEmpty) this.widen();
+  /** The conflicts stay as wide as this call has made them, so write `narrow` first. */
+  write(width: ConflictWidth = 'wide'): TextMergeResult {
+    if (!this.isEmpty) this.widen(width);
     const { comparison, regions } = this;
     const { base } = comparison.versions;
     const clashes: Clash[] = [];

@@ -138,6 +138,10 @@ function entriesOfInsertions(
 
 // Checks that a merge has kept the syntax that its versions follow.
 
+export function keepsSyntax(comparison: LineComparison, result: string): boolean {
+  return (brokenNesting(comparison, result) ?? brokenData(comparison, result)) === null;
+}
+
 /** Brackets, tags and `BEGIN` lines that pair up in all three versions must still do so. */
 function brokenNesting({ texts }: LineComparison, result: string): MergeFault | null {
   if (crossedIn(result, new Set()).length === 0) return null;
