@@ -2,6 +2,7 @@
  * Names the commits that a copy refused, and those that it stores without their content. Every way
  * in reports through this file: exchanges, bundles, backups, mail and the servers' logs.
  */
+import { LONG_MESSAGE_REFUSAL } from '../../core/model/commit.js';
 import { groupBy } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { logId, showId } from '../../core/model/ids.js';
@@ -45,6 +46,7 @@ export const REFUSED_COMMITS_SHAPE =
 
 const HERE = 'here';
 const FORK_HINT = 'run wn sync on the device that made it, then on the others';
+const LONG_MESSAGE_HINT = 'update wn on the device that made it, and run there: wn fsck --repair';
 const SHOWN_MAX = 10;
 
 /** What this copy refused from a source. Leaves out commits that have arrived whole since. */
@@ -60,9 +62,12 @@ export function refusedHere(
       !holdsWhole(replica.history, { log: logId(at.dev, at.epoch), seq: at.seq }),
   );
   const hint = 'get it from its author or another copy: wn sync, or wn unbundle with a new bundle';
-  const ofSignature = `${hint}; the refused bytes are in .wn/damage/refused`;
+  const hints = new Map([
+    [BAD_SIGNATURE, `${hint}; the refused bytes are in .wn/damage/refused`],
+    [LONG_MESSAGE_REFUSAL, LONG_MESSAGE_HINT],
+  ]);
   return byLog(replica, lacking).map((each) => ({
-    ...{ from, by: HERE, hint: each.why === BAD_SIGNATURE ? ofSignature : hint },
+    ...{ from, by: HERE, hint: hints.get(each.why) ?? hint },
     ...each,
   }));
 }

@@ -46,6 +46,9 @@ import {
 } from '../limits.js';
 import { decodeOp, encodeOp, isControlOp, type Op } from './op.js';
 
+/** Why a commit is refused that wn 0.4.0 or earlier has signed with too long a message. */
+export const LONG_MESSAGE_REFUSAL = 'a message over its bound';
+
 export const HEADER_VERSION = 1;
 /** SHA-256 and Ed25519. */
 export const ALGORITHM_SUITE_ID = 1;
@@ -263,8 +266,7 @@ function checkGroup(ref: GroupRef, bytes: Uint8Array | null, isOwn: boolean): Op
   if (byteLength > OP_GROUP_BYTES_MAX && !(isOwn && isMessageTooLong(decodeGroupMessage(bytes))))
     throw new WnError('invalid', `encoding of ${byteLength} bytes, over ${OP_GROUP_BYTES_MAX}`);
   const group = decodeGroup(bytes);
-  if (!isOwn && isMessageTooLong(group.msg))
-    throw new WnError('invalid', 'a message over its bound');
+  if (!isOwn && isMessageTooLong(group.msg)) throw new WnError('invalid', LONG_MESSAGE_REFUSAL);
   if (group.ops.length !== ref.ops) throw new WnError('invalid', 'a group that miscounts its ops');
   const control = ref.form === 'control';
   if (group.ops.some((op) => op.op !== 'unknown' && isControlOp(op) !== control)) {
