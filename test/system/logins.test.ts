@@ -161,7 +161,7 @@ describe('a login by ssh', function () {
     const { child: agent } = await desk.start('ssh-agent -D -a /run/up-agent', /Agent pid/);
     variables['SSH_AUTH_SOCK'] = '/run/up-agent';
     await typed('ssh-add');
-    await inNotes(`${up}; echo saved > up.md`);
+    assert.doesNotMatch(await inNotes(`${up}; echo saved > up.md`), /can’t sync/);
     await eventually('the save arrives', () => fs.existsSync(join(server.home, 'notes/up.md')));
     await inNotes('wn down');
     agent.kill();

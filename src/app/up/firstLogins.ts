@@ -13,18 +13,23 @@ import type { Context } from '../workspace/context.js';
 const WAIT_MS = 5_000;
 const LOOK_MS = 100;
 
-/** A warning for each SSH remote that the process has failed to reach. `sinceMs` is a wall time. */
+/**
+ * A warning for each SSH remote that the process has failed to reach. Call this once it has opened the
+ * workspace. A sync since the wall time `okSinceMs` is proof enough.
+ */
 export async function warningsOfFirstLogins(
   { clock, cwd, interruption: { signal } }: Context,
   storage: Storage,
   remotes: readonly Remote[],
-  sinceMs: number,
+  okSinceMs: number,
 ): Promise<readonly string[]> {
   const untilMs = clock.monotonicMs() + WAIT_MS;
+  // An earlier failure may be that of a process which had no agent yet.
+  const openedMs = clock.wallMs();
   const wasTried = async (name: string): Promise<boolean> => {
     const failedAt = (await loadSyncFailure(storage, name))?.at;
-    const at = failedAt ?? (await loadRemoteState(storage, name))?.lastOkAt;
-    return at !== undefined && Date.parse(at) >= sinceMs;
+    if (failedAt !== undefined) return Date.parse(failedAt) >= openedMs;
+    return Date.parse((await loadRemoteState(storage, name))?.lastOkAt ?? '') >= okSinceMs;
   };
   const warnings: string[] = [];
   for (const remote of remotes) {

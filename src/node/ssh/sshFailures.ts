@@ -56,7 +56,7 @@ export function sshFailedError(
   }
   const unasked =
     reason === LOGIN_REFUSED_REASON && !couldAsk
-      ? 'nobody could be asked for a passphrase or password; if the login needs one, load a key into an agent with ssh-add; for background syncs, then repeat wn up or wn schedule; '
+      ? 'nobody could be asked for a passphrase or password; if the login needs one, load a key with ssh-add (without an agent, first: eval $(ssh-agent)); for background syncs, then repeat wn up or wn schedule; '
       : '';
   const command = setting === undefined ? '' : `, with the command in ${setting}`;
   return new WnError('unreachable', `ssh can’t reach ${host}${stderrSuffix(stderr)}`, {
