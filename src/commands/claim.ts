@@ -42,7 +42,9 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     'WN_TOKEN and the path as WN_TASK. wn exits with the command’s exit code. With --json, the ' +
     'error code of a failed command is always failed.\n\n' +
     'The command doesn’t start if an uncommitted change or a conflict hides the work of an earlier ' +
-    'holder. wn then releases the claim, and exits with 14.\n\n' +
+    'holder. wn then releases the claim, and exits with 14. It warns of other conflicts in code or ' +
+    'settings. With --ticket, wn can miss conflicts at a Git host or bucket, and sees none at an ' +
+    'anchor of an earlier version.\n\n' +
     'When the command ends, wn sends its commits and then releases the claim. If they can’t be ' +
     'sent, the claim stays until it expires, and wn exits with 13 even if the command succeeded. ' +
     'wn warns about uncommitted changes, which aren’t sent.\n\n' +
@@ -148,13 +150,14 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     const { for: leaseMs, timeout: timeoutMs, wait: waitMs = 0 } = flags;
     const options = { leaseMs, timeoutMs, waitMs, warn: this.notice };
     return withTicket(context, flags, ['next', 'commit', 'show'], async ({ runner, access }) => {
-      const { claimed, sinceMs } = await access.claim(pathFromTop(word), options);
+      const granted = await access.claim(pathFromTop(word), options);
+      const { claimed } = granted;
       if (trailing.length === 0) {
         await this.releaseIfInterrupted(() => access.release(claimed.token, timeoutMs));
         return claimed;
       }
       await this.notice(`${claimed.path} token ${claimed.token}`);
-      const held = { leaseMs, timeoutMs, claimed, sinceMs, killAfterMs: flags['kill-after'] };
+      const held = { ...granted, leaseMs, timeoutMs, killAfterMs: flags['kill-after'] };
       return runUnderRunnersClaim(context, runner, access, held, trailing);
     });
   }

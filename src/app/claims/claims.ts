@@ -110,18 +110,27 @@ export async function releasingOnFailure(
   timeoutMs: number,
   step: (node: NodeId) => Promise<void>,
 ): Promise<ClaimResult> {
-  const { path, token } = claimed;
+  const { token } = claimed;
   try {
     await step(await requireClaimedNode(group, token, timeoutMs));
     return claimed;
   } catch (cause) {
-    const { code, message, hint = 'claim again', details } = toWnError(cause);
-    const state = await releaseClaim(group, token, timeoutMs).then(
-      () => 'the claim is released',
-      () => `the claim couldn’t be released, and ends at ${claimed.until}`,
-    );
-    throw new WnError(code, `${path}: ${message}`, { hint: `${state}; ${hint}`, details, cause });
+    throw await errorAfterRelease(claimed, cause, releaseClaim(group, token, timeoutMs));
   }
+}
+
+/** The error for a new claim that is given up because of `cause`. It says whether the release worked. */
+export async function errorAfterRelease(
+  { path, until }: ClaimResult,
+  cause: unknown,
+  release: Promise<unknown>,
+): Promise<WnError> {
+  const state = await release.then(
+    () => 'the claim is released',
+    () => `the claim couldn’t be released, and ends at ${until}`,
+  );
+  const { code, message, hint = 'claim again', details } = toWnError(cause);
+  return new WnError(code, `${path}: ${message}`, { hint: `${state}; ${hint}`, details, cause });
 }
 
 const TRIES_MAX = 8;

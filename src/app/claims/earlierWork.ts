@@ -11,7 +11,7 @@ import { NOTHING_MATERIALISED, type MaterialiseResult } from '../../tree/write/m
 import type { ConsensusClient } from '../group/client.js';
 import { unwrittenPaths } from '../../tree/write/upToDate.js';
 import type { Warn } from './findCurrent.js';
-import { hiddenWorkError, HOLDERS_WORK } from './hiddenWork.js';
+import { hiddenWorkError, hidingConflictError, HOLDERS_WORK } from './hiddenWork.js';
 
 /**
  * Throws `unreachable` if the work can't be fetched, and `clock`, `conflict` or `failed` if the
@@ -114,11 +114,15 @@ async function writeEarlierWork(
   if (blocked.length > 0) throw hiddenWorkError(group.repository, blocked.toSorted());
   const withheld = files.withheld.map((path) => ({ path, why: '.wnignore names it' }));
   const unwritten = [...files.unwritten, ...withheld].find(({ path }) => isTheirs(path));
-  if (unwritten !== undefined) {
-    throw new WnError('failed', `${unwritten.path} can’t show ${HOLDERS_WORK}: ${unwritten.why}`, {
-      hint: 'fix that, then claim again',
-    });
-  }
+  if (unwritten === undefined) return;
+  const { work } = group.repository;
+  const awaited = await group.write(async () =>
+    work.heldFiles(await work.treeState()).conflictAt(unwritten.path),
+  );
+  if (awaited !== undefined) throw hidingConflictError(group.repository, awaited);
+  throw new WnError('failed', `${unwritten.path} can’t show ${HOLDERS_WORK}: ${unwritten.why}`, {
+    hint: 'fix that, then claim again',
+  });
 }
 
 /** The folder of a copy that follows a tag lacks all that was handed in after the tagged state. */

@@ -1,4 +1,4 @@
-/** The error for uncommitted changes that hide an earlier holder's work, with the way to that work. */
+/** The errors for changes and conflicts that hide an earlier holder's work, with the way to that work. */
 import { WnError } from '../../core/errors.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { statOf } from '../../tree/write/onDisk.js';
@@ -6,6 +6,21 @@ import { firstFew } from '../results/counted.js';
 import type { Repository } from '../workspace/repository.js';
 
 export const HOLDERS_WORK = 'the work of an earlier holder';
+export const COMMAND_NOT_RUN = 'the command wasn’t run';
+
+/** `repository` is null for a job without a copy. */
+export function hidingConflictError(
+  repository: Repository | null,
+  path: string,
+  outcome?: string,
+): WnError {
+  const argument = pathAsShellArgument(repository?.pathFromCurrentFolder(path) ?? path);
+  const where = repository === null ? ', in a copy' : '';
+  const steps = [outcome, `resolve the conflict first${where}: wn conflicts ${argument}`];
+  return new WnError('conflict', `a conflict in ${path} may hide ${HOLDERS_WORK}`, {
+    hint: steps.filter(Boolean).join('; '),
+  });
+}
 
 /** The next claim names the others. */
 const PATHS_MAX = 10;

@@ -4,7 +4,6 @@
  */
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { listConflicts } from '../../tree/conflicts/conflicts.js';
 import { conflictsInProgramFiles } from '../../tree/conflicts/programConflicts.js';
 import { unwrittenPaths } from '../../tree/write/upToDate.js';
@@ -12,8 +11,13 @@ import type { ConsensusClient } from '../group/client.js';
 import { claimOn } from '../group/requests/claimsHere.js';
 import { openConflictsText } from '../results/openConflicts.js';
 import { warnEvenIfQuiet } from '../workspace/context.js';
-import { findConflictHidingWork } from './hiddenByConflict.js';
-import { hiddenWorkError, HOLDERS_WORK } from './hiddenWork.js';
+import { conflictsOfClaim } from './claimConflicts.js';
+import {
+  COMMAND_NOT_RUN,
+  hiddenWorkError,
+  hidingConflictError,
+  HOLDERS_WORK,
+} from './hiddenWork.js';
 import { HoldersWork } from './holdersWork.js';
 import { skipTask } from './skippedTasks.js';
 
@@ -36,7 +40,7 @@ export async function checkHoldersFiles(
     throw fault;
   }
   await group.write(() => Promise.resolve(lastRun.write(claimOn(replica, node)?.entry ?? 0)));
-  const open = conflictsInProgramFiles(replica);
+  const open = conflictsInProgramFiles(replica).map(({ path }) => path);
   if (open.length > 0) await warnEvenIfQuiet(context, `wn: ${openConflictsText(repository, open)}`);
 }
 
@@ -58,19 +62,14 @@ async function findFault(
     return node !== undefined && holders.hasChangedElsewhere(node, path);
   };
   const edited = uncommitted.filter(isOthersWork);
-  if (edited.length > 0) return hiddenWorkError(group.repository, edited, 'the command wasn’t run');
-  const conflict =
-    conflicts.find((each) => holders.isSideOf(each)) ??
-    findConflictHidingWork(replica, ledger, claimed, conflicts);
-  if (conflict !== undefined) {
-    const argument = pathAsShellArgument(group.repository.pathFromCurrentFolder(conflict.path));
-    return new WnError('conflict', `a conflict in ${conflict.path} may hide ${HOLDERS_WORK}`, {
-      hint: `the command wasn’t run; resolve the conflict first: wn conflicts ${argument}`,
-    });
-  }
+  if (edited.length > 0) return hiddenWorkError(group.repository, edited, COMMAND_NOT_RUN);
+  const { hiding } = conflictsOfClaim(replica, ledger, claimed, lastRun);
+  if (hiding !== null) return hidingConflictError(group.repository, hiding, COMMAND_NOT_RUN);
   const behind = unwritten.find(isOthersWork);
   if (behind === undefined) return null;
+  const awaited = work.heldFiles(state).conflictAt(behind);
+  if (awaited !== undefined) return hidingConflictError(group.repository, awaited, COMMAND_NOT_RUN);
   return new WnError('failed', `${behind} doesn’t show ${HOLDERS_WORK} yet`, {
-    hint: 'the command wasn’t run; wn status says why; fix that, then claim again',
+    hint: `${COMMAND_NOT_RUN}; wn status says why; fix that, then claim again`,
   });
 }

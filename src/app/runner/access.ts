@@ -1,5 +1,6 @@
 /** What a CI job can ask of a workspace without a copy. `open.ts` chooses who answers. */
 import { WnError } from '../../core/errors.js';
+import type { ClaimConflicts } from '../claims/claimConflicts.js';
 import type { ClaimResult, LeaseOptions } from '../claims/claims.js';
 import type { Warn } from '../claims/findCurrent.js';
 import type { MovedTag } from '../history/moveTag.js';
@@ -51,6 +52,14 @@ export interface RunnerClaimOptions extends LeaseOptions {
   readonly warn: Warn;
 }
 
+export interface RunnerClaim {
+  readonly claimed: ClaimResult;
+  /** The monotonic time from which the lease counts. */
+  readonly sinceMs: number;
+  /** Empty if the route can't know them: a summary, or an anchor of an earlier version. */
+  readonly conflicts: ClaimConflicts;
+}
+
 /** Paths begin at the workspace's top. A majority has a change once its call resolves. */
 export interface RunnerAccess {
   show(read: RunnerRead): Promise<WorknodeResult>;
@@ -62,11 +71,7 @@ export interface RunnerAccess {
   listTags(read: RunnerTagRead): Promise<TagListing>;
   /** Resolves the order's revisions after it has fetched all moves that a majority has. */
   moveTag(order: TagOrder): Promise<MovedTag>;
-  /** `sinceMs` is the monotonic time from which the lease counts. */
-  claim(
-    path: string,
-    options: RunnerClaimOptions,
-  ): Promise<{ readonly claimed: ClaimResult; readonly sinceMs: number }>;
+  claim(path: string, options: RunnerClaimOptions): Promise<RunnerClaim>;
   renew(token: number, options: LeaseOptions): Promise<ClaimResult>;
   release(
     token: number,

@@ -20,6 +20,7 @@ import { parseAssignment } from '../../tree/fields/assignments.js';
 import { schemaOfText } from '../../tree/fields/committedSchema.js';
 import { firstFieldOps } from '../../tree/fields/fieldOps.js';
 import { firstTextOps } from '../../tree/text/textOps.js';
+import { asClaimConflicts } from '../claims/claimConflicts.js';
 import type { ClaimResult, LeaseOptions } from '../claims/claims.js';
 import { claimWhenFree, nullIfNoQueue, type ClaimWatch } from '../claims/wait.js';
 import { refusalFor } from '../group/requests/refusals.js';
@@ -246,7 +247,8 @@ export class AnchorAccess implements RunnerAccess {
       }
       this.claims.set(token, { node: plan.node, entry: proof.entry.index });
       if (plan.isDone) await warn(`${path} is done already`);
-      return { claimed: this.claimResult(path, token, sinceWallMs + leaseMs), sinceMs };
+      const conflicts = asClaimConflicts((decision.notes as { conflicts?: unknown }).conflicts);
+      return { claimed: this.claimResult(path, token, sinceWallMs + leaseMs), sinceMs, conflicts };
     });
   }
 

@@ -12,6 +12,7 @@ import { parseAssignment } from '../../tree/fields/assignments.js';
 import { parentPath, whyBadName, whyUnsafePath, baseName } from '../../tree/paths/names.js';
 import { STORAGE_TIME_MARGIN_MS } from '../group/storage/storageLeases.js';
 import { waiterPauseMs } from '../group/storage/storagePace.js';
+import { NO_CLAIM_CONFLICTS } from '../claims/claimConflicts.js';
 import type { LeaseOptions } from '../claims/claims.js';
 import type { TagOrder } from '../history/tagOrder.js';
 import { decidingRemoteOf, placeOf, storageAddressOf } from '../remotes/decidingStorage.js';
@@ -130,7 +131,8 @@ export class StorageAccess implements RunnerAccess {
     const plan: Plan<Awaited<Answer<'claim'>>> = (planner, summary, time) => {
       if (leftMs() > 0) checkNotHeld(summary, path, time);
       const { segment, result } = planner.claim(path, options.leaseMs);
-      return { segment, result: { claimed: result, sinceMs: clock.monotonicMs() } };
+      const sinceMs = clock.monotonicMs();
+      return { segment, result: { claimed: result, sinceMs, conflicts: NO_CLAIM_CONFLICTS } };
     };
     for (let newest = { index: -1, sinceMs: 0 }; ;) {
       const done = await this.bySummary([path], options.timeoutMs, plan).catch((error: unknown) => {

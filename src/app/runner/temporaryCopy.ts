@@ -15,7 +15,8 @@ import type { Replica } from '../../repo/replica.js';
 import { createWorknode } from '../../tree/commit/edit.js';
 import type { CommitOutcome } from '../../tree/commit/workCopy.js';
 import { parseAssignment } from '../../tree/fields/assignments.js';
-import { renewClaim, type LeaseOptions } from '../claims/claims.js';
+import { conflictsOfClaim } from '../claims/claimConflicts.js';
+import { renewClaim, requireClaimedNode, type LeaseOptions } from '../claims/claims.js';
 import { pushAndReleaseClaim } from '../claims/handIn.js';
 import { claimTask } from '../claims/wait.js';
 import { joinWorkspace } from '../copies/adopt.js';
@@ -168,8 +169,12 @@ export class TemporaryCopy implements RunnerAccess {
   }
 
   async claim(path: string, options: RunnerClaimOptions): Answer<'claim'> {
-    nodeForRunner(this.repository.replica, path);
-    return claimTask(this.group, { path }, options);
+    const { group } = this;
+    const { replica } = this.repository;
+    nodeForRunner(replica, path);
+    const { claimed, sinceMs } = await claimTask(group, { path }, options);
+    const node = await requireClaimedNode(group, claimed.token, options.timeoutMs);
+    return { claimed, sinceMs, conflicts: conflictsOfClaim(replica, await group.ledger(), node) };
   }
 
   renew(token: number, options: LeaseOptions): Answer<'renew'> {

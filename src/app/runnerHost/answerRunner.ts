@@ -24,6 +24,7 @@ import { filesBoundBy } from '../../tree/commit/boundFiles.js';
 import { claimedByOthers } from '../../tree/commit/claimedFiles.js';
 import { existsAlreadyError } from '../../tree/commit/edit.js';
 import { committedSchema } from '../../tree/fields/committedSchema.js';
+import { conflictsOfClaim } from '../claims/claimConflicts.js';
 import { GATEWAY_HOPS_MAX } from '../group/gateway.js';
 import { claimOn, tokenOfEntry } from '../group/requests/claimsHere.js';
 import { effectsOrThrow } from '../group/requests/refusals.js';
@@ -229,9 +230,13 @@ class RunnerSession implements Handlers {
           const effects = effectsOrThrow(replica, settled, subject);
           const nodes = effects.flatMap((one) => (one.effect === 'set' ? one.node : []));
           const files = { replica, schemaInForce: () => committedSchema(replica) };
+          const made = effects.find((one) => one.effect === 'claimed' && one.renewal === 0);
           const notes = {
             bound: filesBoundBy(files, settled.index, nodes),
             claimed: claimedByOthers(this.planner.replica, nodes),
+            ...(made?.effect === 'claimed' && {
+              conflicts: conflictsOfClaim(replica, ledger, made.node),
+            }),
           };
           return { ...answer, notes, token: tokenOfEntry(replica, settled.index) };
         } catch (error) {

@@ -146,7 +146,7 @@ const CALLS = {
       receipt: text('receipt'),
       /** The token of the claim that the request has made, while that is in force. */
       token: nullable(TOKEN),
-      /** What the result of a strong commit says about other files and claims. */
+      /** What a strong commit's result says about other files and claims, or a new claim's `conflicts`. */
       notes: JSON_OBJECT,
       /** The words for a rejection, and the expectations that don't hold. */
       refusal: nullable(ERROR_CODEC),

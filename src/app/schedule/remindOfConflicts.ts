@@ -39,7 +39,8 @@ export async function remindOfConflicts(
     toldMs[node] = Math.min(nowMs, named.has(path) ? nowMs : (before[node] ?? writtenMs));
   }
   if (Object.values(toldMs).some((ms) => nowMs - ms >= WEEK_MS)) {
-    const text = openConflictsText(repository, conflicts);
+    const paths = conflicts.map(({ path }) => path);
+    const text = openConflictsText(repository, paths);
     await warnEvenIfQuiet(context, `wn: ${text}`);
     await notify(context, repository, text);
     for (const { node } of conflicts) toldMs[node] = nowMs;

@@ -31,8 +31,10 @@ export function findHeldFiles(
   const disputes = openDisputes(replica);
   if (disputes.length === 0) return NOTHING_HELD;
   const held = nodesToHold(replica, disputes, filesOnDisk(replica, state));
+  const causes = new Map<string, string>();
   const all = Array.from(held, ([node, cause]) => {
     const path = replica.view.pathOf(node) ?? state.pathOf(node) ?? '';
+    causes.set(path, cause);
     return { path, why: whyHeld(path, cause) };
   });
   const byPath = new Map(all.map((each) => [each.path, each]));
@@ -46,6 +48,7 @@ export function findHeldFiles(
   return {
     nodes: new Set(held.keys()),
     reasonAt: (path) => byPath.get(path),
+    conflictAt: (path) => causes.get(path),
     reasons: all.filter(({ path }) => !isBelowAnyFolder(path, paths)),
     lacksOlderFiles: conflicted.some((node) => state.pathOf(node) === null && isOlder(node)),
   };

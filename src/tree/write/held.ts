@@ -6,6 +6,8 @@ export interface HeldFiles {
   readonly nodes: ReadonlySet<NodeId>;
   /** Takes the path after the incoming changes, or for a deleted file the one on disk. */
   readonly reasonAt: (path: string) => SkippedPath | undefined;
+  /** The path of the conflict for which such a file waits. */
+  readonly conflictAt: (path: string) => string | undefined;
   /** A folder stands for its contents. */
   readonly reasons: readonly SkippedPath[];
   /** True if a file from before the dispute is missing, as in a copy that was made during it. */
@@ -15,6 +17,7 @@ export interface HeldFiles {
 export const NOTHING_HELD: HeldFiles = {
   nodes: new Set(),
   reasonAt: () => undefined,
+  conflictAt: () => undefined,
   reasons: [],
   lacksOlderFiles: false,
 };

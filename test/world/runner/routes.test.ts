@@ -213,6 +213,44 @@ for (const route of ROUTES) {
         assert.equal((await desk.ok('tag', '--show', 'live')).moves.length, 1);
       }));
 
+    it('starts no command while a conflict hides a holder’s work, and warns of others', () =>
+      inWorld(async (world) => {
+        const { desk, job, start, ok } = await onRoute(world, route);
+        desk.write('app.conf', 'port 80\n');
+        await desk.ok('sync', '-m', 'settings');
+        const laptop = await release(world, job.env['WN_TICKET']!, [], []);
+        desk.write('app.conf', 'port 8080\n');
+        await desk.ok('sync', '-m', 'desk');
+        await ok('claim', 'deploy.md', '--', 'true');
+        await world.advance(1_000);
+        laptop.write('app.conf', 'port 9090\n');
+        // The change of the lock ends a summary.
+        laptop.write('deploy.md', 'The lock of app.conf.\n');
+        await laptop.ok('sync', '-m', 'laptop');
+        await desk.ok('sync');
+        const claim = async (path: string) => {
+          const before = world.kernel.children.length;
+          const command = start('claim', path, '-q', '--', 'true');
+          const { exit, failure } = await command.wait();
+          const runs = world.kernel.children.length - before;
+          return { ending: [exit, runs], failure, output: command.output };
+        };
+        for (const attempt of ['first', 'retry']) {
+          const { ending, failure } = await claim('deploy.md');
+          assert.deepEqual(ending, [14, 0], attempt);
+          assert.match(failure!.message, /a conflict in app.conf may hide the work/);
+          assert.match(failure!.hint!, /^the claim is released.*in a copy: wn conflicts app.conf$/);
+        }
+        const other = await claim('builds/0.txt');
+        assert.deepEqual(other.ending, [0, 1]);
+        assert.match(other.output, /app.conf still has a conflict; to choose, run in a copy/);
+        await desk.ok('conflicts', 'app.conf', '--resolve', 'mine');
+        await desk.ok('sync');
+        const decided = await claim('deploy.md');
+        assert.deepEqual(decided.ending, [0, 1]);
+        assert.doesNotMatch(decided.output, /conflict/);
+      }));
+
     if (route === 'summary') return;
 
     it('isn’t a success while no majority has the file or the move', () =>

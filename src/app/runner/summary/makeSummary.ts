@@ -20,6 +20,7 @@ import {
 } from '../../../sync/storage/names.js';
 import { committedSchemaText, SCHEMA_PATH } from '../../../tree/fields/committedSchema.js';
 import { baseName, parentPath } from '../../../tree/paths/names.js';
+import { conflictsOfClaim } from '../../claims/claimConflicts.js';
 import { activeClaims } from '../../group/requests/claimsHere.js';
 import { creationSteps } from '../../group/requests/creationChains.js';
 import { entitledSigner } from '../../group/requests/rights.js';
@@ -161,6 +162,8 @@ function summariseFile(replica: Replica, ledger: Ledger, path: string): FileInSu
   const entry = view.entry(path);
   if (entry?.type !== 'file' || entry.united.length > 1) return null;
   const { node } = entry;
+  // A summary knows no conflicts, so the retry of a refused job would run its command.
+  if (conflictsOfClaim(replica, ledger, node).hiding !== null) return null;
   const fields = [...(view.record(node).strong?.fields.values() ?? [])];
   const ownedKeys = fields.flatMap(({ path: [name, deeper], released, ignored }) =>
     typeof name === 'string' && deeper === undefined && released === null && !ignored ? name : [],
