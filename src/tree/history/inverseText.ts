@@ -17,7 +17,7 @@ import {
 import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import { NEWEST_MERGE_RULES } from '../../core/model/op.js';
-import { isWaitingChange, type OpenClash } from '../../crdt/text/clashes.js';
+import { isWaitingChange, rangesOverlap, type OpenClash } from '../../crdt/text/clashes.js';
 import { sameTextOpId, type TextOpId } from '../../crdt/text/op.js';
 import { belongToSameChange } from '../../repo/history/api.js';
 import { liveOpsAmong, type NodeOp } from '../../repo/fold/api.js';
@@ -109,21 +109,30 @@ function textWithout(
     );
     return [...conflicts.filter(hidesOthers), ...(conflicts.every(hidesOthers) ? parked : [])];
   };
-  let text = withLostVersions(now, hidden(documents.clashes(node)));
+  const returning = hidden(documents.clashes(node));
+  let text = withLostVersions(now, returning);
+  // A rival's version always clashes with the undone one, but leaves nothing to undo. So whether
+  // a part stays is judged on the text that has the undone versions of these conflicts.
+  const conflicts = [...withdrawn, ...returning.filter((clash) => !isWaitingChange(clash))];
+  const isApart = ({ range }: Clash): boolean =>
+    conflicts.every((conflict) => !rangesOverlap(conflict.range, range));
+  const waited = returning.filter((clash) => isWaitingChange(clash) && isApart(clash));
+  let undisputed = withLostVersions(now, [...withdrawn, ...waited]);
   let isPartial = false;
   const edits = textEdits(replica, node, changes);
   for (const { base, before, after } of edits.toReversed()) {
     const clashes = base === edits[0]?.base ? [] : documents.clashesAt(node, document, base);
     const former = withLostVersions(before, hidden(clashes));
-    const merged = mergeBackwards(merge, path, { before: former, after, now: text });
-    // A merge may bring back what others have deleted, as the frame for an addition.
-    const revived = merged.clashes.filter(({ keptSide }) => keptSide === 'earlier');
-    text = withLostVersions(merged.text, revived);
-    // The undone version of a conflict isn't in the text, and goes from the list instead.
-    isPartial ||= merged.clashes.some(({ range }) => {
-      const place = merged.text.slice(...range);
-      return !withdrawn.some((clash) => place.includes(now.slice(...clash.range).trim()));
-    });
+    const takeOutOf = (present: string) => {
+      const merged = mergeBackwards(merge, path, { before: former, after, now: present });
+      // A merge may bring back what others have deleted, as the frame for an addition.
+      const revived = merged.clashes.filter(({ keptSide }) => keptSide === 'earlier');
+      return { text: withLostVersions(merged.text, revived), hasClash: merged.clashes.length > 0 };
+    };
+    const result = takeOutOf(text);
+    const judged = undisputed === text ? result : takeOutOf(undisputed);
+    [text, undisputed] = [result.text, judged.text];
+    isPartial ||= result.hasClash && judged.hasClash;
   }
   return { text, isPartial };
 }
