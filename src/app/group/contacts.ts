@@ -96,7 +96,7 @@ export async function dialersForGroup(
           remote,
         }),
       );
-    } else if (endpoint.ssh !== null && context.canAsk && canDecide && members.length > 0) {
+    } else if (endpoint.ssh !== null && canDecide && members.length > 0 && context.canAsk) {
       // A voter's answer would cut off the question, and the user would type a secret into the shell.
       const silent = { ...options, context: withoutQuestions(context) };
       remotes.push((signal) => connect(silent, endpoint, signal));

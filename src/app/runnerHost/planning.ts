@@ -59,7 +59,8 @@ export class RunnerPlanner {
     const author = { writingLog: () => logId(device, '0'.repeat(16)), held: [] };
     const own = { device: { value: device }, author: { value: author } };
     const replica = (this.replica = Object.create(host, own) as Replica);
-    const work = { replica, schema: () => committedSchema(host), dir: { stat: () => null } };
+    const schema = (): ReturnType<typeof committedSchema> => committedSchema(host);
+    const work = { replica, schema, schemaInForce: schema, dir: { stat: () => null } };
     this.work = work as unknown as WorkCopyWithoutCommit;
   }
 
