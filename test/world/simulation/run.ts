@@ -20,6 +20,7 @@ import { Properties } from './properties.js';
 import { RunRecord } from './record.js';
 import { guardedSleep, Person } from './workload.js';
 
+const NEW_LOCKS = ['locks/y.md', 'locks/z.md'] as const;
 /** Small clusters are more frequent, since they cost a third of the large ones. */
 const PEOPLE_BY_SEED = [3, 4, 3, 5, 3, 4, 3, 6, 3];
 const ANCHORS_BY_SEED = [1, 3, 1, 1];
@@ -328,6 +329,7 @@ class Run {
     for (const member of devices.filter((device) => !unattended.includes(device)))
       await this.#checkCanWork(member);
     if (follower !== undefined) {
+      await this.#addNewLocks(ben, ann);
       await this.#checkUnattendedWork(ben, follower);
       await this.#checkHolderCutOff(ben, ann, [...devices, ...hosts]);
     }
@@ -375,9 +377,19 @@ class Run {
     );
   }
 
+  /** A conflict of the workload may hide what a holder of its locks had, and then stops their commands. */
+  async #addNewLocks(maker: SimMachine, other: SimMachine): Promise<void> {
+    for (const path of NEW_LOCKS) maker.write(path, `# ${path}\n`);
+    await this.#eventually('new locks arrive', async () => {
+      await maker.run('sync', '--commit');
+      await other.run('sync');
+      return NEW_LOCKS.every((path) => other.has(path));
+    });
+  }
+
   async #checkUnattendedWork(person: SimMachine, follower: SimMachine): Promise<void> {
     await this.#eventually('a command can outlive its first lease', () =>
-      succeeds(person, ...guardedSleep(LOCKS[0] ?? '')),
+      succeeds(person, ...guardedSleep(NEW_LOCKS[0])),
     );
     await this.#eventually('the workers end all jobs', async () => {
       await person.run('sync');
@@ -399,7 +411,7 @@ class Run {
     all: readonly SimMachine[],
   ): Promise<void> {
     const { world } = this;
-    const line = guardedSleep(LOCKS[1] ?? '');
+    const line = guardedSleep(NEW_LOCKS[1]);
     const holding = holder.start(...line);
     await world.advance(1_000);
     for (const { name } of all) if (name !== holder.name) world.network.cut(holder.name, name);
