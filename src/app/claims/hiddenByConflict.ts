@@ -54,12 +54,13 @@ function statesOfHolders(ledger: Ledger, claimed: NodeId): readonly Frontier[] {
 /** A holder that had both sides didn't have the hidden one in its files. */
 function hidesWrites(replica: Replica, conflict: Conflict, states: readonly Frontier[]): boolean {
   const { shown, hidden } = commitsOfConflict(replica, conflict);
+  // The group has decided what shows. An overruled write would otherwise stop every later command.
+  if (shown.length === 0) return false;
   const isIn = (ref: CommitRef, side: readonly CommitRef[]): boolean =>
     side.some((newest) => replica.history.inPast(ref, newest));
   const earlier = Array.from(liveOpLocationsOnNode(replica, conflict.node), ({ ref }) => ref);
   const work = [...hidden, ...earlier.filter((ref) => isIn(ref, hidden) && !isIn(ref, shown))];
-  const hasBoth = (state: Frontier): boolean =>
-    shown.length > 0 && shown.every((ref) => includes(state, ref));
+  const hasBoth = (state: Frontier): boolean => shown.every((ref) => includes(state, ref));
   return states.some((state) => work.some((ref) => includes(state, ref)) && !hasBoth(state));
 }
 
