@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { SIGNAL_REPEAT_MS } from '../../../src/core/terminal.js';
 import { finished, startWn, type Document, type Finished } from '../../support/program.js';
 import { eventually, textOf } from '../../support/anchor.js';
 import { AnchorGroup } from '../support/anchorgroup.js';
@@ -268,6 +270,7 @@ describe('a job', function () {
     await begun('drained');
     await drain(first);
     await submit('next', 'echo >> $TRACE');
+    await sleep(SIGNAL_REPEAT_MS);
     first.child.kill('SIGTERM');
     await first.end;
     const { state, reason } = await show('drained');
