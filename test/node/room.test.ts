@@ -10,6 +10,7 @@ import { freeDiskBytes } from '../../src/node/disk/room.js';
 import { SYSTEM } from '../../src/node/system/current.js';
 import { LINUX } from '../../src/node/system/linux.js';
 import { toWorkFileError } from '../../src/node/workDir/workFaults.js';
+import { skip } from '../support/skip.js';
 
 describe('the room on a disk', () => {
   let folder = '';
@@ -51,7 +52,7 @@ describe('the room on a disk', () => {
   }
 
   it('Linux: counts blocks in their own size, not in the best size for a write', function () {
-    if (SYSTEM !== LINUX) this.skip();
+    if (SYSTEM !== LINUX) skip(this, 'this test needs Linux');
     const { bsize } = fs.statfsSync(folder);
     report({ bsize: 2 ** 20 });
     assert.equal(freeDiskBytes(folder), 500 * bsize);
@@ -61,7 +62,7 @@ describe('the room on a disk', () => {
 
   it('is used up at EDQUOT, in each form that Node.js gives that error', function () {
     const [number] = Object.entries(SYSTEM.files.errorNames).find(([, n]) => n === 'EDQUOT') ?? [];
-    if (number === undefined) this.skip();
+    if (number === undefined) skip(this, 'this system has no EDQUOT');
     for (const code of ['UNKNOWN', `Unknown system error -${number}`, 'EDQUOT']) {
       const error: Error = Object.assign(new Error(code), {
         code,
