@@ -319,8 +319,8 @@ async function cross(
   return true;
 }
 
-/** Usual runs try these in all ways, and each other limit in one. `ALL_ROUNDS=1` tries the whole table. */
-const IN_EACH_RUN = /MESSAGE|GLOBSTARS/;
+/** Usual runs try this in all ways, and each other limit in one. `ALL_ROUNDS=1` tries the whole table. */
+const IN_EACH_RUN = /MESSAGE/;
 
 async function crossAll(devices: Devices, limit: LimitName, ways: typeof WAYS): Promise<number> {
   let crossed = 0;
@@ -370,7 +370,7 @@ describe('the limits of commits', () => {
         const { desk, job, invite } = await setUp(world, decider);
         await invite('--act', 'write,strong,execute');
         for (const limit of limits.filter(
-          (each) => ALL_ROUNDS || /MESSAGE|REGISTER|GLOBSTARS/.test(each),
+          (each) => ALL_ROUNDS || /MESSAGE|REGISTER/.test(each),
         )) {
           await desk.ok('sync');
           await crossAll({ author: job, desk, reader: desk }, limit, TICKET_WAYS);
