@@ -17,6 +17,7 @@ import type { Replica, ReplicaPorts } from '../../src/repo/replica.js';
 import type { RosterEntry, StrongLogUpdate } from '../../src/repo/strong/strongLog.js';
 import { chunkBoundaries } from '../../src/tree/text/chunker.js';
 import { WorkCopy } from '../../src/tree/commit/workCopy.js';
+import { findHeldFiles } from '../../src/tree/hold/heldFiles.js';
 import type { SimClock } from '../sim/clock.js';
 import { SimDisk } from '../sim/disk.js';
 import { SimFiles } from '../sim/files.js';
@@ -187,7 +188,10 @@ export class Device {
   /** Starts a process with a replica that was created or opened with `ports`. */
   run(replica: Replica): void {
     const signer = (): Promise<Signer> => Promise.resolve(this.signer);
-    this.opened = { replica, work: new WorkCopy(replica, this.dir, signer, LOCK_TIMEOUT_MS) };
+    const work = new WorkCopy(replica, this.dir, signer, LOCK_TIMEOUT_MS, {
+      heldFiles: (state) => findHeldFiles(replica, state),
+    });
+    this.opened = { replica, work };
   }
 
   async open(): Promise<void> {

@@ -9,7 +9,6 @@ import {
 import { parseRights } from '../../src/caps/acts.js';
 import { listConflicts } from '../../src/tree/conflicts/conflicts.js';
 import { resolveConflicts } from '../../src/tree/conflicts/resolve.js';
-import { findHeldFiles } from '../../src/tree/hold/heldFiles.js';
 import { Seeded } from '../sim/random.js';
 import { settle, treeOf } from '../simulation/agreement.js';
 import type { Device } from '../simulation/device.js';
@@ -134,7 +133,6 @@ describe('a copy that holds conflicts', () => {
           settings: { ...config.settings, 'receive.conflicts': 'hold' },
         })),
       );
-      server.work.heldFiles = (state) => findHeldFiles(server.replica, state);
       for (const folder of ['a', 'b']) world.first.files.mkdir(folder);
       for (const path of FILES) {
         const lines = Array.from({ length: 3 }, (_, at) => `key${at}: ${team.word()}\n`);

@@ -85,29 +85,35 @@ export async function commitBeforeExchange(
   };
 }
 
-/**
- * If the exchange brought this device a new capability or healed it, commits the paths that were
- * left out before. If damage has prevented the commit, makes it now. Null if there is nothing to do.
- */
-export async function commitRegained(
+/** True if an exchange has healed this copy or brought it a capability, so more can be committed. */
+export function isCommitDue(repository: Repository, last: SyncCommit): boolean {
+  if (last.damage !== null) return true;
+  if (last.refused.length === 0) return false;
+  const isHealed = last.wasDamaged && !isDamaged(repository);
+  return isHealed || [...rightsHere(repository)].some((id) => !last.rights.has(id));
+}
+
+/** Later rounds commit what `first` has left out, and throw if damage still prevents that. */
+export async function commitIfDue(
   context: Context,
   repository: Repository,
   options: SynchroniseOptions,
-  first: SyncCommit,
-): Promise<SyncCommit | null> {
-  if (first.damage !== null) {
+  first: SyncCommit | null,
+): Promise<SyncCommit> {
+  if (first === null) return commitBeforeExchange(context, repository, options);
+  if (!isCommitDue(repository, first)) return first;
+  const { commit } = options;
+  if (first.damage !== null || commit === null) {
     const again = await commitBeforeExchange(context, repository, options);
     if (again.damage !== null) throw again.damage;
     return { ...again, sentSeq: first.sentSeq };
   }
-  const { commit } = options;
-  if (commit === null || first.refused.length === 0) return null;
-  const isHealed = first.wasDamaged && !isDamaged(repository);
-  if (!isHealed && [...rightsHere(repository)].every((id) => first.rights.has(id))) return null;
   const { refused, late = [], staleSaves = [] } = await commitAll(context, repository, commit);
   return {
     ...first,
     refused,
+    rights: rightsHere(repository),
+    wasDamaged: isDamaged(repository),
     late: [...first.late, ...late],
     staleSaves: [...first.staleSaves, ...staleSaves],
   };

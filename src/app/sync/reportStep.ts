@@ -39,7 +39,7 @@ import {
 import { takeNewConflicts } from './newConflicts.js';
 import { blockedAmong } from '../trouble/blockedPaths.js';
 import { NO_REMOTE } from './chooseRemotes.js';
-import type { SyncExchange } from './exchangeStep.js';
+import type { SyncExchange } from './syncLoop.js';
 import type { RemoteResult, SynchroniseOptions, SyncResult, SyncSummary } from './types.js';
 
 /** Throws if no remote could be used. */

@@ -1,14 +1,12 @@
-/** Runs push, pull and sync in three steps: commit, exchange, report. */
+/** Runs push, pull and sync and reports the result. `syncLoop.ts` has the order of the steps. */
 import { refreshConflictsFile } from '../trouble/conflictsFile.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../../core/errors.js';
 import { UpkeepBudget } from '../../repo/upkeep/api.js';
 import { openRepositoryToHeal } from '../workspace/repository.js';
 import type { Outcome } from '../workspace/outcome.js';
-import { chooseRemotes } from './chooseRemotes.js';
-import { commitBeforeExchange } from './commitStep.js';
-import { exchangeInRounds } from './exchangeStep.js';
 import { heldBackError, reportSync } from './reportStep.js';
+import { SyncLoop } from './syncLoop.js';
 import type { SynchroniseOptions, SyncResult } from './types.js';
 import { checkBeforeSync, explainDamage } from './healStep.js';
 
@@ -23,21 +21,17 @@ export async function synchronise(
   const repository = await openRepositoryToHeal(context);
   const budget = new UpkeepBudget(options.isScheduled === true ? 'schedule' : 'command');
   await checkBeforeSync(context, repository, { budget });
-  const committed = await commitBeforeExchange(context, repository, options);
-  const remotes = await chooseRemotes(repository, options);
-  const exchanging = exchangeInRounds(context, repository, options, remotes, committed, budget);
-  const ending = exchanging
+  const loop = new SyncLoop(context, repository, options, budget);
+  const ending = loop
+    .run()
     .then((exchange) => reportSync(context, repository, options, exchange))
     .finally(async () => {
-      if (options.skipsConflictsFile !== true) await refreshConflictsFile(repository);
+      if (loop.committed && options.skipsConflictsFile !== true)
+        await refreshConflictsFile(repository);
     })
     .catch((error: unknown) => explainDamage(repository, error));
-  // A commit that has waited for healing is made after the first exchange.
-  const heldBack =
-    committed.damage !== null
-      ? await ending.catch(rethrowIfBug).then(async () => (await exchanging).committed.heldBack)
-      : committed.heldBack;
-  if (heldBack === null) return ending;
+  const outcome = await ending.catch(rethrowIfBug);
   // A commit that is held back doesn't keep other people's changes from arriving.
-  throw heldBackError(heldBack, await ending.catch(rethrowIfBug));
+  if (loop.committed?.heldBack) throw heldBackError(loop.committed.heldBack, outcome);
+  return ending;
 }

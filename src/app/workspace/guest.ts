@@ -28,7 +28,6 @@ import type { Replica } from '../../repo/replica.js';
 import { FilelessCopy } from '../../tree/commit/filelessCopy.js';
 import { WorkCopy } from '../../tree/commit/workCopy.js';
 import { findHeldFiles } from '../../tree/hold/heldFiles.js';
-import { FollowedTag } from '../../tree/follow/followedTag.js';
 import type { Context } from './context.js';
 import { Arrivals } from './arrivals.js';
 import { workCopyHooks } from './workCopyHooks.js';
@@ -114,14 +113,18 @@ export async function openGuest(
   const signer = (): ReturnType<Repository['signer']> => Promise.resolve(signerFromSeed(key.seed));
   const dir = openWorkDir(location.root, { savedRoot: location.data });
   const Copy = settingOf(host.config, 'receive.materialise') ? WorkCopy : FilelessCopy;
-  const work = new Copy(replica, dir, signer, context.lockTimeoutMs);
-  work.followed = new FollowedTag(replica, host);
-  work.heldFiles = (state) => findHeldFiles(replica, state, host);
   // The hooks are the host's, whose live workspace runs the hook for what the guest has noted.
   const copy = { location, replica: host };
-  work.hooks = workCopyHooks(context, copy, replica, new Arrivals(context, copy, work));
+  const work = new Copy(replica, dir, signer, context.lockTimeoutMs, {
+    host,
+    hooks: workCopyHooks(context, copy, replica, () => arrivals),
+    heldFiles: (state) => findHeldFiles(replica, state, host),
+    aroundUpdate: (state, update) => guest.aroundUpdate(state, update),
+  });
+  const guest: Repository = new Repository(location, replica, work, context, signer, hostDecider);
+  const arrivals: Arrivals = new Arrivals(context, copy, work);
   await commitDeviceIntroduction(replica, signer, context.lockTimeoutMs);
-  return new Repository(location, replica, work, context, signer, hostDecider);
+  return guest;
 }
 
 function keyFolder({ data }: RepositoryLocation, id: string): string {

@@ -52,9 +52,10 @@ import type { WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
 import { ALL_CONTENTS, WITHOUT } from '../../repo/omittedFolders.js';
 import { findHeldFiles } from '../../tree/hold/heldFiles.js';
 import { FilelessCopy } from '../../tree/commit/filelessCopy.js';
-import { WorkCopy } from '../../tree/commit/workCopy.js';
-import { VoidedWork } from '../../tree/history/voidedWork.js';
+import { WorkCopy, type ScanGuard, type Update } from '../../tree/commit/workCopy.js';
+import type { TreeState } from '../../tree/snapshot/state.js';
 import { compareIfRestored } from '../../tree/restored/compareRestored.js';
+import { VoidedWork } from '../../tree/history/voidedWork.js';
 import { carryKey, restoreCarriedKey, unreachableHomeError } from './carriedKey.js';
 import { closeRepositorySession, type Context, type RepositorySession } from './context.js';
 import { afterPurge } from './afterPurge.js';
@@ -90,6 +91,8 @@ export class Repository implements RepositorySession {
   private readonly paths = new Map<string, string>();
   readonly arrivals: Arrivals;
   readonly voided: VoidedWork;
+  /** A second guard for commits, after that against Git's changes. */
+  extraGuard: ScanGuard | null = null;
 
   constructor(
     readonly location: RepositoryLocation,
@@ -106,10 +109,11 @@ export class Repository implements RepositorySession {
   ) {
     this.arrivals = new Arrivals(context, this, own);
     this.voided = new VoidedWork(replica, signer);
-    own.aroundUpdate = async (state, update) => {
-      await compareIfRestored(own, state);
-      return this.voided.around(state, update);
-    };
+  }
+
+  async aroundUpdate(state: TreeState, update: Update): ReturnType<Update> {
+    await compareIfRestored(this.own, state);
+    return this.voided.around(state, update);
   }
 
   get indexState(): 'whole' | 'damaged' | 'replaced' {
@@ -359,23 +363,25 @@ export function repositoryFromReplica(
   const signer = replica.ports.signer ?? deviceSigner(context, location);
   const hasNoFiles = replica.ports.isBare || settingOf(replica.config, WITHOUT) === ALL_CONTENTS;
   const Copy = hasNoFiles ? FilelessCopy : WorkCopy;
-  const work: WorkCopy = new Copy(replica, dir, signer, context.lockTimeoutMs, context.inBatch);
-  work.guard = async (state, found, moves) => {
-    if (gitWorkTreeRoot(location.root) === null) return found;
-    return withoutChangesByGit({ location, work, state }, found, moves);
-  };
-  work.heldFiles = (state) => findHeldFiles(replica, state);
-  const repository = new Repository(location, replica, work, context, signer);
-  work.hooks = workCopyHooks(context, repository, replica, repository.arrivals);
-  work.onAside = (paths, folder) => {
-    const [first, ...more] = paths;
-    const which = more.length === 0 ? first : `${first} and ${more.length} more`;
-    replica.ports.onRepair?.(
-      `put local changes of ${which} aside, in ${join(location.data, folder)}`,
-    );
-  };
+  const work: WorkCopy = new Copy(replica, dir, signer, context.lockTimeoutMs, {
+    grouped: context.inBatch,
+    aroundUpdate: (state, update) => repository.aroundUpdate(state, update),
+    guard: (state, all, moves) => {
+      const isInGit = gitWorkTreeRoot(location.root) !== null;
+      const found = isInGit ? withoutChangesByGit({ location, work, state }, all, moves) : all;
+      return repository.extraGuard?.(state, found, moves) ?? found;
+    },
+    hooks: workCopyHooks(context, { location, replica }, replica, () => repository.arrivals),
+    heldFiles: (state) => findHeldFiles(replica, state),
+    onPurge: (step) => afterPurge(context, repository, step),
+    onAside: ([first, ...more], folder) => {
+      const which = more.length === 0 ? first : `${first} and ${more.length} more`;
+      const place = join(location.data, folder);
+      replica.ports.onRepair?.(`put local changes of ${which} aside, in ${place}`);
+    },
+  });
+  const repository: Repository = new Repository(location, replica, work, context, signer);
   repository.arrivals.publisher = new LinkPublisher(context, repository, work, repository.arrivals);
-  work.onPurge = (step) => afterPurge(context, repository, step);
   return repository;
 }
 

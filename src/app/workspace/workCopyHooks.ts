@@ -13,7 +13,7 @@ export function workCopyHooks(
   context: Context,
   copy: CopyWithHooks,
   author: Replica,
-  arrivals: Arrivals,
+  arrivals: () => Arrivals,
 ): WorkCopyHooks {
   const check = (folder: string, paths: readonly string[]) =>
     runCheck(context, copy, { purpose: 'commit', folder, paths });
@@ -22,7 +22,7 @@ export function workCopyHooks(
       return hasHook(copy, 'check') && context.env['WN_SKIP_CHECK'] !== '1';
     },
     get notesArrivals() {
-      return hasHook(copy, 'arrived') && !arrivals.isPublishing;
+      return hasHook(copy, 'arrived') && !arrivals().isPublishing;
     },
     isGuest: author !== copy.replica,
     async checkFolder(paths) {
@@ -40,6 +40,6 @@ export function workCopyHooks(
     },
     noteNewFiles: (dir, paths) =>
       warnOfGloballyIgnored(context, { root: copy.location.root, dir }, paths, 'during'),
-    noteArrival: (paths) => arrivals.note(paths),
+    noteArrival: (paths) => arrivals().note(paths),
   };
 }

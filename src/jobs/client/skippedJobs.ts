@@ -59,22 +59,15 @@ async function fetchSkippedJobs(context: Context, repository: Repository): Promi
   holdBackEditsOfUnfetchedJobs(repository);
 }
 
-/** A program may try to fetch many times. */
-const guarded = new WeakSet<Repository['own']>();
-
 /** A commit would take the edited file of a job that this copy lacks for a new job. */
-function holdBackEditsOfUnfetchedJobs({ own, replica }: Repository): void {
-  if (guarded.has(own)) return;
-  guarded.add(own);
-  const { guard } = own;
-  own.guard = async (state, all, moves) => {
-    const found = await guard(state, all, moves);
+function holdBackEditsOfUnfetchedJobs(repository: Repository): void {
+  repository.extraGuard = (state, found) => {
     const isUnfetched = ({ path }: ScannedItem): boolean => {
       const node = state.entries.get(path)?.node;
       return (
         node !== undefined &&
         path.startsWith(`${JOBS_FOLDER}/`) &&
-        replica.view.record(node).created === null
+        repository.replica.view.record(node).created === null
       );
     };
     const why = 'its job has not arrived here yet; commit it after: wn sync';

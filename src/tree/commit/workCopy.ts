@@ -85,38 +85,41 @@ import { followMovedCommits } from './movedBases.js';
 
 export type { CommitOptions, CommitOutcome, StrongCommitInfo } from './commitTypes.js';
 
+export type Update = () => Promise<MaterialiseResult>;
 type Fill = (draft: Draft) => void;
 
 const NONE: ReadonlySet<string> = new Set();
 const NO_COMMIT = { last: null, ops: 0 } as const;
 
 /** Moves the changes that the user didn't mean from a scan's findings to its `refused`. */
-export type ScanGuard = (
-  state: TreeState,
-  found: ScanResult,
-  moves: DetectedMoves,
-) => Promise<ScanResult>;
+export type ScanGuard = (state: TreeState, found: ScanResult, moves: DetectedMoves) => ScanResult;
+
+/** Through these callbacks the layers above take part in commits and updates, under the lock. */
+export interface WorkCopyOptions {
+  /** True in a batch: changes wait for `flushGroup`, so that many become durable together. */
+  readonly grouped?: boolean;
+  /** For a guest: the copy that owns the folder and its settings. */
+  readonly host?: Replica;
+  /** Applies to each commit that isn't forced, and without the lock to `status`. */
+  readonly guard?: ScanGuard;
+  readonly hooks?: WorkCopyHooks;
+  /** May commit this device's report of a purge. */
+  readonly onPurge?: (step: PurgeStep) => Promise<void>;
+  readonly onAside?: AsideListener;
+  /** Finds the files that stay as they are until a conflict is decided. */
+  readonly heldFiles?: (state: TreeState) => HeldFiles;
+  /** Wraps each update of the files, and may commit before it. */
+  readonly aroundUpdate?: (state: TreeState, update: Update) => Promise<MaterialiseResult>;
+}
 
 export class WorkCopy {
-  /** Applies to `status`, and to each commit that isn't forced. */
-  guard: ScanGuard = (_state, found) => Promise.resolve(found);
   /**
    * If set, arrivals wait for the commit of an edited file instead of being merged into it. The
    * editor may save again before it reloads, and only a committed version can be that save's base.
    */
   commitsEachSave = false;
-  /** Runs under the lock. */
-  onPurge: (step: PurgeStep) => Promise<void> = () => Promise.resolve();
-  hooks: WorkCopyHooks | null = null;
-  onAside: AsideListener = () => undefined;
-  followed: FollowedTag;
-  /** Finds the files that stay as they are until a conflict is decided. */
-  heldFiles: (state: TreeState) => HeldFiles = () => NOTHING_HELD;
-  /** Wraps each update of the files, under the lock, and may commit before it. */
-  aroundUpdate: (
-    state: TreeState,
-    update: () => Promise<MaterialiseResult>,
-  ) => Promise<MaterialiseResult> = (_state, update) => update();
+  readonly hooks: WorkCopyHooks | null;
+  readonly followed: FollowedTag;
   /** Counts the updates of the files, each of which may follow a new state. */
   updates = 0;
   /** Set while the files stay as they are, because those that a purge keeps haven't arrived. */
@@ -132,10 +135,10 @@ export class WorkCopy {
     readonly signer: () => Promise<Signer>,
     /** Mutable, because each line of a batch may give its own timeout. */
     public lockTimeoutMs: number,
-    /** True in a batch: changes wait for `flushGroup`, so that many become durable together. */
-    private readonly grouped = false,
+    private readonly options: WorkCopyOptions = {},
   ) {
-    this.followed = new FollowedTag(replica);
+    this.hooks = options.hooks ?? null;
+    this.followed = new FollowedTag(replica, options.host);
     // A repair of the tree state needs what the order hides. But only the order lets commits heal.
     replica.beforeOrder = async (nodes) => {
       const state = await this.treeState().catch(nullOn('damage'));
@@ -143,6 +146,10 @@ export class WorkCopy {
     };
     replica.onErasing = (names) => this.onPurge({ step: 'erasing', names });
   }
+
+  readonly onPurge = async (step: PurgeStep): Promise<void> => this.options.onPurge?.(step);
+  readonly onAside: AsideListener = (paths, folder) => this.options.onAside?.(paths, folder);
+  readonly heldFiles = (state: TreeState) => this.options.heldFiles?.(state) ?? NOTHING_HELD;
 
   /** The replica as the folder should show it: the present, or the state of a followed tag. */
   get shown(): Replica {
@@ -172,7 +179,8 @@ export class WorkCopy {
 
   /** The types that `wn.yaml` declares. Throws `invalid` if an uncommitted edit has broken it. */
   schema(): Schema {
-    if (this.grouped && this.replica.inGroup && this.parsed !== null) return this.parsed.schema;
+    if (this.options.grouped && this.replica.inGroup && this.parsed !== null)
+      return this.parsed.schema;
     const text = schemaTextOnDisk(this.dir);
     if (text === this.parsed?.text) return this.parsed.schema;
     this.parsed = null;
@@ -269,14 +277,14 @@ export class WorkCopy {
     this.updates += 1;
     await applyOmissions(this.replica);
     if (this.followed.name !== null) return writeTagged(input, this.followed, this.onAside);
-    return this.aroundUpdate(state, () => writeView(input, this));
+    const write: Update = () => writeView(input, this);
+    return this.options.aroundUpdate?.(state, write) ?? write();
   }
 
-  /** Makes the files match the view. */
+  /** Makes the files match the view. It may commit, to keep work that would otherwise vanish. */
   async updateFiles(): Promise<MaterialiseResult> {
     if (this.replica.knownDamage.isHistoryCut) return NOTHING_MATERIALISED;
-    const update = (): Promise<MaterialiseResult> =>
-      this.transact((_state, finished) => Promise.resolve(finished));
+    const update: Update = () => this.transact((_state, finished) => Promise.resolve(finished));
     const result = await catchIndexDamage(update);
     return result === 'damaged' ? update() : result;
   }
@@ -294,7 +302,7 @@ export class WorkCopy {
     const { unsynced, found, moves, privateRecord } = await progress.interruptible(() =>
       findChanges({ replica, dir, state }, { ...(under && { under }) }),
     );
-    const limited = await this.guard(state, found, moves);
+    const limited = this.options.guard?.(state, found, moves) ?? found;
     const isLong = limited.added.length + limited.modified.length > ITEMS_PER_STEP;
     const findInvalid = () => invalidFilesAfter({ dir, state, schema }, limited, under);
     // If others have deleted a file, too, its delete is no change any more.
@@ -427,7 +435,7 @@ export class WorkCopy {
     );
     await writePrivateRecord(replica.ports.storage, privateRecord);
     options.onUnsynced?.(unsynced);
-    const meant = force ? found : await this.guard(state, found, moves);
+    const meant = force ? found : (this.options.guard?.(state, found, moves) ?? found);
     // A restore must not fail because of files that it didn't write.
     const leavesAll = options.leavesAll ?? (restored && !isAnyChanged(meant, restored.paths));
     const places = { replica: this.shown, state };
@@ -476,7 +484,7 @@ export class WorkCopy {
     // A group can't drop one refused change, or tell its own changes from arrivals.
     const alone = () =>
       commitDespiteIndexDamage(this, (note) => this.changeAlone(message, fill, checks, note));
-    if (!this.grouped || checks || this.hooks?.notesArrivals === true) return alone();
+    if (!this.options.grouped || checks || this.hooks?.notesArrivals === true) return alone();
     // Skips the awaits for state that is loaded already. A batch makes thousands of changes a
     // second.
     const commit = () => {

@@ -33,8 +33,6 @@ interface Handled {
 }
 
 export class VoidedWork {
-  /** Counts the commits that this has made, which a sync has to send. */
-  recommits = 0;
   /** The texts that this has repaired, or tried to. */
   readonly repairs: TextRepair[] = [];
   onTakenOut = (): void => undefined;
@@ -127,7 +125,6 @@ export class VoidedWork {
     const { repairMixedTexts } = await import('./mixedTexts.js');
     const revocations = fresh.map(({ at }) => at);
     const repairs = await repairMixedTexts(replica, signer, { revocations, voided });
-    if (repairs.some(({ isRepaired }) => isRepaired)) this.recommits += 1;
     for (const repair of repairs) this.repairs.push(repair);
     return repairs;
   }
@@ -164,7 +161,6 @@ export class VoidedWork {
       throw error;
     }
     await replica.flush(key);
-    this.recommits += 1;
     return true;
   }
 }
