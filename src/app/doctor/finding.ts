@@ -10,7 +10,7 @@ export type Finding =
       readonly repair: string;
       /** The path, remote or device that the message names. Equal findings then share a line. */
       readonly subject?: string;
-      /** Present if `wn status` finds it, too. */
+      /** Present if `wn status` or an anchor's metrics have it, too. */
       readonly kind?: FindingKind;
     };
 
@@ -24,6 +24,10 @@ export function warning(message: string, repair: string, subject?: string): Find
 
 export function problem(message: string, repair: string, subject?: string): Finding {
   return { level: 'problem', message, repair, ...(subject !== undefined && { subject }) };
+}
+
+export function withKind(kind: FindingKind, found: Finding): Finding {
+  return found.level === 'ok' ? found : { ...found, kind };
 }
 
 export function orOk(findings: readonly Finding[], message: string): readonly Finding[] {

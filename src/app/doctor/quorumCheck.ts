@@ -24,7 +24,7 @@ import type { Context } from '../workspace/context.js';
 import { isForked } from '../workspace/ledgerForks.js';
 import type { Repository } from '../workspace/repository.js';
 import { forkFinding } from '../findings/historyFindings.js';
-import { fromList, ok, orOk, problem, warning, type Finding } from './finding.js';
+import { fromList, ok, orOk, problem, warning, withKind, type Finding } from './finding.js';
 import type { RemoteProbe } from '../remotes/probe.js';
 
 const STOPPED = 'strong commits and claims don’t work';
@@ -42,7 +42,13 @@ export async function checkQuorum(
   const storage = probes.find(({ name }) => name === deciding?.name);
   const found = storage
     ? [storageFinding(storage)]
-    : await checkVoters(context, here, probes, timeoutMs);
+    : await voterFindings(
+        context,
+        here,
+        await statusAfterElection(context, here, timeoutMs),
+        probes,
+        timeoutMs,
+      );
   const differing = probes.filter(({ decisions }) => decisions?.differs === true);
   if (differing.length === 0 || isForked(here.replica)) return found;
   return [
@@ -56,32 +62,38 @@ export async function checkQuorum(
 function storageFinding({ name, error }: RemoteProbe): Finding {
   return error === null
     ? ok(`${name} decides`)
-    : problem(
+    : noMajority(
         `${STOPPED}: ${name} decides, and can’t be reached`,
         `see the repair for the remote ${name}`,
       );
 }
 
-async function checkVoters(
+function noMajority(message: string, repair: string): Finding {
+  return withKind('no_majority', problem(message, repair));
+}
+
+export async function voterFindings(
   context: Context,
   here: Repository,
+  { members, leader, commit, leaderCommit, needsRecovery, forked }: GroupStatusResult,
   probes: readonly RemoteProbe[],
   timeoutMs: number,
 ): Promise<readonly Finding[]> {
-  const { members, leader, commit, leaderCommit, needsRecovery, forked } =
-    await statusAfterElection(context, here, timeoutMs);
   // The status may only just have found the fork, after the list of findings was made.
   if (forked) return [fromList(forkFinding())];
   if (needsRecovery) {
     const renewal = members.find((member) => member.renewal !== undefined)?.renewal;
     const repair =
       renewal === undefined ? 'wn anchors recover' : `${RENEWAL_BY_RECOVERY_TEXT}: ${renewal}`;
-    return [problem('most voters have lost their right to vote', repair)];
+    return [noMajority('most voters have lost their right to vote', repair)];
   }
+  const storage = members.find((member) => member.storage === true);
+  if (storage?.problem !== undefined)
+    return [noMajority(`${STOPPED}: ${nameOf(storage)} decides, and can’t be used`, 'wn doctor')];
   const away = members.find(({ ssh, state }) => ssh === true && state === 'unreachable');
   if (away !== undefined) {
     const repair = `repair the login to ${away.address}; if that copy was lost, restored or made again, ${decideAgainHint({ url: away.address })}`;
-    return [problem(`${STOPPED}: ${nameOf(away)} decides, but ${away.problem}`, repair)];
+    return [noMajority(`${STOPPED}: ${nameOf(away)} decides, but ${away.problem}`, repair)];
   }
   const voters = members.filter(({ role }) => role === 'voter');
   const answering = voters.filter(isAnswering);
@@ -111,7 +123,7 @@ async function checkVoters(
   const [founder] = voters.filter(({ address }) => address === '');
   const isOwnDevice = members.length === 1 && founder?.device === showDevice(here.replica.device);
   if (isOwnDevice && (await isFoundersFolder(here.replica.ports)))
-    return [problem(`${STOPPED}: ${LOST_VOTE_TEXT}`, 'wn anchors recover')];
+    return [noMajority(`${STOPPED}: ${LOST_VOTE_TEXT}`, 'wn anchors recover')];
   const ifLost = isOwnDevice ? '; only if that copy is lost for good: wn anchors recover' : '';
   const repair = founder
     ? `add or repair a remote that leads to ${nameOf(founder)}: wn remote add NAME ADDRESS; or let an anchor or a storage decide, by running there: wn anchors add ADDRESS${ifLost}`
@@ -119,7 +131,7 @@ async function checkVoters(
   // Many workspaces never need a decision.
   const finding = commit === 0 ? warning : problem;
   return [
-    finding(`${STOPPED}: ${count}, and no leader`, repair),
+    withKind('no_majority', finding(`${STOPPED}: ${count}, and no leader`, repair)),
     ...members.flatMap((member) => memberFindings(member, false)),
   ];
 }
@@ -141,7 +153,7 @@ function rollbackFindings(
  * A healthy group has no leader for a moment after its leader has left or restarted. A new leader
  * needs a moment for the last entries, too.
  */
-async function statusAfterElection(
+export async function statusAfterElection(
   context: Context,
   here: Repository,
   timeoutMs: number,
@@ -175,10 +187,10 @@ function memberFindings(member: MemberStatusResult, hasQuorum: boolean): readonl
   const remove = `wn anchors remove ${device}`;
   if (rightless) {
     const { what, command } = rightlessAdvice(member, false);
-    return [problem(`${name} ${what}`, command, device)];
+    return [withKind('rightless_voter', problem(`${name} ${what}`, command, device))];
   }
   if (hint !== undefined)
-    return [problem(`${name} answers, but can’t vote: ${whyVoteless(member)}`, hint)];
+    return [cannotVote(`${name} answers, but can’t vote: ${whyVoteless(member)}`, hint)];
   if (lacks !== undefined) {
     const repair =
       'if that lasts, let the anchors reach each other, and run on the device that committed it: wn sync';
@@ -192,7 +204,11 @@ function memberFindings(member: MemberStatusResult, hasQuorum: boolean): readonl
           `${name} counts as away: ${member.problem}`,
           'check the disk there, then restart wn anchor',
         ];
-  return [problem(what, hasQuorum ? `${start}; if it is lost for good: ${remove}` : start)];
+  return [cannotVote(what, hasQuorum ? `${start}; if it is lost for good: ${remove}` : start)];
+}
+
+function cannotVote(message: string, repair: string): Finding {
+  return withKind('cannot_vote', problem(message, repair));
 }
 
 function nameOf({ device, name }: MemberStatusResult): string {

@@ -1,25 +1,24 @@
 /** The check of `wn doctor` for rights that end soon. */
-import { formatRights } from '../../caps/acts.js';
 import { capCovers } from '../../caps/attenuate.js';
 import { isRunnerCap, type SignedCap } from '../../caps/cap.js';
 import { groupBy } from '../../core/collections.js';
 import { showId } from '../../core/model/ids.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 import { THIS_DEVICE } from '../findings/historyFindings.js';
+import { inviteCommand, runnerTicketFindings } from '../findings/ticketFindings.js';
 import { shortTime } from '../results/authorship.js';
 import { rightResult, whyNotInForce } from '../results/capabilities.js';
 import { allCaps } from '../rights/chains.js';
 import { CapHolderLookup, holderText } from '../rights/holders.js';
 import type { Repository } from '../workspace/repository.js';
-import { orOk, problem, warning, type Finding } from './finding.js';
+import { fromList, orOk, problem, warning, type Finding } from './finding.js';
 
 const DAY_MS = 86_400_000;
 const WARNING_DAYS = 14;
 /** Long enough that a daily check reports the right before a weekend. */
 const PROBLEM_DAYS = 3;
 
-export function checkRights({ replica }: Repository): readonly Finding[] {
+export async function checkRights({ replica }: Repository): Promise<readonly Finding[]> {
   if (replica.author.held.length === 0) return [];
   const nowMs = replica.ports.clock.wallMs();
   const endsWithin = (days: number, { cap }: SignedCap): boolean =>
@@ -68,7 +67,8 @@ export function checkRights({ replica }: Repository): readonly Finding[] {
       name,
     );
   });
-  return orOk(findings, `no right ends within ${WARNING_DAYS} days`);
+  const expired = (await runnerTicketFindings(replica)).map(fromList);
+  return orOk([...expired, ...findings], `no right ends within ${WARNING_DAYS} days`);
 }
 
 /** Null unless the holder belongs to a member. A ticket would leave the membership to expire. */
@@ -93,10 +93,4 @@ function isRenewed(replica: Replica, { id, cap }: SignedCap, held: readonly Sign
   return renewals.some(
     ({ cap: other }) => (other.exp ?? Infinity) > (cap.exp ?? Infinity) && capCovers(other, cap),
   );
-}
-
-function inviteCommand(replica: Replica, signed: SignedCap): string {
-  const { path } = rightResult(replica, signed);
-  const below = path ? ` --path ${pathAsShellArgument(path)}` : '';
-  return `wn invite --act ${formatRights(signed.cap.act)}${below} --expires 90d`;
 }

@@ -61,8 +61,12 @@ const KINDS = {
   needs_newer_wn: { check: 'versions', level: 'problem', holdsWork: true },
   right_ended: { check: 'rights', level: 'problem', holdsWork: true },
   right_ends: { check: 'rights', level: 'problem', holdsWork: false },
+  ticket_expired: { check: 'rights', level: 'problem', holdsWork: false },
   rightless_voter: { check: 'quorum', level: 'problem', holdsWork: false },
   forked_decisions: { check: 'quorum', level: 'problem', holdsWork: true },
+  cannot_vote: { check: 'quorum', level: 'problem', holdsWork: false },
+  no_majority: { check: 'quorum', level: 'problem', holdsWork: false },
+  void_decisions: { check: 'quorum', level: 'warning', holdsWork: false },
   unsettled: { check: 'quorum', level: 'warning', holdsWork: true },
 
   refused_device: { check: 'remotes', level: 'problem', holdsWork: true },

@@ -2,6 +2,7 @@
  * What a copy's logs show: rights that end, commits that don't count, and requests without an
  * answer. Needs no files, so an anchor has these findings, too.
  */
+import { listLostEntries, type LostEntriesFile } from '../../consensus/ledger/succession.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import { hlcMs, showTime, showWallTime } from '../../core/model/hlc.js';
 import { capAllowsFileChanges } from '../../repo/author.js';
@@ -25,6 +26,7 @@ import { rivalsText, tagResult } from '../results/tag.js';
 import { FORKED_REPAIR, FORKED_TEXT, isForked } from '../workspace/ledgerForks.js';
 import { lastEnd } from '../results/grantEnd.js';
 import { finding, findingFromText, type CopyFinding } from './finding.js';
+import { voidFindings } from './voidFindings.js';
 import { howMemberGetsRight } from '../../repo/rights/api.js';
 
 /** The subject of findings about this device's own right. */
@@ -54,11 +56,16 @@ export interface HistoryStatus {
   readonly group: GroupSummary | null;
   /** The number of strong requests without an answer. They may still be accepted. */
   readonly unsettled: number;
+  /** Decisions that a recovery has made void. Absent if there are none. */
+  readonly lost?: readonly LostEntriesFile[];
 }
 
 export async function readHistoryStatus(replica: Replica): Promise<HistoryStatus> {
   const { mayChange, held } = replica.author;
   const incompleteCommits = incompleteCommitIds(replica);
+  // Most workspaces were never recovered. For them, the ledger's code isn't even loaded.
+  const isRecovered = replica.strong.successions.length > 0;
+  const lost = isRecovered ? await listLostEntries(replica.ports.storage) : [];
   return {
     mayCommit: mayChange,
     mayCommitUntil: lastEnd(held.filter(capAllowsFileChanges)),
@@ -68,6 +75,7 @@ export async function readHistoryStatus(replica: Replica): Promise<HistoryStatus
     ...waitingIn(replica),
     group: await localGroupSummary(replica),
     unsettled: await countPendingRequests(replica),
+    ...(lost.length > 0 && { lost }),
   };
 }
 
@@ -112,6 +120,7 @@ export function historyFindings(
       finding('rightless_voter', { subject, message, repair, line: `${message}: ${repair}` }),
     );
   }
+  found.push(...voidFindings(status.lost ?? []));
   found.push(...commitWaits(replica).map(waitFinding), ...clockFindings(replica, showTimeAs));
   if (unsettled > 0) {
     const message = `${countWithNoun(unsettled, 'strong request')} without an answer`;

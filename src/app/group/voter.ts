@@ -210,6 +210,11 @@ export class Voter implements Decider {
     return this.member?.isDiskFull === true;
   }
 
+  /** False while this voter waits for the others' answers, or for room on its disk. */
+  get canVote(): boolean {
+    return this.member !== null && this.stopping === null && !this.isDiskFull;
+  }
+
   /** Aborted when the voter stops. */
   get stopped(): AbortSignal {
     return this.ending.signal;
@@ -463,7 +468,7 @@ export class Voter implements Decider {
   }
 
   /** True if the committed configuration has this member. */
-  private get isInGroup(): boolean {
+  get isInGroup(): boolean {
     return membersOf(this.ledger.state.configuration).some(({ id }) => id === this.self.id);
   }
 

@@ -4,21 +4,19 @@
  */
 import { resolve } from 'node:path';
 import { toHex } from '../../core/bytes.js';
-import { nullOn, WnError, rethrowIfBug } from '../../core/errors.js';
-import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
+import { nullOn, WnError } from '../../core/errors.js';
+import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import { every } from '../../core/retry.js';
 import type { DhtAccess } from '../../node/dht/access.js';
 import type { DhtListenOptions } from '../../node/dht/dht.js';
 import type { CallerHandlers } from '../../node/net/acceptedCallers.js';
 import {
   createAnchorMetrics,
-  metricLabel,
   type AnchorMetrics,
   type QueueGauges,
 } from '../../node/net/metrics.js';
 import type { StatusResponse } from '../../node/net/statusServer.js';
 import type { HostPort } from '../../node/net/tcp.js';
-import { historyFindings, readHistoryStatus } from '../findings/historyFindings.js';
 import {
   isWildcardAddress,
   ANCHOR_ADDRESS_HINT,
@@ -191,7 +189,7 @@ function metricsOf(host: () => AnchorHost, { jobs }: AnchorOptions): Promise<Anc
     replication: () => host().peers.gauges(),
     damage: () => host().damage.gauges(),
     queues: () => queueGauges(host(), jobs),
-    findings: () => findingGauges(host()),
+    findings: () => host().findings.gauges(),
     space: () => host().space.gauges(),
   });
 }
@@ -231,26 +229,6 @@ async function queueGauges(
   for (const [label, workspace] of host.voters.byLabel())
     queues.set(label, await jobs.queues(workspace));
   return queues;
-}
-
-/** Looks only at open workspaces, since a host may have thousands. */
-async function findingGauges({ workspaces }: AnchorHost): Promise<Map<string, readonly string[]>> {
-  const kinds = new Map<string, readonly string[]>();
-  for (const location of workspaces.pool.locations) {
-    // The log has the error of a workspace that can't be opened.
-    const hosted = await workspaces.pool.acquire(location).catch(rethrowIfBug);
-    if (hosted instanceof WnError) continue;
-    const { shared, release } = hosted;
-    const { replica } = shared;
-    const found = await shared
-      .read(async () => historyFindings(replica, await readHistoryStatus(replica)))
-      .finally(release);
-    kinds.set(
-      metricLabel(showId(replica.ws)),
-      found.map(({ kind }) => kind),
-    );
-  }
-  return kinds;
 }
 
 function callerHandlers(host: AnchorHost): CallerHandlers {

@@ -29,6 +29,7 @@ import { answerHostingRequest, type HostingRequest } from '../remotes/hostReques
 import type { Context } from '../workspace/context.js';
 import { createDiskPorts } from '../workspace/repository.js';
 import type { AnchorConfig } from './anchorConfig.js';
+import { AnchorFindings } from './anchorFindings.js';
 import type { AnchorFolder } from './anchorFolder.js';
 import { AnchorPeers } from './anchorPeers.js';
 import { AnchorVoucher } from './anchorVoucher.js';
@@ -80,6 +81,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
   readonly workspaces: HostedWorkspacePool;
   readonly voters: AnchorVoters;
   readonly peers: AnchorPeers;
+  readonly findings: AnchorFindings;
   private readonly server: SessionServer<HostedWorkspace>;
   private readonly refusalLines: LogRateLimiter;
   private readonly quotas = new RequestQuotas();
@@ -129,6 +131,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
       disk,
       onError,
     });
+    this.findings = new AnchorFindings(context.clock, workspaces, this.voters);
     this.server = new SessionServer(context, this);
   }
 

@@ -100,6 +100,11 @@ export class AnchorVoters {
     return [...this.running].map(([workspace, voting]) => [labelOf(workspace), voting]);
   }
 
+  /** True if the workspace's voter has failed, or waits for a repair of its ledger. */
+  hasStopped(workspace: WorkspaceId): boolean {
+    return this.failedForGood.has(workspace) || this.waiting.has(workspace);
+  }
+
   /** True if the workspace's voter has stopped, and the disk is the likely cause. */
   isStoppedByDisk(workspace: WorkspaceId): boolean {
     return this.failedForGood.has(workspace) && this.options.disk.hasFailed;

@@ -1,18 +1,21 @@
 /** Shows the members of the consensus group, and which of them are reachable. */
-import { WnCommand, type TextOutput } from '../../cli/command.js';
-import { timeoutFlag } from '../../cli/options/groupFlags.js';
 import {
-  fetchGroupStatus,
-  rightlessAdvice,
-  whyVoteless,
-  type GroupStatusResult,
-} from '../../app/anchors/groupStatus.js';
+  EXIT,
+  Flags,
+  ResultWithExitCode,
+  WnCommand,
+  type Outcome,
+  type TextOutput,
+} from '../../cli/command.js';
+import { timeoutFlag } from '../../cli/options/groupFlags.js';
+import { fetchGroupStatus, rightlessAdvice, whyVoteless } from '../../app/anchors/groupStatus.js';
 import { anchorLagText } from '../../app/anchors/holdings.js';
+import { checkGroup, type GroupCheckResult } from '../../app/doctor/groupCheck.js';
 import { FORKED_REPAIR, FORKED_TEXT } from '../../app/workspace/ledgerForks.js';
 import { renderAnchorsScreen } from '../../cli/render/anchorsScreen.js';
 import type { Remote } from '../../repo/config/api.js';
 
-export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, GroupStatusResult> {
+export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, GroupCheckResult> {
   static override readonly summary = 'Show who votes, who answers, and who lags';
   static override readonly purpose = 'decisions';
   static override readonly description =
@@ -20,23 +23,39 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
     'voters reach each other.\n\n' +
     'An anchor lags if it lacks commits that another anchor has, or chunks of files. Anchors that ' +
     'reach each other catch up within seconds. If all of them lack chunks, run wn sync on the ' +
-    'device that committed the files.';
-  static override readonly flags = { timeout: timeoutFlag };
-  static override readonly examples = ['wn anchors status'];
+    'device that committed the files.\n\n' +
+    'With --check, wn exits with 4 if a voter can’t vote or doesn’t answer, the group has no ' +
+    'majority, decisions have forked or are void, or the ticket of an anchor or of CI has expired.';
+  static override readonly flags = {
+    timeout: timeoutFlag,
+    check: Flags.boolean({ description: 'Exit with 4 if the group needs a repair.' }),
+  };
+  static override readonly examples = ['wn anchors status', 'wn anchors status --check --quiet'];
   static override readonly result =
-    '{group, term, leader, commit, leaderCommit?, members: [{device, address, role, state, hint?, diskFull?, rightless?, renewal?, lacks?: {commits, chunks}, storage?, ssh?, problem?}], lost: [{file, from, entries}], needsRecovery?, forked?}';
+    '{group, term, leader, commit, leaderCommit?, members: [{device, address, role, state, hint?, diskFull?, rightless?, renewal?, lacks?: {commits, chunks}, storage?, ssh?, problem?}], lost: [{file, from, entries}], needsRecovery?, forked?, findings?: [{level, kind?, subject?, message, repair}]}; findings only with --check';
 
   #remotes: readonly Remote[] = [];
 
-  protected async execute(): Promise<GroupStatusResult> {
+  protected async execute(): Promise<Outcome<GroupCheckResult>> {
     const repository = await this.repository();
-    const status = await fetchGroupStatus(this.context, repository, this.flags.timeout);
+    const { check, timeout } = this.flags;
+    const ask = check ? checkGroup : fetchGroupStatus;
+    const status: GroupCheckResult = await ask(this.context, repository, timeout);
     this.#remotes = repository.replica.config.remotes;
-    return status;
+    const messages = (status.findings ?? []).map(({ message }) => message);
+    if (messages.length === 0) return status;
+    return new ResultWithExitCode(status, EXIT.conditionNotMet, messages.join('; '));
   }
 
-  protected render(shown: GroupStatusResult, out: TextOutput): void {
-    if (out.style.isPlain) return renderAnchorsScreen(shown, this.#remotes, out);
+  protected render(shown: GroupCheckResult, out: TextOutput): void {
+    if (out.style.isPlain) renderAnchorsScreen(shown, this.#remotes, out);
+    else this.renderLines(shown, out);
+    // The lines above have the repairs of the other kinds.
+    for (const { kind, message, repair } of shown.findings ?? [])
+      if (kind === 'ticket_expired' || kind === undefined) out.prose`${message}; ${repair}`;
+  }
+
+  private renderLines(shown: GroupCheckResult, out: TextOutput): void {
     const { members, leader, commit, lost, needsRecovery = false, forked = false } = shown;
     for (const { device, name, address, role, state, storage, problem, lacks } of members) {
       if (storage === true) {

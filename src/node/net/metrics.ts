@@ -27,9 +27,12 @@ export interface AnchorGauges {
   readonly space: () => SpaceGauges;
   /** The queues of jobs, by the label of their workspace. */
   readonly queues: () => Promise<ReadonlyMap<string, readonly QueueGauges[]>>;
-  /** The kind of each finding, by the label of its workspace. */
-  readonly findings: () => Promise<ReadonlyMap<string, readonly string[]>>;
+  /** By the label of their workspace. */
+  readonly findings: () => Promise<ReadonlyMap<string, FindingCounts>>;
 }
+
+/** The number of findings of each kind. */
+export type FindingCounts = Readonly<Record<string, number>>;
 
 /** A workspace that other anchors have, too. */
 export interface ReplicationGauges {
@@ -192,7 +195,7 @@ function createWorkspaceGauges(
   const age = gauge('wn_anchor_peer_sync_age_seconds', 'Time since the last sync with it.', 'peer');
   const found = gauge(
     'wn_anchor_findings',
-    'What keeps commits from counting in a workspace, by kind.',
+    'What keeps commits or decisions from counting in a workspace, by kind.',
     'kind',
   );
   const damaged = gauge('wn_anchor_damaged', 'Whether stored data is damaged, and not healed yet.');
@@ -241,8 +244,8 @@ function createWorkspaceGauges(
         age.set({ workspace, peer }, msSinceSync / 1_000);
       }
     }
-    for (const [workspace, kinds] of shown(findings))
-      for (const kind of kinds) found.inc({ workspace, kind });
+    for (const [workspace, counts] of shown(findings))
+      for (const [kind, count] of Object.entries(counts)) found.set({ workspace, kind }, count);
     for (const { workspace, isDamaged, healings, readAtMs } of shown(damage)) {
       damaged.set({ workspace }, Number(isDamaged));
       healed.set({ workspace }, healings);

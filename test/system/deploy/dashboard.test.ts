@@ -39,7 +39,7 @@ async function exported(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
       ...{ freeBytes: 1, reserveBytes: 1 },
       workspaces: [{ workspace: 'w', bytes: 1, quotaBytes: 1 }],
     }),
-    findings: async () => new Map([['w', ['pending']]]),
+    findings: async () => new Map([['w', { pending: 1 }]]),
     damage: () => [{ workspace: 'w', isDamaged: false, healings: 1, readAtMs: 1 }],
   });
   metrics.decided('w', 1);

@@ -1,0 +1,75 @@
+# Alerts for anchors. Name this file under rule_files in prometheus.yml, and scrape each anchor's
+# HTTP port in a job named wn-anchor. After a change: promtool test rules alerts.test.yaml
+groups:
+  - name: wn-anchor
+    rules:
+      - alert: WnAnchorDown
+        expr: up{job="wn-anchor"} == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} does not answer'
+          repair: start wn anchor there, and check its disk
+
+      # An election, a restart and a purge take seconds.
+      - alert: WnNoMajority
+        expr: wn_anchor_findings{kind="no_majority"} > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} reaches no majority in {{ $labels.workspace }}'
+          repair: 'on a member: wn anchors status --check'
+
+      - alert: WnAnchorCannotVote
+        expr: wn_anchor_findings{kind="cannot_vote"} > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} cannot vote in {{ $labels.workspace }}'
+          repair: 'on a member: wn anchors status --check'
+
+      - alert: WnDecisionsForked
+        expr: max by (workspace) (wn_anchor_findings{kind="forked_decisions"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: 'the decisions of {{ $labels.workspace }} have forked'
+          repair: 'stop the pipelines; on a member: wn anchors status --check'
+
+      - alert: WnDecisionsVoid
+        expr: max by (workspace) (wn_anchor_findings{kind="void_decisions"}) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'a recovery has made decisions of {{ $labels.workspace }} void'
+          repair: "in the anchor's copy of the workspace: wn status"
+
+      - alert: WnTicketExpired
+        expr: max by (workspace) (wn_anchor_findings{kind="ticket_expired"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: 'the ticket of an anchor or of CI has expired in {{ $labels.workspace }}'
+          repair: 'on a member: wn anchors status --check'
+
+      - alert: WnAnchorLags
+        expr: max without (peer) (wn_anchor_peer_sync_age_seconds) > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} cannot sync {{ $labels.workspace }} with another anchor'
+          repair: see peer_not_synced in its log
+
+      # A sync heals most damage before this alert fires.
+      - alert: WnAnchorDamaged
+        expr: wn_anchor_damaged > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has damaged data in {{ $labels.workspace }}'
+          repair: 'check its disk; on a device that has the data: wn sync'
+
+      - alert: WnAnchorDiskFull
+        expr: wn_anchor_disk_free_bytes <= wn_anchor_disk_reserve_bytes
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has no room for files'
+          repair: free some space there
