@@ -3,8 +3,10 @@
  * scripts rely on the text that goes to a pipe.
  */
 import { readFilesStatus } from '../app/findings/fileFindings.js';
+import type { CopyFinding } from '../app/findings/finding.js';
 import { committedFiles, type CommittedFiles } from '../app/history/committedFiles.js';
 import type { CommitCommandResult } from '../app/results/committed.js';
+import { stoppedScheduleFindings } from '../app/schedule/stoppedSchedule.js';
 import type { ResumeResult } from '../app/strong/resume.js';
 import type { SyncResult } from '../app/sync/types.js';
 import { rethrowIfBug, WnError } from '../core/errors.js';
@@ -16,6 +18,10 @@ export interface TerminalDetails {
   readonly files?: CommittedFiles;
   /** Of a sync. */
   readonly uncommitted?: UncommittedPaths;
+  /** Of a sync: the message that stands for the errors of remotes that are out of reach. */
+  readonly diagnosis?: string;
+  /** Of a sync, whose user may think that the schedule does the same. */
+  readonly stoppedSchedule?: readonly CopyFinding[];
 }
 
 export interface UncommittedPaths {
@@ -27,24 +33,30 @@ export interface UncommittedPaths {
 
 /** The command has done its work, so a failure here only leaves the details out. */
 export async function withTerminalDetails<Result>(
-  { shared: { session } }: CommandContext,
+  context: CommandContext,
   result: Result,
 ): Promise<Result> {
+  const { session } = context.shared;
   if (!(session instanceof Repository)) return result;
-  const detailed = await addDetails(session, result).catch(rethrowIfBug);
+  const detailed = await addDetails(context, session, result).catch(rethrowIfBug);
   return detailed instanceof WnError ? result : detailed;
 }
 
-async function addDetails<Result>(repository: Repository, result: Result): Promise<Result> {
+async function addDetails<Result>(
+  context: CommandContext,
+  repository: Repository,
+  result: Result,
+): Promise<Result> {
   if (isCommit(result)) return { ...result, ...(await filesOf(repository, result)) };
   if (isSync(result)) {
     const uncommitted = await uncommittedPaths(repository, result);
-    return { ...result, ...(await filesOf(repository, result)), uncommitted };
+    const stoppedSchedule = await stoppedScheduleFindings(context, repository);
+    return { ...result, ...(await filesOf(repository, result)), uncommitted, stoppedSchedule };
   }
   if (!isResumed(result)) return result;
   const settled = [];
   for (const one of result.settled)
-    settled.push({ ...one, result: await addDetails(repository, one.result) });
+    settled.push({ ...one, result: await addDetails(context, repository, one.result) });
   return { ...result, settled };
 }
 

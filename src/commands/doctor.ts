@@ -8,6 +8,9 @@ import {
   type TextOutput,
 } from '../cli/command.js';
 import { runChecks, type DoctorResult } from '../app/doctor/doctor.js';
+import type { Diagnosis } from '../app/findings/diagnosis.js';
+import { styleFor } from '../cli/output.js';
+import { countFindings, renderDoctorScreen } from '../cli/render/doctorScreen.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { renderFindingTable } from '../cli/render/findings.js';
 import { openRepositoryToHeal } from '../app/workspace/repository.js';
@@ -27,7 +30,8 @@ export default class Doctor extends WnCommand<typeof Doctor, DoctorResult> {
     'sends mail only if you need to act. To check the stored data, run wn fsck.';
   static override readonly flags = {
     all: Flags.boolean({
-      description: 'Give each finding a line, instead of grouping similar ones.',
+      description:
+        'Give each finding a line, also similar ones, and those that follow from one cause.',
     }),
     strict: Flags.boolean({
       description:
@@ -43,31 +47,36 @@ export default class Doctor extends WnCommand<typeof Doctor, DoctorResult> {
   static override readonly result =
     '{findings: [{check, level: ok|warning|problem, message, repair?, kind?, subject?}], problems, warnings}; warnings counts those for which --strict fails';
 
+  /** Null unless the output is a screen. */
+  #diagnosis: Diagnosis | null = null;
+
   protected async execute(): Promise<Outcome<DoctorResult>> {
-    const repository = await openRepositoryToHeal(this.context);
-    const result = await runChecks(this.context, repository, this.flags.timeout);
-    const { findings, problems, warnings } = result;
-    if (problems === 0 && (warnings === 0 || !this.flags.strict)) return result;
-    const shown = findings.filter(({ level }) => level === 'warning').length;
-    const message = `found ${countWithNoun(problems, 'problem')} and ${countWithNoun(shown, 'warning')}`;
-    return new ResultWithExitCode(result, EXIT.conditionNotMet, message);
+    const { context, flags } = this;
+    const repository = await openRepositoryToHeal(context);
+    const isForScreen = styleFor(context).isPlain && !context.json && !flags.all;
+    const options = { timeoutMs: flags.timeout, isForScreen };
+    const { diagnosis, ...result } = await runChecks(context, repository, options);
+    this.#diagnosis = isForScreen ? diagnosis : null;
+    if (result.problems === 0 && (result.warnings === 0 || !flags.strict)) return result;
+    return new ResultWithExitCode(result, EXIT.conditionNotMet, summaryOf(result, this.#diagnosis));
   }
 
   protected render({ findings }: DoctorResult, out: TextOutput): void {
     const { all } = this.flags;
     const { quiet } = this.context;
-    const isBrief = out.style.isPlain && !all;
-    const bad = findings.filter(({ level }) => level !== 'ok');
-    // After a problem, the error's line has the numbers.
-    if (isBrief && !quiet && bad.every(({ level }) => level === 'warning'))
-      out.line(
-        bad.length === 0
-          ? 'All is well.'
-          : `No problem, but ${countWithNoun(bad.length, 'warning')}.`,
+    if (out.style.isPlain && !all) renderDoctorScreen(findings, this.#diagnosis, quiet, out);
+    else
+      renderFindingTable(
+        quiet ? findings.filter(({ level }) => level !== 'ok') : findings,
+        out,
+        all,
       );
-    renderFindingTable(isBrief || quiet ? bad : findings, out, all);
-    const passed = new Set(findings.map(({ check }) => check));
-    for (const { check } of bad) passed.delete(check);
-    if (isBrief && !quiet && passed.size > 0) out.prose`Passed: ${[...passed].join(', ')}.`;
   }
+}
+
+function summaryOf({ findings }: DoctorResult, diagnosis: Diagnosis | null): string {
+  const { problems, warnings } = countFindings(findings, diagnosis);
+  if (diagnosis?.cause === 'offline' && problems === 1)
+    return 'the remotes can’t be checked while this copy is offline';
+  return `found ${countWithNoun(problems, 'problem')} and ${countWithNoun(warnings, 'warning')}`;
 }

@@ -1,10 +1,12 @@
 /** Schedules a workspace's sync by a scheduler of the system. */
-import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
+import { Flags, WnCommand } from '../cli/command.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { nextCronStartMs } from '../app/schedule/crontab.js';
 import { localTimeText } from '../core/text/localTime.js';
 import { checkNewSchedule } from '../app/schedule/newSchedule.js';
 import type { ScheduleObstacle } from '../app/schedule/plan.js';
+import { renderObstacles } from '../cli/render/scheduleObstacles.js';
+import { styleFor, TextOutput } from '../cli/output.js';
 import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
 import {
   listSchedules,
@@ -116,12 +118,19 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
       commit,
     });
     const warnings = await checkNewSchedule(this.context);
-    const lines = warnings.flatMap(({ message, repair }) => [
-      `warning: ${message}`,
-      `repair: ${repair}`,
-    ]);
-    if (!this.context.json) await this.notices([...result.notes, ...lines]);
-    return { ...result, warnings };
+    if (!this.context.json) await this.notices(result.notes).then(() => this.warnOf(warnings));
+    return { ...result, warnings: warnings.map(({ steps: _, ...warning }) => warning) };
+  }
+
+  private async warnOf(warnings: readonly ScheduleObstacle[]): Promise<void> {
+    const { stderr, quiet } = this.context;
+    const out = new TextOutput(styleFor(this.context));
+    if (out.style.isPlain && stderr.isTty && !quiet) {
+      renderObstacles(warnings, out);
+      return stderr.write(out.content());
+    }
+    for (const { message, repair } of warnings)
+      await this.notices([`warning: ${message}`, `repair: ${repair}`]);
   }
 
   protected render(result: ScheduleListResult, out: TextOutput): void {

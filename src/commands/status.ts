@@ -8,6 +8,7 @@ import {
   type Outcome,
   type TextOutput,
 } from '../cli/command.js';
+import { diagnose, type Diagnosis } from '../app/findings/diagnosis.js';
 import { readFilesStatus, type FilesStatus } from '../app/findings/fileFindings.js';
 import type { CopyFinding } from '../app/findings/finding.js';
 import { findingsIn, readStoredStatus, type StoredStatus } from '../app/findings/listFindings.js';
@@ -19,14 +20,8 @@ import { styleFor } from '../cli/output.js';
 import { renderBackground } from '../cli/render/background.js';
 import { renderOverriddenChanges, renderUnsyncedPaths } from '../cli/render/committed.js';
 import { renderFindingLines } from '../cli/render/findings.js';
-import {
-  otherFindings,
-  renderEndedAccess,
-  renderNextSteps,
-  renderRemoteSummary,
-  type EndedAccess,
-} from '../cli/render/statusScreen.js';
-import { accessEndOf } from '../app/rights/accessEnd.js';
+import { otherFindings, renderNextSteps, renderRemoteSummary } from '../cli/render/statusScreen.js';
+import { stoppedScheduleFindings } from '../app/schedule/stoppedSchedule.js';
 import { renderShortStatus, type ShortStatusOptions } from '../cli/render/shortStatus.js';
 import { shortStatusFlags, shortStatusOptions } from '../cli/options/shortStatusFlags.js';
 import { showId } from '../core/model/ids.js';
@@ -61,7 +56,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     'Lists added, modified, deleted and moved files, files that wn refuses to commit, and edits ' +
     'that need wn commit --strong. It also ' +
     'shows how many commits you and your remotes lack, as of the last sync with each, and why ' +
-    'that sync failed, if it did. After wn up, it ' +
+    'that sync failed, if it did. It says if the schedule has stopped. After wn up, it ' +
     'shows each other device: how it is reached, how far behind it is, or why it can’t be reached. ' +
     'The command ' +
     'writes nothing and needs no lock.\n\n' +
@@ -99,9 +94,9 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     'wn status --check --max-lag 1d',
   ];
   static override readonly result =
-    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, ignored?: [{path, why}], keptBack?: [{path, why}], waiting, incomplete, inUse?: [{path, why}], blocked?: [{path, hint, ignored}], disputed?: [{path, why}], without?: [folder], follows?: tag, incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], conflicts, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, lost?: [{file, from, entries}], remotes: [{name, url, ahead, behind, lastOkAt, failure?: {at, code, message, hint?, refusal?}}], elsewhere?: [{name, isRemote, unwritten: [{path, why}], total, failure}], up: off|running|stopped, devices: [{device, name, connected, nearby?, way, rttMs, behind, ahead, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since}], typedOver, staleSaves?: [path], findings: [{kind, check, level: warning|problem, holdsWork, subject, message, repair, line}]}';
+    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, ignored?: [{path, why}], keptBack?: [{path, why}], waiting, incomplete, inUse?: [{path, why}], blocked?: [{path, hint, ignored}], disputed?: [{path, why}], without?: [folder], follows?: tag, incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], conflicts, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, lost?: [{file, from, entries}], remotes: [{name, url, ahead, behind, lastOkAt, failure?: {at, code, message, hint?, refusal?, outOfReach?}}], elsewhere?: [{name, isRemote, unwritten: [{path, why}], total, failure}], up: off|running|stopped, devices: [{device, name, connected, nearby?, remote?, through?, way, rttMs, behind, ahead, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since}], typedOver, staleSaves?: [path], findings: [{kind, check, level: warning|problem, holdsWork, subject, message, repair, line}]}';
 
-  #endedAccess: EndedAccess | null = null;
+  #diagnosis: Diagnosis | null = null;
 
   #short: ShortStatusOptions | null = null;
 
@@ -113,17 +108,19 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     const files = await readFilesStatus(repository, under);
     this.#short = shortStatusOptions(repository, files, this.flags);
     const stored = await readStoredStatus(repository);
-    const findings = findingsIn(repository, files, stored, {
+    const listed = findingsIn(repository, files, stored, {
       maxLagMs: this.flags['max-lag'],
       ...(!this.context.json && { showTimeAs: styleFor(this.context).time }),
     });
+    // A shell's prompt asks for the short form, and shouldn't wait for the schedulers.
+    const ofSchedule = this.#short ? [] : await stoppedScheduleFindings(this.context, repository);
+    const findings = [...listed, ...ofSchedule];
     const without = new OmittedFolders(replica).paths.filter(
       (folder) =>
         matchesPathFilter(folder, under) ||
         under?.some((path) => matchesPathFilter(path, [folder])),
     );
-    const end = accessEndOf(replica);
-    this.#endedAccess = end && { ...end, name: replica.config.name };
+    if (styleFor(this.context).isPlain) this.#diagnosis = diagnose(repository, stored);
     const follows = repository.work.followed.name;
     const result = {
       ...files,
@@ -151,12 +148,13 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     if (this.#short !== null) return renderShortStatus(result, this.#short, out);
     const { style } = out;
     const nowMs = this.context.clock.wallMs();
-    const ended = style.isPlain ? this.#endedAccess : null;
-    if (ended !== null) renderEndedAccess(ended, out);
+    const diagnosis = this.#diagnosis;
+    const hasAccess = diagnosis?.cause !== 'access';
+    if (diagnosis !== null) out.prose(diagnosis.message);
     if (!style.isPlain) {
       if (result.clean) out.line('nothing changed since the last commit');
     } else if (!result.clean) out.line('Not committed:');
-    else if (ended === null) out.line('Nothing changed since the last commit.');
+    else if (hasAccess) out.line('Nothing changed since the last commit.');
     for (const [{ path, change, from }, inside] of byFolder(result.changes)) {
       const mark = style[change === 'deleted' ? 'red' : 'green'](MARKS[change]);
       const what = (from === undefined ? [path] : [from, path]).map(style.path).join(' → ');
@@ -168,14 +166,16 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     if (result.follows !== undefined) out.line`this copy follows the tag ${result.follows}`;
     renderOverriddenChanges(result.overridden, out);
     const { all, device } = this.flags;
+    const showsDetails = all || device !== undefined;
     if (style.isPlain) {
-      renderFindingLines(otherFindings(result, ended), out, all);
-      if (ended === null) renderRemoteSummary(result, out);
+      renderFindingLines(otherFindings(result, diagnosis), out, all);
+      renderRemoteSummary(result, diagnosis, out);
     } else renderFindingsAndRemotes(result, nowMs, out, all);
     if (device !== undefined && result.devices.length === 0)
       out.prose`wn up has met no device that matches ${device}; to search all members: wn device list NAME`;
-    else if (ended === null) renderBackground(result, nowMs, out, all);
-    if (style.isPlain) renderNextSteps(result, ended, out);
+    else if (showsDetails || diagnosis === null || diagnosis.cause === 'away')
+      renderBackground(result, nowMs, out, showsDetails);
+    if (style.isPlain) renderNextSteps(result, diagnosis, out);
   }
 }
 

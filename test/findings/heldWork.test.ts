@@ -62,6 +62,15 @@ describe('work that waits', () => {
     await lap.ok(...command.split(' ').slice(1));
   }
 
+  it('has one diagnosis on the board and in the status of a removed device', async () => {
+    await lap.ok('sync');
+    await desk.ok('device', 'revoke', 'lap');
+    assert.equal((await lap.run('sync')).exit, 12);
+    const bar = await barOfBoard();
+    assert.match(bar, /^This device was .*removed [^\n]*wn join TICKET$/);
+    assert.equal((await lap.onTerminal('status')).replace(/\s+/g, ' ').trim(), bar);
+  });
+
   async function assertNothingWaits(): Promise<void> {
     await lap.ok('sync');
     await lap.ok('status', '--check');

@@ -68,6 +68,51 @@ describe('a schedule', () => {
     assert.equal(table().trim().split('\n').length, 1);
   });
 
+  describe('that has stopped', () => {
+    const edit = (change: (line: string) => string): void =>
+      fs.writeFileSync(join(lap.root, 'table'), change(table()));
+    const stops: Record<string, readonly [stop: () => unknown, says: RegExp]> = {
+      'its program is gone': [
+        () => edit((line) => line.replace(process.execPath, '/gone/node')),
+        /needs \/gone\/node/,
+      ],
+      'its line is a comment': [() => edit((line) => `# ${line}`), /cron doesn’t run/],
+      'its line was deleted': [() => edit(() => ''), /entry was deleted/],
+      'no run has started': [
+        () => {
+          const folder = join(lap.home, 'schedules');
+          for (const name of fs.readdirSync(folder)) fs.utimesSync(join(folder, name), 1, 1);
+        },
+        /should sync every 15m, but doesn’t/,
+      ],
+      'its timer isn’t active': [
+        async () => {
+          const script = '#!/bin/sh\n[ "$3" != is-active ]\n';
+          fs.writeFileSync(join(lap.root, 'bin/systemctl'), script, { mode: 0o755 });
+          await lap.ok('schedule', '--using', 'systemd');
+        },
+        /systemd doesn’t run/,
+      ],
+    };
+    for (const [why, [stop, says]] of Object.entries(stops))
+      it(`shows in status, sync and doctor if ${why}`, async () => {
+        assert.doesNotMatch(await lap.text('status'), /schedule|cron/);
+        await stop();
+        assert.match(await lap.onTerminal('sync'), says);
+        assert.match(await lap.text('status', '--check'), says);
+        assert.match((await lap.run('doctor')).text, says);
+      });
+
+    it('shows in the status of a renamed folder, whose command repairs it', async () => {
+      const moved = join(lap.root, 'notes');
+      fs.renameSync(lap.folder, moved);
+      const status = await lap.text('-C', moved, 'status');
+      const [, command = ''] = /not this folder; to repair that: wn (.*)/.exec(status) ?? [];
+      await lap.ok('-C', moved, ...splitWords(command));
+      assert.doesNotMatch(await lap.text('-C', moved, 'status'), /schedule/);
+    });
+  });
+
   for (const gone of ['.', '.wn']) {
     it(`can be stopped as its run says, after rm -r ${gone}`, async () => {
       lap.remove(gone);

@@ -6,11 +6,13 @@ import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
 import { mapConcurrent } from '../../core/pool.js';
 import { SharedReplica } from '../../sync/shared.js';
+import type { Diagnosis } from '../findings/diagnosis.js';
 import { repairOf, type CopyFinding } from '../findings/finding.js';
 import { listFindings } from '../findings/listFindings.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { leastDistanceText } from '../remotes/lag.js';
 import { throughUpLinks } from '../remotes/linked.js';
+import { remoteNamesOf, type RemoteNames } from '../remotes/remoteNames.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import { watchLedger } from '../workspace/ledgerCheck.js';
@@ -23,6 +25,7 @@ import { checkFormat } from './formatCheck.js';
 import { checkKey } from './keyCheck.js';
 import { checkOlderMerges } from './olderMergesCheck.js';
 import { probeRemote, type RemoteProbe } from '../remotes/probe.js';
+import { diagnoseByProbes } from './probedDiagnosis.js';
 import { checkQuorum } from './quorumCheck.js';
 import { checkClocks, checkRemotes, checkVersions } from './remoteChecks.js';
 import { checkRights } from './rightsCheck.js';
@@ -36,25 +39,35 @@ export interface DoctorResult {
   readonly warnings: number;
 }
 
+export interface DoctorOptions {
+  readonly timeoutMs: number;
+  /** Calls each machine by its remote's name, and doesn't wait for voters that can't answer. */
+  readonly isForScreen: boolean;
+}
+
 export async function runChecks(
   context: Context,
   here: Repository,
-  timeoutMs: number,
-): Promise<DoctorResult> {
+  { timeoutMs, isForScreen }: DoctorOptions,
+): Promise<DoctorResult & { readonly diagnosis: Diagnosis | null }> {
   await checkBeforeSync(context, here, { isForced: true });
   await watchLedger(new SharedReplica(here.replica, context.clock)).catch(rethrowIfBug);
   const listed = await listFindings(here, { showDistance: leastDistanceText }).catch(rethrowIfBug);
   const probes = await probeRemotes(context, here, timeoutMs);
+  const diagnosis = await diagnoseByProbes(here, probes);
+  const isCutOff = diagnosis?.cause === 'offline' && probes.every(({ error }) => error !== null);
+  const asksVoters = !isForScreen || !(isCutOff || diagnosis?.cause === 'access');
+  const names: RemoteNames = isForScreen ? remoteNamesOf(here) : new Map();
   const checks: Record<string, () => readonly Finding[] | Promise<readonly Finding[]>> = {
     remotes: () => checkRemotes(here, probes),
-    quorum: () => checkQuorum(context, here, probes, timeoutMs),
+    quorum: () => (asksVoters ? checkQuorum(context, here, probes, timeoutMs, names) : []),
     clocks: () => checkClocks(probes),
     versions: () => [
-      ...checkVersions(here, probes),
+      ...checkVersions(here, probes, names),
       ...checkOlderMerges(here, probes),
       ...checkFormat(here),
     ],
-    rights: () => checkRights(here),
+    rights: () => checkRights(here, names),
     control: () => checkControl(here),
     key: () => checkKey(context, here),
     schedule: () => checkSchedule(context, here, probes, timeoutMs),
@@ -79,7 +92,7 @@ export async function runChecks(
   const problems = findings.filter(({ level }) => level === 'problem').length;
   let warnings = 0;
   for (const each of findings) if (await isSeriousWarning(here.replica, each)) warnings += 1;
-  return { findings, problems, warnings };
+  return { findings, problems, warnings, diagnosis };
 }
 
 function failureOf(error: WnError): Finding {

@@ -26,6 +26,7 @@ import type { Repository } from '../workspace/repository.js';
 import { forkFinding } from '../findings/historyFindings.js';
 import { fromList, ok, orOk, problem, warning, withKind, type Finding } from './finding.js';
 import type { RemoteProbe } from '../remotes/probe.js';
+import type { RemoteNames } from '../remotes/remoteNames.js';
 
 const STOPPED = 'strong commits and claims don’t work';
 const COMPARE = 'stop the pipelines that draw numbers; a sync repairs this, or names the repair';
@@ -37,6 +38,7 @@ export async function checkQuorum(
   here: Repository,
   probes: readonly RemoteProbe[],
   timeoutMs: number,
+  remoteNames: RemoteNames,
 ): Promise<readonly Finding[]> {
   const deciding = decidingRemoteOf(here);
   const storage = probes.find(({ name }) => name === deciding?.name);
@@ -48,6 +50,7 @@ export async function checkQuorum(
         await statusAfterElection(context, here, timeoutMs),
         probes,
         timeoutMs,
+        remoteNames,
       );
   const differing = probes.filter(({ decisions }) => decisions?.differs === true);
   if (differing.length === 0 || isForked(here.replica)) return found;
@@ -78,7 +81,9 @@ export async function voterFindings(
   { members, leader, commit, leaderCommit, needsRecovery, forked }: GroupStatusResult,
   probes: readonly RemoteProbe[],
   timeoutMs: number,
+  remoteNames: RemoteNames = new Map(),
 ): Promise<readonly Finding[]> {
+  const nameOf = (member: MemberStatusResult): string => nameOfMember(member, remoteNames);
   // The status may only just have found the fork, after the list of findings was made.
   if (forked) return [fromList(forkFinding())];
   if (needsRecovery) {
@@ -104,7 +109,7 @@ export async function voterFindings(
     return orOk(
       [
         ...rollbackFindings(leaderCommit ?? commit, commit, probes),
-        ...others.flatMap((member) => memberFindings(member, true)),
+        ...others.flatMap((member) => memberFindings(member, remoteNames, true)),
       ],
       count,
     );
@@ -132,7 +137,7 @@ export async function voterFindings(
   const finding = commit === 0 ? warning : problem;
   return [
     withKind('no_majority', finding(`${STOPPED}: ${count}, and no leader`, repair)),
-    ...members.flatMap((member) => memberFindings(member, false)),
+    ...members.flatMap((member) => memberFindings(member, remoteNames, false)),
   ];
 }
 
@@ -181,10 +186,14 @@ function isAnswering({ state }: MemberStatusResult): boolean {
   return state === 'leader' || state === 'follower';
 }
 
-function memberFindings(member: MemberStatusResult, hasQuorum: boolean): readonly Finding[] {
+function memberFindings(
+  member: MemberStatusResult,
+  remoteNames: RemoteNames,
+  hasQuorum: boolean,
+): readonly Finding[] {
   const { device, address, state, hint, rightless, lacks } = member;
-  const name = nameOf(member);
-  const remove = `wn anchors remove ${device}`;
+  const [name, remote] = [nameOfMember(member, remoteNames), remoteNames.get(device)];
+  const remove = `wn anchors remove ${remote ?? device}`;
   if (rightless) {
     const { what, command } = rightlessAdvice(member, false);
     return [withKind('rightless_voter', problem(`${name} ${what}`, command, device))];
@@ -199,18 +208,22 @@ function memberFindings(member: MemberStatusResult, hasQuorum: boolean): readonl
   if (state !== 'unreachable' || address === '') return [];
   const [what, start] =
     member.problem === undefined
-      ? [`${name} doesn’t answer at ${address}`, 'start wn anchor there, or repair the network']
+      ? [
+          `${name} doesn’t answer${remote ? '' : ` at ${address}`}`,
+          'start wn anchor there, or repair the network',
+        ]
       : [
           `${name} counts as away: ${member.problem}`,
           'check the disk there, then restart wn anchor',
         ];
-  return [cannotVote(what, hasQuorum ? `${start}; if it is lost for good: ${remove}` : start)];
+  const repair = hasQuorum ? `${start}; if it is lost for good: ${remove}` : start;
+  return [cannotVote(what, repair, remote)];
 }
 
-function cannotVote(message: string, repair: string): Finding {
-  return withKind('cannot_vote', problem(message, repair));
+function cannotVote(message: string, repair: string, subject?: string): Finding {
+  return withKind('cannot_vote', problem(message, repair, subject));
 }
 
-function nameOf({ device, name }: MemberStatusResult): string {
-  return deviceNameOrShortKey(device, name);
+function nameOfMember({ device, name }: MemberStatusResult, remoteNames: RemoteNames): string {
+  return remoteNames.get(device) ?? deviceNameOrShortKey(device, name);
 }

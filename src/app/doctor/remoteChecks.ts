@@ -17,6 +17,7 @@ import { firstFew } from '../results/counted.js';
 import { NAMES_SHOWN } from '../findings/mergeEqual.js';
 import { ok, orOk, problem, warning, type Finding } from './finding.js';
 import type { RemoteProbe } from '../remotes/probe.js';
+import type { RemoteNames } from '../remotes/remoteNames.js';
 
 const BUSY_REMOTE =
   'syncs try again by themselves; if this lasts at an anchor, raise connections in its anchor.json';
@@ -79,12 +80,16 @@ export function checkClocks(probes: readonly RemoteProbe[]): readonly Finding[] 
 export function checkVersions(
   { replica }: Repository,
   probes: readonly RemoteProbe[],
+  remoteNames: RemoteNames,
 ): readonly Finding[] {
   const peers = new Map<string, { readonly name: string; readonly program: string | undefined }>();
   const { items } = listDevicesByTicket(replica, { limit: 0, after: undefined });
   for (const { device, name, self, right, version } of items) {
     if (!self && right?.valid === true && version !== undefined)
-      peers.set(device, { name: deviceNameOrShortKey(device, name), program: version });
+      peers.set(device, {
+        name: remoteNames.get(device) ?? deviceNameOrShortKey(device, name),
+        program: version,
+      });
   }
   for (const { device, name, program } of probes) {
     if (device === undefined) continue;

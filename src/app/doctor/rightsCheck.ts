@@ -2,10 +2,11 @@
 import { capCovers } from '../../caps/attenuate.js';
 import { isRunnerCap, type SignedCap } from '../../caps/cap.js';
 import { groupBy } from '../../core/collections.js';
-import { showId } from '../../core/model/ids.js';
+import { showDevice, showId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { THIS_DEVICE } from '../findings/historyFindings.js';
 import { inviteCommand, runnerTicketFindings } from '../findings/ticketFindings.js';
+import type { RemoteNames } from '../remotes/remoteNames.js';
 import { shortTime } from '../results/authorship.js';
 import { rightResult, whyNotInForce } from '../results/capabilities.js';
 import { allCaps } from '../rights/chains.js';
@@ -18,7 +19,10 @@ const WARNING_DAYS = 14;
 /** Long enough that a daily check reports the right before a weekend. */
 const PROBLEM_DAYS = 3;
 
-export async function checkRights({ replica }: Repository): Promise<readonly Finding[]> {
+export async function checkRights(
+  { replica }: Repository,
+  remoteNames: RemoteNames,
+): Promise<readonly Finding[]> {
   if (replica.author.held.length === 0) return [];
   const nowMs = replica.ports.clock.wallMs();
   const endsWithin = (days: number, { cap }: SignedCap): boolean =>
@@ -59,7 +63,7 @@ export async function checkRights({ replica }: Repository): Promise<readonly Fin
           `${invite}; give the runners the new ticket, then end the old one: wn cap revoke ${showId(id)}`,
       );
     }
-    const name = holderText(holders.show(cap.aud));
+    const name = remoteNames.get(showDevice(cap.aud)) ?? holderText(holders.show(cap.aud));
     return warning(
       `the right of ${name} ${ends}`,
       asMember ??

@@ -1,26 +1,24 @@
 /** The check of `wn doctor` for the schedule: does its scheduler start it, and can a run log in? */
-import { existsSync, statSync } from 'node:fs';
-import { isAbsolute } from 'node:path';
-import { orNull } from '../../core/errors.js';
 import { SSH_LOGIN_MS } from '../../core/limits.js';
-import { parseDuration } from '../../tree/fields/dates.js';
 import { coveringRemote } from '../remotes/failover.js';
 import type { RemoteProbe } from '../remotes/probe.js';
-import { timeAgoText } from '../results/counted.js';
+import type { ScheduleObstacle } from '../schedule/plan.js';
 import { isLoginFailure, probeSchedule } from '../schedule/probe.js';
 import {
   readSchedules,
   scheduleAgainCommand,
-  schedulerObstacle,
   type ScheduleWithCommand,
 } from '../schedule/schedule.js';
+import {
+  brokenEntry,
+  lastRunText,
+  vanishedEntry,
+  whyNotStarted,
+} from '../schedule/stoppedSchedule.js';
 import { checkNoRunHangs, lastRunStartMs } from '../schedule/unattended.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { ok, orOk, problem, warning, type Finding } from './finding.js';
-
-/** One missed run is no trouble, and a run may start up to one interval late. */
-const OVERDUE_INTERVALS = 3;
 
 /** `probes` has what the remotes have answered to this terminal. */
 export async function checkSchedule(
@@ -31,55 +29,26 @@ export async function checkSchedule(
 ): Promise<readonly Finding[]> {
   const { storage, clock } = here.replica.ports;
   const schedules = readSchedules(context, here.location);
-  if (schedules.length === 0) return [ok('none')];
+  if (schedules.length === 0) {
+    const vanished = vanishedEntry(context, here);
+    return [vanished === null ? ok('none') : warning(vanished.message, vanished.repair)];
+  }
   await checkNoRunHangs(storage, clock);
   const lastRunMs = await lastRunStartMs(storage);
-  const last =
-    lastRunMs === null ? 'no run yet' : `last run ${timeAgoText(clock.wallMs() - lastRunMs)}`;
+  const last = lastRunText(context, lastRunMs);
   const check = async (schedule: ScheduleWithCommand): Promise<readonly Finding[]> => {
     const broken = brokenEntry(schedule);
-    if (broken !== null) return [broken];
+    if (broken !== null) return findingsOf(broken);
     const runs = await checkRuns(context, here, schedule, probes, timeoutMs);
-    const starts = checkStarts(context, schedule, lastRunMs, last);
+    const starts = findingsOf(whyNotStarted(context, schedule, lastRunMs));
     return orOk([...runs, ...starts], `every ${schedule.every} by ${schedule.using}; ${last}`);
   };
   return (await Promise.all(schedules.map(check))).flat();
 }
 
-function brokenEntry(schedule: ScheduleWithCommand): Finding | null {
-  const { using, words, folder, here, active, variables } = schedule;
-  const again = scheduleAgainCommand(schedule);
-  if (!here) return problem(`the schedule syncs ${folder ?? 'nothing'}, not this folder`, again);
-  const program = words.slice(0, words.indexOf('-C')).slice(-2).filter(isAbsolute);
-  const missing = [...program, ...(variables ? [variables.file] : [])].find(
-    (path) => !existsSync(path),
-  );
-  if (missing !== undefined) return problem(`the schedule needs ${missing}, which is gone`, again);
-  return active
-    ? null
-    : problem(`${using} doesn’t run the schedule`, `make sure that ${using} runs, then: ${again}`);
-}
-
-function checkStarts(
-  context: Context,
-  schedule: ScheduleWithCommand,
-  lastRunMs: number | null,
-  last: string,
-): readonly Finding[] {
-  const { using, every, variables } = schedule;
-  const obstacle = schedulerObstacle(context, schedule);
-  if (obstacle !== null)
-    return [(obstacle.isAfterLogout ? warning : problem)(obstacle.message, obstacle.repair)];
-  // `wn schedule` writes the variables, so their file has the time from which runs are due.
-  const installedMs = variables ? statSync(variables.file).mtimeMs : 0;
-  const idleMs = context.clock.wallMs() - Math.max(lastRunMs ?? 0, installedMs);
-  if (idleMs <= OVERDUE_INTERVALS * (orNull(() => parseDuration(every)) ?? Infinity)) return [];
-  return [
-    problem(
-      `${using} should sync every ${every}, but doesn’t: ${last}`,
-      `unless this machine was asleep, make sure that ${using} runs, then: ${scheduleAgainCommand(schedule)}`,
-    ),
-  ];
+function findingsOf(obstacle: ScheduleObstacle | null): readonly Finding[] {
+  if (obstacle === null) return [];
+  return [(obstacle.isAfterLogout ? warning : problem)(obstacle.message, obstacle.repair)];
 }
 
 /** Skips the remotes that are away for this terminal too, since they have their own finding. */

@@ -9,13 +9,15 @@ import { advertisedLogHeads } from '../../repo/runs.js';
 import { listStaleSaves } from '../../tree/text/staleSaveNotes.js';
 import type { WayName } from '../live/followSessions.js';
 import type { LiveProblem } from '../live/problems.js';
-import { countMissingCommits, loadRemoteState } from '../remotes/remotes.js';
+import { remoteNamesOf } from '../remotes/remoteNames.js';
+import { countMissingCommits, loadRemoteState, remoteStatuses } from '../remotes/remotes.js';
 import { deviceIdAndName, lastWrites } from '../results/authorship.js';
 import type { Repository } from '../workspace/repository.js';
 import { readUpState, type PeerState } from '../live/upState.js';
 import { readTypedOverConflicts } from '../trouble/conflictsFile.js';
 import { readRecordedProblems } from '../trouble/notifications.js';
 import { guestDevices } from '../workspace/guest.js';
+import { isWorking } from './diagnosis.js';
 
 export interface DeviceStatus {
   readonly device: string;
@@ -23,6 +25,10 @@ export interface DeviceStatus {
   readonly connected: boolean;
   /** Present if it isn't connected, but in the local network. Other devices pass changes on. */
   readonly nearby?: true;
+  /** Present if the device is one of this copy's remotes. */
+  readonly remote?: string;
+  /** Present if it isn't connected, and needn't be: the remote through which changes go. */
+  readonly through?: string;
   /** The way of the current connection, else of the last one. */
   readonly way: WayName | null;
   readonly rttMs: number | null;
@@ -61,10 +67,8 @@ const DISK_FULL: Omit<LiveProblem, 'sinceMs'> = {
   hint: 'free some space, and syncing goes on by itself',
 };
 
-export async function backgroundStatus({
-  replica,
-  location,
-}: Repository): Promise<BackgroundStatus> {
+export async function backgroundStatus(repository: Repository): Promise<BackgroundStatus> {
+  const { replica, location } = repository;
   const state = await readUpState(replica);
   const recorded = state?.running ? state.problems : await failedScheduledRemotes(replica);
   // The process can't record that, nor anything since.
@@ -76,7 +80,8 @@ export async function backgroundStatus({
   const peers = state?.peers.filter(({ device }) => !guests.includes(device)) ?? [];
   return {
     up: state === null ? 'off' : state.running ? 'running' : 'stopped',
-    devices: state === null ? [] : deviceStatuses(replica, peers),
+    devices:
+      peers.length === 0 ? [] : await withRemotes(repository, deviceStatuses(replica, peers)),
     problems: problems.map(({ kind, subject, message, hint, sinceMs }) => ({
       kind,
       subject,
@@ -107,6 +112,27 @@ async function failedScheduledRemotes({
     if (lastOkAt === undefined || Date.parse(lastOkAt) <= sinceMs) failing.push(problem);
   }
   return failing;
+}
+
+/**
+ * All members use the workspace's anchors. Another remote may be this copy's alone, so it counts only
+ * for a device whose commits have arrived without a connection.
+ */
+async function withRemotes(
+  repository: Repository,
+  devices: readonly DeviceStatus[],
+): Promise<readonly DeviceStatus[]> {
+  const { replica } = repository;
+  const names = remoteNamesOf(repository);
+  const working = (await remoteStatuses(replica)).filter(isWorking);
+  const anchor = working.find(({ url }) => replica.config.knownAnchors?.includes(url));
+  return devices.map((each) => {
+    const remote = names.get(each.device);
+    if (remote !== undefined) return { ...each, remote };
+    const hasArrived = (each.lastCommitAt ?? '') > (each.lastSeenAt ?? '');
+    const through = anchor ?? (hasArrived ? working[0] : undefined);
+    return each.connected || each.nearby || !through ? each : { ...each, through: through.name };
+  });
 }
 
 function deviceStatuses(replica: Replica, peers: readonly PeerState[]): readonly DeviceStatus[] {

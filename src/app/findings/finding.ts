@@ -77,6 +77,7 @@ const KINDS = {
 
   background_failed: { check: 'service', level: 'problem', holdsWork: true },
   no_way: { check: 'service', level: 'problem', holdsWork: false },
+  schedule_stopped: { check: 'service', level: 'problem', holdsWork: false },
   up_stopped: { check: 'service', level: 'problem', holdsWork: false },
 } as const satisfies Record<string, KindRules>;
 

@@ -51,10 +51,15 @@ export async function listFindings(
 }
 
 /** For a process that keeps the workspace open. Its own problems stand in for a scan. */
-export async function liveFindings(live: LiveWorkspace): Promise<readonly CopyFinding[]> {
+export async function liveFindings(
+  live: LiveWorkspace,
+  stored?: StoredStatus,
+): Promise<readonly CopyFinding[]> {
   const { repository, problems } = live;
   return await live.read(async () =>
-    findingsIn(repository, null, await readStoredStatus(repository), { problems: problems.all }),
+    findingsIn(repository, null, stored ?? (await readStoredStatus(repository)), {
+      problems: problems.all,
+    }),
   );
 }
 

@@ -3,10 +3,13 @@
  * that fails. Each side of a session reports its own trouble, and stores that of the other side.
  */
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { settingOf } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
-import type { FileTrouble } from '../../sync/session/fileNotices.js';
+import { troubleIn, type FileTrouble } from '../../sync/session/fileNotices.js';
+import { listConflicts } from '../../tree/conflicts/conflicts.js';
+import { awaitedConflict } from '../../tree/hold/heldFiles.js';
 import { readUnwrittenRecord } from '../../tree/write/unwrittenRecord.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
 import { countWithNoun } from '../results/counted.js';
@@ -61,11 +64,35 @@ export async function readTroubleElsewhere(replica: Replica): Promise<readonly T
         ? authority.capsInForce(device, ports.clock.wallMs()).length > 0
         : isConfigured(replica, remote),
     )
-    .map(({ device, remote, trouble }) => {
+    .flatMap(({ device, remote, trouble: reported }) => {
+      const trouble = remote === undefined ? withoutResolved(replica, reported) : reported;
+      if (trouble === null) return [];
       const name =
         remote ?? deviceNameOrShortKey(showDevice(device), authority.deviceOf(device).name);
       return { name, isRemote: remote !== undefined, ...trouble };
     });
+}
+
+/**
+ * A caller reports its files before it writes what the session brings. So its last report still has
+ * the files that it held for a conflict whose resolution it has fetched, or is going to.
+ */
+function withoutResolved(replica: Replica, trouble: FileTrouble): FileTrouble | null {
+  if (trouble.unwritten.every(({ why }) => awaitedConflict(why) === null)) return trouble;
+  const open = new Set(listConflicts(replica).map(({ path }) => pathAsShellArgument(path)));
+  const unwritten = trouble.unwritten.filter(({ why }) => {
+    const conflict = awaitedConflict(why);
+    return conflict === null || open.has(conflict);
+  });
+  const resolved = trouble.unwritten.length - unwritten.length;
+  const total = unwritten.length === 0 ? 0 : trouble.total - resolved;
+  return troubleIn({ ...trouble, unwritten, total });
+}
+
+/** True for a caller that only keeps files back for a conflict, as `receive.conflicts` tells it to. */
+export function onlyAwaitsConflicts({ isRemote, unwritten, failure }: TroubleElsewhere): boolean {
+  const areHeld = unwritten.every(({ why }) => awaitedConflict(why) !== null);
+  return !isRemote && failure === null && areHeld;
 }
 
 /** Stores what a copy has reported; null if it has no trouble. A full disk is no error here. */

@@ -25,6 +25,7 @@ import {
 import { isOrderLog } from '../../repo/purge/api.js';
 import { showWallTime } from '../../core/model/hlc.js';
 import type { ReplicaStatePorts } from '../../repo/replicaState.js';
+import { whyOutOfReach, type OutOfReach } from './outOfReach.js';
 import { loadRemoteLack, saveSeedingState } from './seedingState.js';
 
 export interface RemoteStatus {
@@ -307,6 +308,20 @@ export interface SyncFailure {
   readonly hint?: string;
   /** Present if the remote has answered, and refused this device, its login or its commits. */
   readonly refusal?: true;
+  /** Present if nothing has answered. */
+  readonly outOfReach?: OutOfReach;
+}
+
+export function syncFailureOf(error: WnError, atMs: number, isRefusal = false): SyncFailure {
+  const outOfReach = whyOutOfReach(error);
+  return {
+    at: showWallTime(atMs),
+    code: error.code,
+    message: error.message,
+    ...(error.hint !== undefined && { hint: error.hint }),
+    ...(isRefusal && { refusal: true }),
+    ...(outOfReach !== null && { outOfReach }),
+  };
 }
 
 /**
@@ -323,13 +338,7 @@ export async function saveSyncFailure(
   if (error?.code === 'interrupted' || error?.code === 'busy') return;
   if (!config.remotes.some(({ name }) => name === remote)) return;
   const path = remoteStatePath(remote, 'failed');
-  const failure: SyncFailure | null = error && {
-    at: showWallTime(clock.wallMs()),
-    code: error.code,
-    message: error.message,
-    ...(error.hint !== undefined && { hint: error.hint }),
-    ...(isRefusal && { refusal: true }),
-  };
+  const failure = error && syncFailureOf(error, clock.wallMs(), isRefusal);
   // An error of this disk must not hide the result of the exchange.
   await (failure ? writeJsonCache(storage, path, failure) : storage.remove(path)).catch(
     rethrowIfBug,

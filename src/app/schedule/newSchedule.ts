@@ -87,13 +87,14 @@ async function loginObstacles(
   const later = await refusedAmong(all, mayLoseAgent);
   const now = mayLoseAgent ? await refusedAmong(later, false) : later;
   const bySsh = logins.filter(isBySsh);
-  const ownKey = later.length === 0 ? '' : await ownKeyRepair(context, config, schedule, bySsh);
+  if (later.length === 0) return [];
+  const ownKey = await ownKeyRepair(context, config, schedule, bySsh);
   const obstacles = now.map(({ name, message, hint, isRefused }): ScheduleObstacle => {
     const needsKey = isRefused && bySsh.some(({ remote }) => remote.name === name);
     const remedy = `${repairOf({ hint }, 'correct the login')}; then: ${scheduleAgainCommand(schedule)}`;
     return {
       message: `scheduled runs can’t log in at ${name}: ${message}`,
-      repair: needsKey ? ownKey : remedy,
+      ...(needsKey ? ownKey : { repair: remedy }),
     };
   });
   const byAgent = later
@@ -101,7 +102,7 @@ async function loginObstacles(
     .filter((name) => !now.some((each) => each.name === name));
   if (byAgent.length === 0) return obstacles;
   const message = `scheduled runs log in at ${byAgent.join(', ')} only through your ssh agent, so they will fail when the agent ends, as after a logout`;
-  return [...obstacles, { message, repair: ownKey, isAfterLogout: true }];
+  return [...obstacles, { message, ...ownKey, isAfterLogout: true }];
 }
 
 /**
@@ -113,7 +114,7 @@ async function ownKeyRepair(
   config: Config,
   schedule: ScheduleWithCommand,
   remotes: readonly Endpoint[],
-): Promise<string> {
+): Promise<Pick<ScheduleObstacle, 'repair' | 'steps'>> {
   const file = sshKeyFile(variablesFile(context.env, schedule.id));
   const key = shellQuoteIfNeeded(file);
   const settings = sshCommand(context, config);
@@ -135,7 +136,18 @@ async function ownKeyRepair(
   const storages = remotes.flatMap(({ storage, remote }) => (storage ? remote.name : []));
   const again = scheduleAgainCommand(schedule);
   const lead = `${proxies}give the schedule a key of its own, without a passphrase`;
-  if (storages.length === 0) return `${lead}: ${[...commands, again].join(' && ')}`;
+  if (storages.length === 0) return { repair: `${lead}: ${[...commands, again].join(' && ')}` };
   const first = commands.length === 0 ? '' : `${commands.join(' && ')}; `;
-  return `${lead}: ${first}add ${file}.pub at ${storages.join(', ')} as a key that may write; then: ${again}`;
+  const where = `at ${storages.join(', ')} as a key that may write`;
+  return {
+    repair: `${lead}: ${first}add ${file}.pub ${where}; then: ${again}`,
+    steps: [
+      { purpose: lead, ...(commands.length > 0 && { command: commands.join(' && ') }) },
+      {
+        purpose: `add the public key ${where}; to print it`,
+        command: `cat ${shellQuoteIfNeeded(`${file}.pub`)}`,
+      },
+      { purpose: 'make the schedule again', command: again },
+    ],
+  };
 }

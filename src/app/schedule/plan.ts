@@ -62,6 +62,14 @@ export interface ScheduleObstacle {
   readonly repair: string;
   /** True if runs work until the user logs out. */
   readonly isAfterLogout?: boolean;
+  /** For a screen: a repair that isn't one command, step by step. */
+  readonly steps?: readonly RepairStep[];
+}
+
+export interface RepairStep {
+  readonly purpose: string;
+  /** Absent for what is done elsewhere, as on a web page. */
+  readonly command?: string;
 }
 
 export interface ScheduleEntry {

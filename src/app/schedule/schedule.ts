@@ -116,7 +116,7 @@ export function removalCommand(folder: string): string {
 }
 
 /** Spares other users the start of the schedulers' programs. */
-function hasEverScheduled(env: Context['env']): boolean {
+export function hasEverScheduled(env: Context['env']): boolean {
   return existsSync(dirname(variablesFile(env, '')));
 }
 
@@ -262,6 +262,10 @@ function ranBy(
   const variables =
     file === null ? null : { file, names: Object.keys(readVariables(file) ?? {}).sort() };
   return { folder, here, commit: words.includes('--commit'), variables };
+}
+
+export function hasScheduler(env: Context['env']): boolean {
+  return SYSTEM.programs.schedulers.some((name) => SCHEDULERS[name].isHere(env));
 }
 
 function schedulerHere({ env }: Context): SchedulerName {

@@ -1,5 +1,7 @@
 /** What the board shows above all views: open conflicts, and what doesn't sync. */
-import { liveFindings } from '../../app/findings/listFindings.js';
+import { diagnose, explains, type Diagnosis } from '../../app/findings/diagnosis.js';
+import { liveFindings, readStoredStatus } from '../../app/findings/listFindings.js';
+import { stoppedScheduleFindings } from '../../app/schedule/stoppedSchedule.js';
 import { groupSimilar } from '../../app/findings/mergeEqual.js';
 import type { CopyFinding } from '../../app/findings/finding.js';
 import { showId } from '../../core/model/ids.js';
@@ -16,7 +18,15 @@ const ITEMS_MAX = 50;
 
 export async function trouble({ live, isGuest }: BoardSession): Promise<Trouble> {
   const { replica } = live.repository;
-  const findings = await liveFindings(live);
+  const stored = await live.read(() => readStoredStatus(live.repository));
+  const diagnosis = await live.read(() => diagnose(live.repository, stored));
+  const findings = [
+    ...(await liveFindings(live, stored)),
+    ...(isGuest ? [] : await stoppedScheduleFindings(live.context, live.repository)),
+  ].filter(isInBar);
+  const others = findings.filter((each) => !explains(diagnosis, each));
+  // An anchor that is away while others make up for it needs no bar.
+  const isShown = diagnosis?.cause !== 'away' || others.length < findings.length;
   const conflicts = await live.read(() =>
     listConflicts(replica).map(({ node, path }): TroubleItem => {
       const isCard = replica.view.entryOf(node)?.type === 'file';
@@ -26,8 +36,9 @@ export async function trouble({ live, isGuest }: BoardSession): Promise<Trouble>
   const schema = await live.read(() => invalidSchemaOnDisk(live.repository.work.dir));
   const questions = isGuest ? [] : await live.read(() => listQuestions(live.repository));
   const texts = [
+    ...(diagnosis !== null && isShown ? [diagnosisText(diagnosis)] : []),
     ...schema.map(({ why }) => why),
-    ...groupSimilar(findings.filter(isInBar)).map(
+    ...groupSimilar(others).map(
       ({ shown, rest }) =>
         `${shown.message}; ${shown.repair}${rest === null ? '' : ` (and ${rest})`}`,
     ),
@@ -44,6 +55,10 @@ export async function trouble({ live, isGuest }: BoardSession): Promise<Trouble>
     conflicts: conflicts.length,
     questions: questions.slice(0, ITEMS_MAX).map(({ subject: _, ...shown }) => shown),
   };
+}
+
+function diagnosisText({ message, repair }: Diagnosis): string {
+  return repair === null ? message : `${message} ${repair.purpose}: ${repair.command}`;
 }
 
 /** Conflicts and stale saves have items of their own, and the board sends new commits by itself. */

@@ -429,6 +429,10 @@ export interface DeviceConnection {
   readonly connected: boolean;
   /** Present if it isn't connected, but in the local network. */
   readonly nearby?: true;
+  /** Present if the device is a remote. */
+  readonly remote?: string;
+  /** Present if it isn't connected, and changes go through this remote. */
+  readonly through?: string;
   readonly way: string | null;
   readonly rttMs: number | null;
   /** The commits that it lacked when it was last seen. Null if it never was. */

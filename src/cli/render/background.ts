@@ -11,15 +11,22 @@ const DEVICE_LINES_MAX = 10;
 const CONNECTED_LINES_MAX = 6;
 
 export function renderBackground(
-  { up, devices }: BackgroundStatus,
+  { up, devices: all }: BackgroundStatus,
   nowMs: number,
   out: TextOutput,
-  showsAll: boolean,
+  showsDetails: boolean,
 ): void {
-  if (up === 'running' && devices.length === 0)
+  // The line about a remote says why it isn't connected. Details have the state of each direct way.
+  const devices =
+    out.style.isPlain && !showsDetails
+      ? all.filter(({ remote, connected }) => connected || remote === undefined)
+      : all.map(({ through: _, ...each }) => each);
+  if (up === 'running' && all.length === 0)
     out.line('syncs in the background; to add a device: wn pair');
-  const isCut = !showsAll && out.style.isTerminal && devices.length > DEVICE_LINES_MAX;
+  const isCut = !showsDetails && out.style.isTerminal && devices.length > DEVICE_LINES_MAX;
   const listed = isCut ? mostTelling(devices) : devices;
+  const nameOf = ({ device, name, remote }: DeviceStatus): string =>
+    (out.style.isPlain ? remote : undefined) ?? deviceNameOrShortKey(device, name);
   out.fittedTable(listed.map((each) => [nameOf(each), wayText(each), stateText(each, nowMs)]));
   if (listed.length === devices.length) return;
   const rest = devices.filter((each) => !listed.includes(each));
@@ -37,15 +44,13 @@ function mostTelling(devices: readonly DeviceStatus[]): readonly DeviceStatus[] 
   return devices.toSorted((a, b) => seenAt(b).localeCompare(seenAt(a))).slice(0, NAMES_SHOWN);
 }
 
-function groupText({ connected, nearby }: DeviceStatus): string {
+function groupText({ connected, nearby, through }: DeviceStatus): string {
+  if (through !== undefined) return `through ${through}`;
   return connected ? 'connected' : nearby ? 'in the local network' : 'not connected';
 }
 
-function nameOf({ device, name }: DeviceStatus): string {
-  return deviceNameOrShortKey(device, name);
-}
-
-function wayText({ connected, nearby, way, rttMs }: DeviceStatus): string {
+function wayText({ connected, nearby, through, way, rttMs }: DeviceStatus): string {
+  if (through !== undefined) return `through ${through}`;
   if (nearby) return 'through others';
   if (!connected) return 'not connected';
   const how = way === 'relay' ? 'by relay' : way === 'ssh' ? 'by SSH' : 'direct';
@@ -53,11 +58,12 @@ function wayText({ connected, nearby, way, rttMs }: DeviceStatus): string {
 }
 
 function stateText(
-  { behind, ahead, lastSeenAt, lastCommitAt, error, nearby }: DeviceStatus,
+  { behind, ahead, lastSeenAt, lastCommitAt, error, nearby, through }: DeviceStatus,
   nowMs: number,
 ): string {
   if (nearby) return 'in the local network';
   const ago = (time: string): string => timeAgoText(nowMs - Date.parse(time));
+  if (through !== undefined) return lastCommitAt === null ? '' : `last commit ${ago(lastCommitAt)}`;
   const isHeardLater =
     behind === null || (lastSeenAt !== null && (lastCommitAt ?? '') > lastSeenAt);
   const parts = [

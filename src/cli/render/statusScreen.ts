@@ -1,13 +1,14 @@
-/** The parts of `wn status` that a plain screen words differently: access, remotes and next steps. */
+/** The parts of `wn status` that a plain screen words differently: remotes and next steps. */
+import { explains, type Diagnosis } from '../../app/findings/diagnosis.js';
 import type { FilesStatus } from '../../app/findings/fileFindings.js';
-import type { CopyFinding, FindingKind } from '../../app/findings/finding.js';
+import type { CopyFinding } from '../../app/findings/finding.js';
 import type { StoredStatus } from '../../app/findings/listFindings.js';
+import { onlyAwaitsConflicts } from '../../app/remotes/fileTrouble.js';
 import { MISSING_KEY_HINT } from '../../app/remotes/lag.js';
 import { newAnchorHintSuffix } from '../../app/remotes/advice.js';
 import type { RemoteStatus } from '../../app/remotes/remotes.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import { namesInProse } from '../../app/results/inWords.js';
-import type { AccessEnd } from '../../app/rights/accessEnd.js';
 import { groupBy } from '../../core/collections.js';
 import type { TextOutput } from '../output.js';
 
@@ -16,45 +17,34 @@ interface CopyStatus extends FilesStatus, StoredStatus {
   readonly findings: readonly CopyFinding[];
 }
 
-export interface EndedAccess extends AccessEnd {
-  /** The workspace's name. */
-  readonly name: string;
-}
-
-const CAUSED_BY_ENDED_ACCESS: ReadonlySet<FindingKind> = new Set([
-  'right_ended',
-  'refused_device',
-  'missing_key',
-  'sync_failed',
-  'commit_failed',
-  'no_way',
-  'up_stopped',
-]);
-
-export function renderEndedAccess({ name, how, at }: EndedAccess, out: TextOutput): void {
-  const when = at === null ? '' : ` ${out.style.when(at).replace(/^(?=\d{4}-)/, 'on ')}`;
-  if (how === 'left') out.prose`This device left "${name}"${when}. Your files no longer sync.`;
-  else {
-    const what = how === 'expired' ? `ended${when}` : 'was revoked';
-    out.prose`Your access to "${name}" ${what}. Your files stay, but no longer sync.`;
-  }
-}
-
-/** The findings that neither `renderEndedAccess` nor `renderRemoteSummary` explains. */
+/** The findings that neither the diagnosis nor `renderRemoteSummary` explains. */
 export function otherFindings(
-  { findings, remotes }: CopyStatus,
-  ended: EndedAccess | null,
+  { findings, remotes, elsewhere = [] }: CopyStatus,
+  diagnosis: Diagnosis | null,
 ): readonly CopyFinding[] {
   const failed = new Set(remotes.filter(({ failure }) => failure).map(({ name }) => name));
-  return findings.filter(({ kind, subject }) =>
-    ended ? !CAUSED_BY_ENDED_ACCESS.has(kind) : kind !== 'sync_failed' || !failed.has(subject),
-  );
+  const holding = new Set(elsewhere.filter(onlyAwaitsConflicts).map(({ name }) => name));
+  return findings
+    .filter(({ kind, subject }) => kind !== 'unwritten_elsewhere' || !holding.has(subject))
+    .filter((each) => !explains(diagnosis, each))
+    .filter(({ kind, subject }) => kind !== 'sync_failed' || !failed.has(subject));
 }
 
 /** Remotes in the same state share a line. */
-export function renderRemoteSummary(status: CopyStatus, out: TextOutput): void {
+export function renderRemoteSummary(
+  status: CopyStatus,
+  diagnosis: Diagnosis | null,
+  out: TextOutput,
+): void {
   const { when, yellow } = out.style;
-  const { working, failing } = remotesToShow(status);
+  const { working, failing } = remotesToShow(status, diagnosis);
+  for (const { name, unwritten } of status.elsewhere?.filter(onlyAwaitsConflicts) ?? []) {
+    const paths = namesInProse(
+      unwritten.map(({ path }) => out.style.path(path)),
+      3,
+    );
+    out.prose`${name} keeps its version of ${paths} until the conflict is resolved.`;
+  }
   const distanceOf = ({ ahead, behind, lastOkAt }: RemoteStatus): string =>
     lastOkAt === null ? 'never' : `${ahead} ${behind}`;
   for (const group of groupBy(working, distanceOf).values()) {
@@ -79,17 +69,18 @@ export function renderRemoteSummary(status: CopyStatus, out: TextOutput): void {
       const otherCause = isNew ? newAnchorHintSuffix(group[0]!) : '';
       out.prose`${mark} This device is refused by ${names}; ask for a new right: wn request${otherCause}`;
     } else out.prose`${mark} The last sync with ${names} failed: ${failure!.message}`;
+    const unsent = Math.min(...group.map(({ ahead }) => ahead));
+    if (unsent > 0) out.prose`  ${countWithNoun(unsent, 'commit')} to send there.`;
   }
 }
 
 export function renderNextSteps(
   status: CopyStatus,
-  ended: EndedAccess | null,
+  diagnosis: Diagnosis | null,
   out: TextOutput,
 ): void {
-  if (ended?.how === 'left') return out.nextStep('To come back', 'wn join TICKET');
-  if (ended !== null) return out.nextStep('To ask for a new right', 'wn request');
-  const { working, failing } = remotesToShow(status);
+  if (diagnosis?.repair) return out.nextStep(diagnosis.repair.purpose, diagnosis.repair.command);
+  const { working, failing } = remotesToShow(status, diagnosis);
   if (failing.some(({ refusedAt, lockedAt }) => (refusedAt ?? lockedAt) === undefined))
     out.nextStep('To find the repair', 'wn doctor');
   if (status.up === 'running') return;
@@ -97,6 +88,8 @@ export function renderNextSteps(
     ahead + behind > 0 || lastOkAt === null;
   if (!hasChangesToCommit(status)) {
     if (working.some(isLagging)) out.nextStep('To sync', 'wn sync');
+    else if (status.findings.some((each) => each.holdsWork && explains(diagnosis, each)))
+      out.nextStep('To try again', 'wn sync');
   } else if (working.length > 0) out.nextStep('To commit and send', 'wn sync -m MESSAGE');
   else out.nextStep('To commit', 'wn commit -m MESSAGE');
 }
@@ -109,11 +102,15 @@ function hasChangesToCommit(status: CopyStatus): boolean {
   return changes.some(({ path }) => !hindered.has(path));
 }
 
-/** Leaves out the anchors that get this copy's commits through another remote. */
-function remotesToShow({ remotes, findings }: CopyStatus): {
+/** Leaves out the remotes of the diagnosis, and anchors that get commits through another remote. */
+function remotesToShow(
+  { remotes: all, findings }: CopyStatus,
+  diagnosis: Diagnosis | null,
+): {
   readonly working: readonly RemoteStatus[];
   readonly failing: readonly RemoteStatus[];
 } {
+  const remotes = all.filter(({ name }) => diagnosis?.remotes.includes(name) !== true);
   const unsynced = findings.filter(({ kind }) => kind === 'unsynced').map(({ subject }) => subject);
   const working = remotes.filter((remote) => causeOf(remote) === null);
   const hasReachedOne = working.some(({ learned, lastOkAt }) => learned && lastOkAt !== null);

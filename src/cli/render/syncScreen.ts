@@ -9,6 +9,7 @@ import type { TextOutput } from '../output.js';
 import type { TerminalDetails } from '../terminalDetails.js';
 import { renderCommittedFiles } from './committedFiles.js';
 import { renderFileRows, type FileRow } from './fileRows.js';
+import { renderFindingLines } from './findings.js';
 import { remoteText, renderRemoteTrouble, renderSync, renderSyncNotices } from './sync.js';
 
 const NAMED_MAX = 3;
@@ -19,6 +20,7 @@ export function renderSyncResult(result: SyncResult & TerminalDetails, out: Text
   if (summary === undefined) return renderSync(result, out);
   if (!out.style.isPlain)
     return renderSync(result, out, () => renderReceived(result, summary, out));
+  if (result.diagnosis !== undefined) out.prose(result.diagnosis);
   if (commit && files) renderCommittedFiles(commit, files, out);
   renderReceived(result, summary, out);
   if (summary.sent.length > 0 && !commit)
@@ -27,6 +29,7 @@ export function renderSyncResult(result: SyncResult & TerminalDetails, out: Text
   renderOtherRemotes(result.remotes, out);
   renderRemoteTrouble(result, out);
   renderSyncNotices({ ...result, merged: [], waiting: unlisted(result) }, out);
+  renderFindingLines(result.stoppedSchedule ?? [], out, false);
   renderState(result, summary, out);
   // Without a remote, the failure says what to do next.
   if (result.remotes.some(({ ok }) => ok)) renderNextSteps(result, summary, out);

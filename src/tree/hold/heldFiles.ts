@@ -54,12 +54,22 @@ export function findHeldFiles(
   };
 }
 
+const DECIDE = '; decide in a copy that may write: wn conflicts ';
+
+/**
+ * Reads the reason that another copy gives for an unwritten file; the protocol has only this text.
+ * Returns the conflict's path as a shell argument, or null if the file isn't held for a conflict.
+ */
+export function awaitedConflict(why: string): string | null {
+  return why.includes(DECIDE) ? why.slice(why.lastIndexOf(DECIDE) + DECIDE.length) : null;
+}
+
 function whyHeld(path: string, conflicted: string): string {
   const why =
     path === conflicted
       ? 'it has a conflict, and receive.conflicts is hold'
       : `its change waits for the conflict in ${conflicted}`;
-  return `${why}; decide in a copy that may write: wn conflicts ${pathAsShellArgument(conflicted)}`;
+  return why + DECIDE + pathAsShellArgument(conflicted);
 }
 
 function filesOnDisk(replica: Replica, state: TreeState): DeliveredFiles {

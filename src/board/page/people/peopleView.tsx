@@ -154,6 +154,8 @@ function DeviceLine({ device }: { device: Device }) {
 function showConnection(connection: DeviceConnection, nowMs: number): string {
   const { connected, way, rttMs, behind, ahead, lastSeenAt, error } = connection;
   if (connection.nearby) return 'In the local network · syncs through other devices';
+  if (connection.through !== undefined) return `Syncs through ${connection.through}`;
+  if (connection.remote !== undefined && !connected) return `Is the remote ${connection.remote}`;
   const how = way === 'relay' ? 'by relay' : way === 'ssh' ? 'by SSH' : 'directly';
   return [
     connected
