@@ -1,7 +1,7 @@
 /** Lists the devices of a workspace, and renames this one. */
 import { lastWrites } from '../results/authorship.js';
 import { isRunnerCap, isTicketCap, type SignedCap } from '../../caps/cap.js';
-import { groupBy } from '../../core/collections.js';
+import { groupBy, nonEmpty } from '../../core/collections.js';
 import { showTime } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import { NAME_BYTES_MAX } from '../../core/limits.js';
@@ -16,13 +16,14 @@ import {
   type PageOptions,
   type SortKey,
 } from '../results/paging.js';
-import { rightResult, widestCapOf, type RightResult } from '../results/capabilities.js';
+import { rightResult, type RightResult } from '../results/capabilities.js';
 import { matchesDevice } from '../results/deviceSearch.js';
 import { memberNameOf, RECOVERY_KEY_NAME } from '../results/memberNames.js';
 import { CapHolderLookup } from './holders.js';
 import { VERSION } from '../../core/version.js';
 import { loadPeerProgram } from '../../sync/about.js';
 import { capsInForce } from './chains.js';
+import { rightsOfKeys } from './otherRights.js';
 
 export interface DeviceResult {
   readonly device: string;
@@ -33,6 +34,8 @@ export interface DeviceResult {
   readonly self: boolean;
   /** Its widest right in force, else the one that ended last. Null if it never had one. */
   readonly right: RightResult | null;
+  /** Its other rights in force, as in `wn member list`. Absent if it has none. */
+  readonly moreRights?: readonly RightResult[];
   /** The device that granted that right. Null for the workspace's creator. */
   readonly by: string | null;
   readonly byName: string | null;
@@ -47,20 +50,32 @@ export interface DeviceResult {
   readonly count?: number;
 }
 
+/** For `voters`, see `rightsOfKeys`. */
+type DeviceListOptions = PageOptions & { readonly voters?: readonly DeviceId[] };
+
 /** Above this number, all devices of a ticket count as runners. */
 const DEVICES_OF_TICKET_MAX = 8;
 
 /** This device first, then by name. `text` is part of a name or of a key. */
-export function listDevices(replica: Replica, options: PageOptions, text = ''): Page<DeviceResult> {
-  const found = allDevices(replica).filter(({ device, name, member = null }) =>
+export function listDevices(
+  replica: Replica,
+  options: DeviceListOptions,
+  text = '',
+): Page<DeviceResult> {
+  const found = allDevices(replica, options).filter(({ device, name, member = null }) =>
     matchesDevice(text, { device, names: [name, member] }),
   );
   return sortedPage(found, keyOf, options);
 }
 
 /** Like `listDevices`, but the runner that wrote last stands for all runners of its ticket. */
-export function listDevicesByTicket(replica: Replica, options: PageOptions): Page<DeviceResult> {
-  const groups = groupBy(allDevices(replica), ({ self, ticket }) => (self ? null : ticket));
+export function listDevicesByTicket(
+  replica: Replica,
+  options: DeviceListOptions,
+): Page<DeviceResult> {
+  const groups = groupBy(allDevices(replica, options), ({ self, ticket }) =>
+    self ? null : ticket,
+  );
   const shown = [...groups].flatMap(([ticket, devices]) => {
     const isMany = devices.length > DEVICES_OF_TICKET_MAX;
     const runners = devices.filter(({ runner }) => runner || isMany);
@@ -77,13 +92,14 @@ export function listDevicesByTicket(replica: Replica, options: PageOptions): Pag
   return sortedPage(shown, keyOf, options);
 }
 
-function allDevices(replica: Replica): readonly DeviceResult[] {
+function allDevices(replica: Replica, { voters }: DeviceListOptions): readonly DeviceResult[] {
+  const rightsOf = rightsOfKeys(replica, voters);
   const holders = new CapHolderLookup(replica);
   const written = lastWrites(replica);
   const devices = new Set([replica.device, ...written.keys(), ...replica.authority.allDevices()]);
   return [...devices]
     .filter((device) => holders.kindOf(device) === 'device')
-    .map((device) => deviceResult(replica, holders, device, written.get(device)))
+    .map((device) => deviceResult(replica, holders, device, rightsOf(device), written.get(device)))
     .filter(({ self, name, right, lastWriteAt }) => self || name || right || lastWriteAt)
     .sort((a, b) => compareKeys(keyOf(a), keyOf(b)));
 }
@@ -96,9 +112,10 @@ function deviceResult(
   replica: Replica,
   holders: CapHolderLookup,
   device: DeviceId,
+  [widest, ...more]: readonly SignedCap[],
   written: bigint | undefined,
 ): DeviceResult {
-  const right = widestCapOf(replica, device);
+  const right = widest ?? null;
   const by = right === null ? null : holders.giverOf(right);
   const holder = holders.show(device);
   const member = memberNameOf(replica, device);
@@ -111,6 +128,7 @@ function deviceResult(
     ...(member !== undefined && { member }),
     self: device === replica.device,
     right: right && rightResult(replica, right),
+    ...nonEmpty({ moreRights: more.map((each) => rightResult(replica, each)) }),
     by: by && holders.show(by).device,
     byName: by && holders.nameOf(by),
     lastWriteAt: written === undefined ? null : showTime(written),

@@ -3,15 +3,17 @@
  * belongs to the member with whose right it ends.
  */
 import { formatRights } from '../../caps/acts.js';
+import { capCovers } from '../../caps/attenuate.js';
 import { isRunnerCap, isTicketCap, type SignedCap } from '../../caps/cap.js';
 import type { RosterMember } from '../../caps/roster/records.js';
 import { ANCHOR_RIGHTS, exceedsTerms } from '../../caps/roster/terms.js';
 import { groupBy } from '../../core/collections.js';
-import { showDevice, type DeviceId } from '../../core/model/ids.js';
+import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 import { isGuestTicket, memberOfChain } from '../../repo/rights/api.js';
 import { votingDevices } from '../group/summary.js';
+import { widestCapOf } from '../results/capabilities.js';
 import { memberBehind } from '../results/memberNames.js';
 import { compareKeys, type SortKey } from '../results/paging.js';
 import { capResult, capsInForce, type CapResult } from './chains.js';
@@ -61,11 +63,42 @@ export function otherRights(
 /** `otherRights` without the right to vote of a member's voter, which belongs to its seat in the group. */
 export async function rightsBesideRoles(replica: Replica): Promise<readonly OtherRight[]> {
   const rights = otherRights(replica);
-  const isVote = ({ heldBy, act }: OtherRight): boolean =>
-    heldBy === 'member' && act.join() === formatRights(ANCHOR_RIGHTS);
-  if (!rights.some(isVote)) return rights;
-  const voters = (await votingDevices(replica)).map(showDevice);
-  return rights.filter((right) => !(isVote(right) && voters.includes(right.device)));
+  return rights.some(isVote) ? withoutSeats(rights, await votingDevices(replica)) : rights;
+}
+
+function isVote({ heldBy, act }: OtherRight): boolean {
+  return heldBy === 'member' && act.join() === formatRights(ANCHOR_RIGHTS);
+}
+
+function withoutSeats(rights: readonly OtherRight[], voters?: readonly DeviceId[]): OtherRight[] {
+  const shown = voters?.map(showDevice);
+  return rights.filter((right) => !isVote(right) || shown?.includes(right.device) === false);
+}
+
+/**
+ * Gives the rights of a key as `wn member list` shows them, the widest first: that of its role or
+ * ticket, and those beside it. If all have ended, gives the last one. Without `voters`, each right
+ * to vote counts as a seat in the group.
+ */
+export function rightsOfKeys(
+  replica: Replica,
+  voters?: readonly DeviceId[],
+): (key: DeviceId) => SignedCap[] {
+  const beside = new Set(withoutSeats(otherRights(replica), voters).map(({ cap }) => cap));
+  const nowMs = replica.ports.clock.wallMs();
+  const includes = ({ cap: wide }: SignedCap, { cap }: SignedCap): boolean =>
+    capCovers(wide, cap) && (wide.exp ?? Infinity) >= (cap.exp ?? Infinity);
+  return (key) => {
+    const usual = widestCapOf(replica, key);
+    let all = usual === null ? [] : [usual];
+    for (const other of replica.authority.capsInForce(key, nowMs)) {
+      if (!beside.has(showId(other.id)) || all.some((each) => includes(each, other))) continue;
+      const isWidest = all.every(({ cap }) => capCovers(other.cap, cap));
+      const rest = all.filter((each) => !includes(other, each));
+      all = isWidest ? [other, ...rest] : [...rest, other];
+    }
+    return all;
+  };
 }
 
 /** For a command that has given a device a right or a role. Empty unless it has more than its role allows. */

@@ -2,6 +2,7 @@
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import type { Style } from '../../cli/output.js';
 import { rightText, type RightResult } from '../../app/results/capabilities.js';
+import { votingDevices } from '../../app/group/summary.js';
 import { listDevices, listDevicesByTicket, type DeviceResult } from '../../app/rights/devices.js';
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { type Page } from '../../app/results/paging.js';
@@ -13,7 +14,7 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
   static override readonly description =
     'Shows this device first. For each device, you see its widest right, who granted that, and ' +
     'when it last wrote something that arrived here. If all its rights have ended, you see the ' +
-    'last one. For all rights, run wn cap list.\n\n' +
+    'last one. Rights beside a member’s role follow, as in wn member list. For all: wn cap list.\n\n' +
     'A new device appears once its first commit has arrived: run wn sync. Its version of wn ' +
     'appears once it has synced with this copy over a direct connection.\n\n' +
     'At a terminal, ids, versions and exact times need --verbose. ' +
@@ -35,13 +36,13 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
     'wn device list --json --limit 0',
   ];
   static override readonly result =
-    '{items: [{device, name, member?, self, right: {act, path, from, expires, valid, why?} or null, by, byName, lastWriteAt, ticket, runner, version?}], total, next}';
+    '{items: [{device, name, member?, self, right: {act, path, from, expires, valid, why?} or null, moreRights?, by, byName, lastWriteAt, ticket, runner, version?}], total, next}';
 
   protected async execute(): Promise<Page<DeviceResult>> {
     const { replica } = await this.repository();
     const { text } = this.args;
 
-    const page = screenPage(this.flags, this.context);
+    const page = { ...screenPage(this.flags, this.context), voters: await votingDevices(replica) };
     const isEach = this.flags.all || this.context.json || text !== undefined;
     return isEach ? listDevices(replica, page, text) : listDevicesByTicket(replica, page);
   }
@@ -54,7 +55,7 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
         page.items.map((item) => [
           item.self ? '*' : ' ',
           style.bold(nameText(item)),
-          item.right === null ? 'no right' : rightText(item.right, out.style.time),
+          rightsText(item, (right) => rightText(right, style.time)),
           grantedByText(item),
           activityText(item, style),
           style.dim(item.count === undefined ? item.device : `ticket ${item.ticket ?? ''}`),
@@ -76,7 +77,7 @@ function renderPlainRows(devices: readonly DeviceResult[], out: TextOutput): voi
     devices
       .map((item) => [
         `${item.self ? '*' : ' '} ${nameText(item)}`,
-        item.right === null ? 'no right' : plainRightText(item.right, out.style),
+        rightsText(item, (right) => plainRightText(right, out.style)),
         item.lastWriteAt === null ? 'never wrote' : `wrote ${when(item.lastWriteAt)}`,
         dim(grantedByText(item)),
       ])
@@ -88,6 +89,13 @@ function renderPlainRows(devices: readonly DeviceResult[], out: TextOutput): voi
     devices.flatMap(({ name, count }) => (count === undefined ? (name ?? []) : [])),
   );
   if (names.size < devices.length) out.nextStep('To see the ids', 'wn device list --verbose');
+}
+
+function rightsText(
+  { right, moreRights = [] }: DeviceResult,
+  show: (right: RightResult) => string,
+): string {
+  return right === null ? 'no right' : [right, ...moreRights].map(show).join('; ');
 }
 
 function plainRightText(right: RightResult, { when }: Style): string {

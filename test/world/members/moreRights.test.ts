@@ -106,6 +106,33 @@ describe('more rights', () => {
   );
 
   it(
+    'are the same in the list of devices and in that of members',
+    withTeam(async (team, ann) => {
+      ann.write('tasks/t.md', 'A task.\n');
+      await ann.ok('commit');
+      const key = await team.keyOf(await hire(team, 'rita', '--role', 'reader'));
+      const termsOf = ({ act, path }: Json) =>
+        `${act.includes('write') ? 'write' : 'read'} /${path}`;
+      const listed = async () => {
+        const [{ right, moreRights = [] }] = (await ann.ok('device', 'list', 'rita')).items;
+        const { items, otherRights } = await ann.ok('member', 'list', 'rita');
+        const ofDevice = [right, ...moreRights].map(termsOf);
+        assert.deepEqual(ofDevice.toSorted(), [...items, ...otherRights].map(termsOf).sort());
+        return ofDevice;
+      };
+      assert.deepEqual(await listed(), ['read /']);
+      await ann.ok('cap', 'grant', key, '--act', 'write', '--path', 'tasks');
+      assert.deepEqual(await listed(), ['read /', 'write /tasks']);
+      assert.match(await ann.text('device', 'list'), /rita +read; write below tasks/);
+      await ann.ok('member', 'set', 'rita', '--role', 'reader');
+      await ann.ok('cap', 'grant', key, '--act', 'write', '--expires', '2d');
+      assert.deepEqual(await listed(), ['write /', 'read /']);
+      await ann.ok('member', 'set', 'rita', '--role', 'reader');
+      assert.deepEqual(await listed(), ['read /']);
+    }),
+  );
+
+  it(
     'are named when a device that has them joins a member',
     withTeam(async (team, ann) => {
       const key = await team.keyOf(await team.admit('pc', ann, 'invite'));
