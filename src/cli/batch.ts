@@ -83,6 +83,8 @@ export async function runBatch(
     });
     if (answers.some((answer) => answer.exit !== EXIT.done)) exit = EXIT.partly;
     if (!(await print(context, answers, room))) exit = EXIT.partly;
+    for (const { markTold } of context.stdout.isClosed ? [] : answers)
+      if (markTold) await markTold();
     if (context.interruption.signal.aborted) break;
   }
   return exit;
@@ -147,6 +149,7 @@ interface Answer {
   readonly line: number;
   readonly exit: ExitCode;
   readonly text: string;
+  readonly markTold?: CommandEnding['markTold'];
   /** The tickets that the line has committed, if any. */
   readonly tickets?: UnprintedTicket[];
   /** Set if the line failed after it had committed its tickets. */
@@ -226,8 +229,8 @@ async function withdraw(
 /** `{"ok":…,"line":7,"result"|"error":…,"exit":0}`. */
 function answerOf(line: number, ending: CommandEnding, warnings?: readonly string[]): Answer {
   const { ok, error, result } = jsonDocumentOf(ending);
-  const { exit } = ending;
-  return { line, exit, text: encodeJson({ ok, line, error, result, warnings, exit }) };
+  const { exit, markTold } = ending;
+  return { line, exit, markTold, text: encodeJson({ ok, line, error, result, warnings, exit }) };
 }
 
 async function runLine(context: CommandContext, argv: readonly string[]): Promise<CommandEnding> {

@@ -66,7 +66,8 @@ import { GRACE_MS } from './interrupt.js';
 import { forbidRepeating, repeatAfterIndexDamage } from '../app/workspace/repeatAction.js';
 import { withHandIn } from '../app/strong/withHandIn.js';
 import { isRemoteIndexDamage } from '../sync/session/refusal.js';
-import { messageLine, notice } from '../app/workspace/context.js';
+import { messageLine, notice, type RepositorySession } from '../app/workspace/context.js';
+import { isCommitOrExchange, noticesIn, presentNotices } from '../app/findings/presentNotices.js';
 
 export { Args, Flags } from './flags.js';
 export { partlyIf, ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
@@ -128,6 +129,7 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   #keyPath: string | undefined;
   /** Taken while the repository is open, because paths are shown after it has been closed. */
   #style: Style | undefined;
+  #session: RepositorySession | undefined;
 
   constructor(
     argv: string[],
@@ -161,7 +163,16 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
       // The lines of a batch become durable together, so one of them can't be repeated alone.
       context.inBatch ? execute : () => repeatAfterIndexDamage(context, execute, isWorthRepeating),
       (failure, ending) => ({ failure, ...ending, exit: ending.exit || failure.exit }),
-    );
+    ).then((ending) => this.#withNoticesPresented(ending));
+  }
+
+  #withNoticesPresented(ending: CommandEnding<Result>) {
+    const [{ result }, { context }] = [ending, this];
+    if (!isCommitOrExchange(result) || noticesIn(result).length === 0) return ending;
+    const isOnScreen = 'changed' in result && this.#style?.isPlain && context.stderr.isTty;
+    const isQuiet = this.isQuiet || this.#keyPath !== undefined;
+    const output = isQuiet ? 'quiet' : isOnScreen ? 'screen' : 'full';
+    return presentNotices(context, result, output).then((markTold) => ({ ...ending, markTold }));
   }
 
   async #execute(): Promise<CommandEnding<Result>> {
@@ -181,11 +192,18 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
       ending = endingOfError(session?.withPlaceHint?.(failure) ?? failure) as CommandEnding<Result>;
     }
     this.#style = styleFor(this.context);
+    this.#session = this.context.shared.session;
     if (this.#keyPath !== undefined) return this.#withValueChecked(ending, this.#keyPath);
     const { stdout, json, quiet, inBatch } = this.context;
     const isSilent = quiet && ending.exit === EXIT.done;
     if (!stdout.isTty || json || isSilent || inBatch || ending.result === undefined) return ending;
     return { ...ending, result: await withTerminalDetails(this.context, ending.result) };
+  }
+
+  /** True if `--quiet` keeps the result's text from being printed, except for what has failed. */
+  protected get isQuiet(): boolean {
+    const { quiet, json } = this.context;
+    return (this.constructor as unknown as CommandClass).reports && quiet && !json;
   }
 
   #unlocksKeyFirst(): boolean {
@@ -228,9 +246,9 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   /** The text for people. Empty if there is no result. */
   text(ending: CommandEnding<Result>): TextOutput {
     if (this.#keyPath !== undefined) return this.#valueText(ending.result, this.#keyPath);
-    const out = new TextOutput(this.#style ?? styleFor(this.context));
-    const { reports } = this.constructor as unknown as CommandClass;
-    const isSilent = reports && this.context.quiet && ending.exit === EXIT.done;
+    const here = (path: string): string => this.#session?.pathFromCurrentFolder?.(path) ?? path;
+    const out = new TextOutput(this.#style ?? styleFor(this.context), this.isQuiet, here);
+    const isSilent = this.isQuiet && ending.exit === EXIT.done;
     if (ending.result !== undefined && !isSilent) this.render(ending.result, out);
     return out;
   }

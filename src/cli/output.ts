@@ -107,7 +107,13 @@ export function styleFor(context: CommandContext): Style {
 export class TextOutput {
   readonly #chunks: (string | Uint8Array)[] = [];
 
-  constructor(readonly style: Style = PLAIN_STYLE) {}
+  constructor(
+    readonly style: Style = PLAIN_STYLE,
+    /** True with `--quiet`. The command has then failed, and the text says only why. */
+    readonly isQuiet = false,
+    /** For a path in a command to type. Unlike `style.path`, it also applies in a pipe. */
+    readonly pathFromHere: (path: string) => string = String,
+  ) {}
 
   /**
    * Adds a line. As a tag (out.line`${style.green(name)}: ${count}`), it escapes interpolated

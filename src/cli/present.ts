@@ -26,13 +26,11 @@ export async function printCommandOutcome(
   show: Show = onStdout,
 ): Promise<void> {
   const { failure, result } = ending;
-  if (failure === undefined && result === undefined) return;
-  if (context.json) {
+  if (result !== undefined && !context.json) await show(context, text().content());
+  else if (context.json && (failure ?? result) !== undefined)
     await context.stdout.write(`${encodeJson(jsonDocumentOf(ending))}\n`);
-    return;
-  }
-  if (result !== undefined) await show(context, text().content());
-  if (failure !== undefined) await printFailure(context, failure);
+  if (failure !== undefined && !context.json) await printFailure(context, failure);
+  if (context.stdout.isClosed !== true) await ending.markTold?.();
 }
 
 /**

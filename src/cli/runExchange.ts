@@ -1,9 +1,7 @@
 /** Runs push, pull and sync for the command line, which reports more than the library does. */
 import { namesInProse } from '../app/results/inWords.js';
-import { warnOfTakenOutIfQuiet } from '../app/results/quarantined.js';
 import { endedAccessOf, type ExpiredAccess } from '../app/members/endedAccess.js';
 import { warnOfUndelivered } from '../app/remotes/fileTrouble.js';
-import { warnOfNewConflicts } from '../app/sync/newConflicts.js';
 import { synchronise } from '../app/sync/synchronise.js';
 import type { RemoteResult, SynchroniseOptions, SyncResult } from '../app/sync/types.js';
 import { endingOf, endingOfError, type Outcome } from '../app/workspace/outcome.js';
@@ -21,10 +19,7 @@ export async function runExchange(
   const result = ending.result as SyncResult | undefined;
   const { session } = context.shared;
   const style = styleFor(context);
-  // The list of files on the screen marks new conflicts, and each cause should show once.
   const isOnScreen = options.namesFiles === true && style.isPlain && context.stderr.isTty;
-  if (!isOnScreen) await warnOfNewConflicts(context, result?.conflicted);
-  await warnOfTakenOutIfQuiet(context, result?.takenOut);
   const isFailure = options.failOnUndelivered === true && ending.exit === EXIT.conditionNotMet;
   if (options.mode !== 'pull' && !isFailure)
     await warnOfUndelivered(context, remotesToWarnOf(context, result?.remotes ?? []));

@@ -8,7 +8,7 @@ import { cloneToHost, type HostCloneResult } from '../app/copies/ssh/cloneToHost
 import { checkIsFolder, looksLikeAddress } from '../app/copies/folderArgument.js';
 import { rightText } from '../app/results/capabilities.js';
 import { cloneForAgent } from '../app/copies/agent.js';
-import { renderUnwrittenPaths } from '../cli/render/committed.js';
+import { renderNotices } from '../cli/render/notices.js';
 import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
 import { grantEndText } from '../app/results/grantEnd.js';
 import { GAPS_SHAPE } from '../app/remotes/gaps.js';
@@ -137,7 +137,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
 
   protected render(result: Cloned, out: TextOutput): void {
     if (out.style.isPlain) return renderClonedScreen(result, this.context.cwd, out);
-    const { path, commits, name, granted, folder, unwritten, note } = result;
+    const { path, commits, name, granted, folder, unwritten = [], note } = result;
     const remote = 'remote' in result ? result.remote : null;
     if ('installed' in result && result.installed !== undefined)
       out.line`installed wn ${result.installed.version} there, as ${result.installed.path}`;
@@ -153,7 +153,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
       if (remote !== null) out.line('that folder had files already; wn on that machine reports:');
       renderAdoptedFiles(folder, out);
     }
-    renderUnwrittenPaths(unwritten, out);
+    renderNotices({ unwritten }, out);
     if (note !== undefined) out.line(note);
   }
 }

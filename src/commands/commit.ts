@@ -7,6 +7,7 @@ import {
   type TextOutput,
 } from '../cli/command.js';
 import type { CommitCommandResult } from '../app/results/committed.js';
+import { noticesShape } from '../app/findings/noticeTable.js';
 import type { ClaimResult } from '../app/claims/claims.js';
 import { resumePendingRequests, type ResumeResult } from '../app/strong/resume.js';
 import { commitFlags } from '../cli/options/commitCommand.js';
@@ -81,9 +82,8 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   static override readonly examples = ['wn commit -m "rotate the keys"', 'wn commit docs/'];
   static override readonly reports = true;
   static override readonly result =
-    '{commit, hlc, ops, level, refused, unwritten?: [{path, why}], unsynced?, clashing?, ' +
-    'bound?: [{path, fields}], ignored?: [{path, why}], keptBack?: [{path, why}], secrets?: [{path, looksLike}], ' +
-    'staleSaves?: [{path, kind, added, removed, hint}], privacyChanges?: [{path, isPrivate, hint}], invalid?: [{path, code, why}], overridden?: [{path, kind, wanted, by, byName, hint}]}';
+    `{commit, hlc, ops, level, ${noticesShape('commit', 'refused')}, remade?}; ` +
+    'with --strong also {index, term, outcome, receipt?, bound?: [{path, fields}], undecided?}';
 
   protected async execute(): Promise<CommitResult | ResultWithExitCode<CommitCommandResult>> {
     if (this.flags.resume) return resumePendingRequests(await this.group(), this.flags.timeout);

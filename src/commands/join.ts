@@ -13,7 +13,7 @@ import { readJoinArgument } from '../cli/options/joinArgument.js';
 import { meetingFlags } from '../cli/options/meetingFlags.js';
 import type { PairingWords } from '../sync/pairing/words.js';
 import type { JoinResult, MembershipRenewalResult, RightSummary } from '../app/copies/renewal.js';
-import { renderUnwrittenPaths } from '../cli/render/committed.js';
+import { renderNotices } from '../cli/render/notices.js';
 import { termsText } from '../cli/render/members.js';
 import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
 import { grantEndText } from '../app/results/grantEnd.js';
@@ -151,7 +151,7 @@ export default class Join extends WnCommand<typeof Join, Joined> {
   protected render(result: Joined, out: TextOutput): void {
     if (out.style.isPlain && !('renewed' in result) && !('inviter' in result))
       return renderJoinedScreen(result, this.context.cwd, out);
-    const { path, commits, name, folder, unwritten, note, member } = result;
+    const { path, commits, name, folder, unwritten = [], note, member } = result;
     if ('renewed' in result) {
       const what = result.renewed ? 'renewed' : 'the earlier right stays valid for';
       const unless = result.renewed ? '' : ' (unless somebody has ended it: that comes with it)';
@@ -165,7 +165,7 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     if (expires !== null && member === undefined && !('renewed' in result))
       out.prose(grantEndText('this device’s right', { expires }, endTimeIn(out)));
     if (folder !== undefined) renderAdoptedFiles(folder, out);
-    renderUnwrittenPaths(unwritten, out);
+    renderNotices({ unwritten }, out);
     if (note !== undefined) out.prose(note);
   }
 }

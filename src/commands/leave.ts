@@ -10,6 +10,7 @@ import type { RepositoryLocation } from '../app/workspace/location.js';
 import { rethrowIfBug } from '../core/errors.js';
 import { takeDownAfterLeaving } from '../app/up/afterLeaving.js';
 import { DRY_RUN_TEXT } from '../cli/render/revoked.js';
+import { renderNotices } from '../cli/render/notices.js';
 import { renderSync } from '../cli/render/sync.js';
 
 export default class Leave extends WnCommand<typeof Leave, LeaveResult> {
@@ -59,7 +60,8 @@ export default class Leave extends WnCommand<typeof Leave, LeaveResult> {
   }
 }
 
-function renderScreen({ ending, remotes, note }: LeaveResult, out: TextOutput): void {
+function renderScreen(result: LeaveResult, out: TextOutput): void {
+  const { ending, remotes, note } = result;
   out.line('This device has left the workspace. Your files stay, but no longer sync.');
   const words = { isOwn: true, time: out.style.when };
   // The first line stands for the rights that have ended.
@@ -68,6 +70,7 @@ function renderScreen({ ending, remotes, note }: LeaveResult, out: TextOutput): 
   const told = remotes.filter(({ ok }) => ok).map(({ name }) => name);
   if (told.length > 0) out.prose`Told ${firstFew(told)}.`;
   if (note !== undefined) out.prose`Note: ${note}.`;
+  renderNotices(result, out);
   const untold = remotes.filter(({ ok, coveredBy }) => !ok && coveredBy === undefined);
   for (const { name, error } of untold)
     out.prose`${name} doesn’t know yet: ${error?.message ?? 'failed'}`;

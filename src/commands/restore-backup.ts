@@ -2,7 +2,7 @@
 import { checkIsFolder } from '../app/copies/folderArgument.js';
 import { restoreBackup, type RestoreBackupResult } from '../app/copies/backups.js';
 import { Args, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
-import { renderUnwrittenPaths } from '../cli/render/committed.js';
+import { renderNotices } from '../cli/render/notices.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { partlyIfRefused, REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
 import { warnEvenIfQuiet } from '../app/workspace/context.js';
@@ -40,11 +40,11 @@ export default class RestoreBackup extends WnCommand<typeof RestoreBackup, Resto
   }
 
   protected render(
-    { path, commits, sameDevice, unwritten }: RestoreBackupResult,
+    { path, commits, sameDevice, unwritten = [] }: RestoreBackupResult,
     out: TextOutput,
   ): void {
     out.line`${path}: ${countWithNoun(commits, 'commit')} restored`;
-    renderUnwrittenPaths(unwritten, out);
+    renderNotices({ unwritten }, out);
     out.line(
       'rights that were revoked since the backup are valid here until the next wn sync: check wn device list',
     );

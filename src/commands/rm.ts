@@ -1,7 +1,7 @@
 /** Deletes a file or folder. Its history stays. */
 import { Args, Flags, type Outcome } from '../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
-import { takeUnreportedOverrides } from '../app/results/overridden.js';
+import { untoldOverrides } from '../app/results/overridden.js';
 import { committerOf, workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
 import { removeWorknode } from '../tree/commit/edit.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
@@ -63,8 +63,7 @@ export default class Rm extends CommitCommand<typeof Rm> {
     const by = committerOf(this.context, repository, this.flags);
     const removed = await removeWorknode(work, request, by);
     if (leavesNewFiles) await this.nameNewFiles(repository, path);
-    const overridden = await takeUnreportedOverrides(this.context, repository);
-    return commitCommandResult(removed, { overridden });
+    return commitCommandResult(removed, { overridden: await untoldOverrides(repository) });
   }
 
   private async nameNewFiles({ own }: Repository, paths: readonly string[]): Promise<void> {

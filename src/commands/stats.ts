@@ -3,7 +3,7 @@ import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { countByCheck, type CopyFinding } from '../app/findings/finding.js';
 import { listFindings } from '../app/findings/listFindings.js';
-import { collectAdvice, type Advice } from '../app/stats/advice.js';
+import { collectAdvice, type StatsAdvice } from '../app/stats/advice.js';
 import { collectStats, type Stats as Counts } from '../app/stats/statistics.js';
 import { renderAdvice } from '../cli/render/advice.js';
 import {
@@ -17,7 +17,7 @@ import { schemaTextOnDisk } from '../tree/fields/committedSchema.js';
 
 interface StatsResult extends Counts {
   readonly largeFiles: SpaceByVersions;
-  readonly advice?: Advice;
+  readonly advice?: StatsAdvice;
   /** Present with `--prometheus`. */
   readonly findings?: readonly CopyFinding[];
 }

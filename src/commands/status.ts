@@ -18,7 +18,8 @@ import { matchesDevice } from '../app/results/deviceSearch.js';
 import { listOverriddenChanges, type OverriddenChangeResult } from '../app/results/overridden.js';
 import { styleFor } from '../cli/output.js';
 import { renderBackground } from '../cli/render/background.js';
-import { renderOverriddenChanges, renderUnsyncedPaths } from '../cli/render/committed.js';
+import { renderNotices } from '../cli/render/notices.js';
+import { untoldFindings } from '../app/findings/presentNotices.js';
 import { renderFindingLines } from '../cli/render/findings.js';
 import { otherFindings, renderNextSteps, renderRemoteSummary } from '../cli/render/statusScreen.js';
 import { stoppedScheduleFindings } from '../app/schedule/stoppedSchedule.js';
@@ -131,8 +132,8 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       frontier: replica.view.frontier().map(showId),
       ...(without.length > 0 && { without }),
       ...(follows !== null && { follows }),
-      overridden: stored.conflicts === 0 ? [] : listOverriddenChanges(this.context, repository),
-      findings,
+      overridden: stored.conflicts === 0 ? [] : listOverriddenChanges(repository),
+      findings: [...findings, ...(await untoldFindings(repository))],
     };
     const against = this.flags.check ? findings.filter(({ holdsWork }) => holdsWork) : [];
     if (against.length === 0) return result;
@@ -164,7 +165,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     if (result.without)
       out.prose`this copy leaves out ${result.without.join(', ')}; see: wn config ${WITHOUT}`;
     if (result.follows !== undefined) out.line`this copy follows the tag ${result.follows}`;
-    renderOverriddenChanges(result.overridden, out);
+    renderNotices({ overridden: result.overridden }, out);
     const { all, device } = this.flags;
     const showsDetails = all || device !== undefined;
     if (style.isPlain) {
@@ -179,14 +180,15 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
   }
 }
 
-function renderIgnored({ ignored = [], unsynced }: StatusResult, out: TextOutput): void {
+function renderIgnored(
+  { ignored = [], unsynced = [], findings }: StatusResult,
+  out: TextOutput,
+): void {
   const explained = new Set(ignored.map(({ path }) => path));
   for (const { path, why } of ignored)
     if (!isBelowAnyFolder(path, explained)) out.prose`${out.style.path(path)}: ${why}`;
-  renderUnsyncedPaths(
-    unsynced?.filter((path) => !explained.has(path)),
-    out,
-  );
+  for (const { kind, subject } of findings) if (kind === 'stopped_syncing') explained.add(subject);
+  renderNotices({ unsynced: unsynced.filter((path) => !explained.has(path)) }, out);
 }
 
 /** What concerns a remote follows the line with its state, and the background comes last. */

@@ -1,8 +1,6 @@
 /** Exchanges commits with remotes, once or continuously. */
 import { Flags, type Outcome, type TextOutput } from '../cli/command.js';
 import {
-  DRY_RUN_SHAPE,
-  EXCHANGE_SHAPE,
   ExchangeCommand,
   exchangeFlags,
   type ExchangeReport,
@@ -11,8 +9,6 @@ import type { FollowReport } from '../app/live/follower.js';
 import { stayInSync } from '../app/sync/stayInSync.js';
 import type { SynchroniseOptions, SyncResult } from '../app/sync/types.js';
 import { renderFollowReport } from '../cli/render/sync.js';
-import { GAPS_SHAPE } from '../app/remotes/gaps.js';
-import { REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
 
 export default class Sync extends ExchangeCommand<FollowReport> {
   static override readonly summary = 'Send your commits to remotes and fetch theirs';
@@ -54,9 +50,8 @@ export default class Sync extends ExchangeCommand<FollowReport> {
     'wn sync --retry 2m --tolerate 1d',
   ];
   static override readonly result =
-    `{remotes: [{name, ok, sent, received, bytes, ms, error?, toleratedMs?, coveredBy?, through?, files?: {unwritten: [{path, why}], total, failure}}], ${EXCHANGE_SHAPE}, ` +
-    `healed?: {commits, chunks, others}, ${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}; ${DRY_RUN_SHAPE}; ` +
-    'with --follow a line each time: {remote, error, sent, received, applied, conflicts, files?, unwritten?, unsynced?, overridden?, takenOut?}';
+    `${ExchangeCommand.result}; ` +
+    'with --follow a line each time: {remote, error, sent, received, applied, conflicts, files?}, and the lists above that aren’t empty';
 
   protected readonly mode = 'sync';
 

@@ -155,6 +155,16 @@ export function nullIfThrows<T>(isExpected: (error: unknown) => boolean, run: ()
   }
 }
 
+/** What is wrong, and what to do about it. The parts stay apart, so that no code cuts a sentence. */
+export interface Advice {
+  readonly message: string;
+  readonly repair?: string;
+}
+
+export function adviceText({ message, repair }: Advice): string {
+  return repair === undefined ? message : `${message}; ${repair}`;
+}
+
 /**
  * Returns a `WnError`, so that the caller can continue after an expected failure. Rethrows any
  * other error, since that is a bug.

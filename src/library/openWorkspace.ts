@@ -48,6 +48,8 @@ import { taskPath } from '../app/tasks/findTasks.js';
 import { withWorkspacePaths } from '../app/tasks/references.js';
 import { findRepository } from '../app/workspace/location.js';
 import { commitResult } from '../app/results/committed.js';
+import type { Notices } from '../app/results/notices.js';
+import { presentNotices } from '../app/findings/presentNotices.js';
 import { resultOf } from '../app/workspace/outcome.js';
 import type * as api from './api.js';
 
@@ -80,7 +82,7 @@ type Pack = (path: string, input: unknown) => Promise<PackedProgram>;
 /** Few, because an offer of a job carries the headers of all later parts of its commit. */
 const JOBS_PER_COMMIT = 32;
 
-class OpenedWorkspace implements api.Workspace {
+export class OpenedWorkspace implements api.Workspace {
   readonly root: string;
   #context: Context;
   /** Calls run one at a time, as a repository requires. */
@@ -140,7 +142,7 @@ class OpenedWorkspace implements api.Workspace {
         token,
         expect: expectFromRoot(repository, expect),
       };
-      return resultOf(await commitFiles(this.#context, repository, request));
+      return this.#told(resultOf(await commitFiles(this.#context, repository, request)));
     });
   }
 
@@ -158,7 +160,7 @@ class OpenedWorkspace implements api.Workspace {
       };
       const flags = { strong, token, expect: expectFromRoot(repository, expect) };
       const committed = await assignFields(this.#context, repository, request, flags);
-      return commitResult(committed);
+      return this.#told(commitResult(committed));
     });
   }
 
@@ -170,7 +172,16 @@ class OpenedWorkspace implements api.Workspace {
       commit: null,
       failOnConflict: false,
     } as const;
-    return this.#enqueue(async () => resultOf(await synchronise(this.#context, options)));
+    return this.#enqueue(async () =>
+      this.#told(resultOf(await synchronise(this.#context, options))),
+    );
+  }
+
+  /** No later command repeats these notices, and a program may not look at their fields. */
+  async #told<Answer extends Notices>(answer: Answer): Promise<Answer> {
+    const markTold = await presentNotices(this.#context, answer, this.#warn);
+    await markTold();
+    return answer;
   }
 
   async claim(

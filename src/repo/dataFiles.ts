@@ -149,7 +149,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'held-back holds.json commit-failed': 'what automatic commits have left out, and why',
       'up.json problems-*.json remotes/*.failed':
         'the state of `wn up`, and the problems of the last runs',
-      'reported-conflicts reminded-conflicts tree/taken-in tree/taken-out tree/private-told tree/unwritten':
+      'untold.json reported-conflicts reminded-conflicts tree/taken-in tree/taken-out tree/private-told tree/unwritten':
         'what the user was told, or is yet to be told',
       'unanswered-releases': 'releases whose outcome is unknown',
       'tree/saves.json':

@@ -129,6 +129,7 @@ export class Machine {
       ending = endingOfError(toWnError(error));
     }
     await closeRepositorySession(context);
+    await ending.markTold?.();
     const result = JSON.parse(JSON.stringify(ending.result ?? null));
     return {
       exit: ending.exit,

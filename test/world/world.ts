@@ -14,6 +14,8 @@ import { printCommandOutcome } from '../../src/cli/present.js';
 import { prepareCommand } from '../../src/cli/run.js';
 import { LOCK_TIMEOUT_MS } from '../../src/core/limits.js';
 import { hasFlag } from '../../src/core/text/shellWords.js';
+import type { Workspace } from '../../src/library/api.js';
+import { OpenedWorkspace } from '../../src/library/openWorkspace.js';
 import type { Remote } from '../../src/repo/config/configFiles.js';
 import { memoryContext, memorySink, type MemoryContext } from '../cli/memory.js';
 import { Machine, type Answer, type Server } from '../commands/machine.js';
@@ -216,6 +218,27 @@ export class SimMachine extends Machine {
     if (!command.isRunning) throw new Error(`wn ${argv.join(' ')} ended: ${command.output}`);
     const ready = JSON.parse(command.stdout.split('\n')[0] ?? '') as Omit<Server, 'stop'>;
     return { ...ready, command, stop: () => command.stop() };
+  }
+
+  /** Runs a program that has opened this machine's folder with the library. */
+  async inLibrary<T>(program: (workspace: Workspace) => Promise<T>) {
+    const shell = { cwd: this.folder, env: {} };
+    const { process, context } = this.newProcess(this.world.random, shell, {
+      json: true,
+      quiet: true,
+    });
+    const warnings: string[] = [];
+    const workspace = new OpenedWorkspace(
+      this.folder,
+      context,
+      async (text) => void warnings.push(text),
+    );
+    let isDone = false;
+    const running = process.enter(() => program(workspace).finally(() => workspace.close()));
+    running.catch(String).finally(() => (isDone = true));
+    await this.world.until(() => isDone);
+    await process.end();
+    return { answer: await running, warnings };
   }
 
   /** Starts an anchor that others reach at this machine's name. */

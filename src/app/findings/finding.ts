@@ -50,6 +50,13 @@ const KINDS = {
   typed_over: { check: 'files', level: 'warning', holdsWork: false },
   stale_save: { check: 'files', level: 'warning', holdsWork: false },
 
+  // Notices that no command has written yet. `noticeTable.ts` has their sentences.
+  changed_claimed: { check: 'files', level: 'warning', holdsWork: false },
+  committed_secret: { check: 'files', level: 'warning', holdsWork: false },
+  stopped_syncing: { check: 'files', level: 'warning', holdsWork: false },
+  purged_edits: { check: 'files', level: 'warning', holdsWork: false },
+  healed: { check: 'disk', level: 'warning', holdsWork: false },
+
   damaged: { check: 'disk', level: 'problem', holdsWork: true },
   no_history: { check: 'commits', level: 'problem', holdsWork: true },
   incomplete_commits: { check: 'commits', level: 'problem', holdsWork: true },

@@ -155,10 +155,11 @@ function quarantineFindings(replica: Replica): readonly CopyFinding[] {
   const takenOut = recentlyTakenOut(replica);
   const count = takenOut === null ? countRecentQuarantine(replica) : 0;
   if (takenOut === null && count === 0) return [];
-  const texts = takenOut
-    ? takenOutTexts(takenOutResult(replica, takenOut))
-    : [quarantineText(count)];
-  return texts.map((text) => findingFromText('quarantined', text, 'wn quarantine list'));
+  if (takenOut === null)
+    return [findingFromText('quarantined', quarantineText(count), 'wn quarantine list')];
+  return takenOutTexts(takenOutResult(replica, takenOut)).map(({ message, repair = '' }) =>
+    finding('quarantined', { message, repair }),
+  );
 }
 
 function rightFindings(

@@ -3,14 +3,17 @@
  * from this copy alone, and takes no lock. Anything new that can hold work up belongs in it: give
  * it a kind in `finding.ts`, and find it in the file for its source.
  */
-import { privacyChanges, type PrivacyChange } from '../../tree/commit/privacyChanges.js';
+import {
+  privacyChanges,
+  privacyAdvice,
+  type PrivacyChange,
+} from '../../tree/commit/privacyChanges.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import type { LiveProblem } from '../live/problems.js';
 import { readTroubleElsewhere, type TroubleElsewhere } from '../remotes/fileTrouble.js';
 import { remoteStatuses, type RemoteStatus } from '../remotes/remotes.js';
 import { countWithNoun } from '../results/counted.js';
-import { privacyChangeMessage } from '../results/privacyChanges.js';
 import { REFUSED } from '../workspace/checkHook.js';
 import type { Repository } from '../workspace/repository.js';
 import { backgroundFindings, problemFinding } from './backgroundFindings.js';
@@ -100,7 +103,9 @@ export function findingsIn(
     ...deliveryFindings(repository, files !== null),
     ...(conflicts > 0 ? [conflictsFinding(conflicts)] : []),
     ...staleSaveFindings(replica),
-    ...privacyChanges(replica).map(privacyChangeFinding),
+    ...privacyChanges(replica, (path) => repository.pathFromCurrentFolder(path)).map(
+      privacyFinding,
+    ),
     ...historyFindings(replica, stored, showTimeAs),
     ...withRecorded(
       remoteFindings(replica.config, remotes, replica.ports.clock.wallMs(), maxLagMs, showDistance),
@@ -116,10 +121,10 @@ function isRefusalOfCheck({ kind, message }: Pick<LiveProblem, 'kind' | 'message
 }
 
 /** Lasts only while no command has said it, as after a commit of `wn up`. */
-function privacyChangeFinding(change: PrivacyChange): CopyFinding {
-  const { path: subject, hint } = change;
-  const repair = `if you meant that, run: wn commit; to take that back: ${hint}`;
-  return finding('privacy_change', { subject, message: privacyChangeMessage(change), repair });
+function privacyFinding(change: PrivacyChange): CopyFinding {
+  const { message, repair: undo } = privacyAdvice(change);
+  const repair = `if you meant that, run: wn commit; ${undo}`;
+  return finding('privacy_change', { subject: change.path, message, repair });
 }
 
 function conflictsFinding(count: number): CopyFinding {

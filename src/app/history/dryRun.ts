@@ -41,7 +41,8 @@ import {
 import { changedNodes, combinedPaths } from '../sync/changedFiles.js';
 import { chooseRemotes, NO_REMOTE, type ChosenRemotes } from '../sync/chooseRemotes.js';
 import { commitsSince } from '../sync/lastSync.js';
-import { conflictedFiles, conflictNotesOf, type ConflictedFile } from '../sync/newConflicts.js';
+import type { ConflictedFile } from '../results/notices.js';
+import { conflictedFiles, conflictNotesOf } from '../trouble/newConflicts.js';
 import type { RemoteResult, SynchroniseOptions } from '../sync/types.js';
 
 const LOCK_PATH = 'dry-run.lock';

@@ -29,13 +29,9 @@ import type { FileTrouble } from '../../sync/session/fileNotices.js';
 import { ownFileTrouble, savePeerFileTrouble } from '../remotes/fileTrouble.js';
 import { isDeviceUnavailableError } from '../../sync/relay/client.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
-import {
-  claimedAndChangedSince,
-  newestOwnSeq,
-  type ClaimedFile,
-} from '../../tree/commit/claimedFiles.js';
-import { takeUnreportedOverrides, type OverriddenChangeResult } from '../results/overridden.js';
-import { withUntoldTakenOut, type TakenOutResult } from '../results/quarantined.js';
+import { claimedAndChangedSince, newestOwnSeq } from '../../tree/commit/claimedFiles.js';
+import type { Notices } from '../results/notices.js';
+import { storeUntold } from '../workspace/untoldFile.js';
 import { withInterruptSignal, type Context } from '../workspace/context.js';
 import { endpointOf, type Endpoint } from '../remotes/endpoint.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
@@ -51,8 +47,8 @@ import {
   saveRefusedByRemote,
   saveRemoteState,
   saveSyncFailure,
+  newestSentSeq,
 } from '../remotes/remotes.js';
-import type { SkippedPath } from '../../tree/paths/names.js';
 import { logDebug } from '../workspace/debugLog.js';
 import type { FollowSession } from './followSessions.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
@@ -77,7 +73,7 @@ const MAIL_DELAY_MS = 1_000;
 export const NO_CHANGES = { sent: 0, received: 0, applied: 0, conflicts: 0 };
 
 /** What a follower reports after it has sent or received changes, or when its connection fails. */
-export interface FollowReport {
+export interface FollowReport extends Notices {
   readonly remote: string;
   /** A problem with the connection or with writing files, or refused commits. Else null. */
   readonly error: string | null;
@@ -86,20 +82,8 @@ export interface FollowReport {
   /** The number of files written or removed here. */
   readonly applied: number;
   readonly conflicts: number;
-  /**
-   * Paths that can't be written or removed on this machine, each with the reason. Absent if there
-   * are none.
-   */
-  readonly unwritten?: readonly SkippedPath[];
   /** What the remote couldn't write. Present each time that this changes, unless it is nothing. */
   readonly files?: FileTrouble;
-  /** Committed files that no longer sync, because `.wnignore` names them. */
-  readonly unsynced?: readonly string[];
-  /** This copy's deletes and renames that other people's work undid. Each is reported once. */
-  readonly overridden?: readonly OverriddenChangeResult[];
-  readonly takenOut?: TakenOutResult;
-  /** Files that other devices have claimed, and that the commits just sent have changed. */
-  readonly claimed?: readonly ClaimedFile[];
 }
 
 /** `cause` is the error behind `report.error`, if the remote has caused it. */
@@ -135,7 +119,7 @@ export class RemoteFollower {
   /** Commits since the last report. */
   private unreported = { sent: 0, received: 0 };
   /** This copy's commits up to this seq were checked for changes of claimed files. */
-  private checkedSeq: number;
+  private checkedSeq = -1;
   private unreportedFiles: FileTrouble | null = null;
   private savingPeerFiles = Promise.resolve();
   private unreportedRefusal: string | null = null;
@@ -155,7 +139,6 @@ export class RemoteFollower {
     private readonly options: FollowerOptions = {},
   ) {
     const { storage } = live.repository.replica.ports;
-    this.checkedSeq = newestOwnSeq(live.repository.replica);
     this.checkpoints = checkpointsOfRemote(storage, remote.name);
     this.reporter = new BackgroundTask(
       context.clock,
@@ -173,6 +156,8 @@ export class RemoteFollower {
   async run(): Promise<void> {
     const { signal } = this.stopping;
     checkCanFollow(this.endpoint);
+    const { replica } = this.live.repository;
+    this.checkedSeq = (await newestSentSeq(replica)) ?? newestOwnSeq(replica);
     const unsubscribe = this.live.subscribe(() => this.unmailed.abort());
     const stopListening = this.live.sessions.listen((session) => this.noteLinked(session));
     this.unmailed.abort();
@@ -423,6 +408,7 @@ export class RemoteFollower {
       if (session === undefined) return;
       const { signal } = this.attempt;
       this.problems.clear('connection');
+      await this.live.read(() => this.noteClaimedFiles());
       await this.report({ remote: this.remote.name, ...NO_CHANGES, error: null });
       if (!hasSeeded) hasSeeded = (await this.seedIfNew().catch(rethrowIfBug)) === undefined;
       await sleep(this.context.clock, RECONNECT.maxMs, signal);
@@ -512,23 +498,26 @@ export class RemoteFollower {
     );
   }
 
+  /** An exchange may have brought claims that this copy didn't know when it committed. */
+  private noteClaimedFiles(): Promise<void> {
+    const { replica } = this.live.repository;
+    const claimed = claimedAndChangedSince(replica, this.checkedSeq);
+    this.checkedSeq = newestOwnSeq(replica);
+    return storeUntold(replica, 'claimed', claimed);
+  }
+
   private async updateFiles(): Promise<
     Omit<FollowReport, 'remote' | 'error' | 'sent' | 'received'>
   > {
-    const { context, live } = this;
-    const { applied, unwritten, unsynced } = await live.files.flush();
+    const { live } = this;
+    const { replica } = live.repository;
+    const { applied, unwritten } = await live.files.flush();
     return live.write(async () => {
-      const conflicts = countConflicts(live.repository.replica);
-      const overridden = await takeUnreportedOverrides(context, live.repository);
-      const claimed = claimedAndChangedSince(live.repository.replica, this.checkedSeq);
-      this.checkedSeq = newestOwnSeq(live.repository.replica);
+      await this.noteClaimedFiles();
       return {
-        ...{ applied, conflicts },
+        applied,
+        conflicts: countConflicts(replica),
         ...(unwritten.length > 0 && { unwritten }),
-        ...(unsynced && { unsynced }),
-        ...(overridden.length > 0 && { overridden }),
-        ...(await withUntoldTakenOut(live.repository.replica, 'output')),
-        ...(claimed.length > 0 && { claimed }),
       };
     });
   }

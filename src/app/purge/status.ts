@@ -18,7 +18,7 @@ import { capsEverGranted } from '../results/capabilities.js';
 import { damageText, dataLosses } from '../results/damage.js';
 import { CapHolderLookup } from '../rights/holders.js';
 import type { Repository } from '../workspace/repository.js';
-import { erasureReportOf, newestPurge, takePurgeNotices } from '../workspace/afterPurge.js';
+import { erasureReportOf, newestPurge, readPurgeNotices } from '../workspace/afterPurge.js';
 import { purgeLeftovers } from '../workspace/purgeLeftovers.js';
 import { hasLateContent } from '../strong/latePurges.js';
 import { mayPurge } from '../workspace/mayPurge.js';
@@ -111,7 +111,7 @@ export async function purgeStatus(
     const state = await remoteState(replica, remote, failures.get(remote.name));
     return state.erased && isLate ? { ...state, erased: false, note: LATE_NOTE } : state;
   });
-  const note = (await takePurgeNotices(replica)).join('; ');
+  const note = readPurgeNotices(replica).join('; ');
   const left = await leftHere(repository, isLate);
   const rest = { ...(mayHaveRunners(replica) && { runners: true as const }), left };
   return { purges, devices, remotes: await Promise.all(states), ...rest, ...(note && { note }) };

@@ -7,50 +7,22 @@ import type { ClaimedFile } from '../../tree/commit/claimedFiles.js';
 import type { CommitOutcome, StrongCommitInfo } from '../../tree/commit/workCopy.js';
 import { partlyIf, type Outcome } from '../workspace/outcome.js';
 import { countWithNoun } from './counted.js';
-import { type OverriddenChangeResult } from './overridden.js';
-import { staleSaveResult, type StaleSaveResult } from './staleSave.js';
-import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
+import { mergeNotices, type Notices } from './notices.js';
+import { staleSaveResult } from './staleSave.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import type { NotUndonePart } from '../../tree/history/inverse.js';
 import type { UndoOutcome } from '../../tree/history/undo.js';
 import { fieldName, fieldValueForJson } from './operations.js';
-import type { CommittedSecret } from '../../tree/scan/accidents.js';
 
-export interface CommitCommandResult {
+export interface CommitCommandResult extends Notices {
   /** Null if there was nothing to commit. */
   readonly commit: string | null;
   readonly hlc: string | null;
   readonly ops: number;
   readonly level: 'local' | 'strong';
-  /** Paths that weren't committed, each with the reason. */
   readonly refused: readonly SkippedPath[];
-  /**
-   * Files that an editor saved over changes that had arrived meanwhile. The commit kept those
-   * changes.
-   */
-  readonly late?: readonly string[];
-  /** Such files that were committed as they were saved. */
-  readonly staleSaves?: readonly StaleSaveResult[];
-  /** Committed files whose fields can't be read or aren't allowed, as in `wn status`. */
-  readonly invalid?: readonly FileWithInvalidFields[];
   /** The number of commits from a time when the clock was ahead, made again with the right time. */
   readonly remade?: number;
-  /** Paths that can't be written or removed on this machine yet, each with the reason. */
-  readonly unwritten?: readonly SkippedPath[];
-  /** Committed files that no longer sync, because `.wnignore` names them. */
-  readonly unsynced?: readonly string[];
-  /** Named paths that a rule ignores, each with the rule. */
-  readonly ignored?: readonly SkippedPath[];
-  /** Paths that stay on this device although their ignore rule is gone. Each is reported once. */
-  readonly keptBack?: readonly SkippedPath[];
-  /** The new files that `--force` has let in although they look like secrets. */
-  readonly secrets?: readonly CommittedSecret[];
-  /** Files with overlapping edits by somebody else. `wn conflicts` shows both versions. */
-  readonly clashing?: readonly string[];
-  /** Changed files that other devices have claimed. */
-  readonly claimed?: readonly ClaimedFile[];
-  /** This copy's deletes and renames that other people's work undid. Each is reported once. */
-  readonly overridden?: readonly OverriddenChangeResult[];
   /** Strong commits only: the log entry, its term, and the receipt for `wn verify`. */
   readonly index?: number;
   readonly term?: number;
@@ -63,18 +35,12 @@ export interface CommitCommandResult {
   readonly values?: Readonly<Record<string, unknown>>;
 }
 
-/** Side effects that the result reports together with the commit. */
-type CommitNotices = Pick<
-  CommitCommandResult,
-  'clashing' | 'overridden' | 'ignored' | 'secrets' | 'keptBack'
->;
-
 /** The exit code is 3 if paths were left out or can't be written yet. */
 export function commitCommandResult(
   committed: CommitOutcome,
-  notices?: CommitNotices,
+  more?: Notices,
 ): Outcome<CommitCommandResult> {
-  return partlyIfSkipped(commitResult(committed, notices));
+  return partlyIfSkipped(commitResult(committed, more));
 }
 
 export function partlyIfSkipped<Result extends CommitCommandResult>(
@@ -83,26 +49,32 @@ export function partlyIfSkipped<Result extends CommitCommandResult>(
   return partlyIf(result, skippedPathsMessage(result.refused, result.unwritten ?? []));
 }
 
-export function commitResult(
-  committed: CommitOutcome,
-  notices: CommitNotices = {},
-): CommitCommandResult {
-  const { commit, ops, refused, late, staleSaves = [], invalid, remade = 0, strong } = committed;
-  const { unwritten, unsynced } = committed.materialised ?? {};
+export function commitResult(committed: CommitOutcome, more?: Notices): CommitCommandResult {
+  const { commit, ops, refused, remade = 0, strong } = committed;
   const id = commit?.id ?? strong?.request ?? null;
   const hlc = commit?.header.hlc ?? strong?.hlc ?? null;
-  const claimed = claimedFilesOf(committed);
+  const notices = noticesOfCommit(committed);
   return {
     commit: id === null ? null : showId(id),
     hlc: hlc === null ? null : showHlc(hlc),
     ops,
     level: commit === null && strong !== undefined ? 'strong' : 'local',
     refused,
-    ...nonEmpty({ late, staleSaves: staleSaves.map(staleSaveResult), invalid }),
+    ...(more ? mergeNotices(notices, more) : notices),
     ...(remade > 0 && { remade }),
-    ...nonEmpty({ unwritten, unsynced, claimed, ...notices }),
     ...(strong && strongPartResult(strong)),
   };
+}
+
+/** Every way to commit passes these on whole. */
+export function noticesOfCommit(committed: CommitOutcome): Notices {
+  const { refused, late, invalid } = committed;
+  const { unwritten, unsynced } = committed.materialised ?? {};
+  const [staleSaves, claimed] = [
+    committed.staleSaves?.map(staleSaveResult),
+    claimedFilesOf(committed),
+  ];
+  return nonEmpty({ refused, late, staleSaves, invalid, unwritten, unsynced, claimed });
 }
 
 /** The changed files that others have claimed, each once. */

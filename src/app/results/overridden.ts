@@ -2,7 +2,6 @@
  * Tells users which of their deletes and renames other people's work undid, with the command that
  * repeats them, and which of their edits wait. Commands report each one once; `wn conflicts` lists it until it is resolved.
  */
-import { join } from 'node:path';
 import { asArray, decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { encodeRecord, readRecord } from '../../core/model/frame.js';
 import { TREE_RECORD_BYTES_MAX } from '../../core/limits.js';
@@ -10,10 +9,8 @@ import type { Storage } from '../../core/ports.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { overriddenOwnChanges, type OverriddenChange } from '../../tree/conflicts/overridden.js';
 import { whyDeleteIgnored } from '../../tree/fields/owned.js';
-import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
-import { authorship } from './authorship.js';
-import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
+import { authorship, deviceNameOrShortKey } from './authorship.js';
 
 export interface OverriddenChangeResult {
   readonly path: string;
@@ -28,32 +25,47 @@ export interface OverriddenChangeResult {
 }
 
 const TOLD = 'tree/told';
-/**
- * Returns the overridden deletes and renames that no command has reported yet, and records them as
- * reported.
- */
-export async function takeUnreportedOverrides(
-  context: Context,
+
+export async function untoldOverrides(
   repository: Repository,
 ): Promise<readonly OverriddenChangeResult[]> {
-  const { storage } = repository.replica.ports;
   const all = overriddenOwnChanges(repository.replica);
-  if (all.length === 0) return [];
-  const reported = await readReported(storage);
-  const fresh = all.filter((each) => !reported.has(nameOf(each)));
-  if (fresh.length === 0) return [];
+  const reported = all.length > 0 ? await readReported(repository.replica.ports.storage) : null;
+  return all
+    .filter((each) => !reported?.has(nameOf(each)))
+    .map((each) => overriddenResult(repository, each));
+}
+
+export async function markOverridesTold(
+  { replica }: Repository,
+  told: readonly OverriddenChangeResult[],
+): Promise<void> {
+  const { storage } = replica.ports;
+  const [reported, paths] = [await readReported(storage), new Set(told.map(({ path }) => path))];
+  const all = overriddenOwnChanges(replica).filter(
+    (each) => paths.has(each.path) || reported.has(nameOf(each)),
+  );
   await storage.replace(TOLD, encodeRecord(encodeCanonical(all.map(nameOf))));
-  return fresh.map((each) => overriddenResult(context, repository, each));
 }
 
 /** All overridden deletes and renames that are unresolved, whether reported or not. */
-export function listOverriddenChanges(
-  context: Context,
-  repository: Repository,
-): readonly OverriddenChangeResult[] {
-  return overriddenOwnChanges(repository.replica).map((each) =>
-    overriddenResult(context, repository, each),
-  );
+export function listOverriddenChanges(repository: Repository): readonly OverriddenChangeResult[] {
+  return overriddenOwnChanges(repository.replica).map((each) => overriddenResult(repository, each));
+}
+
+/** The change's `hint` completes this. */
+export function overriddenText({ path, kind, wanted, by, byName }: OverriddenChangeResult): string {
+  const who = deviceNameOrShortKey(by, byName);
+  const stays =
+    wanted === path ? `${path} stays: ${who} changed` : `${wanted} stays, as ${path}: ${who} moved`;
+  return {
+    delete: `${stays} it while you deleted it; to delete it anyway`,
+    move: `${path}: ${who} moved it there, you to ${wanted}; to use your path instead`,
+    name: `${wanted}: ${who} made a file of that name, too; yours is ${path}; to rename it`,
+    waiting: `${path} has the version of ${who}; your changes wait until its conflicts are resolved`,
+    lacking: `${path} still lacks changes by ${who}, which waited behind a conflict; to take or drop them`,
+    deletedWaiting: `${path} was deleted while changes by ${who} waited; to bring it back with them`,
+  }[kind];
 }
 
 function nameOf({ node, at }: OverriddenChange): string {
@@ -69,12 +81,11 @@ async function readReported(storage: Storage): Promise<ReadonlySet<string>> {
 }
 
 function overriddenResult(
-  context: Context,
-  { location, replica }: Repository,
+  repository: Repository,
   { node, kind, path, wanted, by, author }: OverriddenChange,
 ): OverriddenChangeResult {
-  const here = (at: string): string =>
-    pathAsShellArgument(relativeWithSlashes(context.cwd, join(location.root, at)));
+  const { replica } = repository;
+  const here = (at: string): string => pathAsShellArgument(repository.pathFromCurrentFolder(at));
   const level = whyDeleteIgnored(replica.view.record(node).strong) === null ? '' : ' --strong';
   const hint = {
     delete: `wn rm ${here(path)}${level}`,

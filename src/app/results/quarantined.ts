@@ -1,17 +1,17 @@
 /** Reports changes in quarantine: a revocation made them void, and nobody has adopted them. */
 import { nonEmpty } from '../../core/collections.js';
+import type { Advice } from '../../core/errors.js';
 import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { showDevice } from '../../core/model/ids.js';
 import {
   QUARANTINE_REPORTED_MS,
-  takeUntoldTakenOut,
+  isTakenOutUntold,
+  recentlyTakenOut,
   type TakenOut,
   type TakenOutPlace,
 } from '../../tree/history/takenOut.js';
-import { rethrowIfBug, WnError } from '../../core/errors.js';
-import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import { deviceNameOrShortKey } from './authorship.js';
 import { countWithNoun, firstFew } from './counted.js';
 import { quarantineOf } from '../../tree/history/adoptions.js';
@@ -102,47 +102,31 @@ export function takenOutResult(
   return { paths, by: authors.map(nameOf), ...nonEmpty({ toCheck }) };
 }
 
-/** Returns it once for each place. Empty if there is nothing to tell. */
-export async function withUntoldTakenOut(
-  replica: Replica,
-  place: TakenOutPlace,
-): Promise<{ readonly takenOut?: TakenOutResult }> {
-  // A copy on a full disk can still sync, and `wn status` shows the same.
-  const untold = await takeUntoldTakenOut(replica, place).catch(rethrowIfBug);
-  if (untold === null || untold instanceof WnError) return {};
-  return { takenOut: takenOutResult(replica, untold) };
+export function untoldTakenOut(replica: Replica, place: TakenOutPlace): TakenOutResult | undefined {
+  const untold = isTakenOutUntold(replica, place) ? recentlyTakenOut(replica) : null;
+  return untold === null ? undefined : takenOutResult(replica, untold);
 }
 
 const TO_CHECK_NAMED_MAX = 20;
 
 /** One text for the files that may still have void work, and one for the others. */
-export function takenOutTexts({ paths, by, toCheck = [] }: TakenOutResult): readonly string[] {
+export function takenOutTexts({ paths, by, toCheck = [] }: TakenOutResult): readonly Advice[] {
   const named = new Set(toCheck);
   const others = paths.filter((path) => !named.has(path));
-  const texts: string[] = [];
+  const texts: Advice[] = [];
   if (toCheck.length > 0) {
-    texts.push(
-      `revoked work by ${firstFew(by, 3)} may be in ${firstFew(toCheck, TO_CHECK_NAMED_MAX)}, because somebody has edited on top of it; ` +
-        'read each file, even if you have checked it before, and commit any correction with wn commit; ' +
-        'to see the revoked work: wn quarantine list',
-    );
+    texts.push({
+      message: `revoked work by ${firstFew(by, 3)} may be in ${firstFew(toCheck, TO_CHECK_NAMED_MAX)}, because somebody has edited on top of it`,
+      repair:
+        'read each file, even if you have checked it before, and commit any correction with wn commit; to see the revoked work: wn quarantine list',
+    });
   }
   if (others.length > 0) {
-    texts.push(
-      `a revocation has taken work by ${firstFew(by, 3)} out of your files: ${firstFew(others, 3)}, ` +
-        'and a file that was edited on top of it may mix both versions; read each file, and commit any correction with wn commit; ' +
-        'the work is kept in wn quarantine list, and wn quarantine adopt brings it back',
-    );
+    texts.push({
+      message: `a revocation has taken work by ${firstFew(by, 3)} out of your files: ${firstFew(others, 3)}, and a file that was edited on top of it may mix both versions`,
+      repair:
+        'read each file, and commit any correction with wn commit; the work is kept in wn quarantine list, and wn quarantine adopt brings it back',
+    });
   }
   return texts;
-}
-
-/** `--quiet` drops the result, and no later sync repeats this news. So it goes to standard error. */
-export async function warnOfTakenOutIfQuiet(
-  context: Context,
-  takenOut: TakenOutResult | undefined,
-): Promise<void> {
-  if (takenOut === undefined || !context.quiet) return;
-  for (const text of takenOutTexts(takenOut))
-    await warnEvenIfQuiet(context, context.inBatch ? text : `wn: ${text}`);
 }

@@ -17,7 +17,7 @@ export interface StaleSaveResult {
 export function staleSaveResult({ path, note }: StaleSave): StaleSaveResult {
   const { kind } = note;
   if (kind === 'restored') return { path, kind, added: note.added, removed: note.removed };
-  const hint = `wn conflicts ${pathAsShellArgument(path)} --stale-save restore`;
+  const hint = restoreSaveCommand(path);
   const lines = { added: note.revived ?? [], removed: note.dropped };
   return { path, kind, ...lines, ...(isRestorable(note) && { hint }) };
 }
@@ -35,6 +35,10 @@ export function lackedLines(
     ...revived.map((text) => `old text   ${text}`),
   ];
   return lines.length > max ? [...lines.slice(0, max), `… and ${lines.length - max} more`] : lines;
+}
+
+export function restoreSaveCommand(path: string): string {
+  return `wn conflicts ${pathAsShellArgument(path)} --stale-save restore`;
 }
 
 export function undoStaleSaveHint(path: string): string {

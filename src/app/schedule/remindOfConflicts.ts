@@ -6,7 +6,7 @@ import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import { sidesOfConflict } from '../../tree/conflicts/conflictSides.js';
 import { conflictsInProgramFiles } from '../../tree/conflicts/programConflicts.js';
 import { openConflictsText } from '../results/openConflicts.js';
-import type { ConflictedFile } from '../sync/newConflicts.js';
+import type { ConflictedFile } from '../results/notices.js';
 import { notify } from '../trouble/notifications.js';
 import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';

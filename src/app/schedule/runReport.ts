@@ -6,6 +6,7 @@ import { openDiskStorage } from '../../node/disk/storage.js';
 import { deviceHomeFolder } from '../../node/home.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { CopyFinding } from '../findings/finding.js';
+import { noticesIn } from '../findings/presentNotices.js';
 import type { Context } from '../workspace/context.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
 import type { RunProblem } from './scheduledTrouble.js';
@@ -16,8 +17,6 @@ type Reported = Readonly<Record<string, readonly string[]>>;
 
 /** Stands for the exit code among the things that failed. */
 const ENDING = 'ending';
-
-const ONE_TIME_NEWS = ['late', 'staleSaves', 'keptBack', 'privacyChanges', 'healed', 'takenOut'];
 
 export interface RunReport {
   /** False if the run has nothing to say that an earlier one hasn't said. */
@@ -45,10 +44,9 @@ export async function takeRunReport(context: Context, run: ScheduledRun): Promis
   };
 }
 
-/** New conflicts, and files that stay here, became private, got overwritten changes back, or lost revoked work. */
 export function hasOneTimeNews({ ending, hasNewConflicts = false }: ScheduledRun): boolean {
-  const result = 'exit' in ending ? (ending.result ?? {}) : ending;
-  return hasNewConflicts || Object.keys(result).some((key) => ONE_TIME_NEWS.includes(key));
+  const result: object = 'exit' in ending ? (ending.result ?? {}) : ending;
+  return hasNewConflicts || noticesIn(result, ({ isMailed }) => isMailed).length > 0;
 }
 
 /**

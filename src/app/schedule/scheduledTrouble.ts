@@ -4,7 +4,7 @@ import { readFilesStatus } from '../findings/fileFindings.js';
 import type { CopyFinding, FindingKind } from '../findings/finding.js';
 import { findingsIn, readStoredStatus } from '../findings/listFindings.js';
 import type { LiveProblem } from '../live/problems.js';
-import { withUntoldTakenOut } from '../results/quarantined.js';
+import { untoldTakenOut } from '../results/quarantined.js';
 import type { SyncResult } from '../sync/types.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
@@ -36,7 +36,7 @@ export async function showProblemsOfRun(
   const error = ending instanceof WnError ? ending : null;
   if (error?.code === 'interrupted') return [];
   const result = ending instanceof WnError ? (ending.result as SyncResult | undefined) : ending;
-  const { takenOut } = await withUntoldTakenOut(repository.replica, 'desktop');
+  const takenOut = untoldTakenOut(repository.replica, 'desktop');
   if (takenOut !== undefined) await notifyOfTakenOut(context, repository, takenOut);
   const files = await readFilesStatus(repository);
   const stored = await readStoredStatus(repository);

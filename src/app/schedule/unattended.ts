@@ -16,7 +16,6 @@ import { remindOfConflicts } from './remindOfConflicts.js';
 import { showConflicts, showProblemsOfRun, type RunProblem } from './scheduledTrouble.js';
 import { createDiskPorts, openRepositoryToHeal } from '../workspace/repository.js';
 import { timeAgoText } from '../results/counted.js';
-import { warnOfNewConflicts } from '../sync/newConflicts.js';
 import { synchronise } from '../sync/synchronise.js';
 import type { SyncResult, SynchroniseOptions } from '../sync/types.js';
 import { withStoredVariables } from './variables.js';
@@ -108,7 +107,6 @@ async function syncAndShowTrouble(
   const newConflicts = earlier + (await showConflicts(context, repository));
   const result = resultOf(ending);
   const synced = result instanceof WnError ? (result.result as SyncResult | undefined) : result;
-  await warnOfNewConflicts(context, synced?.conflicted);
   await remindOfConflicts(context, repository, synced?.conflicted).catch(rethrowIfBug);
   const found = await showProblemsOfRun(context, repository, result).catch(rethrowIfBug);
   const problems = found instanceof WnError ? null : found;

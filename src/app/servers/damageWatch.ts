@@ -10,7 +10,7 @@ import { readScrubState, SCRUB_INTERVAL_MS, UpkeepBudget } from '../../repo/upke
 import type { SharedReplica } from '../../sync/shared.js';
 import { damageOfCopy, healedText } from '../results/damage.js';
 import type { Context } from '../workspace/context.js';
-import { checkForDamage, DAMAGE_LOOK_MS, takeHealed } from '../workspace/healing.js';
+import { checkForDamage, DAMAGE_LOOK_MS, logHealing } from '../workspace/healing.js';
 import type { HostedWorkspacePool } from './anchorWorkspaces.js';
 import type { ServerLog } from './log.js';
 
@@ -91,9 +91,9 @@ export class AnchorDamageWatch {
     const { replica } = shared;
     const { signal } = this.stopping;
     await checkForDamage(shared, reads ? { budget: new UpkeepBudget('server'), signal } : {});
-    const healed = await takeHealed(shared);
-    if (healed !== null)
-      this.log.info('healed', { workspace: showId(workspace), why: healedText(healed) });
+    await logHealing(shared, (healed) =>
+      this.log.info('healed', { workspace: showId(workspace), why: healedText(healed) }),
+    );
     const damage = await shared.read(() => damageOfCopy(replica));
     this.note(workspace, damage.map(({ message }) => message).join('; '), {
       healings: replica.knownDamage.state.healings?.count ?? 0,

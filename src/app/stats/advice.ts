@@ -73,7 +73,7 @@ export interface Conversion {
   readonly command: string | null;
 }
 
-export interface Advice {
+export interface StatsAdvice {
   readonly fields: readonly FieldAdvice[];
   /** Fields with races, but without advice. */
   readonly unclear: readonly (RacedField & { readonly why: WhyNoAdvice })[];
@@ -104,7 +104,7 @@ interface FieldGroup<Item> {
 }
 
 /** `schemaText` is the `wn.yaml` on disk. Throws `invalid` if it isn't a schema. */
-export async function collectAdvice(replica: Replica, schemaText: string): Promise<Advice> {
+export async function collectAdvice(replica: Replica, schemaText: string): Promise<StatsAdvice> {
   const schema = parseSchema(schemaText);
   if (replica.genesis === null)
     return { fields: [], unclear: [], uncontested: [], schema: null, conversions: [] };
@@ -112,7 +112,7 @@ export async function collectAdvice(replica: Replica, schemaText: string): Promi
   const { voters } = ledger.state.configuration;
   const sources = sourcesOf(replica, schema, voters.length === 1 ? voters[0]!.device : null);
   const fields: FieldAdvice[] = [];
-  const unclear: Advice['unclear'][number][] = [];
+  const unclear: StatsAdvice['unclear'][number][] = [];
   const conversions: (readonly Conversion[])[] = [];
   const histories = fieldHistories(replica, ledgerChangesAfter(ledger, 0).changes);
   for (const group of groupByField(sources, histories)) {
@@ -303,7 +303,7 @@ function conversionsTo(
 function uncontestedFields(
   sources: Sources,
   writes: Iterable<StrongFieldWrite>,
-): Advice['uncontested'] {
+): StatsAdvice['uncontested'] {
   return groupByField(sources, writes)
     .filter(({ spec, items }) => spec?.strong === true && items.length >= UNCONTESTED_WRITES_MIN)
     .filter(({ items }) => !items.some(({ isRefused }) => isRefused))

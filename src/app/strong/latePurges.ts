@@ -9,12 +9,11 @@ import { hasUnerasedCommits } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import { ConsensusClient } from '../group/client.js';
-import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
+import type { Context } from '../workspace/context.js';
 import { openLedger } from '../workspace/ledger.js';
 import { mayPurge } from '../workspace/mayPurge.js';
 import type { Repository } from '../workspace/repository.js';
 import { lastOrderIndex, planOrders, sendOrders } from './purgeOrders.js';
-import { takePurgeNotices } from '../workspace/afterPurge.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 
 /** The last entry that was searched for purged values, and found without any. */
@@ -53,7 +52,7 @@ export async function purgeLateContent(
   return orders.length > 0;
 }
 
-/** Erases late edits of purged files, and returns what the user must know of purges. */
+/** Erases late edits of purged files, and returns a note if that fails. */
 export async function purgeNotesAfterExchange(
   context: Context,
   repository: Repository,
@@ -62,11 +61,7 @@ export async function purgeNotesAfterExchange(
   if (repository.replica.purges.isEmpty) return [];
   const group = mode === 'sync' && new ConsensusClient(context, repository);
   const result = group && (await purgeLateContent(group, STRONG_TIMEOUT_MS).catch(rethrowIfBug));
-  const notices = await takePurgeNotices(repository.replica);
-  // Each notice is given once, and `--quiet` prints no result.
-  if (context.quiet && !context.json)
-    for (const text of notices) await warnEvenIfQuiet(context, text);
-  if (!(result instanceof WnError)) return notices;
+  if (!(result instanceof WnError)) return [];
   const failure = `edits of a purged file have arrived; they are hidden, and the next wn sync tries again to erase them: ${result.message}`;
-  return [...notices, failure];
+  return [failure];
 }

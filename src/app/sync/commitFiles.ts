@@ -1,17 +1,16 @@
 /** Commits the changes on disk, for `wn commit` and the library. */
-import { nonEmpty } from '../../core/collections.js';
 import { restampFutureCommits } from '../../tree/commit/clockAhead.js';
-import { takePrivacyChanges } from '../../tree/commit/privacyChanges.js';
 import { pathsClashingInCommit } from '../../tree/conflicts/textClashes.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
-import { takeUntoldKeptBack } from '../../tree/private/keptBack.js';
+import { keptBackIn } from '../../tree/private/keptBack.js';
+import { readPrivateRecord } from '../../tree/private/record.js';
 import type { CommittedSecret } from '../../tree/scan/accidents.js';
 import { explainIgnored } from '../../tree/scan/whyIgnored.js';
 import { statOf } from '../../tree/write/onDisk.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
-import { commitResult, partlyIfSkipped, type CommitCommandResult } from '../results/committed.js';
-import type { WithPrivacyChanges } from '../results/privacyChanges.js';
-import { takeUnreportedOverrides } from '../results/overridden.js';
+import { untoldNotices } from '../findings/presentNotices.js';
+import { commitCommandResult, type CommitCommandResult } from '../results/committed.js';
+import { mergeNotices } from '../results/notices.js';
 import { committerOf, type CommitLevelFlags } from '../strong/commitLevel.js';
 import { hasOpenSave } from '../strong/openSaves.js';
 import { refreshConflictsFile } from '../trouble/conflictsFile.js';
@@ -35,7 +34,7 @@ export async function commitFiles(
   context: Context,
   repository: Repository,
   request: CommitFilesRequest,
-): Promise<Outcome<CommitCommandResult & WithPrivacyChanges>> {
+): Promise<Outcome<CommitCommandResult>> {
   const { message = null, force = false, allowsMassChange = false, trustsClock = false } = request;
   repository.existing(request.paths.filter((path) => !isSavedAndGone(repository, path)));
   const under = repository.under(request.paths);
@@ -62,20 +61,16 @@ export async function commitFiles(
     commit === null
       ? []
       : pathsClashingInCommit(repository.replica, { log: commit.log, seq: commit.header.seq });
-  const overridden = await takeUnreportedOverrides(context, repository);
   await refreshConflictsFile(repository);
-  const result = commitResult(
+  const ignored = under ? await ignoredAmong(repository, under, unsynced) : [];
+  // The user hears again of a path that is kept back, after naming it.
+  const named = under?.filter((path) => path !== '') ?? [];
+  const keptBack = keptBackIn(readPrivateRecord(repository.replica.ports.storage), named);
+  const untold = await untoldNotices(repository, ({ only }) => only !== 'exchange');
+  return commitCommandResult(
     { ...committed, ...(remade > 0 && { remade }) },
-    {
-      clashing,
-      overridden,
-      secrets,
-      ignored: under ? await ignoredAmong(repository, under, unsynced) : [],
-      keptBack: await takeUntoldKeptBack(repository.replica.ports.storage, under),
-    },
+    mergeNotices({ clashing, secrets, ignored }, untold, { keptBack }),
   );
-  const privacyChanges = await takePrivacyChanges(repository.replica);
-  return partlyIfSkipped({ ...result, ...nonEmpty({ privacyChanges }) });
 }
 
 /** A strong commit can still decide such a file, and an ordinary one can close its saves. */

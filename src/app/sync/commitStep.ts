@@ -5,7 +5,8 @@ import { newestOwnSeq } from '../../tree/commit/claimedFiles.js';
 import type { CommitOutcome } from '../../tree/commit/workCopy.js';
 import { hasUnexplainedFiles } from '../../tree/restored/newerFiles.js';
 import { isPlaceNew } from '../../tree/restored/placeNote.js';
-import type { StaleSave } from '../../tree/text/staleSaveNotes.js';
+import { noticesOfCommit } from '../results/committed.js';
+import { mergeNotices, type Notices } from '../results/notices.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { chooseRemotes } from './chooseRemotes.js';
 import { askAboutSaves } from './askAboutSaves.js';
@@ -15,7 +16,6 @@ import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { newestSentSeq } from '../remotes/remotes.js';
 import { type Repository } from '../workspace/repository.js';
 import { committerOf } from '../strong/commitLevel.js';
-import { type SkippedPath } from '../../tree/paths/names.js';
 import type { SynchroniseOptions } from './types.js';
 import { justSavedFiles, recordLateMessage } from './lateMessage.js';
 import { isDamaged, isHealable } from './healStep.js';
@@ -25,10 +25,7 @@ const HOLDS_BACK: ReadonlySet<WnError['code']> = new Set(['mass_change', 'check_
 export interface SyncCommit {
   /** The commit's printed id. Null if none was made. */
   readonly commit: string | null;
-  readonly refused: readonly SkippedPath[];
-  readonly late: readonly string[];
-  readonly staleSaves: readonly StaleSave[];
-  readonly unsynced: readonly string[];
+  readonly notices: Notices;
   /** The reason why the first commit must wait. Null if it was made or not wanted. */
   readonly waits: string | null;
   /** Set if the first commit would have changed too much for a run that nobody watches, or if the check has refused it. */
@@ -65,30 +62,17 @@ export async function commitBeforeExchange(
     return null;
   });
   if (committed?.heldBack !== undefined) heldBack = committed.heldBack.error;
-  const { refused = [], late = [], staleSaves = [] } = committed ?? {};
+  const notices = committed ? noticesOfCommit(committed) : {};
   const rights = rightsHere(repository);
-  const unsynced = committed?.materialised?.unsynced ?? [];
   const commit = committed?.commit ? showId(committed.commit.id) : null;
-  const wasDamaged = refused.length > 0 && isDamaged(repository);
-  return {
-    commit,
-    refused,
-    unsynced,
-    late,
-    staleSaves,
-    waits,
-    heldBack,
-    damage,
-    wasDamaged,
-    rights,
-    sentSeq,
-  };
+  const wasDamaged = notices.refused !== undefined && isDamaged(repository);
+  return { commit, notices, waits, heldBack, damage, wasDamaged, rights, sentSeq };
 }
 
 /** True if an exchange has healed this copy or brought it a capability, so more can be committed. */
 export function isCommitDue(repository: Repository, last: SyncCommit): boolean {
   if (last.damage !== null) return true;
-  if (last.refused.length === 0) return false;
+  if (last.notices.refused === undefined) return false;
   const isHealed = last.wasDamaged && !isDamaged(repository);
   return isHealed || [...rightsHere(repository)].some((id) => !last.rights.has(id));
 }
@@ -108,14 +92,12 @@ export async function commitIfDue(
     if (again.damage !== null) throw again.damage;
     return { ...again, sentSeq: first.sentSeq };
   }
-  const { refused, late = [], staleSaves = [] } = await commitAll(context, repository, commit);
+  const again = noticesOfCommit(await commitAll(context, repository, commit));
   return {
     ...first,
-    refused,
+    notices: mergeNotices({ ...first.notices, refused: [] }, again),
     rights: rightsHere(repository),
     wasDamaged: isDamaged(repository),
-    late: [...first.late, ...late],
-    staleSaves: [...first.staleSaves, ...staleSaves],
   };
 }
 

@@ -7,15 +7,14 @@ import { ExchangeContext } from '../remotes/exchangeContext.js';
 import { exchangeOne } from '../remotes/exchangeOne.js';
 import { withGaps } from '../remotes/gaps.js';
 import { exchangeWithLan } from '../remotes/lan.js';
-import { damageText, dataLosses, healedText } from '../results/damage.js';
+import { damageText, dataLosses } from '../results/damage.js';
 import type { Context } from '../workspace/context.js';
 import { UpkeepBudget } from '../../repo/upkeep/api.js';
-import { checkForDamage, takeHealed, type DamageCheck } from '../workspace/healing.js';
+import { checkForDamage, type DamageCheck } from '../workspace/healing.js';
 import { isLostDecisionsError, LEDGER_SUBJECT } from '../workspace/ledgerDamage.js';
 import { FORKED_REPAIR, FORKED_TEXT, isForked, isForkedError } from '../workspace/ledgerForks.js';
 import type { Repository } from '../workspace/repository.js';
 import type { ChosenRemotes } from './chooseRemotes.js';
-import type { SyncResult } from './types.js';
 
 export async function checkBeforeSync(
   context: Context,
@@ -64,13 +63,8 @@ export function isDamaged({ replica: { knownDamage } }: Repository): boolean {
   return knownDamage.hasSuspects || knownDamage.lacksData;
 }
 
-/** Adds a note of what was healed, and a gap for what wasn't. */
-export async function withDamageReport(
-  { clock }: Context,
-  { replica }: Repository,
-  result: ExchangeResult,
-): Promise<ExchangeResult & Pick<SyncResult, 'healed'>> {
-  const healed = await takeHealed(new SharedReplica(replica, clock));
+/** Adds a gap for the damage that wasn't healed. */
+export function withDamageReport({ replica }: Repository, result: ExchangeResult): ExchangeResult {
   const losses = dataLosses(replica).map((loss) => ({
     kind: loss.kind,
     message: damageText(loss),
@@ -82,8 +76,7 @@ export async function withDamageReport(
   const fork = isUntold
     ? [{ kind: 'decision' as const, message: `${FORKED_TEXT}; ${FORKED_REPAIR}` }]
     : [];
-  const told = healed && { healed, notes: [...result.notes, healedText(healed)] };
-  return { ...result, ...told, ...withGaps([...losses, ...lost, ...fork, ...(result.gaps ?? [])]) };
+  return { ...result, ...withGaps([...losses, ...lost, ...fork, ...(result.gaps ?? [])]) };
 }
 
 /** For a sync that damage has stopped: says what is lost, instead of which bytes were being read. */

@@ -4,12 +4,11 @@ import { EXIT, WnError } from '../../core/errors.js';
 import { isRetryable } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/api.js';
 import { claimedAndChangedSince } from '../../tree/commit/claimedFiles.js';
-import { takePrivacyChanges } from '../../tree/commit/privacyChanges.js';
-import { takeUntoldKeptBack } from '../../tree/private/keptBack.js';
+import { NOTICES } from '../findings/noticeTable.js';
+import { storeUntold } from '../workspace/untoldFile.js';
+import { noticesIn, noticeTexts, untoldNotices } from '../findings/presentNotices.js';
 import { skippedPathsMessage } from '../results/committed.js';
-import { takeUnreportedOverrides } from '../results/overridden.js';
-import { staleSaveResult } from '../results/staleSave.js';
-import { withUntoldTakenOut } from '../results/quarantined.js';
+import { mergeNotices, type Notices } from '../results/notices.js';
 import { adoptedFilesResult } from '../results/adoptedFiles.js';
 import type { Context } from '../workspace/context.js';
 import { countWithNoun } from '../results/counted.js';
@@ -36,7 +35,6 @@ import {
   receivedFiles,
   type NodesWithAuthors,
 } from './changedFiles.js';
-import { takeNewConflicts } from './newConflicts.js';
 import { blockedAmong } from '../trouble/blockedPaths.js';
 import { NO_REMOTE } from './chooseRemotes.js';
 import type { SyncExchange } from './syncLoop.js';
@@ -51,52 +49,63 @@ export async function reportSync(
 ): Promise<Outcome<SyncResult>> {
   const { remotes, lan, exchanged, committed, received } = exchange;
   const { ends, notes: exchangeNotes, takenIn, ...rest } = exchanged;
-  const { refused, late, waits } = committed;
-  const staleSaves = committed.staleSaves.map(staleSaveResult);
   const { tolerateMs = 0 } = options;
-  const overridden = await takeUnreportedOverrides(context, repository);
-  const keptBack = await takeUntoldKeptBack(repository.replica.ports.storage);
-  const privacyChanges = await takePrivacyChanges(repository.replica);
-  // The exchange may have brought claims that this copy didn't know when it committed.
-  const claimed = claimedAndChangedSince(repository.replica, committed.sentSeq);
+  const notices = await noticesOfSync(repository, options, exchange);
   const results = await Promise.all(ends.map((end) => resultOf(repository, end, tolerateMs)));
   const blocked = await blockedAmong(repository, rest.waiting);
   const { gaps = [] } = rest;
   const isTolerated = await areGapsTolerated(repository, options, exchange);
-  const all = [waits, ...exchangeNotes].filter((note) => note !== null);
+  const all = [committed.waits, ...exchangeNotes].filter((note) => note !== null);
   // A gap is said once: as a note while it is tolerated, and then as the failure.
   const notes = [
     ...withoutGapNotes(all, gaps),
     ...(isTolerated ? gaps.map(({ message }) => message) : []),
   ];
-  const allNotes = remotes.length === 0 && lan === null ? [...notes, NO_REMOTE] : notes;
+  const isQuiet = context.quiet && !context.json && options.isScheduled !== true;
+  const allNotes = [
+    ...notes,
+    ...noticeTexts(notices, ({ place }) => place === 'note' && !isQuiet),
+    ...(remotes.length === 0 && lan === null ? [NO_REMOTE] : []),
+  ];
   const changed = changedNodes(repository.replica, received);
   const combined = [
     ...new Set([...combinedPaths(repository.replica, changed.nodes), ...rest.merged]),
   ].sort();
-  // The error of a sync that reached nobody has no result, in which to report them.
-  const isInVain = ends.length > 0 && ends.every((end) => end.error && end.received === 0);
-  const conflicted =
-    options.reportsConflicts === true && !isInVain
-      ? await takeNewConflicts(repository.replica, rest.conflicts)
-      : [];
   const result = {
     remotes: results,
     ...rest,
-    // Either the commit or the exchange may have changed a `.wnignore`.
-    ...nonEmpty({ unsynced: [...new Set([...committed.unsynced, ...(rest.unsynced ?? [])])] }),
-    refused,
+    refused: [],
+    ...notices,
     ...(options.namesFiles === true && {
       changed: summaryOf(repository, options, exchange, changed),
       commit: committed.commit,
     }),
-    ...nonEmpty({ late, staleSaves, blocked, keptBack, privacyChanges, overridden }),
-    ...(await withUntoldTakenOut(repository.replica, 'output')),
-    ...nonEmpty({ claimed, combined, conflicted }),
+    ...nonEmpty({ blocked, combined }),
     ...(takenIn && { folder: await adoptedFilesResult(repository.work, takenIn) }),
     ...(allNotes.length > 0 && { note: allNotes.join('; ') }),
   };
-  return judgeResult(repository, result, options, exchange, notes, isTolerated ? [] : gaps);
+  const hasNotices = noticesIn(notices, ({ quiet }) => !isQuiet || quiet).length > 0;
+  const said = { notes, gaps: isTolerated ? [] : gaps, hasNotices };
+  return judgeResult(repository, result, options, exchange, said);
+}
+
+/** Those of the commit, of the exchange, and all that no earlier command has written. */
+async function noticesOfSync(
+  repository: Repository,
+  { reportsConflicts }: SynchroniseOptions,
+  { committed, exchanged: { ends, unwritten } }: SyncExchange,
+): Promise<Notices> {
+  // The exchange may have brought claims that this copy didn't know when it committed.
+  const claimed = claimedAndChangedSince(repository.replica, committed.sentSeq);
+  await storeUntold(repository.replica, 'claimed', claimed);
+  // The error of a sync that reached nobody has no result, in which to report new conflicts.
+  const isInVain = ends.length > 0 && ends.every((end) => end.error && end.received === 0);
+  const untold = await untoldNotices(
+    repository,
+    (row) => row !== NOTICES.conflicted || (reportsConflicts && !isInVain),
+  );
+  // The exchange has tried again to write what the commit couldn't.
+  return mergeNotices({ ...committed.notices, unwritten, claimed }, untold);
 }
 
 function summaryOf(
@@ -147,27 +156,17 @@ export function heldBackError(heldBack: WnError, ending: Outcome<SyncResult> | W
   return new WnError(code, message, { hint, details, result });
 }
 
-/** What a sync may have to report although its remote has failed. Each is absent if it is empty. */
-const LOCAL_RESULTS: readonly (keyof SyncResult)[] = [
-  'overridden',
-  'claimed',
-  'combined',
-  'conflicted',
-  'keptBack',
-  'privacyChanges',
-  'late',
-  'staleSaves',
-  'takenOut',
-];
-
 /** Gives the result its exit code, or throws if no remote could be used. */
 async function judgeResult(
   repository: Repository,
   result: SyncResult,
   options: SynchroniseOptions,
   { remotes, committed: { waits }, exchanged: { ends }, arrivalFailure }: SyncExchange,
-  notes: readonly string[],
-  gaps: readonly Gap[],
+  {
+    notes,
+    gaps,
+    hasNotices,
+  }: { notes: readonly string[]; gaps: readonly Gap[]; hasNotices: boolean },
 ): Promise<Outcome<SyncResult>> {
   const { remotes: results, refused } = result;
   const failed = failuresAmong(repository, results);
@@ -187,7 +186,7 @@ async function judgeResult(
   const [only] = ends;
   if (only?.error && isTotalFailure(remotes, failed, results)) {
     // The error must include local results, such as paths that weren't committed.
-    const hasLocalResults = partly !== null || LOCAL_RESULTS.some((name) => name in result);
+    const hasLocalResults = partly !== null || hasNotices || 'combined' in result;
     throw withNotes(
       only.error,
       [refusal ?? [], notes, ofHook].flat(),

@@ -13,10 +13,10 @@ import { openRepositoryToHeal } from '../workspace/repository.js';
 import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
 import { warnOfUndelivered } from '../remotes/fileTrouble.js';
-import { warnOfTakenOutIfQuiet } from '../results/quarantined.js';
+import { presentNotices, untoldNotices } from '../findings/presentNotices.js';
+import { semaphore } from '../../core/pool.js';
 import { chooseRemotes, isWanted, NO_REMOTE } from './chooseRemotes.js';
 import { commitBeforeExchange } from './commitStep.js';
-import { takeNewConflicts, warnOfNewConflicts } from './newConflicts.js';
 import type { SynchroniseOptions } from './types.js';
 import { checkBeforeSync, explainDamage, pullLostCommits } from './healStep.js';
 import { watchDamage } from '../trouble/watchDamage.js';
@@ -52,14 +52,25 @@ export async function stayInSync(
       );
     const now = async (): Promise<readonly Remote[]> =>
       remotesToFollow(context, await currentRemotes(repository.replica, live.shared), options);
-    const report = async (what: FollowReport): Promise<void> => {
-      await told(what);
-      if (what.error !== null) return;
+    const reportWithNotices = async (what: FollowReport): Promise<void> => {
+      // `watchDamage` reports what was healed.
+      const untold = await live.read(() =>
+        untoldNotices(repository, ({ place }) => place !== 'note'),
+      );
+      const report = { ...what, ...untold };
+      const markTold = await presentNotices(
+        context,
+        report,
+        context.quiet && !context.json ? 'quiet' : 'full',
+      );
+      await told(report);
+      if (context.interruption.reason !== 'EPIPE') await live.write(markTold);
       if (context.quiet) await warnOfUndelivered(context, [{ ...what, name: what.remote }]);
-      await warnOfTakenOutIfQuiet(context, what.takenOut);
-      const files = await live.read(() => takeNewConflicts(repository.replica, what.conflicts));
-      await warnOfNewConflicts(context, files);
     };
+    // Otherwise two remotes could both report the same notice.
+    const oneAtATime = semaphore(1);
+    const report = (what: FollowReport): Promise<void> =>
+      what.error === null ? oneAtATime(() => reportWithNotices(what)) : told(what);
     return new RemoteSupervisor(context, live, now, report).run();
   });
 }

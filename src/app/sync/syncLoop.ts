@@ -148,7 +148,7 @@ export class SyncLoop {
       ...done.exchanged,
       notes: [...done.exchanged.notes, ...new Set(this.purgeNotes)],
     };
-    const exchanged = await withDamageReport(this.context, this.repository, all);
+    const exchanged = withDamageReport(this.repository, all);
     return { ...done, ...this.delivery!, committed, exchanged };
   }
 }

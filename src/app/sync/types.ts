@@ -1,11 +1,7 @@
 /** What a sync is asked to do, and what it reports. */
-import type { WithPrivacyChanges } from '../results/privacyChanges.js';
+import type { Notices } from '../results/notices.js';
 import type { FileTrouble } from '../../sync/session/fileNotices.js';
 import type { SyncMode } from '../../sync/session/frames.js';
-import { type ClaimedFile } from '../../tree/commit/claimedFiles.js';
-import { type OverriddenChangeResult } from '../results/overridden.js';
-import type { StaleSaveResult } from '../results/staleSave.js';
-import type { TakenOutResult } from '../results/quarantined.js';
 import { type AdoptedFilesResult } from '../results/adoptedFiles.js';
 import type { ExchangeSettings, RemoteOutcome } from '../remotes/exchangeContext.js';
 import type { WithGaps } from '../remotes/gaps.js';
@@ -13,9 +9,7 @@ import { type SkippedPath } from '../../tree/paths/names.js';
 import type { FileUpdateTotals } from '../workspace/fileUpdater.js';
 import { type WithRefusedCommits } from '../results/refusedCommits.js';
 import type { ReceivedFiles } from './changedFiles.js';
-import type { ConflictedFile } from './newConflicts.js';
 import type { BlockedPath } from '../trouble/blockedPaths.js';
-import type { HealedCounts } from '../../repo/damage/record.js';
 
 export interface SynchroniseOptions extends Pick<
   ExchangeSettings,
@@ -87,38 +81,18 @@ export interface SyncSummary {
 }
 
 export interface SyncResult
-  extends FileUpdateTotals, WithRefusedCommits, WithGaps, WithPrivacyChanges {
+  extends FileUpdateTotals, WithRefusedCommits, WithGaps, Omit<Notices, 'unwritten'> {
   readonly remotes: readonly RemoteResult[];
   readonly conflicts: number;
   /** Files in which this sync has brought together changes that didn't know of each other. */
   readonly combined?: readonly string[];
-  /** Files with a conflict that no earlier sync has reported. */
-  readonly conflicted?: readonly ConflictedFile[];
-  /** Paths that the commit before the exchange left out, so that other members don't get them. */
   readonly refused: readonly SkippedPath[];
-  /** Paths that stay on this device although their ignore rule is gone. Each is reported once. */
-  readonly keptBack?: readonly SkippedPath[];
-  /**
-   * Files that an editor saved over changes that had arrived meanwhile. The commit kept those
-   * changes.
-   */
-  readonly late?: readonly string[];
-  /** Such files that were committed as they were saved. */
-  readonly staleSaves?: readonly StaleSaveResult[];
   /** Paths of `waiting` that are blocked by a local change which this device may not commit. */
   readonly blocked?: readonly BlockedPath[];
-  /** This copy's deletes and renames that other people's work undid. Each is reported once. */
-  readonly overridden?: readonly OverriddenChangeResult[];
-  /** Files from which a revocation has taken work. It is reported once. */
-  readonly takenOut?: TakenOutResult;
-  /** Files that other devices have claimed, and that commits changed which were unsent before. */
-  readonly claimed?: readonly ClaimedFile[];
   /** Present if this sync completes an interrupted join of a folder with files. */
   readonly folder?: AdoptedFilesResult;
   readonly changed?: SyncSummary;
   /** Only for a terminal: the commit before the exchange, or null. */
   readonly commit?: string | null;
-  /** Damage in this copy that was healed since the last sync. It is reported once. */
-  readonly healed?: HealedCounts;
   readonly note?: string;
 }

@@ -1,6 +1,6 @@
 /** Shows each conflict and each lasting problem once on the desktop. */
 import { basename } from 'node:path';
-import { rethrowIfBug, messageAndHint, type WnError } from '../../core/errors.js';
+import { adviceText, rethrowIfBug, messageAndHint, type WnError } from '../../core/errors.js';
 import type { Storage } from '../../core/ports.js';
 import { settingOf } from '../../repo/config/api.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
@@ -9,6 +9,7 @@ import type { LiveProblem } from '../live/problems.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
 import { loadRemoteState } from '../remotes/remotes.js';
 import { countWithNoun } from '../results/counted.js';
+import { markTakenOutTold } from '../../tree/history/takenOut.js';
 import { takenOutTexts, type TakenOutResult } from '../results/quarantined.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
@@ -74,12 +75,14 @@ export async function notifyOfTakenOut(
   repository: Repository,
   takenOut: TakenOutResult,
 ): Promise<void> {
-  for (const text of takenOutTexts(takenOut))
+  for (const text of takenOutTexts(takenOut).map(adviceText))
     await notify(
       context,
       repository,
       text.replace(/^./, (first) => first.toUpperCase()),
     );
+  // A copy on a full disk can still sync.
+  await markTakenOutTold(repository.replica, 'desktop').catch(rethrowIfBug);
 }
 
 /**

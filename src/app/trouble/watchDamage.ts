@@ -3,7 +3,7 @@ import { SCRUB_INTERVAL_MS, UpkeepBudget } from '../../repo/upkeep/api.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import { damageOfCopy, damageText, healedText } from '../results/damage.js';
 import { notify } from './notifications.js';
-import { checkForDamage, DAMAGE_LOOK_MS, takeHealed } from '../workspace/healing.js';
+import { checkForDamage, DAMAGE_LOOK_MS, logHealing } from '../workspace/healing.js';
 
 /** Damage that another device heals within this time needs nobody's attention. */
 const NOTIFY_AFTER_MS = 10 * 60_000;
@@ -22,11 +22,10 @@ export function watchDamage(live: LiveWorkspace, log: (text: string) => void): v
       ...(reads && { budget: new UpkeepBudget('server') }),
     });
     if (reads) scrubAtMs = clock.monotonicMs() + SCRUB_INTERVAL_MS;
-    const healed = await takeHealed(shared);
-    if (healed !== null) {
+    await logHealing(shared, (healed) => {
       log(healedText(healed));
       live.files.schedule();
-    }
+    });
     const text = (await live.read(() => damageOfCopy(replica))).map(damageText).join('; ');
     if (text !== known.text) {
       known = { text, notifyAtMs: text === '' ? Infinity : clock.monotonicMs() + NOTIFY_AFTER_MS };

@@ -1,13 +1,13 @@
 /** Keeps the conflicts file and the notifications of a live workspace current. */
 import type { BackgroundTask } from '../../core/backgroundTask.js';
 import { orNull, WnError, rethrowIfBug } from '../../core/errors.js';
-import { privacyChanges } from '../../tree/commit/privacyChanges.js';
+import { privacyChanges, privacyAdvice } from '../../tree/commit/privacyChanges.js';
 import { conflictsOfFile, listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
 import { CONFLICTS_FILE } from '../../tree/scan/ignore.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import type { LiveProblem } from '../live/problems.js';
-import { privacyChangeText } from '../results/privacyChanges.js';
-import { takenOutTexts, withUntoldTakenOut } from '../results/quarantined.js';
+import { adviceText } from '../../core/errors.js';
+import { takenOutTexts, untoldTakenOut } from '../results/quarantined.js';
 import { checkWorkspaceIsThere } from '../workspace/location.js';
 import { noteOf } from './conflictNotes.js';
 import { updateConflictsFile } from './conflictsFile.js';
@@ -109,9 +109,9 @@ export class ConflictWatch {
 export function watchTakenOut(live: LiveWorkspace, log: (text: string) => unknown): void {
   const { context, repository } = live;
   const task = live.start(async () => {
-    const { takenOut } = await live.read(() => withUntoldTakenOut(repository.replica, 'desktop'));
+    const takenOut = await live.read(() => untoldTakenOut(repository.replica, 'desktop'));
     if (takenOut !== undefined) {
-      for (const text of takenOutTexts(takenOut)) await log(text);
+      for (const text of takenOutTexts(takenOut)) await log(adviceText(text));
       await notifyOfTakenOut(context, repository, takenOut);
     }
     // Another process may write the files.
@@ -130,8 +130,8 @@ export function watchPrivacyChanges(live: LiveWorkspace, log: (text: string) => 
     reported = new Set(paths.map(({ path }) => path));
     if (first === undefined) return undefined;
     const more = others.length > 0 ? `; wn status lists ${others.length} more` : '';
-    await log(privacyChangeText(first) + more);
-    await notify(context, repository, privacyChangeText(first) + more);
+    await log(adviceText(privacyAdvice(first)) + more);
+    await notify(context, repository, adviceText(privacyAdvice(first)) + more);
     return undefined;
   });
   live.signal.addEventListener(

@@ -11,7 +11,7 @@ import { remoteStatuses, countMissingCommits } from '../remotes/remotes.js';
 import { leaveStartingPointsIfDue } from '../remotes/startingPoints.js';
 import { purgeLateContent } from '../strong/latePurges.js';
 import { notify } from '../trouble/notifications.js';
-import { readNotices } from '../workspace/afterPurge.js';
+import { readPurgeNotices } from '../workspace/afterPurge.js';
 import { rethrowIfBug } from '../../core/errors.js';
 
 const CHANGE_DELAY_MS = 1_000;
@@ -26,7 +26,7 @@ export function watchPurges(live: LiveWorkspace): void {
     if (repository.replica.purges.isEmpty) return undefined;
     try {
       await live.files.drain();
-      for (const notice of await readNotices(repository.replica.ports.storage)) {
+      for (const notice of readPurgeNotices(repository.replica)) {
         if (!shown.has(notice)) await notify(context, repository, notice);
         shown.add(notice);
       }

@@ -11,7 +11,7 @@ import type { Signer } from '../../core/model/crypto.js';
 import { hlcMs } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import { FORMAT_WITH_PURGES } from '../../core/model/op.js';
-import type { Path, Storage } from '../../core/ports.js';
+import type { Path } from '../../core/ports.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
 import { deviceHomeFolder, upLogFile } from '../../node/home.js';
 import { commitsNewestFirst, frontierNow, type AcceptedOrder } from '../../repo/history/api.js';
@@ -23,10 +23,10 @@ import {
   type ErasureState,
   type PurgedNames,
 } from '../../repo/purge/api.js';
+import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { Replica } from '../../repo/replica.js';
 import { checkSignerOwnsCopy } from '../../repo/rights/api.js';
 import { editsOfPurgedFiles, eraseTraces } from '../../repo/upkeep/api.js';
-import { readJsonCache } from '../../sync/remoteFiles.js';
 import type { PurgedFiles } from '../../tree/commit/purgedFiles.js';
 import type { PurgeStep } from '../../tree/commit/purgeStep.js';
 import type { Context } from './context.js';
@@ -62,10 +62,7 @@ async function noteReleasedFiles(repository: PurgedCopy, files: PurgedFiles): Pr
   await repository.arrivals.notePurge(namesOfPaths(files.paths), files.paths.length > 0);
   const setAside = [...(await editsOfPurgedFiles(storage)), ...files.setAside];
   const notices = noticesOf({ ...files, setAside }, (path) => join(location.data, path));
-  if (notices.length > 0) {
-    const all = new Set([...(await readNotices(storage)), ...notices]);
-    await storage.replace(NOTICES, utf8(JSON.stringify([...all])));
-  }
+  await writeJsonList(storage, NOTICES, [...new Set([...readPurgeNotices(replica), ...notices])]);
   await storage.replace(UNREPORTED_ERASURE, new Uint8Array());
 }
 
@@ -101,15 +98,13 @@ function noticesOf(files: PurgedFiles, shown: (path: Path) => string): readonly 
   ];
 }
 
-export async function readNotices(storage: Storage): Promise<readonly string[]> {
-  return (await readJsonCache<string[]>(storage, NOTICES)) ?? [];
+export function readPurgeNotices({ purges, ports }: Replica): readonly string[] {
+  return purges.isEmpty ? [] : readJsonList(ports.storage, NOTICES);
 }
 
-/** Returns each notice once. */
-export async function takePurgeNotices({ purges, ports }: Replica): Promise<readonly string[]> {
-  const notices = purges.isEmpty ? [] : await readNotices(ports.storage);
-  if (notices.length > 0) await ports.storage.remove(NOTICES);
-  return notices;
+export function markPurgeNoticesTold(replica: Replica, told: readonly string[]): Promise<void> {
+  const untold = readPurgeNotices(replica).filter((text) => !told.includes(text));
+  return writeJsonList(replica.ports.storage, NOTICES, untold);
 }
 
 /** The newest order that names something. Later ones only list what arrived late. */

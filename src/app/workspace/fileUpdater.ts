@@ -11,6 +11,7 @@ import type { SkippedPath } from '../../tree/paths/names.js';
 import type { MaterialiseResult } from '../../tree/write/materialise.js';
 import type { BlockedIncomingChange } from '../../tree/write/plan.js';
 import { lacksChunks } from '../../tree/write/upToDate.js';
+import { storeUntold } from './untoldFile.js';
 
 export interface FileUpdateTotals {
   /** The number of files written or removed here. */
@@ -31,8 +32,6 @@ export interface FileUpdateTotals {
   readonly incomplete?: readonly string[];
   /** Paths that can't be written or removed on this machine, each with the reason. */
   readonly unwritten: readonly SkippedPath[];
-  /** Committed files that no longer sync, because `.wnignore` names them. Absent if there are none. */
-  readonly unsynced?: readonly string[];
 }
 
 /**
@@ -47,7 +46,6 @@ export class FileUpdater {
   private readonly task: BackgroundTask;
   private applied = 0;
   private readonly merged = new Set<string>();
-  private readonly unsynced = new Set<string>();
   private lastUpdateMs = -Infinity;
 
   constructor(
@@ -88,13 +86,10 @@ export class FileUpdater {
     const lacks = (path: string): boolean => lacksChunks(this.shared.replica, path);
     const incomplete = await this.shared.read(() => result?.incomplete.filter(lacks) ?? []);
     const totals = { applied: this.applied, merged: [...this.merged], waiting, unwritten };
-    const unsynced = [...this.unsynced];
     this.applied = 0;
     this.merged.clear();
-    this.unsynced.clear();
     return {
       ...totals,
-      ...(unsynced.length > 0 && { unsynced }),
       ...(crossings.length > 0 && { crossings }),
       ...(incomplete.length > 0 && { incomplete }),
     };
@@ -112,7 +107,7 @@ export class FileUpdater {
     if (!result) return null;
     this.applied += result.written + result.removed;
     for (const path of result.merged) this.merged.add(path);
-    for (const path of result.unsynced) this.unsynced.add(path);
+    await storeUntold(this.shared.replica, 'unsynced', result.unsynced);
     return result;
   }
 }

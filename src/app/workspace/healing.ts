@@ -10,6 +10,7 @@ import {
 } from '../../repo/upkeep/api.js';
 import type { HealedCounts } from '../../repo/damage/record.js';
 import { verifyIndex } from '../../repo/openIndex.js';
+import type { Replica } from '../../repo/replica.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { checkSmallLedger, ledgerScrubParts, watchLedger } from './ledgerCheck.js';
 
@@ -55,17 +56,19 @@ export async function checkForDamage(
   await watchLedger(shared).catch(putOff);
 }
 
-/** What this copy has healed since the last call. Null if nothing. */
-export async function takeHealed(shared: SharedReplica): Promise<HealedCounts | null> {
-  const { replica } = shared;
-  const { knownDamage } = replica;
-  if (knownDamage.state.unreported === null) return null;
-  const take = async (): Promise<HealedCounts | null> => {
-    const { unreported } = knownDamage.state;
-    await knownDamage.update({ unreported: null });
-    return unreported;
-  };
-  return (await shared.write(() => replica.transact(take)).catch(putOff)) || null;
+/** For a process that keeps the workspace open, and whose log is its output. */
+export async function logHealing(
+  shared: SharedReplica,
+  log: (healed: HealedCounts) => void,
+): Promise<void> {
+  const { unreported } = shared.replica.knownDamage.state;
+  if (unreported === null) return;
+  log(unreported);
+  await shared.write(() => markHealingTold(shared.replica)).catch(putOff);
+}
+
+export function markHealingTold(replica: Replica): Promise<void> {
+  return replica.transact(() => replica.knownDamage.update({ unreported: null }));
 }
 
 function putOff(error: unknown): false {

@@ -10,6 +10,7 @@ import { sha256 } from '../../core/model/crypto.js';
 import type { CommitOptions, CommitOutcome } from '../../tree/commit/workCopy.js';
 import { matchesPathFilter, type NewFileGuard } from '../../tree/paths/names.js';
 import type { HeldChange } from '../../tree/scan/massChange.js';
+import { storeUntold } from './untoldFile.js';
 
 const HELD_BACK_PATH = 'held-back';
 const FAILED_PATH = 'commit-failed';
@@ -55,7 +56,7 @@ export function holdOf({ cause, error, paths }: HeldChange): ChangeHold {
   return { guard: cause, message: error.message, digest, examples, count: paths.length };
 }
 
-/** Runs `commit`, and notes what is held back. A commit of the whole workspace replaces the notes. */
+/** Runs `commit`, and notes what is held back or untold. A commit of the whole workspace replaces the notes. */
 export async function notingHeldBackCommit(
   replica: Replica,
   options: CommitOptions,
@@ -66,6 +67,8 @@ export async function notingHeldBackCommit(
     storage.replace(HELD_BACK_PATH, utf8(message), false).catch(rethrowIfBug);
   try {
     const outcome = await commit();
+    await storeUntold(replica, 'claimed', outcome.claimed);
+    await storeUntold(replica, 'unsynced', outcome.materialised?.unsynced);
     const isWhole = options.under === undefined;
     if (outcome.heldBack !== undefined) await note(outcome.heldBack.error);
     else if (isWhole && readHeldBackCommit(replica) !== null) await storage.remove(HELD_BACK_PATH);

@@ -43,6 +43,8 @@ export interface CommandEnding<Result = unknown> {
   readonly result?: Result;
   readonly failure?: WnError;
   readonly exit: ExitCode;
+  /** Present if the result has notices. Call it once the result was written. */
+  readonly markTold?: () => Promise<void>;
 }
 
 const DEFAULT_MESSAGES: Partial<Record<ExitCode, string>> = {

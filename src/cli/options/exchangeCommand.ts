@@ -11,7 +11,7 @@ import {
   withoutBranchNames,
 } from './gitExchangeHabits.js';
 import { dryRun, type DryRunResult } from '../../app/history/dryRun.js';
-import { CONFLICTED_SHAPE } from '../../app/sync/newConflicts.js';
+import { noticesShape } from '../../app/findings/noticeTable.js';
 import { runExchange } from '../runExchange.js';
 import { renderDryRun } from '../render/dryRun.js';
 import type { SyncResult, SynchroniseOptions } from '../../app/sync/types.js';
@@ -91,12 +91,7 @@ export function syncOptionsFromFlags(
   };
 }
 
-export const EXCHANGE_SHAPE =
-  `merged, waiting, combined?, ${CONFLICTED_SHAPE}, ` +
-  'applied, conflicts, refused, unwritten: [{path, why}], unsynced?, staleSaves?: [{path, kind, added, removed, hint}], keptBack?: [{path, why}], privacyChanges?: [{path, isPrivate, hint}], ' +
-  'crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint, ignored?}], takenOut?: {paths, by, toCheck?}, overridden?: [{path, kind, wanted, by, byName, hint}]';
-
-export const DRY_RUN_SHAPE =
+const DRY_RUN_SHAPE =
   'with --dry-run {dryRun, remotes: [{name, ok, error?}], incoming and outgoing: [{device, deviceName, member?, files: [{path, change, from?, added, removed, fields, binary?}], diffs?: as files in wn diff}], historyOnly: [{path, deleted, diffs?}], uncommitted, commits, combined, conflicted}';
 
 export type ExchangeReport = SyncResult | DryRunResult;
@@ -110,7 +105,7 @@ export abstract class ExchangeCommand<More = never> extends WnCommand<
   static override readonly flags = exchangeFlags;
   static override readonly reports = true;
   static override readonly unlocksKeyFirst = true;
-  static override readonly result: string = `{remotes: [{name, ok, sent, received, bytes, ms, error?, toleratedMs?, coveredBy?, through?, files?: {unwritten: [{path, why}], total, failure}}], ${EXCHANGE_SHAPE}, ${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}; ${DRY_RUN_SHAPE}`;
+  static override readonly result: string = `{remotes: [{name, ok, sent, received, bytes, ms, error?, toleratedMs?, coveredBy?, through?, files?: {unwritten: [{path, why}], total, failure}}], applied, conflicts, merged, waiting, combined?, crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint, ignored?}], ${noticesShape('exchange', 'refused', 'unwritten')}, ${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}; ${DRY_RUN_SHAPE}`;
 
   protected abstract readonly mode: SyncMode;
 

@@ -1,6 +1,6 @@
 /** Prints the result of `wn stats --advice`. */
 import { countWithNoun } from '../../app/results/counted.js';
-import type { Advice, FieldAdvice, RacedField, WhyNoAdvice } from '../../app/stats/advice.js';
+import type { StatsAdvice, FieldAdvice, RacedField, WhyNoAdvice } from '../../app/stats/advice.js';
 import type { RacePattern } from '../../app/stats/patterns.js';
 import { fromJson } from '../../tree/fields/field.js';
 import { valueForMessage } from '../../tree/fields/yamlText.js';
@@ -33,7 +33,7 @@ const WHY_NOT: Readonly<Record<WhyNoAdvice, string>> = {
 
 const VALUE_CHARS_MAX = 60;
 
-export function renderAdvice(advice: Advice, out: TextOutput): void {
+export function renderAdvice(advice: StatsAdvice, out: TextOutput): void {
   for (const field of advice.fields) {
     renderRaces(field, out);
     renderRemedy(field, out);
@@ -77,14 +77,14 @@ function shortValue(value: unknown): string {
 
 function renderRemedy({ declare, pattern, writes }: FieldAdvice, out: TextOutput): void {
   const keys = Object.entries(declare).map(([key, value]) => `${key}: ${value}`);
-  out.line`  Advice: ${out.style.green(keys.join(', '))}. ${EFFECTS[pattern]}`;
+  out.line`  StatsAdvice: ${out.style.green(keys.join(', '))}. ${EFFECTS[pattern]}`;
   if (writes === null) return;
   out.line`  Cost: about ${writes.offline} of ${countWithNoun(writes.total, 'write')} were made offline, and would have failed.`;
   out.line`  History records no connections. This counts writes whose commit was concurrent with another,`;
   out.line`  unless their device is the only voter.`;
 }
 
-function renderConversions({ conversions }: Advice, out: TextOutput): void {
+function renderConversions({ conversions }: StatsAdvice, out: TextOutput): void {
   out.line`\nValues from before the declaration keep racing until they are converted. Commit wn.yaml,`;
   out.line`sync all devices and settle wn conflicts. Then run this on one device only, at the top of the`;
   out.line`workspace, and sync again:\n`;

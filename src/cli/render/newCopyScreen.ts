@@ -16,7 +16,7 @@ import { OmittedFolders } from '../../repo/omittedFolders.js';
 import type { CommandContext } from '../context.js';
 import { styleFor, type TextOutput } from '../output.js';
 import { renderAdoptedFiles } from './adoptedFiles.js';
-import { renderUnwrittenPaths } from './committed.js';
+import { renderNotices } from './notices.js';
 import { termsText } from './members.js';
 
 type Counted<Result> = Result & { readonly files?: number };
@@ -81,9 +81,9 @@ export function renderJoinedScreen(
   renderHowToSync(result, cwd, out);
 }
 
-function renderRemarks({ folder, unwritten, note }: JoinResult, out: TextOutput): void {
+function renderRemarks({ folder, unwritten = [], note }: JoinResult, out: TextOutput): void {
   if (folder !== undefined) renderAdoptedFiles(folder, out);
-  renderUnwrittenPaths(unwritten, out);
+  renderNotices({ unwritten }, out);
   if (note !== undefined) out.prose(note);
 }
 

@@ -1,31 +1,7 @@
 /** Shows saves that lacked received changes. */
-import {
-  lackedLines,
-  undoStaleSaveHint,
-  type StaleSaveResult,
-} from '../../app/results/staleSave.js';
+import { lackedLines, type StaleSaveResult } from '../../app/results/staleSave.js';
 import { groupBy } from '../../core/collections.js';
 import type { TextOutput } from '../output.js';
-
-interface CommittedSaves {
-  readonly late?: readonly string[];
-  readonly staleSaves?: readonly StaleSaveResult[];
-}
-
-/** For the commit of the saves. */
-export function renderStaleSaves(
-  { late = [], staleSaves = [] }: CommittedSaves,
-  out: TextOutput,
-): void {
-  for (const path of late) {
-    out.line`${path} was saved without changes that had arrived meanwhile, so they were put back; ${undoStaleSaveHint(path)}`;
-  }
-  for (const { path, added, removed, hint } of staleSaves) {
-    out.prose`${out.style.yellow('!')} ${path} was saved without changes of another device, and is committed as it is`;
-    for (const line of lackedLines(removed, added)) out.line`  ${line}`;
-    if (hint !== undefined) out.line`  to bring the changes back: ${hint}`;
-  }
-}
 
 export function renderStaleSaveList(
   all: readonly StaleSaveResult[],

@@ -1,22 +1,12 @@
 /** Shows the result of push, pull and sync to people. */
 import { timeAgoText, countWithNoun, firstFew } from '../../app/results/counted.js';
-import { takenOutTexts, type TakenOutResult } from '../../app/results/quarantined.js';
 import type { FollowReport } from '../../app/live/follower.js';
 import type { TextOutput } from '../output.js';
 import type { TerminalDetails } from '../terminalDetails.js';
 import { FILE_TROUBLE_REPAIR, fileTroubleLines } from '../../app/remotes/fileTrouble.js';
 import type { FileTrouble } from '../../sync/session/fileNotices.js';
 import { LEFT_IN_MAILBOX_TEXT } from '../../app/remotes/mailbox.js';
-import {
-  renderClaimedFiles,
-  renderKeptBack,
-  renderPrivacyChanges,
-  renderOverriddenChanges,
-  renderSkippedPaths,
-  renderUnsyncedPaths,
-  renderUnwrittenPaths,
-} from './committed.js';
-import { renderStaleSaves } from './staleSaves.js';
+import { renderNotices } from './notices.js';
 import { renderCommittedFiles } from './committedFiles.js';
 import { renderAdoptedFiles } from './adoptedFiles.js';
 import type { RemoteResult, SyncResult, SyncSummary } from '../../app/sync/types.js';
@@ -34,7 +24,8 @@ export function renderSync(
   const decisions = result.changed === undefined ? '' : decisionsText(result.changed);
   if (result.commit && result.files) renderCommittedFiles(result.commit, result.files, out);
   if (result.note !== undefined) out.line(result.note);
-  for (const remote of withoutCrowd(result.remotes, out)) {
+  const remotes = result.remotes.filter(({ ok }) => !ok || !out.isQuiet);
+  for (const remote of withoutCrowd(remotes, out)) {
     const { name, ok, sent, received, mailbox, toleratedMs, coveredBy, through } = remote;
     if (mailbox) out.line`${name}: ${remoteText(remote)}`;
     else if (through !== undefined && style.isTerminal)
@@ -50,7 +41,7 @@ export function renderSync(
   if (decisions !== '') out.line`received ${decisions}`;
   renderReceived?.();
   renderSyncNotices(result, out);
-  if (result.remotes.some((remote) => remote.ok)) {
+  if (remotes.some((remote) => remote.ok)) {
     out.line`${countWithNoun(result.applied, 'file')} written, ${countWithNoun(result.conflicts, 'conflict')}`;
   }
   const { ready = [], blocked = [] } = result.uncommitted ?? {};
@@ -78,15 +69,10 @@ export function renderRemoteTrouble({ remotes }: SyncResult, out: TextOutput): v
 export function renderSyncNotices(result: SyncResult, out: TextOutput): void {
   for (const path of result.merged) out.line`${path} merged with what you are editing`;
   renderWaiting(result, out);
-  renderUnwrittenPaths(result.unwritten, out);
-  renderUnsyncedPaths(result.unsynced, out);
-  renderStaleSaves(result, out);
-  renderSkippedPaths(result.refused, out);
-  renderKeptBack(result.keptBack, out);
-  renderPrivacyChanges(result.privacyChanges, out);
-  renderOverriddenChanges(result.overridden, out);
-  renderTakenOut(result.takenOut, out);
-  renderClaimedFiles(result.claimed, out);
+  // These belong to the files that were written, so they come first.
+  const { unwritten, unsynced = [] } = result;
+  if (!out.isQuiet) renderNotices({ unwritten, unsynced }, out);
+  renderNotices(out.isQuiet ? result : { ...result, unwritten: [], unsynced: [] }, out);
   if (result.folder !== undefined) renderAdoptedFiles(result.folder, out);
 }
 
@@ -101,11 +87,6 @@ function withoutCrowd(remotes: SyncResult['remotes'], out: TextOutput): SyncResu
   const names = fine.map(({ name }) => name);
   out.line`${out.style.green(firstFew(names, 3))}: ${total('sent')} sent, ${total('received')} received`;
   return remotes.filter((each) => !fine.includes(each));
-}
-
-function renderTakenOut(takenOut: TakenOutResult | undefined, out: TextOutput): void {
-  if (takenOut === undefined) return;
-  for (const text of takenOutTexts(takenOut)) out.prose`${out.style.yellow('!')} ${text}`;
 }
 
 function renderFileTrouble(name: string, trouble: FileTrouble | undefined, out: TextOutput): void {
@@ -141,11 +122,7 @@ export function renderFollowReport(what: FollowReport, out: TextOutput): void {
     const arrived = style.isTerminal && received === 0 ? '' : `, ${received} received`;
     out.line`${style.green(remote)}: ${sent} sent${arrived}; ${files}`;
     renderFileTrouble(remote, what.files, out);
-    renderUnwrittenPaths(what.unwritten, out);
-    renderUnsyncedPaths(what.unsynced, out);
-    renderOverriddenChanges(what.overridden, out);
-    renderTakenOut(what.takenOut, out);
-    renderClaimedFiles(what.claimed, out);
+    renderNotices(what, out);
   }
 }
 

@@ -2,7 +2,8 @@
 import type { UndoAuthorResult } from '../../app/history/undoAuthor.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import type { TextOutput } from '../output.js';
-import { renderNotUndone, renderUnwrittenPaths } from './committed.js';
+import { renderNotUndone } from './committed.js';
+import { renderNotices } from './notices.js';
 
 const FILES_SHOWN_MAX = 10;
 const DEVICES_SHOWN_MAX = 5;
@@ -29,7 +30,7 @@ export function renderUndoneAuthor(result: UndoAuthorResult, out: TextOutput): v
   }
   if (commit !== null && shown.length < changes.length)
     out.line`  … and ${changes.length - shown.length} more: wn show ${commit.slice(0, 10)} --stat`;
-  renderUnwrittenPaths(result.unwritten, out);
+  renderNotices(result, out);
   renderNotUndone(result.notUndone, out);
   if (commit !== null) out.line`to bring that work back: wn undo ${commit.slice(0, 10)}`;
 }

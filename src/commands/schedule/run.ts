@@ -46,16 +46,21 @@ export default class ScheduleRun extends WnCommand<typeof ScheduleRun, RunResult
   };
   static override readonly examples = ['wn -C ~/notes schedule run --quiet'];
   static override readonly result =
-    '{remotes: [{name, ok, sent, received, bytes, ms, error?}], applied, conflicts, newConflicts?, refused} or {skipped}';
+    '{remotes, applied, conflicts, …} as of wn sync, with newConflicts?; or {skipped}';
 
   #isSilent = false;
 
   override async run(): Promise<CommandEnding<RunResult>> {
     const ending = await super.run();
-    return this.#isSilent ? { exit: ending.exit } : ending;
+    const { exit, markTold } = ending;
+    return this.#isSilent ? { exit, ...(markTold && { markTold }) } : ending;
   }
 
-  protected async execute(): Promise<Outcome<RunResult> | undefined> {
+  protected override get isQuiet(): boolean {
+    return this.#isSilent;
+  }
+
+  protected async execute(): Promise<Outcome<RunResult>> {
     const { jitter: jitterMs, commit, tolerate: tolerateMs, variables } = this.flags;
     const options = { jitterMs, commit, tolerateMs, variablesFile: variables ?? null };
     const run = await runScheduledSync(this.context, options);
@@ -67,7 +72,8 @@ export default class ScheduleRun extends WnCommand<typeof ScheduleRun, RunResult
     if (ending instanceof WnError) throw ending;
     if (ending instanceof ResultWithExitCode) return ending;
     if (report?.findings.length) return { ...ending, findings: report.findings };
-    return quiet && !json && !hasOneTimeNews(run) ? undefined : ending;
+    this.#isSilent = quiet && !json && !hasOneTimeNews(run);
+    return ending;
   }
 
   protected render(result: RunResult, out: TextOutput): void {

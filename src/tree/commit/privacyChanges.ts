@@ -3,6 +3,7 @@
  * said so. `mktemp` and `mv` make a file private by accident, and a server on another device can then
  * no longer read it. `sed … > new && mv new FILE` opens a private one.
  */
+import type { Advice } from '../../core/errors.js';
 import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
@@ -47,13 +48,23 @@ export interface PrivacyChange {
   readonly hint: string;
 }
 
+export function privacyAdvice({ path, isPrivate, hint }: PrivacyChange): Required<Advice> {
+  const message = isPrivate
+    ? `${path} has become private, so other users can’t read it on any device`
+    : `${path} is no longer private, so other users can read it on every device`;
+  return { message, repair: `to take that back: ${hint}` };
+}
+
 /** Leaves out what was taken back, and what a failed commit has noted. */
-export function privacyChanges({ ports, view }: Replica): readonly PrivacyChange[] {
+export function privacyChanges(
+  { ports, view }: Replica,
+  here: (path: string) => string = String,
+): readonly PrivacyChange[] {
   return readJsonList<Note>(ports.storage, UNREPORTED)
     .flatMap(([node, isPrivate]) => {
       const path = view.pathOf(node);
       if (path === null || isPrivateNode(view, node) !== isPrivate) return [];
-      const argument = pathAsShellArgument(path);
+      const argument = pathAsShellArgument(here(path));
       const level = isOwned(view.record(node).strong, [ATTRIBUTE.private]) ? '--strong ' : '';
       const hint = `chmod ${isPrivate ? 'go+rX' : 'go-rwx'} ${argument} && wn commit ${level}${argument}`;
       return { path, isPrivate, hint };
@@ -61,9 +72,14 @@ export function privacyChanges({ ports, view }: Replica): readonly PrivacyChange
     .sort(byPath);
 }
 
-/** Returns each path once. */
-export async function takePrivacyChanges(replica: Replica): Promise<readonly PrivacyChange[]> {
-  const changes = privacyChanges(replica);
-  await writeJsonList(replica.ports.storage, UNREPORTED, []);
-  return changes;
+export function markPrivacyChangesTold(
+  { ports, view }: Replica,
+  told: readonly PrivacyChange[],
+): Promise<void> {
+  const nodes = new Set(told.map(({ path }) => view.entry(path)?.node));
+  const untold = readJsonList<Note>(ports.storage, UNREPORTED).filter(
+    ([node, isPrivate]) =>
+      !nodes.has(node) && view.pathOf(node) !== null && isPrivateNode(view, node) === isPrivate,
+  );
+  return writeJsonList(ports.storage, UNREPORTED, untold);
 }

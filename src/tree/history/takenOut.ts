@@ -60,15 +60,13 @@ export function recentlyTakenOut(replica: Replica): TakenOut | null {
   };
 }
 
-/** Like `recentlyTakenOut`, but null if that place has told it already. */
-export async function takeUntoldTakenOut(
-  replica: Replica,
-  place: TakenOutPlace,
-): Promise<TakenOut | null> {
+export function isTakenOutUntold(replica: Replica, place: TakenOutPlace): boolean {
+  return readRecord(replica)?.toldAt.includes(place) === false;
+}
+
+export async function markTakenOutTold(replica: Replica, place: TakenOutPlace): Promise<void> {
   const record = readRecord(replica);
-  if (record === null || record.toldAt.includes(place)) return null;
-  await writeRecord(replica, { ...record, toldAt: [...record.toldAt, place] });
-  return recentlyTakenOut(replica);
+  if (record !== null) await writeRecord(replica, { ...record, toldAt: [...record.toldAt, place] });
 }
 
 function stillVoid(replica: Replica, files: readonly TakenOutFile[]): readonly TakenOutFile[] {

@@ -24,20 +24,19 @@ export function keptBackIn(
     .sort(byPath);
 }
 
-/** Returns each path once, and again whenever the user has `named` it. */
-export async function takeUntoldKeptBack(
-  storage: Storage,
-  named: readonly string[] = [],
-): Promise<readonly SkippedPath[]> {
-  const record = readPrivateRecord(storage);
-  const all = keptBackIn(record);
+/** Also forgets the paths that are no longer kept back, so that a second time is news again. */
+export async function untoldKeptBack(storage: Storage): Promise<readonly SkippedPath[]> {
   const told = new Set(readJsonList<string>(storage, TOLD));
+  const all = keptBackIn(readPrivateRecord(storage));
   await writeJsonList(
     storage,
     TOLD,
-    all.map(({ path }) => path),
+    all.map(({ path }) => path).filter((path) => told.has(path)),
   );
-  const asked = named.filter((path) => path !== '');
-  for (const { path } of keptBackIn(record, asked)) told.delete(path);
   return all.filter(({ path }) => !told.has(path));
+}
+
+export function markKeptBackTold(storage: Storage, told: readonly SkippedPath[]): Promise<void> {
+  const paths = new Set([...readJsonList<string>(storage, TOLD), ...told.map(({ path }) => path)]);
+  return writeJsonList(storage, TOLD, [...paths].sort());
 }

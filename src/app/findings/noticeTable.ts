@@ -1,0 +1,262 @@
+/** The table of notices: for each JSON field its sentence, who gets it, and where it waits until then. */
+import type { Advice } from '../../core/errors.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { claimedByOthers } from '../../tree/commit/claimedFiles.js';
+import {
+  markPrivacyChangesTold,
+  privacyChanges,
+  privacyAdvice,
+} from '../../tree/commit/privacyChanges.js';
+import { markTakenOutTold } from '../../tree/history/takenOut.js';
+import { markKeptBackTold, untoldKeptBack } from '../../tree/private/keptBack.js';
+import { unsyncedTest } from '../../tree/scan/unsynced.js';
+import { deviceNameOrShortKey } from '../results/authorship.js';
+import { unwrittenText } from '../results/committed.js';
+import { countWithNoun, firstFew } from '../results/counted.js';
+import { healedText } from '../results/damage.js';
+import type { Notices } from '../results/notices.js';
+import { markOverridesTold, overriddenText, untoldOverrides } from '../results/overridden.js';
+import { takenOutTexts, untoldTakenOut } from '../results/quarantined.js';
+import { lackedLines, restoreSaveCommand, undoStaleSaveHint } from '../results/staleSave.js';
+import { markConflictsTold, untoldConflicts } from '../trouble/newConflicts.js';
+import { markPurgeNoticesTold, readPurgeNotices } from '../workspace/afterPurge.js';
+import { markHealingTold } from '../workspace/healing.js';
+import type { Repository } from '../workspace/repository.js';
+import { pathOfItem, readUntold, storeUntold } from '../workspace/untoldFile.js';
+import type { StoredField, StoredItem } from '../workspace/untoldFile.js';
+import type { FindingKind } from './finding.js';
+
+/** Turns a path of the workspace into one that works in the current folder. */
+export type PathFromHere = (path: string) => string;
+
+interface NoticeSentence extends Advice {
+  readonly subject?: string;
+  /** Lines below the sentence. */
+  readonly details?: readonly string[];
+}
+
+interface NoticeRecord<Value> {
+  untold(repository: Repository): Value | undefined | Promise<Value | undefined>;
+  markTold(repository: Repository, told: Value): Promise<void>;
+  /** Only for a notice that nothing records at its source. */
+  keep?(repository: Repository, value: Value): Promise<void>;
+}
+
+export interface NoticeRow<Value> {
+  /** Of the JSON value, for the help. Absent for a list of paths or sentences. */
+  readonly shape?: string;
+  /** Absent if both a commit and an exchange give it. */
+  readonly only?: 'commit' | 'exchange';
+  sentences(value: Value, here: PathFromHere): readonly NoticeSentence[];
+  /** Begins each line. By default `!`. */
+  readonly mark?: string;
+  /** Ends a list that is cut after ten lines. Without this, all lines are shown. */
+  readonly more?: (count: number) => string;
+  /** By default, it is a line of the result's text. `note` is the field of a sync's result. */
+  readonly place?: 'stderr' | 'note';
+  /** By default, `--quiet` doesn't print it. `failure` prints it with the exit code that it causes. */
+  readonly quiet?: 'stderr' | 'failure';
+  /** True if a scheduled run prints its result for this, which cron then mails. */
+  readonly isMailed?: true;
+  /** Makes it a notice that is given once, by the first command that writes it. */
+  readonly record?: NoticeRecord<Value>;
+  /** `wn status` lists it as this until it is told. Absent if its cause has a finding anyway. */
+  readonly untoldAs?: FindingKind;
+}
+
+export type NoticeField = keyof Notices;
+
+function each<Item>(word: (item: Item, here: PathFromHere) => NoticeSentence) {
+  return (items: readonly Item[], here: PathFromHere) => items.map((item) => word(item, here));
+}
+
+/** A record in the shared file. `stillTrue` leaves out what has ended before anybody was told. */
+function shared<Item extends StoredItem>(
+  field: StoredField,
+  stillTrue: (repository: Repository) => (path: string) => boolean,
+): NoticeRecord<readonly Item[]> {
+  return {
+    untold(repository) {
+      const stored = readUntold(repository.replica, field) as readonly Item[];
+      const isTrue = stored.length > 0 && stillTrue(repository);
+      return isTrue ? stored.filter((item) => isTrue(pathOfItem(item))) : [];
+    },
+    keep: ({ replica }, items) => storeUntold(replica, field, items),
+    markTold: ({ replica }, told) => storeUntold(replica, field, [], told),
+  };
+}
+
+const WHY = '[{path, why}]';
+const CONFLICTS_NAMED_MAX = 10;
+const withReason = each<{ path: string; why: string }>(({ path, why }) => ({
+  message: `${path}: ${why}`,
+}));
+
+/** In the order of the output. */
+export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<Notices>[Field]> } = {
+  late: {
+    sentences: each((path, here) => ({
+      message: `${path} was saved without changes that had arrived meanwhile, so they were put back`,
+      repair: undoStaleSaveHint(here(path)),
+    })),
+    mark: '',
+    isMailed: true,
+  },
+  staleSaves: {
+    shape: '[{path, kind, added, removed, hint}]',
+    sentences: each(({ path, added, removed, hint }, here) => ({
+      message: `${path} was saved without changes of another device, and is committed as it is`,
+      details: [
+        ...lackedLines(removed, added),
+        ...(hint ? [`to bring the changes back: ${restoreSaveCommand(here(path))}`] : []),
+      ],
+    })),
+    isMailed: true,
+  },
+  refused: { shape: WHY, sentences: withReason, mark: 'left out', quiet: 'failure' },
+  ignored: { shape: WHY, only: 'commit', sentences: withReason, mark: 'left out' },
+  keptBack: {
+    shape: WHY,
+    sentences: withReason,
+    mark: 'kept back',
+    more: (count) => `${count} more; to list all: wn status --json`,
+    isMailed: true,
+    record: {
+      untold: ({ replica }) => untoldKeptBack(replica.ports.storage),
+      markTold: ({ replica }, told) => markKeptBackTold(replica.ports.storage, told),
+    },
+  },
+  privacyChanges: {
+    shape: '[{path, isPrivate, hint}]',
+    sentences: each(privacyAdvice),
+    more: (count) => `the same for ${countWithNoun(count, 'more path')}`,
+    isMailed: true,
+    record: {
+      untold: (copy) => privacyChanges(copy.replica, (path) => copy.pathFromCurrentFolder(path)),
+      markTold: ({ replica }, told) => markPrivacyChangesTold(replica, told),
+    },
+  },
+  secrets: {
+    shape: '[{path, looksLike}]',
+    sentences: each(({ path, looksLike }) => ({
+      subject: path,
+      message: `committed ${path}, which looks like ${looksLike}; every member can read it after a sync`,
+      repair: 'to erase it, see: wn purge --help',
+    })),
+    // A delete leaves the secret in the history, and a purge clears the record.
+    record: shared('secrets', () => () => true),
+    untoldAs: 'committed_secret',
+  },
+  unwritten: {
+    shape: WHY,
+    sentences: each((skipped) => ({
+      message: unwrittenText(skipped),
+      repair: 'each commit or pull tries again',
+    })),
+    quiet: 'failure',
+  },
+  unsynced: {
+    sentences: each((path) => ({
+      subject: path,
+      message: `${path} no longer syncs, because .wnignore names it; each device keeps its own version`,
+    })),
+    mark: '',
+    more: (count) => `${count} more that .wnignore names`,
+    record: shared('unsynced', ({ work }) => {
+      const isUnsynced = unsyncedTest(work.dir);
+      return (path) => isUnsynced({ path, type: 'file' });
+    }),
+    untoldAs: 'stopped_syncing',
+  },
+  invalid: {
+    shape: '[{path, code, why}]',
+    sentences: each(({ path, code, why }) => ({ message: `${path}: ${code}: ${why}` })),
+  },
+  clashing: {
+    only: 'commit',
+    sentences: each((path, here) => ({
+      message: `somebody else changed the same place of ${path}`,
+      repair: `see both versions: wn conflicts ${pathAsShellArgument(here(path))}`,
+    })),
+  },
+  overridden: {
+    shape: '[{path, kind, wanted, by, byName, hint}]',
+    sentences: each((change) => ({ message: `${overriddenText(change)}: ${change.hint}` })),
+    more: (count) => `${count} more: wn conflicts`,
+    record: { untold: untoldOverrides, markTold: markOverridesTold },
+  },
+  takenOut: {
+    shape: '{paths, by, toCheck?}',
+    only: 'exchange',
+    sentences: takenOutTexts,
+    quiet: 'stderr',
+    isMailed: true,
+    record: {
+      untold: ({ replica }) => untoldTakenOut(replica, 'output'),
+      markTold: ({ replica }) => markTakenOutTold(replica, 'output'),
+    },
+  },
+  claimed: {
+    shape: '[{path, owner, ownerName}]',
+    sentences: each(({ path, owner, ownerName }) => {
+      const who = deviceNameOrShortKey(owner, ownerName);
+      const message = `you changed ${path}, which ${who} has claimed`;
+      return { subject: path, message, repair: `your change counts, so tell ${who}` };
+    }),
+    more: (count) => countWithNoun(count, 'more claimed file'),
+    record: shared('claimed', ({ replica }) => {
+      const claimed = claimedByOthers(replica, replica.index.claimedNodes());
+      return (path) => claimed.some((file) => file.path === path);
+    }),
+    untoldAs: 'changed_claimed',
+  },
+  conflicted: {
+    shape: '[{path, kind, field?, line?}]',
+    only: 'exchange',
+    sentences(files, here) {
+      const paths = files.map(({ path }) => path);
+      const [s, argument] = paths[1] ? ['s', ''] : ['', ` ${pathAsShellArgument(here(paths[0]!))}`];
+      const message = `new conflict${s} in ${firstFew(paths, CONFLICTS_NAMED_MAX)}; no version is lost`;
+      return [{ message, repair: `to choose: wn conflicts${argument}` }];
+    },
+    // A script goes on reading those files.
+    place: 'stderr',
+    quiet: 'stderr',
+    record: { untold: untoldConflicts, markTold: markConflictsTold },
+  },
+  purged: {
+    only: 'exchange',
+    sentences: each((message) => ({ message })),
+    place: 'note',
+    quiet: 'stderr',
+    record: {
+      untold: ({ replica }) => readPurgeNotices(replica),
+      markTold: ({ replica }, told) => markPurgeNoticesTold(replica, told),
+    },
+    untoldAs: 'purged_edits',
+  },
+  healed: {
+    shape: '{commits, chunks, others}',
+    only: 'exchange',
+    sentences: (counts) => [{ message: healedText(counts) }],
+    place: 'note',
+    isMailed: true,
+    record: {
+      untold: ({ replica }) => replica.knownDamage.state.unreported ?? undefined,
+      markTold: ({ replica }) => markHealingTold(replica),
+    },
+    untoldAs: 'healed',
+  },
+};
+
+export const NOTICE_ROWS = Object.entries(NOTICES) as readonly [NoticeField, NoticeRow<unknown>][];
+
+/** For the help. `always` are the fields that the result has even if they are empty. */
+export function noticesShape(of: 'commit' | 'exchange', ...always: readonly NoticeField[]): string {
+  return NOTICE_ROWS.filter(([, { only = of }]) => only === of)
+    .map(
+      ([field, { shape }]) =>
+        field + (always.includes(field) ? '' : '?') + (shape ? `: ${shape}` : ''),
+    )
+    .join(', ');
+}

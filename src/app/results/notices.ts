@@ -1,0 +1,65 @@
+/**
+ * A notice is something that the user must learn although the command went on. Each field here is
+ * part of the JSON result, and has a row in `findings/noticeTable.ts`. Empty lists are absent.
+ */
+import type { HealedCounts } from '../../repo/damage/record.js';
+import type { ClaimedFile } from '../../tree/commit/claimedFiles.js';
+import type { PrivacyChange } from '../../tree/commit/privacyChanges.js';
+import type { SkippedPath } from '../../tree/paths/names.js';
+import type { CommittedSecret } from '../../tree/scan/accidents.js';
+import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
+import type { ConflictResult } from './conflict.js';
+import type { OverriddenChangeResult } from './overridden.js';
+import type { TakenOutResult } from './quarantined.js';
+import type { StaleSaveResult } from './staleSave.js';
+
+export interface Notices {
+  /** Files that an editor saved over changes that had arrived meanwhile. The commit kept those. */
+  readonly late?: readonly string[];
+  /** Such files that were committed as they were saved. */
+  readonly staleSaves?: readonly StaleSaveResult[];
+  /** Paths that weren't committed. */
+  readonly refused?: readonly SkippedPath[];
+  /** Named paths that a rule ignores. */
+  readonly ignored?: readonly SkippedPath[];
+  /** Paths that stay on this device although their ignore rule is gone. */
+  readonly keptBack?: readonly SkippedPath[];
+  readonly privacyChanges?: readonly PrivacyChange[];
+  /** The new files that `--force` has let in although they look like secrets. */
+  readonly secrets?: readonly CommittedSecret[];
+  /** Paths that can't be written or removed on this machine yet. */
+  readonly unwritten?: readonly SkippedPath[];
+  /** Committed files that no longer sync, because `.wnignore` names them. */
+  readonly unsynced?: readonly string[];
+  /** Committed files whose fields can't be read or aren't allowed. */
+  readonly invalid?: readonly FileWithInvalidFields[];
+  /** Files in which the commit overlaps with edits by somebody else. */
+  readonly clashing?: readonly string[];
+  /** This copy's deletes and renames that other people's work undid. */
+  readonly overridden?: readonly OverriddenChangeResult[];
+  readonly takenOut?: TakenOutResult;
+  /** Changed files that other devices have claimed. */
+  readonly claimed?: readonly ClaimedFile[];
+  readonly conflicted?: readonly ConflictedFile[];
+  /** Sentences on what a purge did to the files of this copy. */
+  readonly purged?: readonly string[];
+  readonly healed?: HealedCounts;
+}
+
+/** A file with a new conflict. Of several in one file, this describes the first. */
+export interface ConflictedFile extends Pick<ConflictResult, 'path' | 'kind'> {
+  readonly field?: string;
+  readonly line?: number;
+}
+
+/** Joins the lists of each field, without repeats. */
+export function mergeNotices(...all: readonly Notices[]): Notices {
+  const merged: Record<string, unknown> = {};
+  for (const [field, value] of all.flatMap((each) => Object.entries<unknown>({ ...each }))) {
+    const items = Array.isArray(value) && [merged[field] ?? [], value].flat();
+    if (!items) merged[field] = value;
+    else if (items.length > 0)
+      merged[field] = [...new Map(items.map((item) => [JSON.stringify(item), item])).values()];
+  }
+  return merged;
+}

@@ -1,0 +1,304 @@
+/** Each row of the table of notices, in each way to commit and exchange. */
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { NOTICES, type NoticeField } from '../../src/app/findings/noticeTable.js';
+import { closeRepositorySession } from '../../src/app/workspace/context.js';
+import { printCommandOutcome } from '../../src/cli/present.js';
+import { prepareCommand } from '../../src/cli/run.js';
+import { WnError } from '../../src/core/errors.js';
+import { memorySink } from '../cli/memory.js';
+import { workspaceOfOne } from '../commands/machine.js';
+import { needs } from '../support/needs.js';
+import { inWorld } from '../world/load.js';
+import type { SimMachine, SimWorld } from '../world/world.js';
+
+const NOTE = 'First.\n\nSecond.\n\nThird.\n';
+const KEY = '-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1rZXktdjEAAAAABG5vbmU\n';
+const PARAGRAPH = `${NOTE}\nA paragraph of the other device.\n`;
+const TASK = '---\nstatus: todo\n---\nBake.\n';
+const CONFS = ['private', 'unsynced', 'clash', 'deleted', 'revoked', 'conflict', 'purged'];
+const FILES = {
+  ...Object.fromEntries(CONFS.map((name) => [`${name}.conf`, `${name} = 80\n`])),
+  ...{ 'late.md': NOTE, 'stale.md': NOTE, 'invalid.md': TASK, 'claimed.md': TASK },
+  'report.odt': 'one',
+  'photo.bin': createHash('shake256', { outputLength: 400_000 }).digest(),
+  '.gitignore': 'draft.txt\nkept.txt\n',
+  'wn.yaml':
+    'types:\n  task: { match: invalid.md, fields: { status: { values: [todo, done] } } }\n',
+};
+
+type Step = (ann: SimMachine, ben: SimMachine) => Promise<unknown> | void;
+
+/** Each has files of its own, so that one world serves all. Ann commits after each step. */
+interface Trigger {
+  /** Ben pulls after this step. */
+  readonly earlier?: Step;
+  /** After this step, Ben's next commit and exchange give the notice. */
+  readonly now?: Step;
+  /** The notice. */
+  readonly says: RegExp;
+  /** Its line in `wn status`, if that has other words. */
+  readonly listed?: RegExp;
+}
+
+function editOnBoth(path: string): Step {
+  return (ann, ben) => [ann, ben].forEach((each) => each.write(path, `by = ${each.name}\n`));
+}
+
+/** A row of the table without a trigger doesn't compile. */
+const TRIGGERS: Record<NoticeField, Trigger> = {
+  late: {
+    earlier: (ann) => ann.write('late.md', PARAGRAPH),
+    now: (_, ben) => ben.write('late.md', NOTE.replace('First.', 'First, edited.')),
+    says: /late\.md was saved without changes/,
+  },
+  staleSaves: {
+    earlier: (ann) => ann.write('stale.md', PARAGRAPH),
+    now: (_, ben) =>
+      ben.write('stale.md', `${NOTE}\nOne more. And another. A third. And the last of four.\n`),
+    says: /stale\.md was saved without changes of another device/,
+  },
+  refused: { now: (_, ben) => ben.write('id_rsa', KEY), says: /id_rsa: looks like/ },
+  ignored: { says: /draft\.txt: .*\.gitignore/ },
+  keptBack: {
+    earlier: (_, ben) => ben.write('kept.txt', 'mine\n'),
+    now: (ann) => ann.write('.gitignore', 'draft.txt\n'),
+    says: /kept\.txt: its ignore rule is gone/,
+  },
+  privacyChanges: {
+    now(_, ben) {
+      ben.write('private.conf', 'port = 81\n');
+      fs.chmodSync(join(ben.folder, 'private.conf'), 0o600);
+    },
+    says: /private\.conf has become private/,
+  },
+  secrets: {
+    earlier(_, ben) {
+      ben.write('id_ed25519', KEY);
+      return ben.ok('commit', 'id_ed25519', '--force', '-q');
+    },
+    says: /committed id_ed25519, which looks like/,
+  },
+  unwritten: {
+    now(ann, ben) {
+      ann.write('report.odt', 'two');
+      ben.write('.~lock.report.odt#', 'ben');
+      fs.utimesSync(join(ben.folder, '.~lock.report.odt#'), new Date(), new Date());
+    },
+    says: /report\.odt can’t be updated yet/,
+    listed: /report\.odt: received changes wait/,
+  },
+  unsynced: {
+    now: (ann) => ann.write('.wnignore', 'unsynced.conf\n'),
+    says: /unsynced\.conf no longer syncs/,
+  },
+  invalid: {
+    now: (_, ben) => ben.write('invalid.md', TASK.replace('todo', 'finished')),
+    says: /invalid\.md: .*finished/,
+  },
+  clashing: {
+    earlier: editOnBoth('clash.conf'),
+    says: /(same place of|new conflicts in).* clash\.conf/,
+    listed: /conflicts open/,
+  },
+  overridden: {
+    now(ann, ben) {
+      ann.write('deleted.conf', 'port = 81\n');
+      ben.remove('deleted.conf');
+    },
+    says: /deleted\.conf stays: ann changed it while you deleted it/,
+  },
+  takenOut: {
+    async earlier(ann) {
+      const eve = ann.world.machine('eve');
+      await ann.ok('clone', '.', eve.folder, '--as', 'eve', '--act', 'write');
+      eve.write('revoked.conf', 'port = 666\n');
+      await eve.ok('sync', '-m', 'port');
+    },
+    async now(ann) {
+      const first = (await ann.ok('log', 'revoked.conf')).items.at(-1);
+      await ann.ok('device', 'revoke', 'eve', '--since', first.commit);
+    },
+    says: /a revocation has taken work by eve out of your files: revoked\.conf/,
+  },
+  claimed: {
+    async now(ann, ben) {
+      await ann.ok('claim', 'claimed.md', '--for', '1h');
+      ben.write('claimed.md', `${TASK}More.\n`);
+    },
+    says: /you changed claimed\.md, which ann has claimed/,
+  },
+  conflicted: {
+    now: editOnBoth('conflict.conf'),
+    says: /new conflicts? in.* conflict\.conf/,
+    listed: /conflicts open/,
+  },
+  purged: {
+    now(ann, ben) {
+      ben.write('purged.conf', 'port = 82\n');
+      return ann.ok('purge', 'purged.conf', '--keep', '--yes');
+    },
+    says: /another device has purged/,
+  },
+  healed: {
+    now(_, ben) {
+      const blobs = fs.readdirSync(join(ben.folder, '.wn/blobs'), { recursive: true });
+      const files = blobs.map((name) => join(ben.folder, '.wn/blobs', String(name)));
+      const file = files.sort((a, b) => fs.statSync(b).size - fs.statSync(a).size)[0]!;
+      const bytes = fs.readFileSync(file);
+      bytes[bytes.length >> 1]! ^= 1;
+      fs.writeFileSync(file, bytes);
+      return ben.run('fsck');
+    },
+    says: /healed damage in this copy/,
+  },
+};
+
+/** Only a commit that names an ignored path has a notice of it. */
+const PATHS = ['.', 'draft.txt'];
+
+/** Commits and exchanges. Returns the text that the user got, and the results that a program got. */
+type Way = (ben: SimMachine) => Promise<Given>;
+
+interface Given {
+  readonly text: string;
+  readonly results?: readonly object[];
+}
+
+async function commands(ben: SimMachine, ...lines: readonly (readonly string[])[]): Promise<Given> {
+  let text = '';
+  const results = [];
+  for (const argv of lines) {
+    const command = ben.start(...argv);
+    await command.wait();
+    text += command.output;
+    if (argv.includes('--json')) results.push(JSON.parse(command.stdout).result);
+  }
+  return { text, results };
+}
+
+async function forAWhile(ben: SimMachine, ...argv: readonly string[]): Promise<Given> {
+  const command = ben.start(...argv);
+  await ben.world.advance(5_000);
+  await command.stop();
+  return { text: command.output };
+}
+
+const WAYS = {
+  commit: (ben) => commands(ben, ['commit', ...PATHS], ['sync']),
+  'sync -m': (ben) => commands(ben, ['sync', '-m', 'work']),
+  '--json': (ben) => commands(ben, ['commit', ...PATHS, '--json'], ['sync', '--json']),
+  'the library': async (ben) => {
+    const { answer, warnings } = await ben.inLibrary(async (workspace) => [
+      await workspace.commit({ paths: PATHS }),
+      await workspace.sync(),
+    ]);
+    return { text: warnings.join('\n'), results: answer };
+  },
+  '-q': (ben) => commands(ben, ['sync', '-q', '-m', 'work']),
+  'a schedule': (ben) => commands(ben, ['schedule', 'run', '--commit', '--quiet']),
+  '--follow': (ben) => forAWhile(ben, 'sync', '--follow', '--commit'),
+  'wn up': (ben) => forAWhile(ben, 'up', '--foreground', '--listen', '127.0.0.1:5001'),
+} satisfies Record<string, Way>;
+
+async function startPair(world: SimWorld) {
+  const [ann, ben] = [world.machine('ann'), world.machine('ben')];
+  for (const [path, content] of Object.entries(FILES)) ann.write(path, content);
+  await ann.ok('init', '--no-recovery-key');
+  await ann.ok('commit', '-m', 'import');
+  const { address } = await ann.serve('serve', '--listen', 'ann:5000');
+  await ann.ok('invite', '--act', 'write', '--via', address, '--out', join(world.root, 'ticket'));
+  await ben.ok('join', join(world.root, 'ticket'), '.');
+  ben.write('draft.txt', 'draft\n');
+  return [ann, ben] as const;
+}
+
+/** Provokes the notices, and returns what the way, `wn status` and the next sync have said. */
+async function provoke(world: SimWorld, way: Way, triggers: readonly Trigger[]) {
+  const [ann, ben] = await startPair(world);
+  for (const step of ['earlier', 'now'] as const) {
+    for (const trigger of triggers) await trigger[step]?.(ann, ben);
+    await ann.ok('commit');
+    if (step === 'earlier') await ben.run('pull', '-q');
+  }
+  const given = await way(ben);
+  const status = await ben.text('status', ...PATHS);
+  const { text: next } = await commands(ben, ['sync']);
+  return { ...given, status, next, lastStatus: await ben.text('status') };
+}
+
+/** These get a world of their own, so that the other notices come with exit code 0. */
+const APART = ['refused', 'unwritten', 'purged', 'healed'];
+const GROUPS = [false, true].map((isApart) =>
+  Object.entries(TRIGGERS).filter(([field]) => APART.includes(field) === isApart),
+);
+
+for (const [name, way] of Object.entries<Way>(WAYS))
+  for (const group of GROUPS) {
+    describe(`with ${name}, the notice`, () => {
+      let seen: Awaited<ReturnType<typeof provoke>>;
+      before(async function () {
+        needs(this, 'file modes');
+        seen = await inWorld((world) =>
+          provoke(
+            world,
+            way,
+            group.map(([, trigger]) => trigger),
+          ),
+        );
+      });
+
+      for (const [field, { says, listed = says }] of group) {
+        it(`${field} is given, or listed by the next wn status`, () => {
+          const { text, results = [], status, next } = seen;
+          const { quiet, record } = NOTICES[field as NoticeField];
+          const isGiven = says.test(text) || results.some((result) => hasNotice(result, field));
+          assert.ok(isGiven || listed.test(status), `it said:\n${text}\nand status:\n${status}`);
+          if (name === 'commit' || (name === 'sync -m' && field !== 'ignored'))
+            assert.match(text, says);
+          if (name === '-q' && field !== 'clashing')
+            assert.equal(isGiven, quiet !== undefined, text);
+          const isLogged = name === 'wn up' || (name === '--follow' && field === 'keptBack');
+          // The log of a background process may be unread, so a command may repeat its lines.
+          if (record !== undefined && !(isGiven && isLogged))
+            assert.equal(says.test(next), !isGiven, `it said:\n${text}\nand then:\n${next}`);
+        });
+      }
+
+      it('leaves wn status once it was told', () =>
+        assert.doesNotMatch(seen.lastStatus, /to clear this notice|has become private/));
+
+      if (name === '-q')
+        it('comes without counts', () =>
+          assert.doesNotMatch(seen.text, /\d+ (sent|files? written)/));
+    });
+  }
+
+describe('a notice', () => {
+  it('stays untold if its line can’t be written, or only one value is printed', async () => {
+    const { desk, dispose } = await workspaceOfOne({ 'unsynced.conf': 'port = 80\n' });
+    try {
+      desk.write('.wnignore', 'unsynced.conf\n');
+      const full = memorySink({ write: () => Promise.reject(new WnError('disk_full', 'full')) });
+      for (const stdout of [full, memorySink({ isClosed: true })]) {
+        const context = desk.context({ stdout });
+        const { command } = await prepareCommand(['commit'], context);
+        const ending = await command.run();
+        await closeRepositorySession(context);
+        await printCommandOutcome(context, ending, () => command.text(ending)).catch(String);
+      }
+      await desk.ok('commit', '--get', 'ops');
+      for (const command of ['status', 'status', 'commit'])
+        assert.match(await desk.text(command), TRIGGERS.unsynced.says);
+      assert.doesNotMatch(await desk.text('status'), TRIGGERS.unsynced.says);
+    } finally {
+      dispose();
+    }
+  });
+});
+
+function hasNotice(result: object, field: string): boolean {
+  return Object.entries(result).some(([name, value]) => name === field && value.length !== 0);
+}
