@@ -10,9 +10,9 @@ import {
   tagListing,
   type TagListing,
 } from '../app/history/tagStates.js';
-import { rivalsText, shortStateId, type TagResult } from '../app/results/tag.js';
+import { rivalsAdvice, shortStateId, type TagResult } from '../app/results/tag.js';
 import { requireRightToTag } from '../app/runner/identity.js';
-import { hasCode, withHint } from '../core/errors.js';
+import { hasCode, withHint, adviceText } from '../core/errors.js';
 import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
 import { strongCommitFlags } from '../cli/options/groupFlags.js';
 import { revisionArgument } from '../cli/options/revisionArgument.js';
@@ -169,7 +169,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
       tags.map((tag) => [tag.name, tag]),
       out,
     );
-    for (const text of tags.flatMap((tag) => rivalsText(tag) ?? [])) out.line`${text}`;
+    for (const text of tags.flatMap(rivalsAdvice).map(adviceText)) out.line`${text}`;
   }
 }
 

@@ -123,10 +123,19 @@ export function withHint(error: WnError, hint: string): WnError {
   return new WnError(error.code, error.message, { hint, details: error.details, cause: error });
 }
 
-/** For a failure after a step that stays. `done` takes the place of “nothing was changed”. */
+/**
+ * A hint begins with what the failed command has left safe. Returns the rest, for a caller to whom
+ * that part doesn't apply. Undefined if the hint names no next step.
+ */
+export function nextStepOf({ hint }: { readonly hint?: string | undefined }): string | undefined {
+  return (
+    hint?.replace(/^(nothing (was|is) \w+|wn keeps what has arrived)([;,] |$)/, '') || undefined
+  );
+}
+
+/** For a failure after a step that stays. `done` says what is safe now. */
 export function afterPartialChange(error: WnError, done: string): WnError {
-  const next = error.hint?.replace(/^nothing was changed[;,]? ?/, '');
-  return withHint(error, next ? `${done}; ${next}` : done);
+  return withHint(error, messageAndHint({ message: done, hint: nextStepOf(error) }));
 }
 
 /** Returns the reason if the error concerns a single path. Throws any other error again. */

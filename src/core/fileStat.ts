@@ -18,7 +18,10 @@ export function isFileUnchanged(was: FileStat | null, is: FileStat | null): bool
 
 /** The start of each reason that ends when another program is done with the file. */
 export const IN_USE = 'it is in use';
-export const OPEN_FOR_WRITING = `${IN_USE}: a program has it open for writing; close it, or end that program`;
+export const OPEN_FOR_WRITING = {
+  message: `${IN_USE}: a program has it open for writing`,
+  repair: 'close it, or end that program',
+};
 
 export function isInUse({ why }: { readonly why: string }): boolean {
   return why.startsWith(IN_USE);

@@ -1,4 +1,5 @@
 /** The port for other disks that are mounted inside the working directory. */
+import type { Advice } from './errors.js';
 
 export interface Mount {
   /** A folder, or a single file, as containers mount them. */
@@ -15,9 +16,9 @@ export interface MountGuard {
    */
   check(path: string, mayHaveLeft: boolean): void;
   /** The outermost paths whose disks were away at the last look, each with the reason. */
-  readonly held: ReadonlyMap<string, string>;
+  readonly held: ReadonlyMap<string, Advice>;
   /** Asks the system again, and returns `held`. */
-  look(): ReadonlyMap<string, string>;
+  look(): ReadonlyMap<string, Advice>;
   /** Changes when a disk comes to a tracked mount point or leaves it. Empty if there is none. */
   signature(): string;
 }

@@ -3,6 +3,7 @@
  * `test/sim` implements them in memory with virtual time and faults. The conformance tests in
  * `test/conform` run against both.
  */
+import type { Advice } from './errors.js';
 import type { MountPoints } from './mounts.js';
 
 /** The variables of a process. */
@@ -341,11 +342,11 @@ export interface WorkDir {
    * Why a database or an office document must not be replaced now; null if it may. Writes, renames
    * and a `remove` with `over` check this themselves, and fail for that path.
    */
-  whyInUse(path: Path): string | null;
+  whyInUse(path: Path): Advice | null;
   /** The files that a program has open for writing. A call may take milliseconds, so ask for many. */
   openForWriting(paths: readonly Path[]): ReadonlySet<Path>;
   /** Why a copy of this database would lack rows, or have half a transaction. Null for other files. */
-  whyInconsistent(path: Path): string | null;
+  whyInconsistent(path: Path): Advice | null;
   /**
    * Starts checking many files, in threads if there are enough. Returns null if that wouldn't save time. It doesn't
    * check the folders on the way: use a result only after `stat` or `list` confirmed the file's

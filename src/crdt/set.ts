@@ -12,11 +12,10 @@
  */
 import { compareStrings } from '../core/collections.js';
 import { asArray, encodeCanonical, type Canonical } from '../core/encoding/canonical.js';
-import { WnError } from '../core/errors.js';
 import { type Stamp } from '../core/model/hlc.js';
 import { OP_GROUP_BYTES_TARGET, SET_ELEMENTS_MAX } from '../core/limits.js';
 import type { FieldType } from './types.js';
-import { asValue, checkFieldValueSize, valueKey, type Value } from './value.js';
+import { asValue, checkFieldValueSize, valueKey, type Value, fieldTooLarge } from './value.js';
 import {
   covers,
   decodeStampRefs,
@@ -120,11 +119,8 @@ export const set: FieldType<SetState, SetArg, readonly Value[]> = {
     checkCount(state, arg);
     const { byteLength } = encodeCanonical(set.encode(arg, ''));
     if (byteLength > OP_GROUP_BYTES_TARGET) {
-      throw new WnError(
-        'too_large',
-        `one change of a set takes ${byteLength} bytes, over ${OP_GROUP_BYTES_TARGET}; nothing was written`,
-        { hint: 'add or remove fewer elements at once' },
-      );
+      const why = `one change of a set takes ${byteLength} bytes, over ${OP_GROUP_BYTES_TARGET}`;
+      throw fieldTooLarge(why, 'add or remove fewer elements at once');
     }
   },
 
@@ -196,10 +192,7 @@ function checkCount(state: SetState, { adds, removes }: SetArg): void {
   for (const { value } of removes) keys.delete(valueKey(value));
   for (const value of adds) keys.add(valueKey(value));
   if (keys.size > SET_ELEMENTS_MAX) {
-    throw new WnError(
-      'too_large',
-      `a set of ${keys.size} elements, over ${SET_ELEMENTS_MAX}; nothing was written`,
-      { hint: 'remove elements first, or keep them in a file of their own' },
-    );
+    const why = `a set of ${keys.size} elements, over ${SET_ELEMENTS_MAX}`;
+    throw fieldTooLarge(why, 'remove elements first, or keep them in a file of their own');
   }
 }

@@ -40,10 +40,11 @@ export function checkFieldValueSize(value: Value): void {
   if (isShort(value)) return;
   const { byteLength } = encodeCanonical(asValue(value));
   if (byteLength > REGISTER_BYTES_MAX) {
-    throw new WnError(
-      'too_large',
-      `a field value of ${byteLength} bytes, over ${REGISTER_BYTES_MAX}; nothing was written`,
-      { hint: 'write long content into the body of a file' },
-    );
+    const why = `a field value of ${byteLength} bytes, over ${REGISTER_BYTES_MAX}`;
+    throw fieldTooLarge(why, 'write long content into the body of a file');
   }
+}
+
+export function fieldTooLarge(why: string, hint: string): WnError {
+  return new WnError('too_large', `${why}; nothing was written`, { hint, ofPath: why });
 }

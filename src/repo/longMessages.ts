@@ -3,9 +3,9 @@
  * refuse such a commit, and with it the rest of its log. Only the author's device reads it, so the
  * repair can repeat that part of the log under another name, as for a fork.
  */
-import { orNull, WnError } from '../core/errors.js';
+import { orNull, WnError, type Advice } from '../core/errors.js';
 import { COMMIT_MESSAGE_BYTES_MAX } from '../core/limits.js';
-import { hasLongMessage } from '../core/model/commit.js';
+import { hasLongMessage, LONG_MESSAGE_NOTE } from '../core/model/commit.js';
 import type { CommitRef, History } from './history/history.js';
 import type { LogRecord } from './index/records.js';
 import { moveBranch } from './moveBranch.js';
@@ -37,6 +37,15 @@ function firstInLog(history: History, record: LogRecord): CommitRef | null {
       return { log, seq };
   }
   return null;
+}
+
+/** For `wn status`, which has no time to search. Each copy of an earlier version is indexed again. */
+export function longMessageAdvice(replica: Replica): Required<Advice> | null {
+  const isFound =
+    replica.note(LONG_MESSAGE_NOTE).get() && commitsWithLongMessages(replica).length > 0;
+  return isFound
+    ? { message: `a commit of this device ${LONG_MESSAGE_TEXT}`, repair: LONG_MESSAGE_REMEDY }
+    : null;
 }
 
 /** For a backup, which no other device could restore whole. Throws `damage`. */

@@ -5,7 +5,7 @@
 import { lowerBound } from '../core/collections.js';
 import { isDamagedDataError, orNull } from '../core/errors.js';
 import { decodePayload } from '../core/model/frame.js';
-import type { Commit } from '../core/model/commit.js';
+import { type Commit, hasLongMessage, LONG_MESSAGE_NOTE } from '../core/model/commit.js';
 import { logId } from '../core/model/ids.js';
 import { indexFormerTexts } from './index/formerTexts.js';
 import type { CommitWithDiskPosition } from './history/history.js';
@@ -167,6 +167,7 @@ async function* readLog(replica: Replica, log: LogKey): AsyncGenerator<CommitWit
     const commit = orNull(() => {
       const decoded = decodePayload(item.payload, place);
       replica.check(decoded);
+      if (hasLongMessage(decoded)) replica.note(LONG_MESSAGE_NOTE).set(Uint8Array.of(1));
       return decoded;
     });
     if (commit === null) {

@@ -30,6 +30,7 @@ describe('a copy that 0.4.0 has broken with a long message', () => {
  const [desk, lap] = [world.machine('desk'), world.machine('lap')];
  unpack(world.root, copy);
       desk.write('plan.md', `${desk.read('plan.md')}uncommitted\n`);
+      if (copy === 'whole') assert.match(await desk.text('status'), /message of over.*wn fsck --repair/);
       const found = await desk.run('fsck');
       assert.equal(found.exit, 16);
       assert.match(found.text, /run: wn fsck --repair/);
@@ -38,6 +39,7 @@ describe('a copy that 0.4.0 has broken with a long message', () => {
 
       assert.equal((await desk.ok('fsck', '--repair')).shortenedMessages, true);
       assert.deepEqual((await desk.ok('status')).changes, [{ path: 'plan.md', change: 'modified' }]);
+      assert.doesNotMatch(await desk.text('status'), /message of over/);
       await desk.ok('sync');
       await lap.ok('sync');
       assert.equal(lap.read('plan.md'), 'start\nrelease\nlater\n');

@@ -277,6 +277,30 @@ for (const [name, way] of Object.entries<Way>(WAYS))
   }
 
 describe('a notice', () => {
+  it('has commands that work in the current folder', () =>
+    inWorld(async (world) => {
+      const ann = world.machine('ann');
+      ann.write('ops/site.conf', 'port = 80\n');
+      await ann.ok('init', '--no-recovery-key');
+      await ann.ok('commit');
+      ann.write('ops/id_rsa', KEY);
+      const { text } = await ann.run('-C', 'ops', 'commit');
+      const [, hint = ''] = /left out ops\/id_rsa: .*; wn (.* --force)/.exec(text) ?? [];
+      assert.match(await ann.text('-C', 'ops', ...hint.split(' ')), /committed ops\/id_rsa/);
+    }));
+
+  it('of another quiet command that commits is listed, too', () =>
+    inWorld(async (world) => {
+      const [ann, ben] = await startPair(world);
+      await ann.ok('claim', 'claimed.md', '--for', '1h');
+      await ben.ok('pull');
+      assert.equal(await ben.text('set', '-q', 'claimed.md', 'status=done'), '');
+      assert.match(await ben.text('status'), TRIGGERS.claimed.says);
+      await ann.ok('release', 'claimed.md');
+      await ben.ok('pull', '-q');
+      assert.doesNotMatch(await ben.text('status'), TRIGGERS.claimed.says);
+    }));
+
   it('stays untold if its line can’t be written, or only one value is printed', async () => {
     const { desk, dispose } = await workspaceOfOne({ 'unsynced.conf': 'port = 80\n' });
     try {

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createReadStream, createWriteStream, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { WnError } from '../../core/errors.js';
+import { WnError, adviceText } from '../../core/errors.js';
 import { retryWhileHeld } from '../../node/disk/heldFiles.js';
 import { fsyncFolderSync } from '../../node/disk/durable.js';
 import { toFileError } from '../../node/disk/faults.js';
@@ -141,7 +141,7 @@ export async function importBundleFile(context: Context, name: string): Promise<
     const quarantined = quarantineCountIfGrown(replica, voided);
     const early = [
       ...(pending > 0 ? futureCommitWarnings(replica, commitsWaitingForTime(replica).early) : []),
-      ...entryWaitWarnings(replica),
+      ...entryWaitWarnings(replica).map(adviceText),
     ];
     return {
       ...{ commits, added, pending, blobs, applied: written + removed, conflicts },

@@ -1,7 +1,7 @@
 /** The steps of `wn join` that only a member's invitation needs. */
 import { isInvitation, type Ticket } from '../../caps/ticket.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, hasReason, nextStepOf } from '../../core/errors.js';
 import {
   readJoinCredentials,
   removeJoinCredentials,
@@ -80,11 +80,8 @@ function inWordsOfInvitation(error: unknown): unknown {
   }
   if (!['no_quorum', 'unknown_outcome'].includes(error.code)) return error;
   // Waiting doesn't help if the place of the invitation can't decide.
-  const step = [error, error.cause]
-    .map((one) =>
-      one instanceof WnError ? one.hint?.replace(/^nothing was changed; /, '') : undefined,
-    )
-    .find((hint) => hint?.includes('wn anchors add'));
+  const lasting = [error, error.cause].find((one) => hasReason(one, 'no_decider'));
+  const step = lasting instanceof WnError ? nextStepOf(lasting) : undefined;
   const next =
     step === undefined
       ? 'run the same wn join again when the group can decide'

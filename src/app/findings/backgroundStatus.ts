@@ -82,11 +82,8 @@ export async function backgroundStatus(repository: Repository): Promise<Backgrou
     up: state === null ? 'off' : state.running ? 'running' : 'stopped',
     devices:
       peers.length === 0 ? [] : await withRemotes(repository, deviceStatuses(replica, peers)),
-    problems: problems.map(({ kind, subject, message, hint, sinceMs }) => ({
-      kind,
-      subject,
-      message,
-      ...(hint && { hint }),
+    problems: problems.map(({ sinceMs, ...problem }) => ({
+      ...problem,
       since: showWallTime(sinceMs),
     })),
     typedOver: (await readTypedOverConflicts(replica.ports.storage)).length,

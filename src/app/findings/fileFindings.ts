@@ -1,26 +1,25 @@
 /** Compares the folder with the workspace: what a commit would leave out, and what isn't written yet. */
+import { nextStepOf } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
 import { ITEMS_PER_STEP } from '../../core/progress.js';
 import { changesNeedingStrong } from '../../tree/commit/boundFiles.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
-import { isBelowAnyFolder, matchesPathFilter, type SkippedPath } from '../../tree/paths/names.js';
+import {
+  isBelowAnyFolder,
+  matchesPathFilter,
+  type SkippedPath,
+  adviceOfSkipped,
+} from '../../tree/paths/names.js';
 import { heldPointOf } from '../../tree/scan/heldDisks.js';
 import { CONFIRM_MASS_CHANGE } from '../../tree/scan/massChange.js';
 import type { WorkDirStatus } from '../../tree/scan/uncommitted.js';
 import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
 import { lacksChunks, pathsInUse, unwrittenPaths } from '../../tree/write/upToDate.js';
-import { unwrittenText } from '../results/committed.js';
 import { countWithNoun } from '../results/counted.js';
 import { blockedByIgnored, type BlockedPath } from '../trouble/blockedPaths.js';
-import { readFailedCommit, readHeldBackCommit } from '../workspace/heldBack.js';
+import { readFailedCommit, readHeldBackCommit, type FailedCommit } from '../workspace/heldBack.js';
 import type { Repository } from '../workspace/repository.js';
-import {
-  finding,
-  findingFromText,
-  repairOf,
-  type CopyFinding,
-  type FindingKind,
-} from './finding.js';
+import { finding, findingOfAdvice, type CopyFinding, type FindingKind } from './finding.js';
 
 export interface FilesStatus extends Omit<WorkDirStatus, 'files' | 'bytes'> {
   readonly clean: boolean;
@@ -94,13 +93,19 @@ export function fileFindings(
   return [
     ...(changes.length > 0 ? changeFindings(files, work.followed.name === null) : []),
     ...(failure === null ? [] : [failedCommitFinding(failure)]),
-    ...(hasRight ? denied : []).map(({ path, why }) =>
-      findingFromText('denied', `${path} can’t be committed: ${why}`, 'wn request', path),
+    ...(hasRight ? denied : []).map((each) =>
+      pathFinding('denied', each, 'wn request', ' can’t be committed: '),
     ),
     ...refused.map((each) => pathFinding('left_out', each, LEFT_OUT_REPAIR)),
     ...(files.keptBack ?? []).map((each) => pathFinding('kept_back', each, LEFT_OUT_REPAIR)),
     ...needStrong.map((each) => pathFinding('needs_strong', each, 'wn commit --strong')),
-    ...ambiguous.map((path) => pathFinding('ambiguous_move', { path, why: AMBIGUOUS }, 'wn mv')),
+    ...ambiguous.map((path) =>
+      finding('ambiguous_move', {
+        subject: path,
+        message: `${path}: ${AMBIGUOUS}`,
+        repair: 'wn mv moves a file for certain',
+      }),
+    ),
     ...invalid.filter(({ path }) => !leftOut.has(path)).map(invalidFinding),
     ...skippedPatterns.map(({ folder, first, count }) => {
       const which = count === 1 ? first : `${first} and ${count - 1} more`;
@@ -113,11 +118,17 @@ export function fileFindings(
 }
 
 const LEFT_OUT_REPAIR = 'remove that cause and run wn commit, or name the path in .wnignore';
-const AMBIGUOUS =
-  'could be any of several moved files, so wn takes it as new; wn mv moves a file for certain';
+const AMBIGUOUS = 'could be any of several moved files, so wn takes it as new';
 
-function pathFinding(kind: FindingKind, { path, why }: SkippedPath, repair: string): CopyFinding {
-  return findingFromText(kind, `${path}: ${why}`, repair, path);
+function pathFinding(
+  kind: FindingKind,
+  skipped: SkippedPath,
+  repair: string,
+  link = ': ',
+): CopyFinding {
+  const advice = adviceOfSkipped(skipped);
+  const message = skipped.path + link + advice.message;
+  return findingOfAdvice(kind, { ...advice, message }, repair, skipped.path);
 }
 
 export function invalidFinding({ path, code, why }: FileWithInvalidFields): CopyFinding {
@@ -125,10 +136,9 @@ export function invalidFinding({ path, code, why }: FileWithInvalidFields): Copy
   return pathFinding('invalid', { path, why: `${code}: ${why}` }, repair);
 }
 
-function failedCommitFinding(failure: string): CopyFinding {
-  const found = findingFromText('commit_failed', failure, '');
-  const message = `the last automatic commit failed: ${found.message}`;
-  const repair = repairOf({ hint: found.repair }, 'to try it by hand: wn commit');
+function failedCommitFinding(failure: FailedCommit): CopyFinding {
+  const message = `the last automatic commit failed: ${failure.message}`;
+  const repair = nextStepOf(failure) ?? 'to try it by hand: wn commit';
   return finding('commit_failed', { message, repair });
 }
 
@@ -148,9 +158,9 @@ function changeFindings(
   return [uncommitted, finding('held_back', { message, repair })];
 }
 
-function inUseFinding({ path, why }: SkippedPath): CopyFinding {
-  const waits = { path, why: `received changes wait, because ${why}` };
-  const found = pathFinding('in_use', waits, 'close the file in that program');
+function inUseFinding(skipped: SkippedPath): CopyFinding {
+  const link = ': received changes wait, because ';
+  const found = pathFinding('in_use', skipped, 'close the file in that program', link);
   return { ...found, repair: `${found.repair}, then run: wn sync` };
 }
 
@@ -175,7 +185,7 @@ function unwrittenFindings(
   const unwritten = (path: string): CopyFinding => {
     const reason = reasons.get(path);
     if (reason !== undefined)
-      return findingFromText('unwritten', unwrittenText(reason), 'wn conflicts', path);
+      return pathFinding('unwritten', reason, 'wn conflicts', ' can’t be updated yet: ');
     if (lacking.has(path)) {
       const message = `${path}: its newest content is not here yet`;
       const repair = 'run wn sync with a copy that has it';

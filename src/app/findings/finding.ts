@@ -1,4 +1,5 @@
 /** A finding: one thing that keeps work from being committed, sent, accepted or written. */
+import { type Advice, adviceText, nextStepOf } from '../../core/errors.js';
 
 /** The checks of `wn doctor` that a finding can appear under. */
 export type FindingCheck =
@@ -122,26 +123,17 @@ export function finding(kind: FindingKind, wording: Wording): CopyFinding {
   return { kind, ...KINDS[kind], subject, message, repair, line };
 }
 
-/**
- * A finding from a text of the form `what is wrong; what to do`. `otherwise` is the repair if the
- * text names none.
- */
-export function findingFromText(
+/** `otherwise` is the repair if the advice names none. */
+export function findingOfAdvice(
   kind: FindingKind,
-  text: string,
-  otherwise: string,
+  advice: Advice,
+  otherwise = '',
   subject = '',
 ): CopyFinding {
-  // A path may contain a semicolon.
-  const at = text.indexOf('; ', subject === '' ? 0 : text.indexOf(subject) + subject.length);
-  const [message, repair] = at < 0 ? [text, otherwise] : [text.slice(0, at), text.slice(at + 2)];
-  return finding(kind, { subject, message, repair, line: text });
+  const { message, repair = otherwise } = advice;
+  return finding(kind, { subject, message, repair, line: adviceText(advice) });
 }
 
-/** An error's hint without its first part, which says what the failed command has left safe. */
-export function repairOf(
-  { hint }: { readonly hint?: string | undefined },
-  otherwise: string,
-): string {
-  return hint?.replace(/^(nothing (was|is) \w+|wn keeps what has arrived)(; |$)/, '') || otherwise;
+export function repairOf(error: { readonly hint?: string | undefined }, otherwise: string): string {
+  return nextStepOf(error) ?? otherwise;
 }

@@ -2,6 +2,8 @@
  * What a copy's logs show: rights that end, commits that don't count, and requests without an
  * answer. Needs no files, so an anchor has these findings, too.
  */
+import { longMessageAdvice } from '../../repo/upkeep/api.js';
+import { adviceText } from '../../core/errors.js';
 import { listLostEntries, type LostEntriesFile } from '../../consensus/ledger/succession.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import { hlcMs, showTime, showWallTime } from '../../core/model/hlc.js';
@@ -17,15 +19,15 @@ import { countWithNoun } from '../results/counted.js';
 import { damageOfCopy, damageOfStorages } from '../results/damage.js';
 import {
   countRecentQuarantine,
-  quarantineText,
+  quarantineAdvice,
   takenOutResult,
   takenOutTexts,
 } from '../results/quarantined.js';
-import { incompleteCommitIds, incompleteCommitsText } from '../results/refusedCommits.js';
-import { rivalsText, tagResult } from '../results/tag.js';
+import { incompleteCommitIds, incompleteCommitsAdvice } from '../results/refusedCommits.js';
+import { rivalsAdvice, tagResult } from '../results/tag.js';
 import { FORKED_REPAIR, FORKED_TEXT, isForked } from '../workspace/ledgerForks.js';
 import { lastEnd } from '../results/grantEnd.js';
-import { finding, findingFromText, type CopyFinding } from './finding.js';
+import { finding, findingOfAdvice, type CopyFinding } from './finding.js';
 import { voidFindings } from './voidFindings.js';
 import { howMemberGetsRight } from '../../repo/rights/api.js';
 
@@ -84,7 +86,7 @@ function waitingIn(replica: Replica): Pick<HistoryStatus, 'pending' | 'held' | '
   if (pending === 0) return { pending, held };
   const early = commitWaits(replica)
     .filter(({ kind, isUnexplained }) => kind !== 'needs_newer_wn' && isUnexplained !== true)
-    .map(({ text }) => text);
+    .map(adviceText);
   const { remade } = commitsWaitingForTime(replica);
   return { pending: pending - remade, held, ...(early.length > 0 && { early }) };
 }
@@ -105,12 +107,14 @@ export function historyFindings(
     const repair = 'wn sync heals what it can; for details: wn fsck';
     found.push(finding('damaged', { message: 'wn has found damaged data in this copy', repair }));
   }
+  const longMessage = longMessageAdvice(replica);
+  if (longMessage !== null) found.push(finding('damaged', longMessage));
   if (group === null) {
     const message = 'the history of the workspace hasn’t arrived yet';
     found.push(finding('no_history', { message, repair: 'to fetch it: wn sync' }));
   }
-  const lacking = incompleteCommitsText(incompleteCommits);
-  if (lacking !== null) found.push(findingFromText('incomplete_commits', lacking, 'wn sync'));
+  for (const lacking of incompleteCommitsAdvice(incompleteCommits))
+    found.push(findingOfAdvice('incomplete_commits', lacking));
 
   for (const subject of group?.rightless ?? []) {
     const message = `${subject} is still a voter on strong commits, though its right has ended`;
@@ -129,10 +133,9 @@ export function historyFindings(
     found.push(finding('unsettled', { message, repair, line }));
   }
   found.push(...quarantineFindings(replica));
-  for (const tag of contestedTags(replica)) {
-    const text = rivalsText(tagResult(replica, tag)) ?? '';
-    found.push(findingFromText('contested_tag', text, 'wn tag', tag.name));
-  }
+  for (const tag of contestedTags(replica))
+    for (const rivals of rivalsAdvice(tagResult(replica, tag)))
+      found.push(findingOfAdvice('contested_tag', rivals, '', tag.name));
   return found;
 }
 
@@ -155,11 +158,10 @@ function quarantineFindings(replica: Replica): readonly CopyFinding[] {
   const takenOut = recentlyTakenOut(replica);
   const count = takenOut === null ? countRecentQuarantine(replica) : 0;
   if (takenOut === null && count === 0) return [];
-  if (takenOut === null)
-    return [findingFromText('quarantined', quarantineText(count), 'wn quarantine list')];
-  return takenOutTexts(takenOutResult(replica, takenOut)).map(({ message, repair = '' }) =>
-    finding('quarantined', { message, repair }),
-  );
+  const all = takenOut
+    ? takenOutTexts(takenOutResult(replica, takenOut))
+    : [quarantineAdvice(count)];
+  return all.map((advice) => findingOfAdvice('quarantined', advice));
 }
 
 function rightFindings(
@@ -188,8 +190,14 @@ function rightFindings(
   return [finding('right_ends', { subject, message, repair })];
 }
 
-function waitFinding({ kind, text, author, isUnexplained, isAbandoned }: CommitWait): CopyFinding {
-  const found = findingFromText(kind, text, 'wn sync');
+function waitFinding({
+  kind,
+  author,
+  isUnexplained,
+  isAbandoned,
+  ...advice
+}: CommitWait): CopyFinding {
+  const found = findingOfAdvice(kind, advice, 'wn sync');
   const byAuthor = author && {
     subject: author.name,
     message: `${author.name} made ${countWithNoun(author.commits, 'commit')} with a time that is still in the future here`,

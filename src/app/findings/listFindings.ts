@@ -14,7 +14,6 @@ import type { LiveProblem } from '../live/problems.js';
 import { readTroubleElsewhere, type TroubleElsewhere } from '../remotes/fileTrouble.js';
 import { remoteStatuses, type RemoteStatus } from '../remotes/remotes.js';
 import { countWithNoun } from '../results/counted.js';
-import { REFUSED } from '../workspace/checkHook.js';
 import type { Repository } from '../workspace/repository.js';
 import { backgroundFindings, problemFinding } from './backgroundFindings.js';
 import { backgroundStatus, type BackgroundStatus } from './backgroundStatus.js';
@@ -116,8 +115,8 @@ export function findingsIn(
 }
 
 /** The hook has its own record of that, which is also right once the user has committed. */
-function isRefusalOfCheck({ kind, message }: Pick<LiveProblem, 'kind' | 'message'>): boolean {
-  return kind === 'commit' && message.startsWith(REFUSED);
+function isRefusalOfCheck({ isByCheck }: Pick<LiveProblem, 'isByCheck'>): boolean {
+  return isByCheck === true;
 }
 
 /** Lasts only while no command has said it, as after a commit of `wn up`. */

@@ -1,6 +1,7 @@
 /** The table of notices: for each JSON field its sentence, who gets it, and where it waits until then. */
+import type { SkippedPath } from '../../tree/paths/names.js';
 import type { Advice } from '../../core/errors.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { pathAsShellArgument, withPathArgument } from '../../core/text/shellQuote.js';
 import { claimedByOthers } from '../../tree/commit/claimedFiles.js';
 import {
   markPrivacyChangesTold,
@@ -36,7 +37,8 @@ interface NoticeSentence extends Advice {
 }
 
 interface NoticeRecord<Value> {
-  untold(repository: Repository): Value | undefined | Promise<Value | undefined>;
+  /** `mayWrite` lets it forget what has ended, so that the same cause is news again later. */
+  untold(repository: Repository, mayWrite: boolean): Value | undefined | Promise<Value | undefined>;
   markTold(repository: Repository, told: Value): Promise<void>;
   /** Only for a notice that nothing records at its source. */
   keep?(repository: Repository, value: Value): Promise<void>;
@@ -76,10 +78,12 @@ function shared<Item extends StoredItem>(
   stillTrue: (repository: Repository) => (path: string) => boolean,
 ): NoticeRecord<readonly Item[]> {
   return {
-    untold(repository) {
+    async untold(repository, mayWrite) {
       const stored = readUntold(repository.replica, field) as readonly Item[];
       const isTrue = stored.length > 0 && stillTrue(repository);
-      return isTrue ? stored.filter((item) => isTrue(pathOfItem(item))) : [];
+      const untold = isTrue ? stored.filter((item) => isTrue(pathOfItem(item))) : [];
+      if (mayWrite) await storeUntold(repository.replica, field, untold, stored);
+      return untold;
     },
     keep: ({ replica }, items) => storeUntold(replica, field, items),
     markTold: ({ replica }, told) => storeUntold(replica, field, [], told),
@@ -88,9 +92,13 @@ function shared<Item extends StoredItem>(
 
 const WHY = '[{path, why}]';
 const CONFLICTS_NAMED_MAX = 10;
-const withReason = each<{ path: string; why: string }>(({ path, why }) => ({
-  message: `${path}: ${why}`,
+const withReason = each<SkippedPath>((skipped, here) => ({
+  message: `${skipped.path}: ${whyFromHere(skipped, here)}`,
 }));
+
+function whyFromHere({ path, why }: SkippedPath, here: PathFromHere): string {
+  return here(path) === path ? why : withPathArgument(why, path, pathAsShellArgument(here(path)));
+}
 
 /** In the order of the output. */
 export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<Notices>[Field]> } = {
@@ -149,8 +157,8 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
   },
   unwritten: {
     shape: WHY,
-    sentences: each((skipped) => ({
-      message: unwrittenText(skipped),
+    sentences: each((skipped, here) => ({
+      message: unwrittenText({ ...skipped, why: whyFromHere(skipped, here) }),
       repair: 'each commit or pull tries again',
     })),
     quiet: 'failure',

@@ -30,10 +30,16 @@ export function noticeTexts(result: Notices, test: RowTest): readonly string[] {
 }
 
 /** The notices that no command has written yet. A damaged record only costs its own notices. */
-export async function untoldNotices(repository: Repository, test: RowTest): Promise<Notices> {
+export async function untoldNotices(
+  repository: Repository,
+  test: RowTest,
+  mayWrite = true,
+): Promise<Notices> {
   const untold: Record<string, unknown> = {};
   for (const [field, row] of NOTICE_ROWS.filter(([, each]) => test(each))) {
-    const value = await (async () => row.record?.untold(repository))().catch(rethrowIfBug);
+    const value = await (async () => row.record?.untold(repository, mayWrite))().catch(
+      rethrowIfBug,
+    );
     if (value !== undefined && !(value instanceof WnError)) untold[field] = value;
   }
   return mergeNotices(untold);
@@ -41,7 +47,7 @@ export async function untoldNotices(repository: Repository, test: RowTest): Prom
 
 /** For `wn status` alone: they are no fault of the copy, so they must not fail `wn doctor --strict`. */
 export async function untoldFindings(repository: Repository): Promise<readonly CopyFinding[]> {
-  const untold = await untoldNotices(repository, ({ untoldAs }) => untoldAs);
+  const untold = await untoldNotices(repository, ({ untoldAs }) => untoldAs, false);
   return noticesIn(untold).flatMap(({ row, value }) =>
     row.sentences(value, String).map((sentence) => {
       const clear = `to clear this notice: wn ${row.only === 'exchange' ? 'sync' : 'commit'}`;

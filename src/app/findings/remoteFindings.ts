@@ -16,7 +16,7 @@ import {
 import { splitNoRoom } from '../remotes/noRoomText.js';
 import type { RemoteStatus } from '../remotes/remotes.js';
 import { timeAgoText } from '../results/counted.js';
-import { finding, findingFromText, type CopyFinding } from './finding.js';
+import { finding, findingOfAdvice, type CopyFinding } from './finding.js';
 
 /**
  * With `maxLagMs`, a remote holds no work as long as the last successful sync is that recent. One
@@ -93,7 +93,7 @@ function findingsOf(
     });
   }
   if (remote.lacks !== undefined)
-    found.push(findingFromText('incomplete_remote', remote.lacks, sync, subject));
+    found.push(findingOfAdvice('incomplete_remote', { message: remote.lacks }, sync, subject));
   const lag = found.some(({ holdsWork }) => holdsWork)
     ? null
     : lagText(remote, nowMs, maxLagMs, showDistance);

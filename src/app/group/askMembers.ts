@@ -3,7 +3,7 @@
  * goes to the next member, too: retries are idempotent. If all members fail, tries them again at
  * lengthening intervals, since a restarting member is soon back. `contacts.ts` selects the members.
  */
-import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { WnError, rethrowIfBug, afterPartialChange } from '../../core/errors.js';
 import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
 import type { Clock, Rng } from '../../core/ports.js';
 import {
@@ -235,6 +235,7 @@ function noContacts(storages: readonly string[]): WnError {
         'nothing was changed; to let a Git repository, a bucket or an SFTP folder decide, run this ' +
         `where the workspace was made: wn anchors add ${storage}; or add a remote that leads to the ` +
         'consensus group: wn remote add desk me@desk:notes',
+      details: { reason: 'no_decider' },
     });
   }
   return new WnError('no_quorum', 'no remote leads to the consensus group', {
@@ -253,9 +254,8 @@ function notAdmitted(cause: WnError): WnError {
 
 /** Every way to the group needs a login that has failed. `details` keep a waiter from trying again. */
 function loginFailed(cause: WnError): WnError {
-  const { message, hint = '', details } = cause;
-  const next = hint.replace('nothing was exchanged', 'nothing was changed');
-  return new WnError('no_quorum', UNREACHABLE + message, { hint: next, details, cause });
+  const { message, hint, details } = afterPartialChange(cause, 'nothing was changed');
+  return new WnError('no_quorum', UNREACHABLE + message, { hint, details, cause });
 }
 
 /** The error for a group that can't be reached. `cause` is null if nobody answered in time. */

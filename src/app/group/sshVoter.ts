@@ -87,6 +87,7 @@ export function cannotDecideError(
     `the consensus group can’t be reached: only ${name} decides, and ${remote.name} can’t reach it`,
     {
       hint: `nothing was changed; to let the copy at ${remote.name} decide for all devices, run this once on ${name}: wn anchors add ${shellQuoteIfNeeded(remote.url)}`,
+      details: { reason: 'no_decider' },
       cause,
     },
   );

@@ -131,6 +131,7 @@ export function capForTags(replica: Replica, isStrong: boolean): CapId {
   const right = held === undefined ? 'execute' : 'strong';
   throw new WnError('denied', `this device lacks the right ${right} in the whole workspace`, {
     hint: `nothing was changed; ${howMemberGetsRight(replica) ?? 'servers deploy what a tag names, so ask for a ticket with that right: wn invite --act write,strong,execute'}`,
+    details: { reason: 'right_to_tag' },
   });
 }
 

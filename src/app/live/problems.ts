@@ -23,6 +23,8 @@ export interface LiveProblem {
   readonly subject: string;
   readonly message: string;
   readonly hint?: string;
+  /** Present if `hooks.check` has refused the commit. */
+  readonly isByCheck?: true;
   /** The wall clock's time since which the subject has had a problem of this kind. */
   readonly sinceMs: number;
 }
@@ -45,7 +47,7 @@ export class LiveProblems {
   set(
     kind: LiveProblemKind,
     subject: string,
-    error: Pick<WnError, 'message' | 'hint'> | null,
+    error: (Pick<WnError, 'message' | 'hint'> & { readonly code?: string }) | null,
   ): void {
     const key = `${kind} ${subject}`;
     const before = this.problems.get(key);
@@ -54,7 +56,15 @@ export class LiveProblems {
     else {
       const { message, hint } = error;
       const sinceMs = before?.sinceMs ?? this.clock.wallMs();
-      this.problems.set(key, { kind, subject, message, ...(hint && { hint }), sinceMs });
+      const byCheck = error.code === 'check_failed' && { isByCheck: true as const };
+      this.problems.set(key, {
+        kind,
+        subject,
+        message,
+        ...(hint && { hint }),
+        ...byCheck,
+        sinceMs,
+      });
     }
     this.listeners.notify(this.problems.get(key) ?? null);
   }

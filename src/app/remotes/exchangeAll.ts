@@ -3,7 +3,7 @@
  * remote doesn't delay the others or their files. At the end, forwards what one remote sent to
  * those that lack it.
  */
-import { rethrowIfBug } from '../../core/errors.js';
+import { rethrowIfBug, adviceText } from '../../core/errors.js';
 import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
 import { advertisedLogHeads } from '../../repo/runs.js';
 import { commitDeviceIntroduction, isSilentRunner } from '../../repo/introduction.js';
@@ -276,7 +276,7 @@ function notesAfterExchange(
     ...lan.notes,
     ...new Set([...warnings, ...[...gaps.values()].flat().map(({ message }) => message)]),
     ...futureCommitWarnings(replica, early),
-    ...entryWaitWarnings(replica),
+    ...entryWaitWarnings(replica).map(adviceText),
     ...missingContentNotes(replica, incomplete),
     ...(voided > 0 ? [quarantineText(voided)] : []),
   ];

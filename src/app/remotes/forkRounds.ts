@@ -2,6 +2,7 @@
  * Repeats a session while it repairs a fork, so that one command brings both branches to both sides.
  * Also repeats it after either side has found or healed damage, which changes what it can send.
  */
+import { adviceText } from '../../core/errors.js';
 import { BAD_SIGNATURE, forkedRanges, waitingMovedLogs } from '../../repo/history/api.js';
 import { frontierOfLogHeads } from '../../repo/runs.js';
 import { checkOwnSignature } from '../../repo/upkeep/api.js';
@@ -72,7 +73,10 @@ export async function exchangeAndRepairForks(
     if (isPeerDamaged) warnings.push(`${endpoint.remote.name}: ${PEER_DAMAGED_TEXT}`);
     else if (wasPeerDamaged && report.ok)
       warnings.push(`${endpoint.remote.name}: ${PEER_HEALED_TEXT}`);
-    if (isOpen) warnings.push(...(await shared.read(() => waitingMoveWarnings(shared.replica))));
+    if (isOpen)
+      warnings.push(
+        ...(await shared.read(() => waitingMoveWarnings(shared.replica).map(adviceText))),
+      );
     else if (forks.signedCommits > signedCommits) warnings.push(REPAIRED_TEXT);
     return { ...report, ...total, ...sumSentCommits(sent, report) };
   }

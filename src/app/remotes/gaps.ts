@@ -6,7 +6,7 @@
 import { DENY_MESSAGES } from '../../caps/reasons.js';
 import { isTicketCap } from '../../caps/cap.js';
 import type { Ticket } from '../../caps/ticket.js';
-import { EXIT, type ExitCode, type WnError } from '../../core/errors.js';
+import { EXIT, type ExitCode, type WnError, adviceText } from '../../core/errors.js';
 import type { Replica } from '../../repo/replica.js';
 import type { UnreadFile } from '../../sync/storage/exchangeFiles.js';
 import { quarantineOf } from '../../tree/history/adoptions.js';
@@ -147,7 +147,7 @@ export function gapsOfCopy(replica: Replica, incomplete?: readonly string[]): re
     // Otherwise a revoked device that is gone could fail every sync.
     ...commitWaits(replica)
       .filter(({ isAbandoned }) => !isAbandoned)
-      .map(({ kind, text }) => ({ kind: GAP_OF_WAIT[kind], message: text })),
+      .map((wait) => ({ kind: GAP_OF_WAIT[wait.kind], message: adviceText(wait) })),
     ...gapsOfKind('content', missingContentNotes(replica, incomplete)),
   ];
 }

@@ -1,6 +1,6 @@
 /** Reports changes in quarantine: a revocation made them void, and nobody has adopted them. */
 import { nonEmpty } from '../../core/collections.js';
-import type { Advice } from '../../core/errors.js';
+import { type Advice, adviceText } from '../../core/errors.js';
 import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -51,9 +51,12 @@ export function countRecentQuarantine(replica: Replica): number {
   return hasVoidCommits ? quarantineOf(replica).waiting.length : 0;
 }
 
-export function quarantineText(count: number): string {
-  return `${countWithNoun(count, 'change')} in quarantine, made with a revoked right; if this was honest work, see: wn quarantine list`;
+export function quarantineAdvice(count: number): Advice {
+  const message = `${countWithNoun(count, 'change')} in quarantine, made with a revoked right`;
+  return { message, repair: 'if this was honest work, see: wn quarantine list' };
 }
+
+export const quarantineText = (count: number): string => adviceText(quarantineAdvice(count));
 
 export interface RepairedTexts {
   /** Files that were edited on top of void work, and whose text this device has corrected. */

@@ -4,7 +4,7 @@
  */
 import { LONG_MESSAGE_REFUSAL } from '../../core/model/commit.js';
 import { groupBy } from '../../core/collections.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, type Advice, adviceText } from '../../core/errors.js';
 import { logId, showId } from '../../core/model/ids.js';
 import {
   BAD_SIGNATURE,
@@ -163,13 +163,11 @@ export function incompleteCommitIds({ history }: Replica): readonly string[] {
 }
 
 /** The warning about these commits, or null if there are none. */
-export function incompleteCommitsText(ids: readonly string[] = []): string | null {
-  if (ids.length === 0) return null;
+export function incompleteCommitsAdvice(ids: readonly string[] = []): readonly Advice[] {
+  if (ids.length === 0) return [];
   const shown = ids.map((id) => id.slice(0, 10));
-  return (
-    `this copy lacks the content of commit ${firstFew(shown, 1)}, so files may lack changes, ` +
-    'and that part of the history isn’t passed on; run wn sync with a copy that has it'
-  );
+  const message = `this copy lacks the content of commit ${firstFew(shown, 1)}, so files may lack changes, and that part of the history isn’t passed on`;
+  return [{ message, repair: 'run wn sync with a copy that has it' }];
 }
 
 /** Warnings about signed content that this copy lacks: that of commits, and that of these files. */
@@ -177,18 +175,17 @@ export function missingContentNotes(
   replica: Replica,
   paths: readonly string[] = [],
 ): readonly string[] {
-  const commits = incompleteCommitsText(incompleteCommitIds(replica));
-
-  if (paths.length === 0) return [commits ?? []].flat();
+  const commits = incompleteCommitsAdvice(incompleteCommitIds(replica)).map(adviceText);
+  if (paths.length === 0) return commits;
   const files =
     chunkPlanOf(replica) === null
       ? `the newest content of ${firstFew(paths, 1)} is not here yet; run wn sync with a copy that has it`
       : `this disk is too full for ${firstFew(paths)}; free some space and sync again, or leave a folder out of this copy: wn config receive.without FOLDER`;
-  return [commits ?? [], files].flat();
+  return [...commits, files];
 }
 
 /** Gives a bundle or backup the exit code 3 if incomplete commits kept a part of the history out. */
 export function partlyIfIncomplete<Result>(replica: Replica, result: Result): Outcome<Result> {
-  const text = incompleteCommitsText(incompleteCommitIds(replica));
+  const [text = null] = incompleteCommitsAdvice(incompleteCommitIds(replica)).map(adviceText);
   return partlyIf(result, text && `${text}, then write the file again`);
 }

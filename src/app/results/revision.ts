@@ -124,6 +124,7 @@ export async function resolveRevision(
   const tagged = taggedStateByPrefix(replica, text);
   if (tagged !== null) return atTag(replica, tagged);
   throw new WnError('not_found', `no commit here begins with ${text}`, {
+    details: { reason: 'unknown_commit' },
     hint: 'see wn log; to fetch commits made elsewhere, run: wn sync',
   });
 }

@@ -1,4 +1,5 @@
 /** Tags and their moves, for `--json` and for people. */
+import type { Advice } from '../../core/errors.js';
 import { showId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Tag, TagMove } from '../../repo/tags/api.js';
@@ -47,12 +48,13 @@ export function shortStateId(printedId: string): string {
 }
 
 /** Says which concurrent move lost, and how to settle it. Null if none did. */
-export function rivalsText({ name, state, rivals }: TagResult): string | null {
-  if (rivals.length === 0) return null;
+export function rivalsAdvice({ name, state, rivals }: TagResult): readonly Advice[] {
+  if (rivals.length === 0) return [];
   const lost = rivals.map((rival) => {
     const what = rival.state === null ? 'deleted it' : `moved it to ${shortStateId(rival.state)}`;
     return `${deviceNameOrShortKey(rival.device, rival.deviceName)} ${what}`;
   });
   const kept = shortStateId(state ?? '');
-  return `the tag ${name} is at ${kept}, but ${lost.join(' and ')} at the same time; to keep it there: wn tag --force ${name} ${kept}`;
+  const message = `the tag ${name} is at ${kept}, but ${lost.join(' and ')} at the same time`;
+  return [{ message, repair: `to keep it there: wn tag --force ${name} ${kept}` }];
 }

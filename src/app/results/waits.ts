@@ -1,27 +1,27 @@
 /** Explains why commits that have arrived don't show yet. */
+import type { Advice } from '../../core/errors.js';
 import { devicesAwaitedByMoves } from '../../repo/moveBranch.js';
 import type { Replica } from '../../repo/replica.js';
 import { deviceLabel, shortTime } from './authorship.js';
 
 /** Empty unless commits wait for an entry of the strong log (`repo/entryWait.ts`). */
-export function entryWaitWarnings({ intake }: Replica): readonly string[] {
+export function entryWaitWarnings({ intake }: Replica): readonly Advice[] {
   const { untilMs } = intake.entryWait;
   if (untilMs === null) return [];
   const until = shortTime(new Date(untilMs).toISOString());
-  return [
-    'some commits don’t show yet, because this copy lacks a decision of the group that their ' +
-      `author had seen; to fetch it: wn sync; otherwise they show after ${until}`,
-  ];
+  const message =
+    'some commits don’t show yet, because this copy lacks a decision of the group that their author had seen';
+  return [{ message, repair: `to fetch it: wn sync; otherwise they show after ${until}` }];
 }
 
 /** Says for which devices the repair of a fork waits. */
-export function waitingMoveWarnings(replica: Replica): readonly string[] {
+export function waitingMoveWarnings(replica: Replica): readonly Advice[] {
   const names = devicesAwaitedByMoves(replica.history)
     .filter((id) => id !== replica.device)
     .map((id) => deviceLabel(replica, id));
   if (names.length === 0) return [];
-  return [
-    'a device was restored from a backup or cloned, and one of its two lines of work waits; ' +
-      `nothing is lost; run wn sync on ${names.join(', ')}, then here; if such a device is gone, see --fresh in wn join --help`,
-  ];
+  const message =
+    'a device was restored from a backup or cloned, and one of its two lines of work waits';
+  const repair = `nothing is lost; run wn sync on ${names.join(', ')}, then here; if such a device is gone, see --fresh in wn join --help`;
+  return [{ message, repair }];
 }

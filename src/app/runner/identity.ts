@@ -71,6 +71,7 @@ export function requireRightToTag(runner: Runner, isStrong: boolean): void {
   const right = capAllowsTags(cap) ? 'strong' : 'execute';
   throw new WnError('denied', `the ticket lacks the right ${right} in the whole workspace`, {
     hint: `nothing was changed; servers deploy what a tag names, so make a ticket with that right: ${newTicketCommand(runner, 'write,strong,execute')}`,
+    details: { reason: 'right_to_tag' },
   });
 }
 

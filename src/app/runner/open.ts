@@ -1,6 +1,7 @@
 /** Opens a workspace for one command with `--ticket`. */
+import { CLAIMED_HERE_TEXT, CLAIMED_TEXT } from '../group/requests/refusals.js';
 import { WnError } from '../../core/errors.js';
-import { retry } from '../../core/retry.js';
+import { retry, isRefusedLogin } from '../../core/retry.js';
 import { EXCHANGE_RETRY_POLICY } from '../remotes/exchangeOne.js';
 import { notice, type Context } from '../workspace/context.js';
 import type { RunnerAccess } from './access.js';
@@ -90,25 +91,21 @@ class AnchorsOrCopy implements RunnerAccess {
 
 /** Replaces advice that holds only for a device with one copy of its own. */
 function wordedForRunner(runner: Runner, error: WnError): WnError {
-  const { code, message, hint = '', details, result } = error;
+  const { code, message, details, result } = error;
   const reworded = (text: string, advice: string): WnError =>
     new WnError(code, text, { hint: advice, details, result, cause: error });
   if (code === 'unknown_outcome') {
     const next = 'running the command again is safe, but may skip a number, or meet its own claim';
     return reworded(message, `the group may have accepted it or not; ${next}`);
   }
-  // A storage's refusal of the login has its own advice.
-  const isAboutRights = /^nothing was changed$|wn (?:request|join|invite)/.test(hint);
-  if (code === 'denied' && isAboutRights && !hint.endsWith(',execute')) {
+  // A storage's refusal of the login has its own advice, and so has the right to tag.
+  if (code === 'denied' && !isRefusedLogin(error) && details['reason'] !== 'right_to_tag') {
     const text = details['reason'] === 'right' ? 'the ticket lacks the right for that' : message;
     const next = `if the ticket is revoked or has too few rights, make a new one: ${newTicketCommand(runner, 'write,strong')}`;
     return reworded(text, `nothing was changed; ${next}`);
   }
   if (details['reason'] !== 'claimed') return error;
   // Other jobs are the same device.
-  const text = message.replace(
-    'this device has claimed it already',
-    'somebody else has claimed it',
-  );
+  const text = message.replace(CLAIMED_HERE_TEXT, CLAIMED_TEXT);
   return reworded(text, 'to wait for it, add --wait 10m');
 }

@@ -58,11 +58,8 @@ export async function stayInSync(
         untoldNotices(repository, ({ place }) => place !== 'note'),
       );
       const report = { ...what, ...untold };
-      const markTold = await presentNotices(
-        context,
-        report,
-        context.quiet && !context.json ? 'quiet' : 'full',
-      );
+      const output = context.quiet && !context.json ? 'quiet' : 'full';
+      const markTold = await presentNotices(context, report, output);
       await told(report);
       if (context.interruption.reason !== 'EPIPE') await live.write(markTold);
       if (context.quiet) await warnOfUndelivered(context, [{ ...what, name: what.remote }]);

@@ -17,7 +17,7 @@ import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { SCHEMA_PATH } from '../../tree/fields/committedSchema.js';
 import { readWithHandles } from '../../tree/fields/handles.js';
 import { isAmong, STATUS } from '../../tree/fields/taskRules.js';
-import type { SkippedPath } from '../../tree/paths/names.js';
+import { type SkippedPath, skippedPath } from '../../tree/paths/names.js';
 import type { DetectedMoves } from '../../tree/scan/moves.js';
 import type { ScanResult } from '../../tree/scan/scan.js';
 import type { TreeEntry } from '../../tree/snapshot/entry.js';
@@ -71,11 +71,8 @@ function withFolders(path: string): readonly string[] {
 
 function leftOut(path: string, what: string): SkippedPath {
   const restoring = `wn restore ${pathAsShellArgument(path)} --at @`;
-  return {
-    path,
-    why: `Git ${what}; to undo that: ${restoring}; to commit it: ${forceCommand(path)}`,
-    outdated: true,
-  };
+  const repair = `to undo that: ${restoring}; to commit it: ${forceCommand(path)}`;
+  return { ...skippedPath(path, { message: `Git ${what}`, repair }), outdated: true };
 }
 
 /**
@@ -144,7 +141,7 @@ function editsInGitsCopy({ location: { root, seenFrom } }: Checkout): readonly S
     const path = relativeWithSlashes(folder, copy);
     if (!path.endsWith('.md') && path !== SCHEMA_PATH) return [];
     if (readText(copy) === readText(join(root, path))) return [];
-    const why = `changed in this worktree, but wn reads only ${join(root, path)}; make the change there, and undo it here`;
-    return [{ path, why }];
+    const message = `changed in this worktree, but wn reads only ${join(root, path)}`;
+    return [skippedPath(path, { message, repair: 'make the change there, and undo it here' })];
   });
 }

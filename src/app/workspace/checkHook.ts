@@ -8,7 +8,6 @@ import { hasHook, hookLogPath, runHook, type CopyWithHooks } from './runHook.js'
 
 const REFUSAL_PATH = 'hooks/refused';
 /** The start of each refusal's message. */
-export const REFUSED = 'hooks.check refused';
 export const COMMIT_UNCHECKED = 'WN_SKIP_CHECK=1';
 
 export interface CheckRequest {
@@ -37,7 +36,7 @@ export async function runCheck(
           `nothing was committed; correct the change and try again, or put ${COMMIT_UNCHECKED} before the command`,
         ]
       : ['the new state', 'the published state stays as it is'];
-  return new WnError('check_failed', `${REFUSED} ${what}: ${failure.why}`, {
+  return new WnError('check_failed', `hooks.check refused ${what}: ${failure.why}`, {
     hint: failure.output === '' ? hint : `${hint}; the check’s output is in ${log}`,
     details: { output: failure.output },
   });

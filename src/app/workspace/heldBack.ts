@@ -2,8 +2,9 @@
  * Remembers what the commits that nobody watched have left on this device, so that `wn status` can
  * say why, and the conflicts file can ask.
  */
+import { parseJson } from '../../core/encoding/json.js';
 import { toHex, utf8 } from '../../core/bytes.js';
-import { WnError, rethrowIfBug, messageAndHint } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { Replica } from '../../repo/replica.js';
 import { sha256 } from '../../core/model/crypto.js';
@@ -79,7 +80,8 @@ export async function notingHeldBackCommit(
   } catch (error) {
     if (error instanceof WnError && error.code === 'mass_change') await note(error);
     else if (error instanceof WnError && options.automatic === true && !PASSING.has(error.code)) {
-      await storage.replace(FAILED_PATH, utf8(messageAndHint(error)), false).catch(rethrowIfBug);
+      const failure = JSON.stringify({ message: error.message, hint: error.hint });
+      await storage.replace(FAILED_PATH, utf8(failure), false).catch(rethrowIfBug);
     }
     throw error;
   }
@@ -109,9 +111,15 @@ export function readHeldBackCommit(replica: Replica): string | null {
   return readNote(replica, HELD_BACK_PATH);
 }
 
-/** The error and hint of the last automatic commit. Null if a commit has worked since. */
-export function readFailedCommit(replica: Replica): string | null {
-  return readNote(replica, FAILED_PATH);
+export interface FailedCommit {
+  readonly message: string;
+  readonly hint?: string;
+}
+
+/** The error of the last automatic commit, or null if one has worked since. 0.4.0 stored plain text. */
+export function readFailedCommit(replica: Replica): FailedCommit | null {
+  const text = readNote(replica, FAILED_PATH);
+  return text === null ? null : ((parseJson(text) as FailedCommit | null) ?? { message: text });
 }
 
 function readNote({ ports }: Replica, path: string): string | null {

@@ -1,4 +1,5 @@
 /** Replaces hints that name commands, because a guest has only a browser. */
+import { isMissingRight } from '../../repo/rights/api.js';
 import { WnError } from '../../core/errors.js';
 
 const ASK_FOR_RIGHT = 'nothing was changed; ask a member for a new address';
@@ -26,6 +27,6 @@ export function withGuestHint(error: unknown): unknown {
         'this browser lacks the right to claim that task or to change its strong fields',
       );
     default:
-      return code === 'denied' && error.hint?.includes('wn join') ? reword(ASK_FOR_RIGHT) : error;
+      return isMissingRight(error) ? reword(ASK_FOR_RIGHT) : error;
   }
 }

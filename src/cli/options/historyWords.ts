@@ -5,7 +5,7 @@ import { resolveRange, type RevisionRange } from '../../app/results/revisionRang
 import type { PathSelection } from '../../app/results/timeline.js';
 import { notice } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
-import { orNull, rethrowIfBug, WnError } from '../../core/errors.js';
+import { orNull, rethrowIfBug, WnError, hasReason } from '../../core/errors.js';
 import { isPathPattern, pathMatcher } from '../../core/text/pathPattern.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { CommandContext } from '../context.js';
@@ -92,7 +92,7 @@ export async function readRevisionWord(
   const found = await read().catch(rethrowIfBug);
   if (!(found instanceof WnError) || hasRevisionSyntax(word)) return found;
   const isRemote = replica.config.remotes.some(({ name }) => word.split('/')[0] === name);
-  const isUnknown = found.code === 'usage' || found.message.startsWith('no commit here begins');
+  const isUnknown = found.code === 'usage' || hasReason(found, 'unknown_commit');
   return isUnknown && !isRemote ? null : found;
 }
 

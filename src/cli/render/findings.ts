@@ -4,7 +4,7 @@ import { groupSimilar, NAMES_SHOWN } from '../../app/findings/mergeEqual.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import { namesInProse } from '../../app/results/inWords.js';
 import { groupBy } from '../../core/collections.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { pathAsShellArgument, withPathArgument } from '../../core/text/shellQuote.js';
 import type { Style, TextOutput } from '../output.js';
 
 /** Other lines begin with `!`. */
@@ -69,15 +69,13 @@ function replacePath(
   inCommand: string,
 ): string {
   if (check !== 'files' || subject === '' || !line?.startsWith(subject)) return line ?? '';
-  const quoted = shellQuoteIfNeeded(subject).replace(/[^\w]/g, '\\$&');
-  const argument = new RegExp(`(?<=\\bwn [a-z]+(?: --[a-z-]+)* )${quoted}(?=$|[ ;,])`, 'g');
-  return first + line.slice(subject.length).replace(argument, () => inCommand);
+  return first + withPathArgument(line.slice(subject.length), subject, inCommand);
 }
 
 function fromCurrentFolder(finding: CopyFinding, style: Style): CopyFinding {
   const path = finding.check === 'files' ? style.path(finding.subject) : finding.subject;
   if (path === finding.subject) return finding;
-  return { ...finding, line: replacePath(finding, path, shellQuoteIfNeeded(path)) };
+  return { ...finding, line: replacePath(finding, path, pathAsShellArgument(path)) };
 }
 
 /** Files with the same trouble share a line. */

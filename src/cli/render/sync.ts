@@ -137,7 +137,7 @@ function renderWaiting(
     const { path, here, elsewhere } = crossing;
     if (isBelowAnyFolder(path, crossed)) continue;
     const did = here === 'gone' ? 'deleted or moved' : 'changed';
-    out.prose`${mark} ${path} was ${elsewhere} elsewhere, and you have ${did} it: ${nextFor(crossing)}`;
+    out.prose`${mark} ${path} was ${elsewhere} elsewhere, and you have ${did} it: ${nextFor({ ...crossing, path: out.pathFromHere(path) })}`;
   }
   const hints = new Map(
     blocked.map(({ path, hint, ignored }) => [

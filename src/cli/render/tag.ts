@@ -1,8 +1,9 @@
 /** Shows tags to people. */
+import { adviceText } from '../../core/errors.js';
 import type { TagDetails } from '../../app/history/tagStates.js';
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { countWithNoun } from '../../app/results/counted.js';
-import { rivalsText, shortStateId, type TagMoveResult } from '../../app/results/tag.js';
+import { rivalsAdvice, shortStateId, type TagMoveResult } from '../../app/results/tag.js';
 import type { TextOutput } from '../output.js';
 
 /** One row for each move, which begins with its label. */
@@ -30,7 +31,7 @@ export function renderTagDetails(tag: TagDetails, out: TextOutput): void {
   if (revoked > 0)
     out.line`it keeps ${countWithNoun(revoked, 'commit')} that a revocation has voided since: wn quarantine list`;
   if (tag.purged) out.line('a purge has removed or replaced files in it');
-  const rivals = rivalsText(tag);
+  const [rivals = null] = rivalsAdvice(tag).map(adviceText);
   if (rivals !== null) out.line`${rivals}`;
   const labelOf = (back: number): string => (back === 0 ? name : `${name}@{${back}}`);
   renderTagMoves(

@@ -196,5 +196,6 @@ const MISSING_RIGHT_HINT =
 function refused(code: string, text: string): WnError {
   const known = NO_EFFECT_CODES.find((one) => one === code);
   if (known === undefined) return new WnError('unreachable', text);
-  return new NoEffect(known, text, known === 'denied' ? { hint: MISSING_RIGHT_HINT } : {});
+  const ofRight = { hint: MISSING_RIGHT_HINT, details: { reason: 'no_right' } };
+  return new NoEffect(known, text, known === 'denied' ? ofRight : {});
 }

@@ -168,6 +168,9 @@ export function isMessageTooLong(message: string | null): boolean {
   return Buffer.byteLength(message ?? '') > COMMIT_MESSAGE_BYTES_MAX;
 }
 
+/** The note that a rebuild leaves in the index if it meets such a commit. */
+export const LONG_MESSAGE_NOTE = 'long-message';
+
 export function hasLongMessage({ header, groups }: Commit): boolean {
   return groups.some(
     (bytes, at) =>

@@ -7,6 +7,7 @@ import {
   splitPath,
   whyBadPath,
   type SkippedPath,
+  adviceOfSkipped,
 } from '../../tree/paths/names.js';
 import { LocalPaths } from '../../tree/private/localPaths.js';
 import { hashOfFile } from '../../tree/text/fileBytes.js';
@@ -72,9 +73,9 @@ async function writeAllOrNone(
   const { own, replica } = repository;
   const under = outputs.map(({ path }) => path);
   const undos: (readonly [OutputFile, () => void])[] = [];
-  const onRefused = ({ path, why }: SkippedPath): never => {
-    // The rest is advice for somebody who edits files.
-    throw notKept(path, why.split(';')[0] ?? why);
+  const onRefused = (refused: SkippedPath): never => {
+    // The repair is for somebody who edits files.
+    throw notKept(refused.path, adviceOfSkipped(refused).message);
   };
   try {
     for (const output of outputs) {

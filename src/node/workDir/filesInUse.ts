@@ -5,6 +5,7 @@
  */
 import type { Stats } from 'node:fs';
 import { basename, dirname, normalize } from 'node:path';
+import type { Advice } from '../../core/errors.js';
 import { IN_USE } from '../../core/fileStat.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { SYSTEM } from '../system/current.js';
@@ -17,27 +18,34 @@ import { lstatIfExists } from './workFile.js';
  */
 const LOCK_FILE_MS = 3_600_000;
 
-const OPEN = `${IN_USE}: a program has it open`;
+const OPEN = { message: `${IN_USE}: a program has it open` };
 
 /** See `WorkDir.whyInUse`. */
-export function whyInUse(path: string): string | null {
+export function whyInUse(path: string): Advice | null {
   const stat = lstatIfExists(path);
   if (stat === undefined) {
     const side = neededSideFile(path);
-    return side && `${basename(side)} is left from another database; move that file away`;
+    if (side === null) return null;
+    return {
+      message: `${basename(side)} is left from another database`,
+      repair: 'move that file away',
+    };
   }
   if (!stat.isFile()) return null;
   if (!isDatabase(path, stat)) return whyLocked(path, stat);
   if (SYSTEM.files.isOpen(path, stat)) return OPEN;
   const side = neededSideFile(path);
-  return side && whyAbandoned(path, side);
+  return side === null ? null : whyAbandoned(path, side);
 }
 
 /** See `WorkDir.whyInconsistent`. */
-export function whyInconsistent(path: string): string | null {
+export function whyInconsistent(path: string): Advice | null {
   const stat = lstatIfExists(path);
   if (stat?.isFile() !== true || !isDatabase(path, stat)) return null;
-  const writing = `${IN_USE}: a program is changing this database; it can be committed once the program closes it`;
+  const writing = {
+    message: `${IN_USE}: a program is changing this database`,
+    repair: 'it can be committed once the program closes it',
+  };
   const side = neededSideFile(path);
   // A writer that keeps its journal in memory shows only by its lock.
   if (side === null) return SYSTEM.files.isWritingDatabase(path, stat) ? writing : null;
@@ -52,18 +60,22 @@ export function isOpenDatabase(path: string): boolean {
 }
 
 /** Such a side file is data, not a lock, so it never expires. */
-function whyAbandoned(path: string, side: string): string {
+function whyAbandoned(path: string, side: string): Advice {
   const command = `sqlite3 ${pathAsShellArgument(normalize(path))} "pragma quick_check"`;
-  return `${IN_USE}, or its program crashed: a part of it is in ${basename(side)}; open and close it with that program, or run: ${command}`;
+  const message = `${IN_USE}, or its program crashed: a part of it is in ${basename(side)}`;
+  return { message, repair: `open and close it with that program, or run: ${command}` };
 }
 
-function whyLocked(path: string, stat: Stats): string | null {
+function whyLocked(path: string, stat: Stats): Advice | null {
   for (const name of lockFileNames(basename(path))) {
     const lock = statOfCompanion(`${dirname(path)}/${name}`);
     if (lock === null) continue;
     if (SYSTEM.files.isOpen(path, stat)) return OPEN;
     if (Math.abs(Date.now() - lock.mtimeMs) < LOCK_FILE_MS)
-      return `${IN_USE}: an office program has locked it; if it isn’t open, delete ${name}`;
+      return {
+        message: `${IN_USE}: an office program has locked it`,
+        repair: `if it isn’t open, delete ${name}`,
+      };
   }
   return null;
 }

@@ -5,7 +5,7 @@
  */
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
-import { assert, WnError } from '../../core/errors.js';
+import { assert, WnError, type Advice, adviceText } from '../../core/errors.js';
 import { IN_USE, isFileUnchanged } from '../../core/fileStat.js';
 import { WORKDIR_FILE_BYTES_MAX, WORKDIR_READ_BYTES_MAX } from '../../core/limits.js';
 import type {
@@ -197,7 +197,7 @@ class DiskWorkDir implements WorkDir {
     return this.#inspect(path, (absolute) => readRegularFile(absolute, WORKDIR_READ_BYTES_MAX));
   }
 
-  whyInUse(path: Path): string | null {
+  whyInUse(path: Path): Advice | null {
     return this.#inspect(path, whyInUse);
   }
 
@@ -208,7 +208,7 @@ class DiskWorkDir implements WorkDir {
     return new Set(paths.filter((path) => open.has(this.#absolute(path))));
   }
 
-  whyInconsistent(path: Path): string | null {
+  whyInconsistent(path: Path): Advice | null {
     return this.#inspect(path, whyInconsistent);
   }
 
@@ -584,6 +584,6 @@ class DiskWorkDir implements WorkDir {
 
 /** Throws `busy` if a program is using the file. */
 function prepareToReplace(absolute: string, path: Path): void {
-  const why = whyInUse(absolute) ?? (removeStaleSideFiles(absolute) ? null : IN_USE);
-  if (why !== null) throw fileInUseError(path, why);
+  const why = whyInUse(absolute) ?? (removeStaleSideFiles(absolute) ? null : { message: IN_USE });
+  if (why !== null) throw fileInUseError(path, adviceText(why));
 }

@@ -1,6 +1,12 @@
 /** What other layers may use of who has which right. */
 export { isWithinValidityPeriod } from './authority.js';
-export { checkSignerOwnsCopy, denied, howMemberGetsRight, withMemberHint } from './denied.js';
+export {
+  checkSignerOwnsCopy,
+  denied,
+  howMemberGetsRight,
+  isMissingRight,
+  withMemberHint,
+} from './denied.js';
 export {
   guestTicketOf,
   isGuestTicket,

@@ -2,7 +2,7 @@
 import { isRunnerCap } from '../../caps/cap.js';
 import type { RosterMember } from '../../caps/roster/records.js';
 import type { Signer } from '../../core/model/crypto.js';
-import { withHint, WnError } from '../../core/errors.js';
+import { withHint, WnError, hasReason } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Authority } from './authority.js';
 import { guestTicketOf, memberOfDevice } from './memberOf.js';
@@ -34,13 +34,23 @@ export function denied(why: string, here?: DeviceInWorkspace): WnError {
   const next =
     (here && howMemberGetsRight(here)) ??
     'ask a member for a ticket (wn invite --act …) and use it here (wn join TICKET), or send that member the line that wn request prints';
-  return new WnError('denied', why, { hint: `nothing was written; ${next}` });
+  return new WnError('denied', why, {
+    hint: `nothing was written; ${next}`,
+    details: { reason: 'no_right' },
+  });
+}
+
+/** True if this copy, the group or a host has found that this device lacks a right. */
+export function isMissingRight(error: WnError): boolean {
+  const isByHost = error.details['refusal'] === 'denied';
+  return (
+    error.code === 'denied' && (isByHost || hasReason(error, 'no_right', 'right', 'capability'))
+  );
 }
 
 /** For a refusal of this device by code that knows no members, and so advises a ticket. */
 export function withMemberHint(error: WnError, here: DeviceInWorkspace): WnError {
-  const advisesTicket = error.code === 'denied' && error.hint?.includes('wn invite') === true;
-  const next = advisesTicket ? howMemberGetsRight(here) : null;
+  const next = isMissingRight(error) ? howMemberGetsRight(here) : null;
   return next === null ? error : withHint(error, `nothing was changed; ${next}`);
 }
 

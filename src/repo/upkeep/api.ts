@@ -24,7 +24,7 @@ export {
   oldVersionsNotHere,
   omittedContents,
 } from './largeFiles.js';
-export { refuseLongMessages, shortenLongMessages } from '../longMessages.js';
+export { longMessageAdvice, refuseLongMessages, shortenLongMessages } from '../longMessages.js';
 export { PurgeFilter } from './purgeFilter.js';
 export {
   mayComeBack,

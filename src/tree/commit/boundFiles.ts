@@ -1,5 +1,5 @@
 /** Finds the files that only strong commits can change, so that users know before a commit fails. */
-import { orNull } from '../../core/errors.js';
+import { orNull, type Advice } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { BODY_FIELD_PATH } from '../../core/model/op.js';
 import type { WorkDir } from '../../core/ports.js';
@@ -12,7 +12,7 @@ import {
   whyEditNeedsStrong,
 } from '../fields/owned.js';
 import type { Schema } from '../fields/schema.js';
-import type { SkippedPath } from '../paths/names.js';
+import { type SkippedPath, skippedPath } from '../paths/names.js';
 import type { UncommittedChange } from '../scan/uncommitted.js';
 import type { TreeState } from '../snapshot/state.js';
 import { editedFields } from '../text/editedFields.js';
@@ -66,7 +66,7 @@ export function changesNeedingStrong(
   );
   if (replica.strong.index === 0 && reserving.length === 0) return [];
   const strongNodes = replica.index.nodesWithStrongWrites(KEYS_PER_RECORD * changes.length);
-  const whyOf = (change: UncommittedChange): string | null => {
+  const whyOf = (change: UncommittedChange): Advice | null => {
     const { path, from = path, change: kind } = change;
     const entry = kind === 'added' ? undefined : entries.get(from);
     if (entry === undefined) return null;
@@ -76,7 +76,7 @@ export function changesNeedingStrong(
     if (strong?.deleted === true) return null;
     if (kind === 'deleted') {
       const why = whyDeleteIgnored(strong);
-      return why && `${why}; ${COMMIT_STRONGLY}`;
+      return why === null ? null : { message: why, repair: COMMIT_STRONGLY };
     }
     if (strong === null && !reserving.some((type) => type === schema.typeOf(path))) return null;
     // The file may have become unreadable since the scan.
@@ -85,6 +85,6 @@ export function changesNeedingStrong(
   };
   return changes.flatMap((change) => {
     const why = whyOf(change);
-    return why === null ? [] : [{ path: change.path, why }];
+    return why === null ? [] : [skippedPath(change.path, why)];
   });
 }

@@ -2,7 +2,7 @@
  * Leaves out changes that no right of this device allows, and says for each what to do about it. So
  * they block neither the rest of a commit nor any exchange.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, type Advice } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { FILE_CHANGE_RIGHTS, type CommitAuthor } from '../../repo/author.js';
@@ -13,7 +13,7 @@ import { dropHint } from '../follow/followedTag.js';
 import { deletedEntries } from '../scan/leftOut.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import type { DetectedMoves, Findings } from '../scan/moves.js';
-import { baseName, parentPath, type SkippedPath } from '../paths/names.js';
+import { baseName, parentPath, type SkippedPath, skippedPath } from '../paths/names.js';
 import type { ScannedItem, ScanResult } from '../scan/scan.js';
 import type { WritePlanInput } from '../write/plan.js';
 
@@ -51,10 +51,10 @@ function requireAnyRight(replica: Replica, refused: readonly SkippedPath[]): voi
     });
   }
   if (replica.author.mayChange) return;
-  const { code, message, hint } = denied(whyNone(replica.author), replica);
+  const { code, message, hint, details } = denied(whyNone(replica.author), replica);
   throw new WnError(code, message, {
     hint: `${hint}; to drop a change: wn restore PATH --at @`,
-    details: { refused },
+    details: { ...details, refused },
   });
 }
 
@@ -79,7 +79,7 @@ export function forbiddenChanges(places: RightsInput, findings: Findings): reado
     }),
     ...deletedEntries(findings).map((entry) => [entry.path, whyNotDeleted(places, entry)] as const),
   ];
-  return judged.flatMap(([path, why]) => (why === null ? [] : [{ path, why }]));
+  return judged.flatMap(([path, why]) => (why === null ? [] : [skippedPath(path, why)]));
 }
 
 function commitsNothing(tag: string): string {
@@ -91,7 +91,7 @@ function whyNotHere(
   places: RightsInput,
   item: ScannedItem,
   moved: DetectedMoves['moved'],
-): string | null {
+): Advice | null {
   const { author, authority } = places.replica;
   const folder = folderOf(places, item.path, moved);
   const from = moved.get(item.path);
@@ -111,24 +111,29 @@ function whyNotHere(
   if (author.may(FILE_CHANGE_RIGHTS, [folder, madeIn])) return null;
   if (!author.may(['create'], [folder])) return whyNoWriteRight(places.replica) ?? NOT_IN_FOLDER;
   if (!author.may(['write', 'delete'], [madeIn])) return whyNotDeleted(places, from);
-  return 'no single right of this device covers both folders; copy it there and commit, then delete the old one';
+  const repair = 'copy it there and commit, then delete the old one';
+  return { message: 'no single right of this device covers both folders', repair };
 }
 
-const NOT_IN_FOLDER = 'this device has no rights in that folder; move it to one where it has';
+const NOT_IN_FOLDER = {
+  message: 'this device has no rights in that folder',
+  repair: 'move it to one where it has',
+};
 
-function whyNotChanged({ replica }: RightsInput, { path, node }: TreeEntry): string | null {
+function whyNotChanged({ replica }: RightsInput, { path, node }: TreeEntry): Advice | null {
   if (replica.author.may(['write'], [node])) return null;
   return whyLeftOut(replica, path, replica.view.pathOf(node) === null);
 }
 
-function whyNotDeleted({ replica }: RightsInput, { path, node }: TreeEntry): string | null {
+function whyNotDeleted({ replica }: RightsInput, { path, node }: TreeEntry): Advice | null {
   return replica.author.may(['delete'], [node]) ? null : whyLeftOut(replica, path);
 }
 
 /** Why a change to an existing file is left out, and how to drop it. */
-function whyLeftOut(replica: Replica, path: string, isDeleted = false): string {
-  const why = whyNoWriteRight(replica) ?? 'it was made where this device has no rights';
-  return `${why}; ${discardHint(path, isDeleted)}`;
+function whyLeftOut(replica: Replica, path: string, isDeleted = false): Advice {
+  const { message = 'it was made where this device has no rights', repair } =
+    whyNoWriteRight(replica) ?? {};
+  return { message, repair: [repair ?? [], discardHint(path, isDeleted)].flat().join('; ') };
 }
 
 /** The command that discards a local change. It depends on whether others have deleted the file. */
@@ -142,9 +147,9 @@ export function discardHint(path: string, isDeleted: boolean): string {
  * Why this device may change nothing at all, and how to get the right; null if it may change
  * something.
  */
-function whyNoWriteRight({ author }: Replica): string | null {
+function whyNoWriteRight({ author }: Replica): Advice | null {
   if (author.mayChange) return null;
-  return `${whyNone(author)}; to commit it, ask for the right: wn request`;
+  return { message: whyNone(author), repair: 'to commit it, ask for the right: wn request' };
 }
 
 function whyNone({ held }: CommitAuthor): string {

@@ -50,7 +50,7 @@ import { placeOps } from './placeOps.js';
 import { addEditOps } from './restoreOps.js';
 import { fullyTrackedFolderEntries } from '../scan/listedFolders.js';
 import { mergeMovedFile } from '../write/mergeEdits.js';
-import { baseName, parentPath, type SkippedPath, byPath } from '../paths/names.js';
+import { baseName, parentPath, type SkippedPath, byPath, skippedPath } from '../paths/names.js';
 import { COMMIT_STRONGLY, whyDeleteIgnored, whyEditNeedsStrong } from '../fields/owned.js';
 import { supportsFields } from '../text/renderFields.js';
 import {
@@ -571,7 +571,7 @@ function refusesOwned(
   if (draft.whole) return false;
   const { strong } = replica.view.record(node);
   const why = whyEditNeedsStrong(strong, path, written, isNew ? null : schema);
-  if (why !== null) refused.push({ path, why });
+  if (why !== null) refused.push(skippedPath(path, why));
   return why !== null;
 }
 

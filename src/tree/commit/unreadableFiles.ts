@@ -3,14 +3,14 @@
  * limit, and notes with a field past a limit. A commit leaves them out, so that one such file doesn't
  * stop the others. For `wn status` and all that protects uncommitted work, they still count as changes.
  */
-import { orNull, rethrowIfBug } from '../../core/errors.js';
+import { orNull, rethrowIfBug, type Advice } from '../../core/errors.js';
 import { REGISTER_BYTES_MAX } from '../../core/limits.js';
 import { bufferOf } from '../../core/bytes.js';
 import { decodeText } from '../../core/text/textForm.js';
 import { parseSchemaFile, SCHEMA_PATH, schemaTextOnDisk } from '../fields/committedSchema.js';
 import { checkFieldEdits } from '../fields/fieldLimits.js';
 import type { Schema } from '../fields/schema.js';
-import type { SkippedPath } from '../paths/names.js';
+import { type SkippedPath, skippedPath } from '../paths/names.js';
 import type { Findings } from '../scan/moves.js';
 import type { ScannedItem } from '../scan/scan.js';
 import type { TreeEntry } from '../snapshot/entry.js';
@@ -30,18 +30,19 @@ export function unreadableFiles(
   places: Places,
   { found, moves }: Findings,
 ): readonly SkippedPath[] {
-  const whyOf = (item: ScannedItem): string | null => {
+  const whyOf = (item: ScannedItem): Advice | null => {
     const { path } = item;
     if (path === SCHEMA_PATH) return whySchemaRefused(places);
     const limit = found.rules.pastLimit.get(path);
-    if (limit !== undefined) return `${limit}; use fewer or simpler patterns, then run: wn commit`;
+    if (limit !== undefined)
+      return { message: limit, repair: 'use fewer or simpler patterns, then run: wn commit' };
     if (item.type !== 'file' || !supportsFields(path)) return null;
     const from = item.isAtKnownPath ? undefined : places.state.entries.get(path);
     return whyNoteRefused(places, item, moves.moved.get(path) ?? from);
   };
   return [...found.added, ...found.modified].flatMap((item) => {
     const why = whyOf(item);
-    return why === null ? [] : { path: item.path, why };
+    return why === null ? [] : skippedPath(item.path, why);
   });
 }
 
@@ -55,14 +56,15 @@ export function withoutUnreadable(places: Places, findings: Findings): Findings 
   return { ...findings, found: { ...found, added, modified, refused } };
 }
 
-function whySchemaRefused({ dir }: Places): string | null {
+function whySchemaRefused({ dir }: Places): Advice | null {
   try {
     parseSchemaFile(schemaTextOnDisk(dir));
     return null;
   } catch (error) {
     const { code, message } = rethrowIfBug(error);
-    if (code !== 'invalid') return 'can’t be read';
-    return `invalid-schema: ${message}; the rules from before stay in force until you correct the file`;
+    if (code !== 'invalid') return { message: 'can’t be read' };
+    const repair = 'the rules from before stay in force until you correct the file';
+    return { message: `invalid-schema: ${message}`, repair };
   }
 }
 
@@ -70,7 +72,7 @@ function whyNoteRefused(
   places: Places,
   { path, stat }: ScannedItem,
   from: TreeEntry | undefined,
-): string | null {
+): Advice | null {
   const { replica, dir, schema } = places;
   // Removing many elements of a list is a large change, too.
   const hadLongFields = (from?.base?.byteLength ?? 0) > SHORT_BYTES;
@@ -86,7 +88,7 @@ function whyNoteRefused(
     return null;
   } catch (error) {
     const { message, ofPath = message, hint = 'shorten it' } = rethrowIfBug(error);
-    return `${ofPath}; ${hint}`;
+    return { message: ofPath, repair: hint };
   }
 }
 

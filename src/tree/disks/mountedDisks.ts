@@ -4,7 +4,7 @@
  * Every access to a held path fails, as in a folder without permission, so no step can misread it.
  */
 import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
-import { unlessDamaged, WnError } from '../../core/errors.js';
+import { unlessDamaged, WnError, type Advice, adviceText } from '../../core/errors.js';
 import type { Mount, MountGuard, MountPoints } from '../../core/mounts.js';
 import type { WorkDir } from '../../core/ports.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
@@ -25,7 +25,7 @@ interface KnownDisk extends Mount {
 export class MountedDisks implements MountGuard {
   /** Must be set before the first look. Only tracked paths are held. */
   entries: TreeEntries | null = null;
-  held: ReadonlyMap<string, string> = new Map();
+  held: ReadonlyMap<string, Advice> = new Map();
   /** The signature of each tracked mount point at the last look. */
   private watched = new Map<string, string>();
   /** The signatures of paths that were found right, or that the user has declared right. */
@@ -55,7 +55,7 @@ export class MountedDisks implements MountGuard {
     return [...this.watched.keys()].map((path) => `${path} ${this.mounts.signature(path)}`).join();
   }
 
-  look(): ReadonlyMap<string, string> {
+  look(): ReadonlyMap<string, Advice> {
     if (this.entries === null || this.isLooking) return this.held;
     this.isLooking = true;
     try {
@@ -106,7 +106,7 @@ export class MountedDisks implements MountGuard {
     const listed = mounts.list([...known.keys()]);
     const now = new Map(listed.filter(isOutsideData).map((mount) => [mount.path, mount]));
     const root = now.size + known.size > 0 ? mounts.rootId() : null;
-    const [away, watched] = [new Map<string, string>(), new Map<string, string>()];
+    const [away, watched] = [new Map<string, Advice>(), new Map<string, string>()];
     const toRemember: KnownDisk[] = [];
     for (const path of [...new Set([...known.keys(), ...now.keys()])].sort()) {
       const [before, mount] = [known.get(path), now.get(path)];
@@ -168,17 +168,18 @@ function hasMoved(places: DiskPlaces, before: KnownDisk, mounts: readonly Mount[
   );
 }
 
-function whyHeld(path: string, hasOtherDisk: boolean): string {
-  const command = `wn commit ${pathAsShellArgument(path)} --disk-gone`;
-  return hasOtherDisk
-    ? `another disk is mounted there, so it doesn’t sync; take that disk away, or let its files replace the old ones on all devices: ${command}`
-    : `its disk is away, so it doesn’t sync; mount the disk, or if it is gone for good, delete its files on all devices: ${command}`;
+function whyHeld(path: string, hasOtherDisk: boolean): Advice {
+  const [cause, way] = hasOtherDisk
+    ? [
+        'another disk is mounted there',
+        'take that disk away, or let its files replace the old ones',
+      ]
+    : ['its disk is away', 'mount the disk, or if it is gone for good, delete its files'];
+  const repair = `${way} on all devices: wn commit ${pathAsShellArgument(path)} --disk-gone`;
+  return { message: `${cause}, so it doesn’t sync`, repair };
 }
 
-function heldError(point: string, why: string): WnError {
-  const at = why.indexOf('; ');
-  return new WnError('unreadable', `${point}: ${why.slice(0, at)}`, {
-    hint: `nothing is lost${why.slice(at)}`,
-    ofPath: why,
-  });
+function heldError(point: string, why: Advice): WnError {
+  const options = { hint: `nothing is lost; ${why.repair}`, ofPath: adviceText(why) };
+  return new WnError('unreadable', `${point}: ${why.message}`, options);
 }

@@ -24,8 +24,8 @@ export function checkFieldEdits(path: string, edits: FieldEdits, before?: Fields
       const state = fieldState(before?.states ?? emptyFields(), [name], set);
       set.check(state, setChangeArg(state, from, to));
     } catch (error) {
-      const { code, message, hint } = rethrowIfBug(error);
-      const why = `its field ${name} is too large: ${message.replace(/; .*/, '')}`;
+      const { code, message, ofPath = message, hint } = rethrowIfBug(error);
+      const why = `its field ${name} is too large: ${ofPath}`;
       throw new WnError(code, `${path}: ${why}; nothing was written`, { hint, ofPath: why });
     }
   }

@@ -3,7 +3,7 @@
  * them, since such edits have no effect. `overruled.ts` lists such edits by other devices.
  * `strongDraft.ts` makes strong commits.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, type Advice } from '../../core/errors.js';
 import { type FieldPath, type Op, BODY_FIELD_PATH } from '../../core/model/op.js';
 import { isCreatedOrOwnedByStrongLog, isOwned, type StrongNode } from '../../repo/fold/api.js';
 import type { OpSink } from '../../repo/draft.js';
@@ -32,14 +32,18 @@ export function whyEditNeedsStrong(
   written: readonly FieldPath[],
   /** Null for a new file, which may set the fields that `wn.yaml` reserves. */
   schema: Schema | null,
-): string | null {
+): Advice | null {
   const names = written.map(([name]) => name);
   const declared = schema && firstStrongOnlyField(schema, path, names);
   const why = whyWriteIgnored(strong, written);
-  if (declared !== null) return `${why ?? `wn.yaml wants ${declared} strong`}; ${COMMIT_STRONGLY}`;
+  if (declared !== null)
+    return { message: why ?? `wn.yaml wants ${declared} strong`, repair: COMMIT_STRONGLY };
   if (why === null) return null;
   const owned = written.filter((field) => isOwned(strong, field));
-  return `${why}; ${COMMIT_STRONGLY}; ${releaseHint(path, releaseNamesOf(owned))}`;
+  return {
+    message: why,
+    repair: `${COMMIT_STRONGLY}; ${releaseHint(path, releaseNamesOf(owned))}`,
+  };
 }
 
 /** The names that `wn strong release` takes. All of a file's attributes go by the name `body`. */

@@ -2,6 +2,7 @@
  * The files of the working directory that wait for a decision (`disputes.ts`). Nothing about them is
  * stored: their worknodes stay marked as outdated, and the tree state has the versions on disk.
  */
+import type { Advice } from '../../core/errors.js';
 import { memoize } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
@@ -12,7 +13,7 @@ import { liveOpLocationsOnNode, liveOpsExceptText, type NodeOp } from '../../rep
 import { commitKey, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { editsOnlyIn } from '../conflicts/conflictSides.js';
-import { baseName, isBelowAnyFolder, parentPath } from '../paths/names.js';
+import { baseName, isBelowAnyFolder, parentPath, skippedPath } from '../paths/names.js';
 import { unpackBase, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
 import { textHeadsOf } from '../text/renderFile.js';
@@ -35,7 +36,7 @@ export function findHeldFiles(
   const all = Array.from(held, ([node, cause]) => {
     const path = replica.view.pathOf(node) ?? state.pathOf(node) ?? '';
     causes.set(path, cause);
-    return { path, why: whyHeld(path, cause) };
+    return skippedPath(path, whyHeld(path, cause));
   });
   const byPath = new Map(all.map((each) => [each.path, each]));
   const paths = new Set(byPath.keys());
@@ -54,7 +55,7 @@ export function findHeldFiles(
   };
 }
 
-const DECIDE = '; decide in a copy that may write: wn conflicts ';
+const DECIDE = 'decide in a copy that may write: wn conflicts ';
 
 /**
  * Reads the reason that another copy gives for an unwritten file; the protocol has only this text.
@@ -64,12 +65,12 @@ export function awaitedConflict(why: string): string | null {
   return why.includes(DECIDE) ? why.slice(why.lastIndexOf(DECIDE) + DECIDE.length) : null;
 }
 
-function whyHeld(path: string, conflicted: string): string {
-  const why =
+function whyHeld(path: string, conflicted: string): Advice {
+  const message =
     path === conflicted
       ? 'it has a conflict, and receive.conflicts is hold'
       : `its change waits for the conflict in ${conflicted}`;
-  return why + DECIDE + pathAsShellArgument(conflicted);
+  return { message, repair: DECIDE + pathAsShellArgument(conflicted) };
 }
 
 function filesOnDisk(replica: Replica, state: TreeState): DeliveredFiles {

@@ -3,6 +3,7 @@
  * file system. A refused name is dangerous on some machine that shares the workspace, perhaps not
  * on this one. This module never reads the disk; the command line escapes names for terminals.
  */
+import { type Advice, adviceText } from '../../core/errors.js';
 import { memoize } from '../../core/collections.js';
 import { LINK_TARGET_BYTES_MAX, NAME_BYTES_MAX, TREE_DEPTH_MAX } from '../../core/limits.js';
 
@@ -194,9 +195,21 @@ export function overlapsPathFilter(path: string, under: readonly string[] | unde
 
 export type NewFileGuard = 'secret' | 'size' | 'colon';
 
+export function skippedPath(path: string, reason: Advice | string): SkippedPath {
+  if (typeof reason === 'string') return { path, why: reason };
+  return { path, why: adviceText(reason), ...(reason.repair && { repair: reason.repair }) };
+}
+
+/** The reverse of `skippedPath`. */
+export function adviceOfSkipped({ why, repair }: SkippedPath): Advice {
+  return repair ? { message: why.slice(0, -`; ${repair}`.length), repair } : { message: why };
+}
+
 export interface SkippedPath {
   readonly path: string;
   readonly why: string;
+  /** The end of `why` that says what to do, if it has one. */
+  readonly repair?: string;
   /** Present if Git has put back an old version of the file, which `wn restore` may replace. */
   readonly outdated?: true;
   /** Present if the path is new, and the user can let it in. */

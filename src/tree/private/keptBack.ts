@@ -1,7 +1,7 @@
 /** Tells the user what stays on this device although no rule ignores it any more. */
 import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { Storage } from '../../core/ports.js';
-import { type SkippedPath, overlapsPathFilter, byPath } from '../paths/names.js';
+import { type SkippedPath, overlapsPathFilter, byPath, skippedPath } from '../paths/names.js';
 import { forceCommand } from '../scan/forceCommand.js';
 import { readPrivateRecord, type PrivateRecord } from './record.js';
 
@@ -18,8 +18,11 @@ export function keptBackIn(
     .map(({ path, node }) => {
       const [what, it] =
         node === undefined ? ['it stays', 'it'] : ['your edits of it stay', 'them'];
-      const ways = `to sync ${it}: ${forceCommand(path)}; or name it in .wnignore`;
-      return { path, why: `its ignore rule is gone, but ${what} on this device; ${ways}` };
+      const repair = `to sync ${it}: ${forceCommand(path)}; or name it in .wnignore`;
+      return skippedPath(path, {
+        message: `its ignore rule is gone, but ${what} on this device`,
+        repair,
+      });
     })
     .sort(byPath);
 }

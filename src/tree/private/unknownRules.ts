@@ -2,7 +2,14 @@
  * Ignore rules that can't be read never count as no rules, because a synced file can't be called
  * back. So the changes that such rules might keep out wait until the rules are repaired.
  */
-import { baseName, overlapsPathFilter, parentPath, type SkippedPath } from '../paths/names.js';
+import type { Advice } from '../../core/errors.js';
+import {
+  baseName,
+  overlapsPathFilter,
+  parentPath,
+  type SkippedPath,
+  skippedPath,
+} from '../paths/names.js';
 import { forceCommand } from '../scan/forceCommand.js';
 import { whyRulesPastLimit } from '../scan/ignore.js';
 import { IGNORE_FILES, WN_IGNORE } from '../scan/ruleFiles.js';
@@ -34,17 +41,18 @@ export function withoutUnknownRules(found: ScanResult, released: readonly string
   if (unknown.length === 0) return found;
   const refused = new Map<string, SkippedPath>();
   const named = released.filter((path) => path !== '');
-  const whyLeftOut = (path: string, isNew: boolean): string | null => {
+  const whyLeftOut = (path: string, isNew: boolean): Advice | null => {
     if (pastLimit.has(path)) return null;
     const cause = unknown.find(
       ({ prefix, holdsEdits }) => (isNew || holdsEdits) && path.startsWith(prefix),
     );
     if (cause === undefined || overlapsPathFilter(path, named) || path === cause.file) return null;
-    return `${cause.file} ${cause.why}, so wn can’t tell what it ignores; repair that file, or run: ${forceCommand(path)}`;
+    const message = `${cause.file} ${cause.why}, so wn can’t tell what it ignores`;
+    return { message, repair: `repair that file, or run: ${forceCommand(path)}` };
   };
   const isTaken = (path: string, isNew: boolean): boolean => {
     const why = whyLeftOut(path, isNew);
-    if (why !== null) refused.set(path, { path, why });
+    if (why !== null) refused.set(path, skippedPath(path, why));
     return why === null;
   };
   const added = found.added.filter(({ path }) => isTaken(path, true));

@@ -9,7 +9,7 @@ import { whyTooLarge } from './largeFiles.js';
 import type { DetectedMoves } from './moves.js';
 import type { ScannedItem, ScanResult } from './scan.js';
 import { describeLikelySecret, isPasswordDatabase } from './secrets.js';
-import type { SkippedPath } from '../paths/names.js';
+import { type SkippedPath, skippedPath } from '../paths/names.js';
 import { forceCommand } from './forceCommand.js';
 
 interface GuardInput {
@@ -61,7 +61,7 @@ function refusalOf(
   const why = isAllowed(path, consent)
     ? null
     : whyTooLarge(replica.config, path, stat.size, consent.allFiles);
-  if (why !== null) return { path, why, guard: 'size' };
+  if (why !== null) return { ...skippedPath(path, why), guard: 'size' };
   const bytes = isLeftToCommit === true ? null : dir.read(path, SECRET_SCAN_BYTES);
   return bytes && secretRefusal(path, bytes, consent);
 }
@@ -78,8 +78,8 @@ export function secretRefusal(
     consent.onSecret?.({ path, looksLike });
     return null;
   }
-  const why = `looks like ${looksLike}; ${forceCommand(path)} takes it, .wnignore leaves it out for good`;
-  return { path, why, guard: 'secret' };
+  const repair = `${forceCommand(path)} takes it, .wnignore leaves it out for good`;
+  return { ...skippedPath(path, { message: `looks like ${looksLike}`, repair }), guard: 'secret' };
 }
 
 function isAllowed(path: string, { force, allowed }: NewFileConsent): boolean {

@@ -2,17 +2,22 @@
  * Leaves out new names with a colon, which Windows can't write. With `--force` they are committed,
  * and a device that can't write such a file lists it.
  */
-import { baseName, isBelowAnyFolder, type SkippedPath, isAtOrBelow } from '../paths/names.js';
+import {
+  baseName,
+  isBelowAnyFolder,
+  type SkippedPath,
+  isAtOrBelow,
+  skippedPath,
+} from '../paths/names.js';
 import type { Findings } from './moves.js';
 import { forceCommand } from './forceCommand.js';
 
 /** A commit sees a rename only if it is given both paths. */
 function refusal(path: string, from: string | undefined): SkippedPath {
   const command = from === undefined ? forceCommand(path) : forceCommand(from, path);
-  const why =
-    `the name holds a colon, which Windows doesn’t allow; rename it, or ${command} takes it ` +
-    'for the other systems, or .wnignore leaves it out for good';
-  return { path, why, guard: 'colon' };
+  const message = 'the name holds a colon, which Windows doesn’t allow';
+  const repair = `rename it, or ${command} takes it for the other systems, or .wnignore leaves it out for good`;
+  return { ...skippedPath(path, { message, repair }), guard: 'colon' };
 }
 
 export function withoutNewColons(

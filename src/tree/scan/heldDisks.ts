@@ -1,17 +1,18 @@
 /** What scans and updates need to know of mount points whose disks are away (`../disks`). */
+import { type Advice, adviceText } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
-import { isAtOrBelow, matchesPathFilter, overlapsPathFilter } from '../paths/names.js';
+import { isAtOrBelow, matchesPathFilter, overlapsPathFilter, skippedPath } from '../paths/names.js';
 import type { ScanResult } from './scan.js';
 
 /** The paths that are held now, each with the reason. */
-export function heldDisks(dir: WorkDir): ReadonlyMap<string, string> {
+export function heldDisks(dir: WorkDir): ReadonlyMap<string, Advice> {
   return dir.mounts?.guard?.look() ?? new Map();
 }
 
 /** `before` was held when the scan began. Another disk may have left since. */
 export function withoutHeldDisks(
   dir: WorkDir,
-  before: ReadonlyMap<string, string>,
+  before: ReadonlyMap<string, Advice>,
   found: ScanResult,
   under?: readonly string[],
 ): ScanResult {
@@ -28,7 +29,7 @@ export function withoutHeldDisks(
     vanished: found.vanished.filter(({ path }) => !overlapsPathFilter(path, list)),
     restamped: found.restamped.filter(isOutside),
     listed: found.listed.filter(isOutside),
-    refused: [...found.refused.filter(isOutside), ...reasons.map(([path, why]) => ({ path, why }))],
+    refused: [...found.refused.filter(isOutside), ...reasons.map((each) => skippedPath(...each))],
   };
 }
 
@@ -44,6 +45,8 @@ export function onePerHeldDisk(
   { mounts }: WorkDir,
   faults: ReadonlyMap<string, string>,
 ): ReadonlyMap<string, string> {
-  const points = new Map([...(mounts?.guard?.held ?? [])].map(([point, why]) => [why, point]));
+  const points = new Map(
+    [...(mounts?.guard?.held ?? [])].map(([point, why]) => [adviceText(why), point]),
+  );
   return new Map([...faults].map(([path, why]) => [points.get(why) ?? path, why]));
 }

@@ -2,6 +2,7 @@
  * The size limits for new files. A large log or build result is usually in the folder by accident,
  * and history keeps it for ever. Photos and documents are there on purpose, so their limit is higher.
  */
+import type { Advice } from '../../core/errors.js';
 import { WORKDIR_FILE_BYTES_MAX, NEW_FILE_BYTES_MAX_WHEN_UP } from '../../core/limits.js';
 import { settingOf } from '../../repo/config/api.js';
 import { forceCommand } from './forceCommand.js';
@@ -46,17 +47,16 @@ export function whyTooLarge(
   path: string,
   bytes: number,
   allFiles = false,
-): string | null {
+): Advice | null {
   const otherMax = sizeLimitOf(config, OTHER, allFiles);
   const mediaMax = sizeLimitOf(config, MEDIA, allFiles);
   if (bytes <= Math.min(otherMax, mediaMax)) return null;
   const [setting, bytesMax] = isMedia(path) ? [MEDIA, mediaMax] : [OTHER, otherMax];
   if (bytes <= bytesMax) return null;
-  return (
-    `a new file of ${bytes} bytes, over ${bytesMax}; ${forceCommand(path)} takes it, ` +
-    `wn config ${setting} ${roomyLimitFor(bytes)} takes such files from now on, ` +
-    '.wnignore leaves it out for good'
-  );
+  const repair =
+    `${forceCommand(path)} takes it, wn config ${setting} ${roomyLimitFor(bytes)} takes such ` +
+    'files from now on, .wnignore leaves it out for good';
+  return { message: `a new file of ${bytes} bytes, over ${bytesMax}`, repair };
 }
 
 export function isMedia(path: string): boolean {

@@ -15,6 +15,7 @@ import {
   parentPath,
   type SkippedPath,
   isAtOrBelow,
+  skippedPath,
 } from '../paths/names.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { hashOfFile } from '../text/fileBytes.js';
@@ -134,9 +135,12 @@ function withWaitingPaths(
   waiting: readonly ScannedItem[],
 ): readonly SkippedPath[] {
   const explained = new Set(refused.map(({ path }) => path));
-  const why =
-    'the file that had this name is left out, so the new one waits for it; see: wn status';
-  return [...refused, ...waiting.flatMap(({ path }) => (explained.has(path) ? [] : { path, why }))];
+  const message = 'the file that had this name is left out, so the new one waits for it';
+  const more = waiting.filter(({ path }) => !explained.has(path));
+  return [
+    ...refused,
+    ...more.map(({ path }) => skippedPath(path, { message, repair: 'see: wn status' })),
+  ];
 }
 
 /** Returns a function that gives a recorded path's place after the moves. */
@@ -257,9 +261,9 @@ function withRenamesExplained(
   const more = [...renamed].flatMap(([entry, now]): SkippedPath[] => {
     const path = pathAfterMoves(entry.path);
     if (path === now || isAtOrBelow(now, explained)) return [];
-    const next = `rename it, or delete it there with: wn rm ${pathAsShellArgument(path)}`;
-    const why = `is now ${now}, which wn ignores, so other devices keep it; ${next}`;
-    return [{ path, why, renamedTo: now }];
+    const repair = `rename it, or delete it there with: wn rm ${pathAsShellArgument(path)}`;
+    const message = `is now ${now}, which wn ignores, so other devices keep it`;
+    return [{ ...skippedPath(path, { message, repair }), renamedTo: now }];
   });
   return [...refused, ...more];
 }

@@ -1,4 +1,5 @@
 /** Keeps a commit from adding or deleting files in the folders that this copy leaves out. */
+import { skippedPath } from '../paths/names.js';
 import { OmittedFolders, WITHOUT } from '../../repo/omittedFolders.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ScanResult } from './scan.js';
@@ -12,11 +13,15 @@ export function withoutOmitted(replica: Replica, found: ScanResult): ScanResult 
   if (omitted.paths.length === 0) return found;
   const files = found.added.filter(({ type }) => type !== 'folder');
   const folders = new Set(files.flatMap((file) => omitted.folderOf(file) ?? []));
-  const why = `this copy leaves the folder out, so the files in it don’t sync; move them elsewhere, or sync all folders: wn config ${WITHOUT} --unset`;
+  const message = 'this copy leaves the folder out, so the files in it don’t sync';
+  const repair = `move them elsewhere, or sync all folders: wn config ${WITHOUT} --unset`;
   return {
     ...found,
     added: found.added.filter((item) => !omitted.has(item)),
     vanished: found.vanished.filter(({ node }) => !omitted.hasNode(node)),
-    refused: [...found.refused, ...[...folders].map((path) => ({ path, why }))],
+    refused: [
+      ...found.refused,
+      ...[...folders].map((path) => skippedPath(path, { message, repair })),
+    ],
   };
 }

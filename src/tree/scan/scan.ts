@@ -6,7 +6,7 @@
  * through `mmap`, or through a hard link in another folder.
  */
 import { hashHex } from '../../core/model/crypto.js';
-import { orNull, pathFaultOrThrow } from '../../core/errors.js';
+import { orNull, pathFaultOrThrow, type Advice } from '../../core/errors.js';
 import { databasePathOf, mayBeDatabaseSize } from '../../core/sqliteFiles.js';
 import { utf8 } from '../../core/bytes.js';
 import type { NodeType } from '../../core/model/op.js';
@@ -33,6 +33,7 @@ import {
   linkStaysInWorkspace,
   matchesPathFilter,
   type SkippedPath,
+  skippedPath,
 } from '../paths/names.js';
 import { isOnlyInICloud, nameBehindPlaceholder, ONLY_IN_ICLOUD } from './placeholders.js';
 import { isSideFile, isVimProbe } from './temporaryNames.js';
@@ -413,8 +414,8 @@ function acceptable(
       walk,
       path,
       decoded
-        ? `the name ${why}; rename it, or .wnignore leaves it out for good`
-        : 'has a name that is not valid UTF-8; rename it',
+        ? { message: `the name ${why}`, repair: 'rename it, or .wnignore leaves it out for good' }
+        : { message: 'has a name that is not valid UTF-8', repair: 'rename it' },
     );
   }
   if (depth >= TREE_DEPTH_MAX) return refuse(walk, path, `deeper than ${TREE_DEPTH_MAX} folders`);
@@ -430,8 +431,8 @@ function acceptable(
   return true;
 }
 
-function refuse(walk: Walk, path: string, why: string): false {
-  if (matchesPathFilter(path, walk.options.under)) walk.refused.push({ path, why });
+function refuse(walk: Walk, path: string, why: Advice | string): false {
+  if (matchesPathFilter(path, walk.options.under)) walk.refused.push(skippedPath(path, why));
   return false;
 }
 
@@ -525,9 +526,11 @@ function visitTouched(walk: Walk, path: string, at: number, stat: FileStat): voi
   const hash = outline?.hash ?? contentHash(walk.dir, path, type);
   if (hash === null) {
     markSeen(walk, at);
-    const isTooLarge = stat.size > WORKDIR_FILE_BYTES_MAX;
-    const why = isTooLarge ? `is over ${WORKDIR_FILE_BYTES_MAX} bytes; list it in .wnignore` : null;
-    refuse(walk, path, why ?? 'can’t be read');
+    const large = {
+      message: `is over ${WORKDIR_FILE_BYTES_MAX} bytes`,
+      repair: 'list it in .wnignore',
+    };
+    refuse(walk, path, stat.size > WORKDIR_FILE_BYTES_MAX ? large : 'can’t be read');
     return;
   }
   if (

@@ -2,6 +2,7 @@
  * Takes the untracked files of a folder along when another device moves that folder. Tracked files are
  * written at their new paths one by one, so the others would stay behind in the old folder.
  */
+import { adviceText } from '../../core/errors.js';
 import type { DirEntry, WorkDir } from '../../core/ports.js';
 import {
   baseName,
@@ -51,7 +52,7 @@ function untrackedNames({ dir, state, faults }: Pass, from: string, to: string):
   for (const { name } of names.length > 0 ? all : []) {
     const why = dir.whyInUse(joinPath(from, name));
     if (why === null) continue;
-    faults.set(from, why);
+    faults.set(from, adviceText(why));
     return [];
   }
   // Ignore files go first, so that their rules hold for the others.

@@ -3,7 +3,7 @@
  * or removed, the program would write on into a file without a name. So a moved file is renamed, and
  * every other change waits until the program closes the file.
  */
-import { orNull } from '../../core/errors.js';
+import { orNull, adviceText } from '../../core/errors.js';
 import { OPEN_FOR_WRITING } from '../../core/fileStat.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { supportsFields } from '../text/renderFields.js';
@@ -31,7 +31,7 @@ export function spareOpenFiles(planning: PlanState): void {
     steps.delete(node);
     hiding.delete(node);
     staying.set(node, path);
-    faults.set(path, OPEN_FOR_WRITING);
+    faults.set(path, adviceText(OPEN_FOR_WRITING));
   }
 }
 

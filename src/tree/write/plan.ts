@@ -3,7 +3,7 @@
  * uncommitted work is in its way. Only reads; `materialise.ts` carries out the plan.
  */
 import { memoize } from '../../core/collections.js';
-import { assert, orNull } from '../../core/errors.js';
+import { assert, orNull, adviceText } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
 import { mayBeDatabaseSize } from '../../core/sqliteFiles.js';
@@ -344,7 +344,7 @@ function defersInUse(
 ): boolean {
   const why = orNull(() => dir.whyInUse(path));
   if (why === null) return false;
-  faults.set(path, why);
+  faults.set(path, adviceText(why));
   staying.set(node, path);
   return true;
 }

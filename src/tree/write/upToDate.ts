@@ -11,7 +11,7 @@ import { decodeBlobRef } from '../../repo/blobs/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { unpackBase, type BaseVersion, type TreeEntry } from '../snapshot/entry.js';
 import { equalFieldsOrUnset } from '../fields/field.js';
-import type { SkippedPath } from '../paths/names.js';
+import { type SkippedPath, skippedPath } from '../paths/names.js';
 import { unsyncedTest } from '../scan/unsynced.js';
 import { isPrivacyUpToDate } from './applyPrivacy.js';
 import { statOf } from './onDisk.js';
@@ -93,7 +93,7 @@ export function pathsInUse(
     const why =
       orNull(() => dir.whyInUse(onDisk(path))) ??
       (open.has(onDisk(path)) ? OPEN_FOR_WRITING : null);
-    return why === null ? [] : [{ path, why }];
+    return why === null ? [] : [skippedPath(path, why)];
   });
 }
 

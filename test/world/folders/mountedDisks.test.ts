@@ -67,6 +67,8 @@ describe('a disk that is away', () => {
         );
         assert.deepEqual(desk.files(), ['note.md', 'outside.md']);
         await assertHeld(desk, /its disk is away/);
+        const { text } = await desk.run('sync', '-q', '--commit');
+        assert.equal(text.match(/--disk-gone/g)?.length, 1, text);
         assert.equal((await desk.run('restore', AT)).exit === 0, false);
         assert.deepEqual(desk.files(), ['note.md', 'outside.md']);
 

@@ -29,6 +29,8 @@ interface Explanation {
   readonly hint: string;
 }
 
+export const CLAIMED_TEXT = 'somebody else has claimed it';
+export const CLAIMED_HERE_TEXT = 'this device has claimed it already';
 const AGAIN = 'nothing was changed; look at it (wn show), then decide again';
 const MISSING_RIGHT: Explanation = {
   code: 'denied',
@@ -60,14 +62,14 @@ export const CLOCK_SKEW_REFUSAL: Explanation = {
  */
 const claimedHere = (token: number): Explanation => ({
   code: 'conflict',
-  text: 'this device has claimed it already',
+  text: CLAIMED_HERE_TEXT,
   hint: `go on with --token ${token} if it was you who claimed it; else take another: wn claim --next ready`,
 });
 
 const EXPLANATIONS: Partial<Record<RejectionReason, Explanation>> = {
   claimed: {
     code: 'conflict',
-    text: 'somebody else has claimed it',
+    text: CLAIMED_TEXT,
     hint: 'wait for it (wn claim PATH --wait 10m), or take another: wn claim --next ready',
   },
   fenced: {
