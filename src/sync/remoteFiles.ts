@@ -16,6 +16,8 @@ export const REMOTE_STATE_EXTENSIONS = [
   'start',
   /** Why the last exchange failed. */
   'failed',
+  /** What it has no room for, and the files that take the space. */
+  'room',
   /** Since when the remote has refused this device, and the logins that it has refused. */
   'refused',
   'logins',

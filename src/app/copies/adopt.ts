@@ -78,6 +78,7 @@ import {
   withGaps,
   type Gap,
 } from '../remotes/gaps.js';
+import { missingContentCauses } from '../remotes/noRoom.js';
 import { oldVersionsNotes } from '../results/oldVersions.js';
 import { currentRemotes, withLearnedRemotes } from '../remotes/learnedRemotes.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
@@ -523,9 +524,8 @@ async function finishCopy(
     ...(refusal.length > 0 ? refusal : gapsOfRight(replica)),
     ...(pulled.gaps ?? []).filter((gap) => gap.remote !== undefined),
   ];
-  const gaps =
-    [found, gapsOfCopy(replica, pulled.incomplete), uninvited].find(({ length }) => length > 0) ??
-    [];
+  const lacks = gapsOfCopy(replica, missingContentCauses(repository, pulled.incomplete));
+  const gaps = [found, lacks, uninvited].find(({ length }) => length > 0) ?? [];
   await currentRemotes(replica);
   // Until the copy is whole, the same join fetches again, and doesn't only renew the right.
   if (gaps.length === 0) await noteJoinFinished(replica.ports.storage);

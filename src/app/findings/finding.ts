@@ -79,6 +79,7 @@ const KINDS = {
 
   refused_device: { check: 'remotes', level: 'problem', holdsWork: true },
   missing_key: { check: 'remotes', level: 'problem', holdsWork: true },
+  no_room: { check: 'remotes', level: 'problem', holdsWork: true },
   sync_failed: { check: 'remotes', level: 'problem', holdsWork: true },
   incomplete_remote: { check: 'remotes', level: 'warning', holdsWork: false },
   unsynced: { check: 'remotes', level: 'warning', holdsWork: true },

@@ -12,6 +12,7 @@ import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import type { LiveProblem } from '../live/problems.js';
 import { readTroubleElsewhere, type TroubleElsewhere } from '../remotes/fileTrouble.js';
+import { fullRemotes } from '../remotes/noRoom.js';
 import { remoteStatuses, type RemoteStatus } from '../remotes/remotes.js';
 import { countWithNoun } from '../results/counted.js';
 import type { Repository } from '../workspace/repository.js';
@@ -23,6 +24,7 @@ import { finding, type CopyFinding } from './finding.js';
 import { historyFindings, readHistoryStatus, type HistoryStatus } from './historyFindings.js';
 import { hookFindings } from './hookFindings.js';
 import { elsewhereFindings, remoteFindings } from './remoteFindings.js';
+import { withRoomAsCause } from './roomFindings.js';
 import { staleSaveFindings } from './staleSaveFindings.js';
 
 /** All that is known of a copy without a scan of its folder. */
@@ -94,7 +96,10 @@ export function findingsIn(
     .map(problemFinding);
   // A live workspace has its own record of a commit that failed.
   const isRecorded = stored.problems.some(({ kind }) => kind === 'commit');
-  const ofFiles = files === null ? [] : fileFindings(repository, files);
+  const full = fullRemotes(repository);
+  const ofFiles = (files === null ? [] : fileFindings(repository, files)).map((each) =>
+    withRoomAsCause(each, full),
+  );
   return [
     ...ofFiles.filter(({ kind }) => !(isRecorded && kind === 'commit_failed')),
     ...hookFindings(repository, isRefusing),
@@ -107,7 +112,14 @@ export function findingsIn(
     ),
     ...historyFindings(replica, stored, showTimeAs),
     ...withRecorded(
-      remoteFindings(replica.config, remotes, replica.ports.clock.wallMs(), maxLagMs, showDistance),
+      remoteFindings(
+        replica.config,
+        remotes,
+        replica.ports.clock.wallMs(),
+        maxLagMs,
+        showDistance,
+        full,
+      ),
       recorded,
     ),
     ...backgroundFindings(stored, remotes.length > 0),
@@ -141,10 +153,13 @@ function withRecorded(
 ): readonly CopyFinding[] {
   const twinIn = (all: readonly CopyFinding[], { kind, subject }: CopyFinding) =>
     all.find((other) => kind === 'sync_failed' && other.kind === kind && other.subject === subject);
+  const isFull = ({ kind, subject }: CopyFinding): boolean =>
+    kind === 'sync_failed' &&
+    ofRemotes.some((it) => it.kind === 'no_room' && it.subject === subject);
   return [
     ...ofRemotes.map((each) => ({ ...each, line: twinIn(recorded, each)?.line ?? each.line })),
     ...recorded
-      .filter((each) => twinIn(ofRemotes, each) === undefined)
+      .filter((each) => twinIn(ofRemotes, each) === undefined && !isFull(each))
       .map((each) => (each.kind === 'sync_failed' ? { ...each, holdsWork: false } : each)),
   ];
 }

@@ -1,5 +1,4 @@
 /** What the last sync with each remote has left undone. Calls no remote. */
-import { messageAndHint } from '../../core/errors.js';
 import type { Config } from '../../repo/config/api.js';
 import { coveringRemote } from '../remotes/failover.js';
 import {
@@ -13,10 +12,11 @@ import {
   MISSING_KEY_HINT,
   msSinceLastExchange,
 } from '../remotes/lag.js';
-import { splitNoRoom } from '../remotes/noRoomText.js';
+import type { FullRemote } from '../remotes/noRoom.js';
 import type { RemoteStatus } from '../remotes/remotes.js';
 import { timeAgoText } from '../results/counted.js';
 import { finding, findingOfAdvice, type CopyFinding } from './finding.js';
+import { noRoomFinding } from './roomFindings.js';
 
 /**
  * With `maxLagMs`, a remote holds no work as long as the last successful sync is that recent. One
@@ -28,11 +28,12 @@ export function remoteFindings(
   nowMs: number,
   maxLagMs?: number,
   showDistance = distanceText,
+  full: readonly FullRemote[] = [],
 ): readonly CopyFinding[] {
-  const all = remotes.map((remote) => ({
-    remote,
-    found: findingsOf(remote, nowMs, maxLagMs, showDistance),
-  }));
+  const all = remotes.map((remote) => {
+    const lack = full.find(({ name }) => name === remote.name);
+    return { remote, found: findingsOf(remote, nowMs, maxLagMs, showDistance, lack) };
+  });
   const working = all
     .filter(({ found }) => !found.some(({ holdsWork }) => holdsWork))
     .map(({ remote }) => remote.name);
@@ -65,6 +66,7 @@ function findingsOf(
   nowMs: number,
   maxLagMs: number | undefined,
   showDistance: typeof distanceText,
+  full: FullRemote | undefined,
 ): readonly CopyFinding[] {
   const { name: subject, refusedAt, lockedAt, failure } = remote;
   const sync = `wn sync ${subject}`;
@@ -81,14 +83,13 @@ function findingsOf(
       holdsWork: !isMissingKeyTolerated(lockedAt, nowMs, maxLagMs ?? 0),
     });
   }
-  if (failure !== undefined) {
-    // Another sync alone doesn't make room.
-    const noRoom = splitNoRoom(messageAndHint(failure));
-    const message = `the last sync with ${subject} failed: ${noRoom?.message ?? failure.message}`;
+  if (full !== undefined) found.push(noRoomFinding(full, maxLagMs));
+  if (failure !== undefined && !(failure.noRoom && full)) {
+    const message = `the last sync with ${subject} failed: ${failure.message}`;
     const when = timeAgoText(nowMs - Date.parse(failure.at));
     const line = `${subject}: the last sync failed ${when}: ${failure.message}; for the repair: wn doctor`;
     found.push({
-      ...finding('sync_failed', { subject, message, repair: noRoom?.repair ?? sync, line }),
+      ...finding('sync_failed', { subject, message, repair: sync, line }),
       holdsWork: maxLagMs === undefined,
     });
   }

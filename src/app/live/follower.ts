@@ -3,7 +3,7 @@
  * Reconnects after a lost connection.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { messageAndHint, WnError, rethrowIfBug } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { onAbort } from '../../core/listeners.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { BackgroundTask } from '../../core/backgroundTask.js';
@@ -63,7 +63,7 @@ import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
 import { omitsFolders } from '../../repo/omittedFolders.js';
 import { isUnknownMemberError } from '../../sync/session/hello.js';
 import type { PeerRoom } from '../../sync/session/roomNotices.js';
-import { noRoomError } from '../remotes/noRoom.js';
+import { noteDeclinedChunks, noteRoom } from '../remotes/noRoom.js';
 
 export const RECONNECT: BackOff = { firstMs: 500, maxMs: 30_000 };
 /**
@@ -209,6 +209,7 @@ export class RemoteFollower {
       const isAssumed = name !== this.remote.name;
       await saveRemoteState(ports, name, have, { lastOkMs: inSyncMs, isAssumed });
       await saveSyncFailure(repository.replica, name, isAssumed ? null : this.noRoom);
+      if (this.peerRoom === null) await noteRoom(repository.replica, name);
     }
     const device = this.endpoint.mailbox?.device;
     if (device !== undefined) await saveRelayPeerVector(ports.storage, device, have);
@@ -445,9 +446,9 @@ export class RemoteFollower {
     const { live, remote } = this;
     const note = async (): Promise<void> => {
       const before = this.noRoom;
-      const error =
-        room && (await live.read(() => noRoomError(live.repository, remote.name, room)));
-      this.noRoom = error && new WnError(error.code, messageAndHint(error));
+      if (room === null) await noteRoom(live.repository.replica, remote.name);
+      this.noRoom =
+        room && (await live.read(() => noteDeclinedChunks(live.repository, remote.name, room)));
       if (before?.message === this.noRoom?.message) return;
       await saveSyncFailure(live.repository.replica, remote.name, this.noRoom);
       const report = { remote: remote.name, ...NO_CHANGES, error: this.noRoom?.message ?? null };

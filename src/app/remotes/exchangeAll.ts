@@ -33,7 +33,6 @@ import { futureCommitWarnings, commitsWaitingForTime } from '../results/clocks.j
 import { entryWaitWarnings } from '../results/waits.js';
 import { quarantineCountIfGrown, quarantineText } from '../results/quarantined.js';
 import {
-  missingContentNotes,
   refusedInExchange,
   withRefusedCommits,
   type WithRefusedCommits,
@@ -50,6 +49,7 @@ import {
   type WithGaps,
 } from './gaps.js';
 import { SharedReplica } from '../../sync/shared.js';
+import { missingContentCauses } from './noRoom.js';
 import { endpointOrNull } from './endpoint.js';
 import { exchangeThroughNearest } from './throughNearest.js';
 
@@ -164,16 +164,16 @@ export async function exchangeWithRemotes(
   const takenIn = isAllRead ? await endReconcilingFiles(here.replica.ports.storage) : null;
   const conflicts = countConflicts(here.replica);
   const lost = quarantineCountIfGrown(here.replica, voided);
+  const missing = missingContentCauses(here, files.incomplete);
   const gaps = ends.some(({ error }) => error === null)
-    ? gapsAfterExchange(here, mode, gapsOfRemotes, files, lost > 0)
+    ? gapsAfterExchange(here, mode, gapsOfRemotes, missing, lost > 0)
     : [];
   const refused = ends.flatMap((end) => refusedInExchange(here.replica, end.name, end));
-  const notes = notesAfterExchange(state, files, pending, lost);
   return {
     ends: marked,
     ...files,
     conflicts,
-    notes,
+    notes: notesAfterExchange(state, missing, pending, lost),
     ...withRefusedCommits(refused),
     ...withGaps(gaps),
     ...(takenIn && { takenIn }),
@@ -264,7 +264,7 @@ function excuseFullRemotes(
 
 function notesAfterExchange(
   { here: { replica }, lan, warnings, gaps }: ExchangeContext,
-  { incomplete }: FileUpdateTotals,
+  missing: readonly string[],
   pendingBefore: number,
   voided: number,
 ): readonly string[] {
@@ -277,7 +277,7 @@ function notesAfterExchange(
     ...new Set([...warnings, ...[...gaps.values()].flat().map(({ message }) => message)]),
     ...futureCommitWarnings(replica, early),
     ...entryWaitWarnings(replica).map(adviceText),
-    ...missingContentNotes(replica, incomplete),
+    ...missing,
     ...(voided > 0 ? [quarantineText(voided)] : []),
   ];
 }
@@ -287,10 +287,10 @@ function gapsAfterExchange(
   { replica }: Repository,
   mode: SyncMode,
   ofRemotes: readonly Gap[],
-  { incomplete }: FileUpdateTotals,
+  missing: readonly string[],
   hasVoided: boolean,
 ): readonly Gap[] {
-  const ofCopy = mode === 'push' ? gapsOfUnsentCommits(replica) : gapsOfCopy(replica, incomplete);
+  const ofCopy = mode === 'push' ? gapsOfUnsentCommits(replica) : gapsOfCopy(replica, missing);
   return [
     ...gapsOfRight(replica),
     ...(hasVoided ? gapsOfVoidChanges(replica) : []),

@@ -3,7 +3,7 @@
  * retries end, and leaves mail if the device is offline. `exchangeAll.ts` does this for several
  * remotes, and writes the files here.
  */
-import { messageAndHint, WnError, rethrowIfBug } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import {
   backOffMs,
   isDeadLogin,
@@ -42,6 +42,7 @@ import { savePeerFileTrouble } from './fileTrouble.js';
 import { leaveMailIfOffline, collectMailBeforeSession, NO_MAIL } from './mailbox.js';
 import { explainDenial, isRefusedByRemote } from './refusals.js';
 import {
+  loadRemoteState,
   loadSyncFailure,
   saveRelayPeerVector,
   saveRefusedByRemote,
@@ -51,10 +52,14 @@ import {
 import { updateSeedingState } from './seedingState.js';
 import { exchangeAndRepairForks } from './forkRounds.js';
 import { isUnknownMemberError } from '../../sync/session/hello.js';
-import { noRoomError, withUnsentTexts } from './noRoom.js';
-import { saysNoRoom } from './noRoomText.js';
+import {
+  causeOfNoRoom,
+  NO_ROOM_DETAILS,
+  noteDeclinedChunks,
+  noteRefusedCommits,
+  noteRoom,
+} from './noRoom.js';
 import { withPeerErasure } from './peerErasure.js';
-import { isNoRoomThere } from '../../sync/session/refusal.js';
 
 export const EXCHANGE_RETRY_POLICY: RetryPolicy = {
   backOff: EXCHANGE_BACK_OFF,
@@ -78,7 +83,7 @@ export async function exchangeOne(
   const failure = outcome.error ?? undoneIn(exchange, outcome);
   const { storage } = exchange.here.replica.ports;
   // A pull doesn't show whether the remote has room by now.
-  if (mode === 'pull' && !failure && saysNoRoom(await loadSyncFailure(storage, remote.name)))
+  if (mode === 'pull' && !failure && (await loadSyncFailure(storage, remote.name))?.noRoom)
     return outcome;
   const judged = failure && (await judgeFailure(exchange.here, remote, failure));
   await saveSyncFailure(exchange.here.replica, remote.name, failure, judged?.isRefusal);
@@ -93,7 +98,8 @@ function undoneIn({ here, gaps }: ExchangeContext, outcome: RemoteOutcome): WnEr
   const text =
     refusedCommitsText(refusedInExchange(here.replica, name, outcome)) ??
     gap?.message.replace(`${name}: `, '');
-  return text === undefined ? null : new WnError('partly', text);
+  const details = gap?.kind === 'room' && text === gap.message ? NO_ROOM_DETAILS : {};
+  return text === undefined ? null : new WnError('partly', text, { details });
 }
 
 async function exchangeWithRetries(
@@ -132,7 +138,11 @@ async function exchangeWithRetries(
       if (error !== null) throw error;
     }).catch(rethrowIfBug);
     await recordRefusedLogin(storage, clock, name, total.error);
-    const mailbox = await leaveMailIfOffline(exchange, endpoint, mode, total.error);
+    const mailbox = await leaveMailIfOffline(exchange, endpoint, mode, total.error).catch(
+      async (error: unknown) =>
+        Promise.reject(await withFullCause(exchange, endpoint, rethrowIfBug(error))),
+    );
+    if (mailbox) await noteRoom(here.replica, name);
     // The device may have come online and emptied its mailbox just before our mail arrived.
     if (mailbox && (await attempt()) === null) return total;
     const isDoneByMail = mailbox || (mailed > 0 && isDeviceUnavailableError(total.error));
@@ -187,7 +197,7 @@ async function trySession(
     const counts = { sent, sentRanges, received, bytes, ms: Math.round(ms) };
     const there = { holds, strongIndex, files, declined };
     const outcome = { name, ...counts, ...there, error, mailbox: false, rejected, rejectedByPeer };
-    await noteRoomThere(exchange, name, report);
+    await noteRoomThere(exchange, name, mode, report);
     if (error !== null || (await haveChunksArrived(exchange, report, round))) return outcome;
     return sumRemoteOutcomes(outcome, await trySession(exchange, endpoint, mode, round + 1));
   } catch (error) {
@@ -197,14 +207,34 @@ async function trySession(
 
 /** Files that don't fit are a gap and no error, because decisions and purges must still get through. */
 async function noteRoomThere(
-  { here, shared, gaps }: ExchangeContext,
+  { here, shared, gaps, settings }: ExchangeContext,
   remote: string,
-  { ok, peerRoom }: SyncReport,
+  mode: SyncMode,
+  { ok, peerRoom, isPartial }: SyncReport,
 ): Promise<void> {
-  if (!ok || peerRoom === undefined) return;
+  if (!ok) return;
+  const isWhole = !(isPartial || settings.onlyChunks || settings.isDryRun);
+  if (peerRoom === undefined) return noteRoom(here.replica, remote, isWhole && mode !== 'pull');
+  // A pull hears only of the files that it lacks, which says nothing about this copy's own.
+  const { storage } = here.replica.ports;
+  if (mode === 'pull' && (await loadSyncFailure(storage, remote))?.noRoom) return;
+  const room = { ...peerRoom, isHeldHere: peerRoom.isHeldHere && mode !== 'pull' };
+  const error = await shared.read(() => noteDeclinedChunks(here, remote, room));
   const others = (gaps.get(remote) ?? []).filter(({ kind }) => kind !== 'room');
-  const error = await shared.read(() => noRoomError(here, remote, peerRoom));
-  gaps.set(remote, [...others, { kind: 'room', remote, message: messageAndHint(error) }]);
+  if (error) gaps.set(remote, [...others, { kind: 'room', remote, message: error.message }]);
+}
+
+/** Adds the files to an error that comes from a full remote or mailbox. Returns others unchanged. */
+async function withFullCause(
+  { here, shared }: ExchangeContext,
+  { remote: { name }, storage }: Endpoint,
+  error: WnError,
+  peerHave: SyncReport['peerHave'] = null,
+): Promise<WnError> {
+  const cause = causeOfNoRoom(error, storage !== null);
+  if (cause === null) return error;
+  const have = peerHave ?? (await loadRemoteState(here.replica.ports.storage, name))?.have ?? [];
+  return shared.read(() => noteRefusedCommits(here, name, error, cause, have));
 }
 
 /** Waits for the chunks that a session has left to others. False if it must be repeated for them. */
@@ -245,7 +275,7 @@ export async function runSession(
     report.ok && saveRemoteState(ports, remote.name, have),
     report.ok &&
       mode !== 'pull' &&
-      !report.peerRoom &&
+      report.peerRoom?.isHeldHere !== true &&
       updateSeedingState(exchange.here.replica, remote.name, report),
     report.ok &&
       report.peer !== null &&
@@ -257,12 +287,9 @@ export async function runSession(
     checksRights && isRefusedByRemote(report.error) && saveRefusedByRemote(ports, remote.name),
     report.ok && mailbox !== null && saveRelayPeerVector(ports.storage, mailbox.device, have),
   ]);
-  const { error } = report;
-  if (mode !== 'pull' && isNoRoomThere(error)) {
-    const explained = exchange.shared.read(() => withUnsentTexts(exchange.here, error, have));
-    return { ...report, error: await explained };
-  }
-  return { ...report, error: explainDenial(exchange.here, remote, report.error) };
+  const error = explainDenial(exchange.here, remote, report.error);
+  if (error === null || mode === 'pull') return { ...report, error };
+  return { ...report, error: await withFullCause(exchange, endpoint, error, report.peerHave) };
 }
 
 /** If the remote may be a member that this copy hasn't heard of, pulls from it and then tries again. */

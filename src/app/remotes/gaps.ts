@@ -13,7 +13,6 @@ import { quarantineOf } from '../../tree/history/adoptions.js';
 import { capsEverGranted, whyNotInForce } from '../results/capabilities.js';
 import { commitsWaitingForTime, futureCommitWarnings } from '../results/clocks.js';
 import { countWithNoun } from '../results/counted.js';
-import { missingContentNotes } from '../results/refusedCommits.js';
 import { ACCEPT_LOSS } from '../results/damage.js';
 import { MISSING_KEY_HINT } from './lag.js';
 import { isDeviceRefused } from './refusals.js';
@@ -139,8 +138,8 @@ export function gapOfLag(remote: string, commits: number): Gap {
   return { kind: 'decision', remote, message };
 }
 
-/** What this copy stores but can't show. `incomplete` has the paths whose content is missing. */
-export function gapsOfCopy(replica: Replica, incomplete?: readonly string[]): readonly Gap[] {
+/** What this copy stores but can't show. `missing` says which content is missing. */
+export function gapsOfCopy(replica: Replica, missing: readonly string[]): readonly Gap[] {
   const isEmpty = replica.genesis === null && replica.view.waiting().pending === 0;
   return [
     ...gapsOfKind('commits', isEmpty ? [NO_HISTORY] : []),
@@ -148,7 +147,7 @@ export function gapsOfCopy(replica: Replica, incomplete?: readonly string[]): re
     ...commitWaits(replica)
       .filter(({ isAbandoned }) => !isAbandoned)
       .map((wait) => ({ kind: GAP_OF_WAIT[wait.kind], message: adviceText(wait) })),
-    ...gapsOfKind('content', missingContentNotes(replica, incomplete)),
+    ...gapsOfKind('content', missing),
   ];
 }
 

@@ -4,7 +4,7 @@
  * mailboxes.
  */
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
-import { hasCode, WnError } from '../../core/errors.js';
+import { hasCode, type WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -223,7 +223,7 @@ export async function leaveMailIfOffline(
     return await leaveMail(mailContext, remote, address);
   } catch (fault) {
     if (!hasCode(fault, 'unreachable')) throw fault;
-    if (fault.details['reason'] === 'full') throw mailboxFull(fault);
+    if (fault.details['reason'] === 'full') throw fault;
     return false;
   }
 }
@@ -236,18 +236,4 @@ export function hasLostReadRight({ authority, ports }: Replica, device: DeviceId
   const acting = [...authority.actingCaps(device, ports.clock.wallMs())];
   const isKnown = authority.deviceOf(device).caps.length > 0;
   return isKnown && !acting.some(({ cap }) => hasRights(cap.act, RIGHT_BITS.read));
-}
-
-function mailboxFull(cause: WnError): WnError {
-  return new WnError(
-    'unreachable',
-    'the device is offline, and its mailbox at the relay has no room for the commits',
-    {
-      hint:
-        'nothing is lost: the commits stay here until the device is back or has emptied its ' +
-        'mailbox; to carry them there in a file: wn bundle',
-      details: cause.details,
-      cause,
-    },
-  );
 }

@@ -1,141 +1,117 @@
-/** Says which files a remote has no room for, and how to go on. */
-import { WnError } from '../../core/errors.js';
-import type { NodeId } from '../../core/model/ids.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
-import { sizeText } from '../../core/text/sizes.js';
-import { chunkHashesOfBlobs } from '../../repo/blobs/api.js';
-import { commitsBeyond, frontierNow, type AdvertisedLogHead } from '../../repo/history/api.js';
-import { frontierOfLogHeads } from '../../repo/runs.js';
+/**
+ * Keeps a remote's lack of room until an exchange shows that it has ended. Every member that talks
+ * to the remote learns of it, and not only the one whose file doesn't fit.
+ */
+import { decodeCheckedJson } from '../../core/encoding/checkedJson.js';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
+import type { AdvertisedLogHead } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { allBlobWrites } from '../../repo/upkeep/api.js';
+import { frontierOfLogHeads } from '../../repo/runs.js';
+import { remoteStatePath, writeJsonCache } from '../../sync/remoteFiles.js';
+import { isNoRoomThere, noRoomThereText } from '../../sync/session/refusal.js';
 import type { PeerRoom } from '../../sync/session/roomNotices.js';
-import { lastKnownPath } from '../../tree/paths/lastPath.js';
-import { parentPath } from '../../tree/paths/names.js';
-import { firstFew } from '../results/counted.js';
-import { mayPurge } from '../workspace/mayPurge.js';
+import { missingContentNotes } from '../results/refusedCommits.js';
 import type { Repository } from '../workspace/repository.js';
-import { NO_ROOM, ROOM_CURES } from './noRoomText.js';
+import { shortageWording, type Shortage } from './noRoomText.js';
+import { measureSpaceUse, type FileSpace } from './spaceTakers.js';
 
-/** The most paths in a command to copy. The next sync names the others. */
-const PATHS_IN_COMMAND_MAX = 20;
-/** Shorter texts are probably notes, which nobody should be told to purge. */
-const LONG_TEXT_BYTES = 100_000;
+/** The `details` of an error whose cause is in the record. */
+export const NO_ROOM_DETAILS = { noRoom: true } as const;
 
-interface DeclinedFile {
-  readonly node: NodeId;
-  readonly path: string;
-  readonly bytes: number;
-  /** True if the remote has room for the file as it is now. */
-  readonly isOnlyOld: boolean;
+/** Records a peer's notice. Returns the error to report if this copy has some of the files. */
+export async function noteDeclinedChunks(
+  repository: Repository,
+  remote: string,
+  { hashes, quotaBytes, isHeldHere }: PeerRoom,
+): Promise<WnError | null> {
+  const shortage: Shortage = {
+    ...(await measureSpaceUse(repository.replica, { hashes }, quotaBytes)),
+    ...{ cause: quotaBytes === null ? 'disk' : 'quota', quotaBytes },
+    waits: isHeldHere ? 'content' : null,
+  };
+  await saveShortage(repository.replica, remote, shortage);
+  if (!isHeldHere) return null;
+  const { message, repair } = shortageWording(repository, remote, shortage);
+  return new WnError('partly', `${message}; ${repair}`, { details: NO_ROOM_DETAILS });
 }
 
-/** Adds the files to the error of a session in which the remote had no room for commits. */
-export function withUnsentTexts(
+/** Why a remote has ended an exchange, if it was for lack of room. */
+export function causeOfNoRoom(error: WnError, isStorage: boolean): Shortage['cause'] | null {
+  const { code, message, details } = error;
+  if (isNoRoomThere(error)) return message.includes(noRoomThereText(true)) ? 'quota' : 'disk';
+  if (!isStorage) return details['reason'] === 'full' ? 'mailbox' : null;
+  if (details['full'] === 'quota') return 'quota';
+  return code === 'disk_full' || details['full'] === 'disk' ? 'disk' : null;
+}
+
+/** Records that a remote which has `have` has refused the rest. Returns the error with the files. */
+export async function noteRefusedCommits(
   repository: Repository,
+  remote: string,
   error: WnError,
-  peerHave: readonly AdvertisedLogHead[],
-): WnError {
-  const { history, fold, view } = repository.replica;
-  const sizes = new Map<NodeId, number>();
-  for (const at of commitsBeyond(history, frontierNow(history), frontierOfLogHeads(peerHave))) {
-    for (const op of fold.groups.of(history.commitOnce(at)).flatMap((group) => group?.ops ?? [])) {
-      if (op.op !== 'text') continue;
-      const bytes = op.runs.reduce((sum, [, text]) => sum + String(text).length, 0);
-      sizes.set(op.node, (sizes.get(op.node) ?? 0) + bytes);
-    }
-  }
-  const files = [...sizes]
-    .filter(([, bytes]) => bytes > LONG_TEXT_BYTES)
-    .map(([node, bytes]) => ({ node, bytes, path: lastKnownPath(view, node), isOnlyOld: false }))
-    .sort(largestFirst);
-  if (files.length === 0) return error;
-  // No other device can purge commits that it doesn't have.
-  const purges = mayPurge(repository.replica) ? purgeHints(repository, files) : [];
-  const ways = [ROOM_CURES.unknown, ...purges];
-  return new WnError(error.code, `${error.message}; it ${NO_ROOM} ${namesOf(files)}`, {
-    hint: `your work is safe in this copy; ${ways.join('; or ')}`,
-    details: error.details,
+  cause: Shortage['cause'],
+  have: readonly AdvertisedLogHead[],
+): Promise<WnError> {
+  const { replica } = repository;
+  const use = await measureSpaceUse(replica, { beyond: frontierOfLogHeads(have) }, null);
+  const shortage: Shortage = { ...use, cause, quotaBytes: null, waits: 'commits' };
+  await saveShortage(replica, remote, shortage);
+  const { message, repair } = shortageWording(repository, remote, shortage);
+  return new WnError(error.code, message, {
+    hint: `your work is safe in this copy; ${repair}`,
+    details: { ...error.details, ...NO_ROOM_DETAILS },
     cause: error,
   });
 }
 
-/** Reads the whole history. */
-export async function noRoomError(
+/** Call it after an exchange without a shortage. A pull doesn't show whether this copy's work fits. */
+export async function noteRoom(replica: Replica, remote: string, hasSent = true): Promise<void> {
+  const shortage = readShortage(replica, remote);
+  if (shortage !== null && (hasSent || shortage.waits === null))
+    await replica.ports.storage.remove(remoteStatePath(remote, 'room')).catch(rethrowIfBug);
+}
+
+async function saveShortage(replica: Replica, remote: string, shortage: Shortage): Promise<void> {
+  if (!replica.config.remotes.some(({ name }) => name === remote)) return;
+  const path = remoteStatePath(remote, 'room');
+  // An error of this disk must not hide the result of the exchange.
+  await writeJsonCache(replica.ports.storage, path, shortage).catch(rethrowIfBug);
+}
+
+function readShortage({ ports }: Replica, remote: string): Shortage | null {
+  const bytes = ports.storage.readSync(remoteStatePath(remote, 'room'));
+  return decodeCheckedJson(bytes) as Shortage | null;
+}
+
+export interface FullRemote extends Pick<Shortage, 'waits'> {
+  readonly name: string;
+  readonly message: string;
+  readonly repair: string;
+  /** The files that it has no room for. */
+  readonly paths: ReadonlySet<string>;
+}
+
+/** Leaves out a remote if a purge has taken any of its files, since that may have made room. */
+export function fullRemotes(repository: Repository): readonly FullRemote[] {
+  const { replica } = repository;
+  const isPurged = ({ node }: FileSpace): boolean => replica.purges.scope.nodes.has(node);
+  return replica.config.remotes.flatMap(({ name }) => {
+    const shortage = readShortage(replica, name);
+    if (shortage === null || [...shortage.refused, ...shortage.takers].some(isPurged)) return [];
+    const paths = new Set(shortage.refused.flatMap(({ node }) => replica.view.pathOf(node) ?? []));
+    return { name, waits: shortage.waits, paths, ...shortageWording(repository, name, shortage) };
+  });
+}
+
+/** Like `missingContentNotes`, but gives the cause if a remote has no room for that content. */
+export function missingContentCauses(
   repository: Repository,
-  remote: string,
-  { hashes, quotaBytes }: PeerRoom,
-): Promise<WnError> {
-  const files = await filesWithChunks(repository.replica, new Set(hashes));
-  const [cause, cure] =
-    quotaBytes === null
-      ? ['its disk is full', ROOM_CURES.disk]
-      : [`the workspace’s quota there is ${sizeText(quotaBytes)}`, ROOM_CURES.quota];
-  const message = `${remote} ${NO_ROOM} ${namesOf(files) || 'some files'}, because ${cause}`;
-  const ways = [cure, ...purgeHints(repository, files)];
-  return new WnError('partly', message, { hint: ways.join('; or ') });
-}
-
-function namesOf(files: readonly DeclinedFile[]): string {
-  const nameOf = ({ path, bytes, isOnlyOld }: DeclinedFile): string =>
-    `${isOnlyOld ? 'old versions of ' : ''}${path} (${sizeText(bytes)})`;
-  return firstFew(files.map(nameOf));
-}
-
-function largestFirst(a: DeclinedFile, b: DeclinedFile): number {
-  return b.bytes - a.bytes || (a.path < b.path ? -1 : 1);
-}
-
-function purgeHints(repository: Repository, files: readonly DeclinedFile[]): readonly string[] {
-  const isAllowed = mayPurge(repository.replica);
-  const who = isAllowed ? '' : 'since this device may not purge, have an owner sync and then ';
-  const argumentsFor = (paths: readonly string[]): string =>
-    paths
-      .slice(0, PATHS_IN_COMMAND_MAX)
-      .map((path) => pathAsShellArgument(isAllowed ? repository.pathFromCurrentFolder(path) : path))
-      .join(' ');
-  const current = files.filter(({ isOnlyOld }) => !isOnlyOld);
-  if (current.length > 0) {
-    const paths = argumentsFor(withWholeFolders(repository.replica, current));
-    return [
-      `${who}erase those files from the history, and keep them on this disk: wn purge ${paths} --ignore`,
-    ];
-  }
-  const paths = argumentsFor(files.map(({ path }) => path));
-  return files.length === 0 ? [] : [`${who}erase those old versions: wn purge ${paths} --keep`];
-}
-
-/** Names a folder in place of its files if it has no others, not even deleted ones. */
-function withWholeFolders({ view, index }: Replica, files: readonly DeclinedFile[]): string[] {
-  const declined = new Set(files.map(({ node }) => node));
-  const mixed = new Set(['']);
-  for (const node of index.nodes()) {
-    const type = view.record(node).created?.type;
-    if (type === undefined || type === 'folder' || declined.has(node)) continue;
-    for (let at = lastKnownPath(view, node); !mixed.has(at); at = parentPath(at)) mixed.add(at);
-  }
-  const widest = (path: string): string =>
-    mixed.has(parentPath(path)) ? path : widest(parentPath(path));
-  return [...new Set(files.map(({ path }) => widest(path)))];
-}
-
-/** The largest first. */
-async function filesWithChunks(
-  replica: Replica,
-  hashes: ReadonlySet<string>,
-): Promise<readonly DeclinedFile[]> {
-  const { blobs, view } = replica;
-  const files = new Map<NodeId, DeclinedFile>();
-  for await (const { node, ref } of allBlobWrites(replica)) {
-    if (![...chunkHashesOfBlobs(blobs, [ref])].some((hash) => hashes.has(hash))) continue;
-    const isOld = view.record(node).shown && view.blobOf(node)?.hash !== ref.hash;
-    const { bytes = 0, isOnlyOld = true } = files.get(node) ?? {};
-    const path = lastKnownPath(view, node);
-    files.set(node, {
-      node,
-      path,
-      bytes: Math.max(bytes, ref.size),
-      isOnlyOld: isOnlyOld && isOld,
-    });
-  }
-  return [...files.values()].sort(largestFirst);
+  incomplete: readonly string[] = [],
+): readonly string[] {
+  const full = (incomplete.length === 0 ? [] : fullRemotes(repository)).find(({ paths }) =>
+    incomplete.some((path) => paths.has(path)),
+  );
+  const others = incomplete.filter((path) => full?.paths.has(path) !== true);
+  const notes = missingContentNotes(repository.replica, others);
+  return full === undefined ? notes : [`${full.message}; ${full.repair}`, ...notes];
 }

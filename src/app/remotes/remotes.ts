@@ -308,6 +308,8 @@ export interface SyncFailure {
   readonly hint?: string;
   /** Present if the remote has answered, and refused this device, its login or its commits. */
   readonly refusal?: true;
+  /** Present if the remote had no room, which has a finding of its own. */
+  readonly noRoom?: true;
   /** Present if nothing has answered. */
   readonly outOfReach?: OutOfReach;
 }
@@ -320,6 +322,7 @@ export function syncFailureOf(error: WnError, atMs: number, isRefusal = false): 
     message: error.message,
     ...(error.hint !== undefined && { hint: error.hint }),
     ...(isRefusal && { refusal: true }),
+    ...(error.details['noRoom'] === true && { noRoom: true }),
     ...(outOfReach !== null && { outOfReach }),
   };
 }

@@ -17,7 +17,7 @@ interface CopyStatus extends FilesStatus, StoredStatus {
   readonly findings: readonly CopyFinding[];
 }
 
-/** The findings that neither the diagnosis nor `renderRemoteSummary` explains. */
+/** The findings that neither the diagnosis nor `renderRemoteSummary` explains. No room is a cause. */
 export function otherFindings(
   { findings, remotes, elsewhere = [] }: CopyStatus,
   diagnosis: Diagnosis | null,
@@ -27,7 +27,8 @@ export function otherFindings(
   return findings
     .filter(({ kind, subject }) => kind !== 'unwritten_elsewhere' || !holding.has(subject))
     .filter((each) => !explains(diagnosis, each))
-    .filter(({ kind, subject }) => kind !== 'sync_failed' || !failed.has(subject));
+    .filter(({ kind, subject }) => kind !== 'sync_failed' || !failed.has(subject))
+    .sort((a, b) => Number(b.kind === 'no_room') - Number(a.kind === 'no_room'));
 }
 
 /** Remotes in the same state share a line. */
@@ -102,7 +103,7 @@ function hasChangesToCommit(status: CopyStatus): boolean {
   return changes.some(({ path }) => !hindered.has(path));
 }
 
-/** Leaves out the remotes of the diagnosis, and anchors that get commits through another remote. */
+/** Leaves out the remotes of the diagnosis, full ones, and anchors that get commits through another remote. */
 function remotesToShow(
   { remotes: all, findings }: CopyStatus,
   diagnosis: Diagnosis | null,
@@ -110,7 +111,10 @@ function remotesToShow(
   readonly working: readonly RemoteStatus[];
   readonly failing: readonly RemoteStatus[];
 } {
-  const remotes = all.filter(({ name }) => diagnosis?.remotes.includes(name) !== true);
+  const full = findings.filter(({ kind }) => kind === 'no_room').map(({ subject }) => subject);
+  const remotes = all
+    .filter(({ name }) => diagnosis?.remotes.includes(name) !== true)
+    .filter(({ name, failure }) => !(failure?.noRoom && full.includes(name)));
   const unsynced = findings.filter(({ kind }) => kind === 'unsynced').map(({ subject }) => subject);
   const working = remotes.filter((remote) => causeOf(remote) === null);
   const hasReachedOne = working.some(({ learned, lastOkAt }) => learned && lastOkAt !== null);

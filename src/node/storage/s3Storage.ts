@@ -281,9 +281,11 @@ export class S3Storage implements FileStorage {
         details: { host, reason: LOGIN_REFUSED_REASON },
       });
     }
+    // Ceph and MinIO have quotas for buckets. MinIO answers 507 if its disks are full.
+    const full = code.endsWith('QuotaExceeded') ? 'quota' : answer.status === 507 && 'disk';
     return new WnError('unreachable', `${host} refuses a request for ${bucket}: ${why}`, {
       hint: 'nothing is lost; run the same command again, and check the endpoint if it goes on',
-      details: { host, reason: 'request_refused' },
+      details: { host, reason: 'request_refused', ...(full && { full }) },
     });
   }
 }

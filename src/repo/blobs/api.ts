@@ -10,6 +10,7 @@ export {
 export { decodeChunkList, hashesInList } from './chunkLists.js';
 export {
   blobRefsInOps,
+  blobWritesInOps,
   chunkHashesOfBlobs,
   missingChunkHashes,
   type BlobWrite,

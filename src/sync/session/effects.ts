@@ -158,7 +158,7 @@ export interface SyncOutcome extends SentCommits {
   readonly peerFiles?: FileTrouble | undefined;
   /** Set if this side has no room for some files. */
   readonly hasDeclinedChunks?: true;
-  /** Set if the peer has no room for files that this side holds. */
+  /** Set if the peer has no room for some files. */
   readonly peerRoom?: PeerRoom;
   /** Chunks that the peer has no room for, and that this side lacked when it heard of that. */
   readonly peerDeclined?: readonly string[];

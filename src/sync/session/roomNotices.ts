@@ -12,8 +12,11 @@ import { encodeMessage, NO_ROOM_SAMPLES_MAX, type MessageOf } from './frames.js'
 import { noRoomThereText, refusalError } from './refusal.js';
 import type { SyncStoreQueries } from './store.js';
 
-/** Chunks that the peer has no room for, although this side holds them. */
-export type PeerRoom = Omit<MessageOf<'noRoom'>, 'type'>;
+/** Chunks that the peer has no room for. */
+export interface PeerRoom extends Omit<MessageOf<'noRoom'>, 'type'> {
+  /** False if this side lacks all of them, too. */
+  readonly isHeldHere: boolean;
+}
 
 const PROBED_CHUNKS_MAX = 16;
 /** Earlier versions take each notice for an unknown message, and allow only so many of those. */
@@ -28,6 +31,7 @@ export class RoomNotices {
   private declinedByPeer: ReadonlySet<string> = new Set();
   private last: Uint8Array | null = null;
   private left = NOTICES_MAX;
+  private readonly askedFor = new Set<string>();
   private probed: readonly string[] | null = null;
 
   constructor(private readonly store: Pick<SyncStoreQueries, 'declinedBlobs' | 'holdsBlob'>) {}
@@ -36,12 +40,26 @@ export class RoomNotices {
   due(): readonly SyncEffect[] {
     const declined = this.store.declinedBlobs?.() ?? null;
     this.isDeclining = declined !== null;
-    if (this.left === 0 || (declined === null && this.last === null)) return [];
-    const frame = encodeMessage({
-      type: 'noRoom',
-      hashes: declined?.samples.slice(0, NO_ROOM_SAMPLES_MAX) ?? [],
-      quotaBytes: declined?.quotaBytes ?? null,
-    });
+    if (declined === null && this.last === null) return [];
+    return this.notice(declined?.samples ?? [], declined?.quotaBytes ?? null);
+  }
+
+  /**
+   * Tells a peer that only fetches why chunks that it asks for aren't here. Names no other chunks,
+   * because version 0.4 would fail its pull for a chunk that it holds.
+   */
+  answer(wanted: readonly string[]): readonly SyncEffect[] {
+    const declined = this.store.declinedBlobs?.() ?? null;
+    if (declined === null) return [];
+    const samples = new Set(declined.samples);
+    for (const hash of wanted) if (samples.has(hash)) this.askedFor.add(hash);
+    return this.askedFor.size === 0 ? [] : this.notice([...this.askedFor], declined.quotaBytes);
+  }
+
+  private notice(samples: readonly string[], quotaBytes: number | null): readonly SyncEffect[] {
+    if (this.left === 0) return [];
+    const hashes = samples.slice(0, NO_ROOM_SAMPLES_MAX);
+    const frame = encodeMessage({ type: 'noRoom', hashes, quotaBytes });
     if (this.last !== null && equalBytes(frame, this.last)) return [];
     this.last = frame;
     this.left -= 1;
@@ -68,9 +86,9 @@ export class RoomNotices {
 
   take({ hashes, quotaBytes }: MessageOf<'noRoom'>): void {
     this.declinedByPeer = new Set(hashes);
-    const held = hashes.filter((hash) => this.store.holdsBlob(hash));
     this.lackedByBoth = hashes.filter((hash) => !this.store.holdsBlob(hash));
-    this.ofPeer = held.length === 0 ? null : { hashes: held, quotaBytes };
+    const isHeldHere = this.lackedByBoth.length < hashes.length;
+    this.ofPeer = hashes.length === 0 ? null : { hashes, quotaBytes, isHeldHere };
   }
 
   readonly isDeclinedByPeer = (hash: string): boolean => this.declinedByPeer.has(hash);

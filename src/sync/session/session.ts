@@ -435,7 +435,8 @@ export class SyncSession {
     const promises = store.keepsAllVersions === true && !this.hasPromised;
     this.hasPromised = true;
     chunks.add(hashes);
-    return [...(promises ? [sendMessage({ type: 'keeps' })] : []), ...this.advance()];
+    const noRoom = peer.receiving ? [] : this.room.answer(hashes);
+    return [...(promises ? [sendMessage({ type: 'keeps' })] : []), ...noRoom, ...this.advance()];
   }
 
   private onDone(peer: AdmittedPeer, done: DoneMessage): readonly SyncEffect[] {

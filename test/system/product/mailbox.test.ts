@@ -223,8 +223,8 @@ describe('the mailbox at a relay', function () {
     lap.write('large.bin', randomBytes(17 * 1_048_576));
     await lap.json(['commit', '--force']);
     const text = await lap.refuses(['sync'], 15, 'unreachable');
-    assert.match(text, /mailbox at the relay has no room/);
-    assert.match(text, /the commits stay here.*to carry them there in a file: wn bundle/s);
+    assert.match(text, /no room for large\.bin .* mailbox at the relay is full/);
+    assert.match(text, /your work is safe.*carry the commits there in a file: wn bundle/s);
     await lap.json(['bundle', join(folder, 'carried')]);
     await desk.json(['unbundle', join(folder, 'carried')]);
     assert.ok(isAtDesk('large.bin'));

@@ -81,6 +81,8 @@ describe('a hint on a bucket', () => {
           ['sync', /that of the S3 API/, accept],
           refusal(403, 'InvalidAccessKeyId'),
           ['sync', /the keys are wrong/, accept],
+          refusal(403, 'QuotaExceeded'),
+          ['sync', /have the quota raised/, accept],
           refusal(400, 'Odd'),
           ['sync', /run the same command again/, accept],
           () => {

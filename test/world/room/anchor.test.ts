@@ -180,7 +180,9 @@ describe('an anchor with too little room', () => {
       await ann.ok('commit', '-m', 'video');
       await world.advance(70_000);
       assert.equal(command.output.match(/no room for a\.mp4/g)?.length, 1, command.output);
-      await followPurgeHint(ann, await ann.text('status'));
+      const status = await ann.text('status');
+      assert.equal(status.match(/no room for/g)?.length, 1, status);
+      await followPurgeHint(ann, status);
       await world.advance(40_000);
       assert.doesNotMatch(await ann.text('status'), /no room/);
     }));
@@ -193,7 +195,7 @@ describe('an anchor with too little room', () => {
     try {
       const { ann } = await twoWorkspaces(world, { quota: '1MB' });
       ann.write('a.mp4', noise('a.mp4', 2 * MB));
-      assert.match(await outputOf(ann, 15, 'sync', '-m', 'video'), /quota.*no room for a\.mp4/);
+      assert.match(await outputOf(ann, 15, 'sync', '-m', 'video'), /no room for a\.mp4.*quota/);
     } finally {
       await world.dispose();
     }
@@ -245,7 +247,7 @@ describe('an anchor with too little room', () => {
           assert.match(said, /In sync with [^.]*\. Partly synced with 3 anchors\./, round);
         }
         const { findings } = (await ben.run('doctor')).result;
-        const { message, repair } = findings.find(({ kind }: Json) => kind === 'sync_failed');
+        const { message, repair } = findings.find(({ kind }: Json) => kind === 'no_room');
         assert.match(message, /no room for film\.mp4 .* is 1\.0 MB$/);
         assert.match(repair, /^have the quota raised and sync again; or /);
         await followPurgeHint(ann, repair);

@@ -45,7 +45,7 @@ export async function outputOf(
 
 /** Runs the purge that `text` suggests, and returns its words. */
 export async function followPurgeHint(machine: SimMachine, text: string): Promise<string> {
-  const [, words] = /wn (purge .*? --(?:ignore|keep))/.exec(text) ?? assert.fail(text);
+  const [, words] = /wn (purge [^;\n]*)/.exec(text) ?? assert.fail(text);
   await machine.ok(...words!.split(' '), '--yes');
   return words!;
 }

@@ -3,6 +3,7 @@
  * could pass during a read, since Node.js 26 doesn't list every pending one.
  */
 import * as fs from 'node:fs';
+import { currentProcess, diskError } from '../process.js';
 
 const atOnce =
   <Args extends unknown[], Result>(call: (...args: Args) => Result) =>
@@ -19,7 +20,11 @@ export const stat = atOnce(fs.statSync);
 export async function open(path: string, flags: string) {
   const fd = fs.openSync(path, flags);
   return {
-    writeFile: async (bytes: Uint8Array) => fs.writeFileSync(fd, bytes),
+    writeFile: async (bytes: Uint8Array) => {
+      const disk = currentProcess().kernel.disks.at(path);
+      if (disk?.fits(fd, bytes.length, null) === false) throw diskError('ENOSPC');
+      fs.writeFileSync(fd, bytes);
+    },
     // The world has no power cuts.
     sync: async () => {},
     close: async () => fs.closeSync(fd),

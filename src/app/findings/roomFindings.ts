@@ -1,0 +1,27 @@
+/** The remotes that have no room, for this copy's work or for that of another member. */
+import type { FullRemote } from '../remotes/noRoom.js';
+import { finding, type CopyFinding } from './finding.js';
+
+/** If only the files of others wait, it is a warning: what this copy lacks has its own finding. */
+export function noRoomFinding(
+  { name, message, repair, waits }: FullRemote,
+  maxLagMs?: number,
+): CopyFinding {
+  const found = finding('no_room', { subject: name, message, repair });
+  return waits === null
+    ? { ...found, level: 'warning', holdsWork: false }
+    : { ...found, holdsWork: maxLagMs === undefined };
+}
+
+/** Another sync can't bring content that the remote has no room for. */
+export function withRoomAsCause(found: CopyFinding, full: readonly FullRemote[]): CopyFinding {
+  const remote = found.kind === 'missing_content' && full.find((it) => it.paths.has(found.subject));
+  if (!remote) return found;
+  const message = `${found.message}, because ${remote.name} has no room for it`;
+  return {
+    ...found,
+    message,
+    repair: `make room at ${remote.name}, then run: wn sync`,
+    line: message,
+  };
+}
