@@ -21,6 +21,11 @@ const STEPS = [...PAGE.matchAll(/^(desk|lap|server|ci)\$ (.*)$/gm)].map(([, host
 const CONNECTS = /^wn (clone|sync|anchors|set|commit --strong)/;
 /** Longer than a progress bar stays on the screen. */
 const LONG_THINK_MS = 1_200;
+const LAPTOP_JOINS = 'wn clone server:notes --grant && cd notes';
+const SCREEN_LINES = 24;
+/** Commands that lose work or a remote, and talk of what only follows from the cause. */
+const BAD_ADVICE =
+  /remote remove|anchors (remove|recover)|wn (restore|undo|leave|purge)|\brm |quorum|voter/;
 
 type HostName = 'desk' | 'lap' | 'ci' | 'server' | 'gate';
 type Hosts = Readonly<Record<HostName, Host>>;
@@ -33,6 +38,17 @@ interface Condition {
   readonly asks?: RegExp;
   /** What `wn schedule` must say, since its runs can't ask. */
   readonly scheduleWarning?: RegExp;
+  /** Something happens after this line. The laptop's user then works on, instead of the tutorial. */
+  readonly mishap?: Mishap;
+}
+
+interface Mishap {
+  readonly after: string;
+  readonly happen: (hosts: Hosts) => Promise<unknown>;
+  /** What each screen must say about it. */
+  readonly diagnosis: RegExp;
+  /** After this, the laptop's work must reach the server. */
+  readonly end: (hosts: Hosts) => Promise<unknown>;
 }
 
 const CONDITIONS: Readonly<Record<string, Condition>> = {
@@ -70,6 +86,29 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
     asks: CONNECTS,
     scheduleWarning: /a key of its own/,
   },
+  'offline from here on': {
+    prepare: () => undefined,
+    mishap: {
+      after: LAPTOP_JOINS,
+      happen: ({ lap }) => lap.run('ip route save > routes && ip route flush table main'),
+      diagnosis: /^(wn: )?Offline \(no network\): 1 commit to send to origin\.$/m,
+      end: ({ lap }) => lap.run('ip route restore < routes'),
+    },
+  },
+  'this device was removed': {
+    prepare: () => undefined,
+    mishap: {
+      after: LAPTOP_JOINS,
+      happen: ({ desk }) => desk.run('cd notes && wn sync && wn device revoke lap'),
+      diagnosis: /^(wn: )?This device was (probably )?removed from "notes"[^]*wn join TICKET/m,
+      async end({ desk, lap }) {
+        await desk.run('cd notes && wn invite --act write --out ~/lap.ticket && wn sync');
+        await lap.run('scp desk:lap.ticket . && cd notes && wn join ~/lap.ticket');
+        // The sync exits with 3, and names the quarantine, which has the work without a right.
+        await lap.run('cd notes; wn sync || wn quarantine adopt --all');
+      },
+    },
+  },
 };
 
 describe('the tutorial at a terminal', function () {
@@ -90,7 +129,7 @@ describe('the tutorial at a terminal', function () {
 
   async function follow(
     hosts: Hosts,
-    { typed = (line) => line, asks, scheduleWarning }: Condition,
+    { typed = (line) => line, asks, scheduleWarning, mishap }: Condition,
   ) {
     const ends = new Map<string, TypedLine[]>();
     for (const [at, { host, line }] of STEPS.entries()) {
@@ -105,8 +144,28 @@ describe('the tutorial at a terminal', function () {
       assert.deepEqual(questions, [...new Set(questions)], `asked twice: ${said}`);
       if (asks?.test(line)) assert.ok(questions.length > 0, `asked nothing: ${said}`);
       ends.set(line, [...(ends.get(line) ?? []), end]);
+      if (line === mishap?.after) break;
     }
     return ends;
+  }
+
+  async function workThrough(hosts: Hosts, { happen, diagnosis, end }: Mishap) {
+    await happen(hosts);
+    await hosts.lap.run('echo Milk. > notes/todo.md');
+    for (const line of ['wn sync -m milk', 'wn status', 'wn doctor']) {
+      // A login from before would outlast the loss of the network.
+      const variables = { XDG_RUNTIME_DIR: '/run/user/later' };
+      const script = `mkdir -p $XDG_RUNTIME_DIR; stty cols 80; cd notes; ${line}`;
+      const { screen } = await typeLine(hosts.lap, script, { variables });
+      const said = `lap$ ${line}\n${screen}`;
+      assert.match(screen, diagnosis, said);
+      assert.doesNotMatch(screen, BAD_ADVICE, said);
+      const rows = screen.trimEnd().split('\n');
+      assert.ok(rows.length <= SCREEN_LINES && rows.every((row) => row.length <= 80), said);
+    }
+    await end(hosts);
+    await hosts.lap.run('wn -C notes sync');
+    assert.equal(fs.readFileSync(join(hosts.server.home, 'notes/todo.md'), 'utf8'), 'Milk.\n');
   }
 
   for (const [name, condition] of Object.entries(CONDITIONS)) {
@@ -116,6 +175,7 @@ describe('the tutorial at a terminal', function () {
       await condition.prepare(hosts, [hosts.desk, hosts.lap, hosts.ci]);
       await Promise.all([hosts.server.startSshd(), hosts.desk.startSshd()]);
       const ends = await follow(hosts, condition);
+      if (condition.mishap) return workThrough(hosts, condition.mishap);
       const party = fs.readFileSync(join(hosts.server.home, 'notes/party.md'), 'utf8');
       assert.equal(party, '# Party\n\nBudget: 350\n\nWe meet at six.\n');
       const draws = ends.get(STEPS.at(-1)!.line)!;

@@ -5,14 +5,12 @@ import { ownMember } from './names.js';
 import { requestRight } from './request.js';
 import { newestSentSeq } from '../remotes/remotes.js';
 import { deviceLabel } from '../results/authorship.js';
-import { showTimeOrNull, widestCapOf } from '../results/capabilities.js';
+import { widestCapOf } from '../results/capabilities.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { ownPathsAfter } from '../sync/changedFiles.js';
 
 export interface ExpiredAccess {
-  /** An ISO time. Null if only the list of members has it. */
-  readonly endedAt: string | null;
   /** Who can run `command`. */
   readonly grantor: string;
   /** Gives the same right again. */
@@ -29,11 +27,9 @@ export async function endedAccessOf(
   const { replica } = repository;
   const { renewal } = await requestRight(context);
   if (renewal === undefined) return null;
-  const endMs = widestCapOf(replica, replica.device)?.cap.exp ?? Infinity;
   const { changes } = await readFilesStatus(repository);
   const committed = ownPathsAfter(replica, (await newestSentSeq(replica)) ?? -1);
   return {
-    endedAt: endMs <= context.clock.wallMs() ? showTimeOrNull(endMs) : null,
     grantor: ownMember(replica) === null ? giverOf(replica) : 'an admin',
     command: renewal,
     unsent: [...new Set([...committed, ...changes.map(({ path }) => path)])].sort(),

@@ -190,7 +190,7 @@ async function judgeResult(
     throw withNotes(
       only.error,
       [refusal ?? [], notes, ofHook].flat(),
-      hasLocalResults || ends.length > 1 ? result : undefined,
+      hasLocalResults || ends.length > 1 || options.namesFiles === true ? result : undefined,
     );
   }
   if (failed.length > 0) {

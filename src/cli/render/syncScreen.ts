@@ -29,10 +29,11 @@ export function renderSyncResult(result: SyncResult & TerminalDetails, out: Text
   renderOtherRemotes(result.remotes, out);
   renderRemoteTrouble(result, out);
   renderSyncNotices({ ...result, merged: [], waiting: unlisted(result) }, out);
-  renderFindingLines(result.stoppedSchedule ?? [], out, false);
   renderState(result, summary, out);
   // Without a remote, the failure says what to do next.
-  if (result.remotes.some(({ ok }) => ok)) renderNextSteps(result, summary, out);
+  if (!result.remotes.some(({ ok }) => ok)) return;
+  renderFindingLines(result.stoppedSchedule ?? [], out, false);
+  renderNextSteps(result, summary, out);
 }
 
 /** The waiting paths that a commit wouldn't free, or that others have moved or deleted. */
