@@ -63,7 +63,8 @@ function whySchemaRefused({ dir }: Places): Advice | null {
   } catch (error) {
     const { code, message } = rethrowIfBug(error);
     if (code !== 'invalid') return { message: 'can’t be read' };
-    const repair = 'the rules from before stay in force until you correct the file';
+    const repair =
+      'correct the file, then run: wn commit; until then, the rules from before stay in force';
     return { message: `invalid-schema: ${message}`, repair };
   }
 }
