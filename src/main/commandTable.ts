@@ -7,6 +7,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<{ readonly default:
   'anchor list': () => import('../commands/anchor/list.js'),
   'anchor owner': () => import('../commands/anchor/owner.js'),
   'anchor remove': () => import('../commands/anchor/remove.js'),
+  'anchor restored': () => import('../commands/anchor/restored.js'),
   'anchors add': () => import('../commands/anchors/add.js'),
   'anchors recover': () => import('../commands/anchors/recover.js'),
   'anchors remove': () => import('../commands/anchors/remove.js'),

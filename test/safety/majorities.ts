@@ -38,6 +38,18 @@ export const MAJORITIES: ChecksByTest = {
     ['app/workspace/ledgerForks.ts', /isMajority\(configuration, .*(?=;)/],
     ['app/anchors/changeMembers.ts', '(status?.commit ?? -1) >= index'],
   ],
+  'world/group/restoredAnchor: the last number': [
+    ['app/servers/operate.ts', 'await noteRestored({ storage })'],
+    ['consensus/driver/recall.ts', 'this.others.some(isMissing)', 'this.others.every(isMissing)'],
+  ],
+  'world/group/restoredAnchor: another restored': [
+    ['consensus/driver/recall.ts', 'if (this.options.isRestored === true) return;', ''],
+  ],
+  'world/group/restoredAnchor: the only one': [
+    ['app/group/voter.ts', 'reached?.isCopy(counter) === true', 'false'],
+    ['consensus/driver/recall.ts', '|| options.isRestored === true', ''],
+    ['consensus/driver/recall.ts', '&& this.isOnlyVoter', '&& false'],
+  ],
   'world/runner/routes': [
     [
       'app/runnerHost/answerRunner.ts',

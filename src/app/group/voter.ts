@@ -38,7 +38,13 @@ import type {
   SignedRequest,
 } from '../../consensus/strong/types.js';
 import type { GroupGauges } from '../../node/net/metrics.js';
-import { noteEntriesReached, takeFounderSeat } from '../../repo/strong/api.js';
+import {
+  forgetRestore,
+  isNotedAsRestored,
+  noteEntriesReached,
+  noteRestored,
+  takeFounderSeat,
+} from '../../repo/strong/api.js';
 import { waitForLock } from '../../repo/lock.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ExclusiveWriteRunner } from './ledgerCopy.js';
@@ -57,6 +63,8 @@ import { expiryRequests } from './requests/requests.js';
 import { checkReceivedRequests, usesRevokedCapability } from './requests/rights.js';
 import type { VoterCommits } from './voterCommits.js';
 import { VoterQueue } from './waiterQueues.js';
+
+export type RecallState = 'lost_records' | 'restored' | 'done';
 
 export interface VoterOptions {
   readonly replica: Replica;
@@ -81,8 +89,8 @@ export interface VoterOptions {
   readonly decided?: (ms: number) => void;
   /** Receives the time that it took to make a batch durable. */
   readonly synced?: (ms: number) => void;
-  /** Called when the voter has lost records of Raft's state, and again once it votes after that. */
-  readonly recalling?: (isDone: boolean) => void;
+  /** Called when the voter may have forgotten its votes, and again once it votes after that. */
+  readonly recalling?: (state: RecallState) => void;
 }
 
 export class Voter implements Decider {
@@ -162,7 +170,12 @@ export class Voter implements Decider {
     });
     const voter: Voter = new Voter(options, ledger, self, links, release);
     const counter = `raft-${self.seat}-${self.id}`;
+    // A device notices a restore by a note in its home (`rollback.ts`).
+    if (replica.ports.isBare === true && reached?.isCopy(counter) === true)
+      await noteRestored(replica.ports);
+    const isRestored = await isNotedAsRestored(replica.ports, self.seat);
     const memberOptions: MemberOptions = {
+      isRestored,
       records: {
         last: () => reached?.last(counter) ?? -1,
         note: (count) => reached?.note(counter, count),
@@ -176,12 +189,14 @@ export class Voter implements Decider {
     };
     const startMember = async (): Promise<void> => {
       voter.member = await RunningMember.start(memberOptions);
-      if (voter.recall !== null) options.recalling?.(true);
+      if (replica.ports.isBare === true) reached?.stamp(counter);
+      if (isRestored) await forgetRestore(replica.ports);
+      if (voter.recall !== null) options.recalling?.('done');
     };
     if (replica.ports.isBare === true) noteEntriesReached(replica.ports, ledger.state);
     voter.recall = await MemberRecall.ifNeeded(memberOptions, startMember);
     if (voter.recall === null) await startMember();
-    else options.recalling?.(false);
+    else options.recalling?.(isRestored ? 'restored' : 'lost_records');
     links.setMembers(voter.linkedMembers);
     const supersede = voter.supersede.bind(voter);
     const lastIndex = (): number => voter.member?.lastIndex ?? Infinity;

@@ -1,7 +1,6 @@
 /**
- * What an operator does in an anchor's folder, whether the anchor runs or not: `wn anchor list`,
- * `wn anchor remove` and `wn anchor owner`. None of them opens a workspace, so they work on a damaged
- * one and on a full disk.
+ * What an operator does in an anchor's folder: `wn anchor list`, `remove`, `owner` and `restored`.
+ * None of them opens a workspace, so they work on a damaged one and on a full disk.
  */
 import { existsSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -12,7 +11,7 @@ import { openDiskStorage } from '../../node/disk/storage.js';
 import { diskSpaceAt, folderBytes, updateAnchorSpareFile } from '../../node/disk/room.js';
 import { parseSshPublicKey } from '../../node/sshPublicKey.js';
 import { readConfigIfValid } from '../../repo/config/api.js';
-import { hasSeatFile } from '../../repo/strong/api.js';
+import { hasSeatFile, noteRestored } from '../../repo/strong/api.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import { asOwner } from './allow.js';
@@ -119,6 +118,33 @@ export function showOrSetOwner(
     }
     const owners = config.owners ?? [folder.readOwner() ?? []].flat();
     return { owners: [...owners].map(showDevice) };
+  });
+}
+
+export interface RestoredAnchor {
+  readonly workspaces: readonly string[];
+}
+
+/** Throws `busy` if the anchor runs, since it would go on voting. */
+export function markAnchorRestored(context: Context, root: string): Promise<RestoredAnchor> {
+  return inAnchorFolder(context, root, async (folder) => {
+    const unlock = await folder.lock().catch(nullOn('busy'));
+    if (unlock === null) {
+      throw new WnError('busy', `the anchor in ${folder.root} runs already`, {
+        hint: 'nothing was changed; stop it at once, then run this command again',
+      });
+    }
+    try {
+      updateAnchorSpareFile(folder.root);
+      const workspaces: string[] = [];
+      for (const workspace of folder.hosted()) {
+        const storage = openDiskStorage(folder.locate(workspace).data);
+        if (await noteRestored({ storage })) workspaces.push(showId(workspace));
+      }
+      return { workspaces };
+    } finally {
+      unlock();
+    }
   });
 }
 

@@ -26,7 +26,7 @@ import { isLostDecisionsError } from '../workspace/ledgerDamage.js';
 import { FORKED_REPAIR, FORKED_TEXT, isForkedError } from '../workspace/ledgerForks.js';
 import { giveUpSeat, readSeat, writeAnchorSeat } from '../../repo/strong/api.js';
 import { checkMayDecide, hasRightToVote, membersWithoutVoteRight } from '../group/membership.js';
-import { Voter, type VoterOptions } from '../group/voter.js';
+import { Voter, type RecallState, type VoterOptions } from '../group/voter.js';
 import { VoterCommits } from '../group/voterCommits.js';
 import type { AnchorPeers, AnchorPeersOptions } from './anchorPeers.js';
 import type { DiskWatch } from './diskWatch.js';
@@ -181,7 +181,7 @@ export class AnchorVoters {
         dialGroup: (to, signal) => this.call(shared.replica, to, 'group', { signal }),
         left: () => void this.leave(workspace, hosted),
         failed: (error) => void this.onVoterFailed(workspace, hosted, error),
-        recalling: (isDone) => this.reportRecall(workspace, isDone),
+        recalling: (state) => this.reportRecall(workspace, state),
         decided: (ms) => metrics.decided(labelOf(workspace), ms),
         synced: (ms) => {
           metrics.synced(labelOf(workspace), ms);
@@ -203,9 +203,16 @@ export class AnchorVoters {
     }
   }
 
-  private reportRecall(id: WorkspaceId, isDone: boolean): void {
+  private reportRecall(id: WorkspaceId, state: RecallState): void {
     const [{ log }, workspace] = [this.options, showId(id)];
-    if (isDone) return log.info('votes_again', { workspace });
+    if (state === 'done') return log.info('votes_again', { workspace });
+    if (state === 'restored') {
+      return log.warn('votes_lost', {
+        workspace,
+        why: 'its data was put back from a snapshot',
+        next: 'it votes again once all other members have answered it; if that lasts, on a member: wn anchors status',
+      });
+    }
     log.warn('votes_lost', {
       workspace,
       why: 'its record of votes is damaged, cut or missing',

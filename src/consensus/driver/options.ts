@@ -23,6 +23,8 @@ export interface MemberOptions {
   readonly ledger: Ledger;
   readonly storage: Pick<Storage, 'read' | 'append' | 'replace'>;
   readonly records?: WalRecordCounter;
+  /** True if the ledger and the write-ahead log come from a snapshot, however whole they look. */
+  readonly isRestored?: boolean;
   readonly clock: Clock;
   readonly rng: Rng;
   readonly signer: Signer;

@@ -7,6 +7,10 @@
  * it counted on that promise. So a term above all of theirs is one in which this member never voted,
  * and the most up-to-date of their logs has every entry that this member has helped to commit. Until
  * its own log is as up to date as that one, this member votes only for candidates whose log is.
+ *
+ * A member from a snapshot has lost the end of its ledger, too. The argument above then needs
+ * somebody else who remembers. So such a member answers nobody's inquiry, and never goes on if it is
+ * a majority by itself. If two members of a group are restored, they wait for a recovery.
  */
 import { equalBytes } from '../../core/bytes.js';
 import { nullOn } from '../../core/errors.js';
@@ -31,6 +35,8 @@ export class MemberRecall {
   /** Keeps out answers that were given before the records were lost. */
   private readonly nonce: Uint8Array;
   private readonly positions = new Map<MemberId, Position>();
+  /** The members that have sent something since the last inquiry. An old ledger may name none of them. */
+  private readonly callers = new Map<MemberId, Member>();
   private work: Promise<void> = Promise.resolve();
   private isOver = false;
   private cancelInquiry: () => void = () => undefined;
@@ -43,13 +49,14 @@ export class MemberRecall {
     this.nonce = options.rng.bytes(NONCE_BYTES);
   }
 
-  /** Null if the write-ahead log is whole. `onDone` runs once `RunningMember.start` may. */
+  /** Null if the member has forgotten nothing. `onDone` runs once `RunningMember.start` may. */
   static async ifNeeded(
     options: MemberOptions,
     onDone: () => Promise<void>,
   ): Promise<MemberRecall | null> {
     const log = await WriteAheadLog.read(options.storage, options.ledger, options.records);
-    return log.hasLostRecords ? new MemberRecall(options, log, onDone) : null;
+    const isNeeded = log.hasLostRecords || options.isRestored === true;
+    return isNeeded ? new MemberRecall(options, log, onDone) : null;
   }
 
   /** Resolves after the first step, which is the only one if there are no other members. */
@@ -66,6 +73,7 @@ export class MemberRecall {
 
   /** Handles a message from another member. Throws `invalid` if it is malformed. */
   receive(message: Uint8Array, from: Member): void {
+    this.callers.set(from.id, from);
     for (const frame of decodeFrames(message)) {
       if (frame.frame !== 'raft') this.queue(() => this.take(frame, from));
     }
@@ -74,6 +82,7 @@ export class MemberRecall {
   private async take(frame: MemberFrame, from: Member): Promise<void> {
     const { ledger, settled } = this.options;
     if (frame.frame === 'inquiry') {
+      if (this.options.isRestored === true) return;
       this.send(from, { frame: 'position', nonce: frame.nonce, ...this.remains.position });
     } else if (frame.frame === 'ask') {
       const records = await ledger.records(frame.after, STRONG_RECORDS_BATCH_BYTES);
@@ -92,11 +101,13 @@ export class MemberRecall {
     this.cancelInquiry = clock.after(INQUIRY_TICKS * tickMs, () => this.inquire());
     const after = ledger.head().index;
     for (const member of this.others) {
-      const position = this.positions.get(member.id);
-      if (position === undefined) this.send(member, { frame: 'inquiry', nonce: this.nonce });
-      // The entries that the ledger lacks may name further members.
-      else if (position.certified > after) this.send(member, { frame: 'ask', after });
+      if (this.positions.has(member.id)) this.send(member, { frame: 'ask', after });
+      else this.send(member, { frame: 'inquiry', nonce: this.nonce });
     }
+    // The entries that the ledger lacks may name further members, or remove one that is silent.
+    for (const [id, member] of this.callers)
+      if (!this.positions.has(id)) this.send(member, { frame: 'ask', after });
+    this.callers.clear();
     this.queue(() => this.finishIfAllAnswered());
   }
 
@@ -105,11 +116,19 @@ export class MemberRecall {
     return membersOf(ledger.state.configuration).filter((member) => member.id !== id);
   }
 
+  /** True if this member could decide without anybody else's disk. */
+  private get isOnlyVoter(): boolean {
+    const { ledger, id } = this.options;
+    const { voters, outgoing } = ledger.state.configuration;
+    return [voters, outgoing].some((half) => half.length === 1 && half[0]?.id === id);
+  }
+
   private async finishIfAllAnswered(): Promise<void> {
     const { storage, ledger, records } = this.options;
     const isMissing = ({ id }: Member): boolean =>
       (this.positions.get(id)?.certified ?? Infinity) > ledger.head().index;
     if (this.others.some(isMissing)) return;
+    if (this.options.isRestored === true && this.isOnlyVoter) return;
     this.isOver = true;
     this.cancelInquiry();
     const log = await WriteAheadLog.read(storage, ledger, records);

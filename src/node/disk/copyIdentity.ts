@@ -76,6 +76,13 @@ export function inodeMark(path: string): string | null {
   return hashMark(`wn/inode/1\0${inode}\0${stat.birthtimeNs}`);
 }
 
+/** Like `inodeMark`, but null on a disk where the mark depends on the name, and so on renames. */
+export function renameProofInodeMark(path: string): string | null {
+  const found = fs.lstatSync(path, { bigint: true, throwIfNoEntry: false });
+  if (found === undefined || inodeSubstitute(path) !== null) return null;
+  return hasUnstableInode(identityOf(found)) ? null : inodeMark(path);
+}
+
 /** Changes when another file or folder takes the path. For use within one process. */
 export function inodeIdentity(path: string): string | null {
   const found = fs.lstatSync(path, { bigint: true, throwIfNoEntry: false });

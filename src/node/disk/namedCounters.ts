@@ -1,16 +1,18 @@
 /**
- * Counters that are kept in the names of empty files, as `NAME.COUNT`. A backup that is copied over
+ * Counters that are kept in the names of files, as `NAME.COUNT`. A backup that is copied over
  * the folder brings back old names, but leaves the newer ones. So the counters never go back.
+ * A file is empty, or holds the mark of its own inode as a stamp.
  */
-import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { retryWhileHeldSync } from './heldFiles.js';
-import type { LogHighWaterMarks } from '../../repo/log/api.js';
+import type { StampedCounters } from '../../repo/strong/api.js';
+import { renameProofInodeMark } from './copyIdentity.js';
 import { FILE_MODE } from './durable.js';
 import { ignoringSystemErrors, unlessMissing, withFileErrors } from './faults.js';
 
 /** Opens the counters in `folder`. Without fsync, a power cut may lower one but never raise it. */
-export function openFileNameCounters(folder: string): LogHighWaterMarks {
+export function openFileNameCounters(folder: string): StampedCounters {
   const last = (name: string): number => {
     const all = withFileErrors(folder, () => unlessMissing(() => readdirSync(folder))) ?? [];
     const files = all.filter((file) => file.startsWith(`${name}.`));
@@ -37,5 +39,24 @@ export function openFileNameCounters(folder: string): LogHighWaterMarks {
       // The next note tries again. A full disk must not stop the caller.
     }
   };
-  return { last, note };
+  /** Null if the counter has no file, or the disk no marks. */
+  const marksOf = (name: string): { file: string; own: string; stamped: string } | null => {
+    const file = join(folder, `${name}.${last(name)}`);
+    const own = renameProofInodeMark(file);
+    return own === null ? null : { file, own, stamped: readFileSync(file, 'utf8') };
+  };
+  const stamp = (name: string): void => {
+    try {
+      const marks = marksOf(name);
+      if (marks !== null && marks.stamped !== marks.own) writeFileSync(marks.file, marks.own);
+    } catch {
+      // The next start tries again.
+    }
+  };
+  const isCopy = (name: string): boolean => {
+    const marks = withFileErrors(folder, () => marksOf(name));
+    // A power cut may leave the stamp empty, or fill it with zero bytes.
+    return marks !== null && /^[0-9a-f]{32}$/.test(marks.stamped) && marks.stamped !== marks.own;
+  };
+  return { last, note, stamp, isCopy };
 }

@@ -11,11 +11,14 @@ export {
   noteForked,
 } from './ledgerNotes.js';
 export {
+  forgetRestore,
   giveUpSeat,
   giveUpSeatIfRolledBack,
   hasSeatFile,
   isFoundersFolder,
+  isNotedAsRestored,
   keepSeatWhileReplacingLedger,
+  noteRestored,
   readOrMakeSeat,
   readSeat,
   SEAT_BYTES,
@@ -23,6 +26,7 @@ export {
   takeFounderSeat,
   untieSeatFromLedger,
   writeAnchorSeat,
+  type StampedCounters,
 } from './seat.js';
 export {
   isWriteEffect,

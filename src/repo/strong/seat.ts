@@ -4,6 +4,7 @@
  * votes. The founder's seat is the genesis epoch and can be taken only once; `place` records that.
  *
  *   strong/seat = SEAT PLACE [FOLDER LEDGER]      marks; LEDGER is `-` before there is a ledger
+ *   strong/reached/restored = SEAT                that seat's voter comes from a snapshot, and must not vote yet
  *
  * An anchor's seat is tied to the inodes of its folder and of its ledger. So it keeps its vote in a
  * new container, and loses it in a copy. A file's ctime is no sign of a restore: `chown` and the
@@ -30,6 +31,17 @@ export interface SeatInodeMarks {
   readonly ledger: string | null;
 }
 
+/**
+ * A restore that also removes newer files takes a counter back, but has to create its file again.
+ * A stamp in the file shows that.
+ */
+export interface StampedCounters extends LogHighWaterMarks {
+  /** Ties a counter to its present file. Never throws. */
+  readonly stamp: (name: string) => void;
+  /** True if the counter's file is a copy of the one that was stamped. */
+  readonly isCopy: (name: string) => boolean;
+}
+
 export interface CopyLocation {
   /** Identifies this copy's location. A copied or restored repository has another mark. */
   readonly placeMark: string;
@@ -41,12 +53,13 @@ export interface CopyLocation {
    * How far the ledger and a voter's write-ahead log have reached. The notes survive when a backup
    * is copied over the folder, and so reveal the restore.
    */
-  readonly reached?: LogHighWaterMarks;
+  readonly reached?: StampedCounters;
   /** True if the repository belongs to another user. Only the superuser can see that case. */
   readonly isOthers?: boolean;
 }
 
 const SEAT = 'strong/seat';
+const RESTORED = 'strong/reached/restored';
 export const SEAT_BYTES = 8;
 const NONE = '-';
 
@@ -104,6 +117,26 @@ export async function giveUpSeat({ storage }: Pick<Ports, 'storage'>): Promise<v
 /** True if this directory has, or once had, a seat. */
 export function hasSeatFile({ storage }: Pick<Ports, 'storage'>): boolean {
   return storage.readSync(SEAT, 0, 1) !== null;
+}
+
+/** Durable when resolved, so that a restart doesn't end the wait. False if there is no seat to note. */
+export async function noteRestored(ports: Pick<Ports, 'storage'>): Promise<boolean> {
+  const [seat] = await readSeatFile(ports);
+  if (seat !== undefined) await ports.storage.replace(RESTORED, utf8(`${seat}\n`));
+  return seat !== undefined;
+}
+
+/** A new seat has promised nothing, so the note of an earlier seat doesn't count for it. */
+export async function isNotedAsRestored(
+  { storage }: Pick<Ports, 'storage'>,
+  seat: Seat,
+): Promise<boolean> {
+  const noted = await storage.read(RESTORED);
+  return noted !== null && Buffer.from(noted).toString('utf8').trim() === seat;
+}
+
+export async function forgetRestore({ storage }: Pick<Ports, 'storage'>): Promise<void> {
+  await storage.remove(RESTORED);
 }
 
 /** Unties an anchor's seat from a ledger whose loss is known, so that a new file may follow it. */

@@ -10,6 +10,29 @@ export function strongFile({ folder }: SimMachine, name: string): string {
   return join(hosted ? join(root, hosted) : folder, '.wn/strong', name);
 }
 
+/**
+ * Returns a function that puts the old bytes back into the same files, and removes newer files. A
+ * snapshot of the `disk` also brings back the old inodes, so that no stamp shows a copy. One of the
+ * `files`, as `rsync --inplace --delete` restores it, doesn't.
+ */
+export function snapshot(folder: string, of: 'disk' | 'files' = 'disk'): () => void {
+  const files = () =>
+    fs
+      .readdirSync(folder, { recursive: true, encoding: 'utf8' })
+      .map((name) => join(folder, name))
+      .filter((file) => fs.statSync(file).isFile());
+  const saved = new Map(files().map((file) => [file, fs.readFileSync(file)]));
+  return () => {
+    const newer = files().filter((file) => !saved.has(file));
+    for (const [file, bytes] of saved) {
+      const hidesStamp = of === 'disk' && /reached[\\/]raft-/.test(file);
+      fs.writeFileSync(file, hidesStamp ? '' : bytes, { mode: 0o600 });
+    }
+    // Comes last, so that no new file gets the inode of a removed one.
+    for (const file of newer) fs.rmSync(file);
+  };
+}
+
 /** Returns a function that draws the next number, and checks that it is the next. */
 export async function countOn(ann: SimMachine) {
   ann.write('t.md', '---\nn: 0\n---\n');

@@ -1,23 +1,8 @@
 /** Most voters go back to a snapshot of their disks, which none of them can notice. */
 import assert from 'node:assert/strict';
-import fs from 'node:fs';
 import { join } from 'node:path';
 import { inWorld } from '../load.js';
-import { countOn, threeAnchors } from './counting.js';
-
-/** Returns a function that puts the old bytes back into the same files, and removes newer files. */
-function snapshot(folder: string): () => void {
-  const files = () =>
-    fs
-      .readdirSync(folder, { recursive: true, encoding: 'utf8' })
-      .map((name) => join(folder, name))
-      .filter((file) => fs.statSync(file).isFile());
-  const saved = new Map(files().map((file) => [file, fs.readFileSync(file)]));
-  return () => {
-    for (const file of files()) if (!saved.has(file)) fs.rmSync(file);
-    for (const [file, bytes] of saved) fs.writeFileSync(file, bytes, { mode: 0o600 });
-  };
-}
+import { countOn, snapshot, threeAnchors } from './counting.js';
 
 describe('a rollback', function () {
   it('of two anchors stops all three once the third is back, and no number comes again', () =>
@@ -91,7 +76,7 @@ describe('a rollback', function () {
       await ann.ok('remote', 'add', 'origin', `file:${join(world.root, 'store')}`);
       await draw();
       await ann.ok('sync');
-      const rollBacks = [ann.folder, ann.home].map(snapshot);
+      const rollBacks = [ann.folder, ann.home].map((folder) => snapshot(folder));
       await draw(2);
       await ann.ok('sync');
       await ann.reboot();
