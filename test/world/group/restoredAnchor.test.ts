@@ -1,5 +1,6 @@
 /** An anchor that starts from a snapshot hands out no number again. */
 import assert from 'node:assert/strict';
+import { ALL_ROUNDS } from '../../support/seed.js';
 import { inWorld } from '../load.js';
 import type { SimMachine } from '../world.js';
 import { countOn, snapshot, threeAnchors } from './counting.js';
@@ -20,7 +21,8 @@ async function jobOf(ann: SimMachine): Promise<() => Promise<number | null>> {
 }
 
 describe('an anchor from a snapshot', () => {
-  for (const of of ['disk', 'files'] as const) {
+  // The last test has a snapshot of files, too.
+  for (const of of ALL_ROUNDS ? (['disk', 'files'] as const) : (['disk'] as const)) {
     it(`of its ${of} waits for the only other anchor that has the last number`, () =>
       inWorld(async (world) => {
         const { ann, machines, start, kill } = await threeAnchors(world);
