@@ -31,7 +31,7 @@ import type { RoomNotices } from './roomNotices.js';
 export interface IncomingConfig {
   readonly store: Pick<
     SyncStoreQueries,
-    'blobsWanted' | 'smallBlobsWanted' | 'blobsThatFit' | 'pendingCommits'
+    'headsAt' | 'blobsWanted' | 'smallBlobsWanted' | 'blobsThatFit' | 'pendingCommits'
   >;
   readonly room?: RoomNotices;
   /** Set if chunks may be left to other exchanges. */
@@ -411,7 +411,13 @@ export class IncomingStream {
   get heldBack(): number {
     // Entries of the strong log are stored after the commits, and may have released them since.
     const stillPending = this.pending > 0 ? this.config.store.pendingCommits?.() : 0;
-    return Math.min(this.pending, stillPending ?? Infinity) + this.rejected.length;
+    // A peer that sends by its checkpoint sends again from the start, if this side has lost commits.
+    const refused = this.rejected.filter(
+      ({ followsGap, commits }) =>
+        !(followsGap && commits) ||
+        this.config.store.headsAt(commits.dev, commits.epoch, commits.to).length === 0,
+    );
+    return Math.min(this.pending, stillPending ?? Infinity) + refused.length;
   }
 
   /** Returns the next page of wanted chunks, without those that the peer lacks or others fetch. */
