@@ -90,7 +90,23 @@ tests:
           - exp_labels: { severity: warning, workspace: w }
             exp_annotations:
               summary: a recovery has made decisions of w void
-              repair: "in the anchor's copy of the workspace: wn status"
+              repair: 'on a member: wn sync && wn anchors void'
+
+  # A sync that raises the counter by itself gives no alert.
+  - interval: 1m
+    input_series:
+      - series: wn_anchor_findings{instance="a1",workspace="w",kind="draws_stopped"}
+        values: 0 1 1 1 0
+    alert_rule_test:
+      - { alertname: WnDrawsStopped, eval_time: 1m }
+      - { alertname: WnDrawsStopped, eval_time: 4m }
+      - alertname: WnDrawsStopped
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: critical, workspace: w }
+            exp_annotations:
+              summary: void decisions stop draws or claims in w
+              repair: 'on a member: wn anchors status --check'
 
   # Two anchors with the finding give one alert, at once.
   - interval: 1m

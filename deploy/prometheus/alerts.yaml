@@ -40,7 +40,15 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'a recovery has made decisions of {{ $labels.workspace }} void'
-          repair: "in the anchor's copy of the workspace: wn status"
+          repair: 'on a member: wn sync && wn anchors void'
+
+      - alert: WnDrawsStopped
+        expr: max by (workspace) (wn_anchor_findings{kind="draws_stopped"}) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'void decisions stop draws or claims in {{ $labels.workspace }}'
+          repair: 'on a member: wn anchors status --check'
 
       - alert: WnTicketExpired
         expr: max by (workspace) (wn_anchor_findings{kind="ticket_expired"}) > 0

@@ -12,6 +12,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<{ readonly default:
   'anchors recover': () => import('../commands/anchors/recover.js'),
   'anchors remove': () => import('../commands/anchors/remove.js'),
   'anchors status': () => import('../commands/anchors/status.js'),
+  'anchors void': () => import('../commands/anchors/void.js'),
   audit: () => import('../commands/audit.js'),
   backup: () => import('../commands/backup.js'),
   batch: () => import('../commands/batch.js'),

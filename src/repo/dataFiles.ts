@@ -105,6 +105,14 @@ export const DATA_FILES: readonly DataFileRow[] = [
     },
   ),
   ...rows(
+    { holds: 'content', purge: 'remove', damage: 'lost' },
+    { 'strong/void-notes strong/former/': 'their numbers, until a commit has these' },
+  ),
+  ...rows(
+    { holds: 'nothing', purge: 'keep', damage: 'harmless' },
+    { 'strong/void-entries': 'which of them were accepted' },
+  ),
+  ...rows(
     { holds: 'content', purge: 'rewrite', damage: 'harmless' },
     {
       'strong/set-aside/ strong/forks/': 'records of a damaged or forked ledger',

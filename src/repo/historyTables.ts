@@ -1,4 +1,4 @@
-/** Fills the tables of the index that only questions about the past read. */
+/** Fills the tables of the index that the fold doesn't read. */
 import { stampedOps, type Commit, type OpGroup } from '../core/model/commit.js';
 import { hlcMs } from '../core/model/hlc.js';
 import type { NodeId } from '../core/model/ids.js';
@@ -8,6 +8,7 @@ import { AUTOSAVE_MESSAGE } from './history/autosave.js';
 import { putAutosave, type Autosave } from './index/autosaves.js';
 import { notePlacesOfMoves } from './index/places.js';
 import type { ReplicaState } from './replicaState.js';
+import { indexVoidNotes } from './strong/voidNotes.js';
 
 type Groups = readonly (OpGroup | null)[];
 
@@ -19,6 +20,7 @@ export function addToHistoryTables(
 ): void {
   const { log, header } = commit;
   notePlacesOfMoves(tables, groups);
+  indexVoidNotes(tables, commit, groups);
   if (isLive && groups.some((group) => group?.msg === AUTOSAVE_MESSAGE))
     putAutosave(tables, history.log(log)!.number, autosaveOf(commit, groups));
   const index = strongIndexDeclaredIn(groups);

@@ -136,6 +136,10 @@ export class IndexQueries {
     return this.tables.hasPrefix(key.table('pending'));
   }
 
+  hasVoidNotes(): boolean {
+    return this.tables.hasPrefix(key.table('voidNotes'));
+  }
+
   caps(): readonly CapId[] {
     return this.idsIn('cap');
   }

@@ -5,6 +5,9 @@ export const SIGNATURES: ChecksByTest = {
   'core/crypto': [
     ['core/model/crypto.ts', 'crypto.verify(null, tagged, verifyingKey(signer), signature)'],
   ],
+  'world/group/voidDecisions: reader': [
+    ['app/group/void/voidState.ts', 'isProvenVoidNumber(replica, ledger, note)'],
+  ],
   'core/cpace': [['core/model/cpace.ts', 'timingSafeEqual(tag, tagOf(theirs))']],
   'node/secureSsh: who may come': [
     ['node/ssh/secureSsh.ts', 'verify(device, context.blob, context.signature)'],

@@ -3,11 +3,14 @@
  * lost for good, or after its decisions have forked. Only the device that made the workspace, or with a roster an owner's, may do this, or a user with the recovery
  * key. First fetches ledger entries from everybody within reach.
  */
+import type { Ledger } from '../../consensus/ledger/ledger.js';
 import { LEDGER_CHECKPOINT_PATH } from '../../consensus/ledger/ledgerIndex.js';
 import { LEDGER_LOG_PATH } from '../../consensus/ledger/records.js';
+import { nonEmpty } from '../../core/collections.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { isUnanswered } from '../../core/retry.js';
 import { showId } from '../../core/model/ids.js';
+import { fieldAddressKey, type NumberWrite } from '../../consensus/strong/draws.js';
 import type { StrongState } from '../../consensus/strong/state.js';
 import { sameConfiguration, storageOf } from '../../consensus/strong/configuration.js';
 import {
@@ -22,7 +25,8 @@ import {
   membersWithoutVoteRight,
 } from '../group/membership.js';
 import { decidingRemoteOf, isRolledBackStorage } from '../remotes/decidingStorage.js';
-import { wasDeviceRevoked } from '../remotes/refusals.js';
+import { storageRemotesOf } from '../remotes/endpoint.js';
+import { isDeviceRefused, wasDeviceRevoked } from '../remotes/refusals.js';
 import { ledgerStoreOf } from '../workspace/ledger.js';
 import { firstUnreadableEntry, lacksEntries } from '../workspace/ledgerDamage.js';
 import { isForked, removeKeptBranches } from '../workspace/ledgerForks.js';
@@ -32,7 +36,16 @@ import { beginNewGroup } from '../group/rollback.js';
 import type { Replica } from '../../repo/replica.js';
 import { readOrMakeSeat } from '../../repo/strong/api.js';
 import { readRecoveryKey } from '../workspace/recoveryKey.js';
-import { chooseBranch, raiseNumbers, type NumberWrite } from './settleFork.js';
+import { allCounters } from '../group/counters.js';
+import { stoppingNumbers, unpassedVoidToken } from '../group/void/voidState.js';
+import { keepFormerLedger } from '../workspace/voidRecord.js';
+import {
+  chooseBranch,
+  highestNumbers,
+  raiseAsLoneVoter,
+  showNumber,
+  type ShownNumber,
+} from './settleFork.js';
 import { collectDecisions, type DroppedDecisions } from './collectDecisions.js';
 
 const SLOW_STORAGE_MS = 60_000;
@@ -50,11 +63,9 @@ export interface GroupRecoveryResult {
   /** The number of known decisions that are void: on another branch of a fork, or lost to damage. */
   readonly voided?: number;
   /** Fields that now have the number which a void decision had given them. */
-  readonly raised?: readonly {
-    readonly path: string;
-    readonly field: string;
-    readonly value: number;
-  }[];
+  readonly raised?: readonly ShownNumber[];
+  /** The counters, with the number after which their draws go on. Absent if there are none. */
+  readonly counters?: readonly ShownNumber[];
   /** Present if the group wasn't replaced. `group` is then the same as `predecessor`. */
   readonly dryRun?: true;
 }
@@ -64,13 +75,16 @@ export interface RecoverLostGroupOptions {
   readonly key: string | undefined;
   readonly timeoutMs: number;
   readonly dryRun?: boolean;
+  /** How many numbers each counter leaves out, since jobs may have drawn some that no copy has seen. */
+  readonly skip?: number;
 }
 
 /** Throws `conflict` if the group still decides, `denied` or `invalid`. */
 export async function recoverLostGroup(
   group: ConsensusClient,
-  { key, timeoutMs, dryRun = false }: RecoverLostGroupOptions,
+  asked: RecoverLostGroupOptions,
 ): Promise<GroupRecoveryResult> {
+  const { key, timeoutMs, dryRun = false, skip = 0 } = asked;
   const { replica, signer } = group.repository;
   const { lockTimeoutMs } = group.context;
   await recoveryAuthority(group, key);
@@ -79,8 +93,7 @@ export async function recoverLostGroup(
   const dropped = await collectDecisions(group, timeoutMs);
   const { state } = await group.ledger();
   // The entries may show that others decide by now, who weren't asked yet.
-  if (!sameConfiguration(before, state.configuration))
-    return recoverLostGroup(group, { key, timeoutMs, dryRun });
+  if (!sameConfiguration(before, state.configuration)) return recoverLostGroup(group, asked);
   const storage = decidingRemoteOf(group.repository);
   // A storage that a patient pull could read may only be slow.
   if (storage !== null && dropped.every(({ place }) => place !== storage.name))
@@ -90,12 +103,17 @@ export async function recoverLostGroup(
   const unreadable = firstUnreadableEntry(replica.ports.storage);
   const { replacement, upTo, voided, numbers } = await chooseBranch(replica, await group.ledger());
   const losses = { dropped, ...(voided > 0 && { voided }) };
+  const show = (writes: readonly NumberWrite[]): readonly ShownNumber[] =>
+    writes.map((write) => showNumber(replica, write));
   if (dryRun)
     return {
       group: showId(state.group.id),
       ...endOf(state),
       upTo: Math.min(upTo, unreadable - 1),
       ...losses,
+      ...nonEmpty({
+        counters: show(planNumbers(replica, await group.ledger(), numbers, skip).counters),
+      }),
       dryRun,
     };
   if (replacement !== null) await takeRecovery(replica, replacement, true);
@@ -104,24 +122,55 @@ export async function recoverLostGroup(
   const { ports, device } = replica;
   const seat = await readOrMakeSeat(ports);
   const own = await signer();
+  const { seen, counters } = planNumbers(replica, await group.ledger(), numbers, skip);
   const result = await ledgerStoreOf(replica).grow(lockTimeoutMs, async (ledger) => {
     const old = ledger.state;
     const voter = { device, seat, address: '' };
     const options = { nowMs: ports.clock.wallMs(), voter, signer: own, by };
     await beginNewGroup(replica, ledger, options);
     if (storageOf(old.configuration) !== null) await vouchForRecoveredEntries(ledger, options);
-    const raised = await raiseNumbers(replica, ledger, own, numbers);
+    const raised = await raiseAsLoneVoter(replica, ledger, own, seen);
+    if (skip > 0) await raiseAsLoneVoter(replica, ledger, own, counters);
     return { group: showId(ledger.state.group.id), ...endOf(old), raised };
   });
   await removeKeptBranches(replica);
-  if (voided > 0 || replacement !== null) await group.updateFiles();
+  // A storage that decided is lost or damaged, and its slots show every copy that.
+  if (storage === null) await tellStorages(group, timeoutMs);
   const { raised, ...recovered } = result;
-  const shown = raised.map((write) => showNumber(replica, write));
-  return { ...recovered, ...losses, ...(shown.length > 0 && { raised: shown }) };
+  if (voided + skip + raised.length > 0 || replacement !== null) await group.updateFiles();
+  return {
+    ...recovered,
+    ...losses,
+    ...nonEmpty({ raised: show(raised), counters: show(counters) }),
+  };
 }
 
-function showNumber(replica: Replica, { node, path, value }: NumberWrite) {
-  return { path: replica.view.pathOf(node) ?? showId(node), field: path.join('.'), value };
+/**
+ * A copy that syncs only through a storage would otherwise miss the recovery, and keep its void numbers
+ * to itself. After a failure, the next sync does this.
+ */
+async function tellStorages(group: ConsensusClient, timeoutMs: number): Promise<void> {
+  const pushes = storageRemotesOf(group.repository).map((remote) =>
+    group.exchange(remote, 'push', timeoutMs).catch(rethrowIfBug),
+  );
+  await Promise.all(pushes);
+}
+
+/** `seen` are the numbers of void decisions. `counters` have the highest known number, plus `skip`. */
+function planNumbers(
+  replica: Replica,
+  ledger: Ledger,
+  ofBranches: readonly NumberWrite[],
+  skip: number,
+): Record<'seen' | 'counters', readonly NumberWrite[]> {
+  const noted = stoppingNumbers(replica, ledger);
+  const seen = highestNumbers([...ofBranches, ...noted]);
+  const known = [...allCounters(replica, ledger), ...noted];
+  const keys = new Set(known.map(fieldAddressKey));
+  const counters = highestNumbers([...known, ...seen])
+    .filter((write) => keys.has(fieldAddressKey(write)))
+    .map((write) => ({ ...write, value: write.value + skip }));
+  return { seen, counters };
 }
 
 function endOf({
@@ -136,14 +185,16 @@ function endOf({
 async function checkGroupIsLost(group: ConsensusClient, timeoutMs: number): Promise<void> {
   const { replica } = group.repository;
   const ledger = await group.ledger();
-  if (isForked(replica)) return;
+  // Nothing but a recovery raises the fencing tokens.
+  if (isForked(replica) || unpassedVoidToken(replica) !== null) return;
   const isAlone = (await ownMemberIfAlone(replica, ledger)) !== null;
   if (isAlone && firstUnreadableEntry(replica.ports.storage) !== Infinity) return;
   if (!isAlone || lacksEntries(replica, ledger)) {
     // Asks the group even if its known voters are revoked, because it may have new voters by now.
     const fault = await group.refresh(timeoutMs).then(() => null, rethrowIfBug);
     if (await isMajorityRevoked(group)) return;
-    if (isUnanswered(fault)) return;
+    // An anchor that has lost the workspace, but kept its key, refuses everybody.
+    if (isUnanswered(fault) || (fault !== null && isDeviceRefused(fault))) return;
     if (fault !== null) throw fault;
   }
   throw new WnError('conflict', 'the group still decides: there is nothing to recover', {
@@ -209,6 +260,7 @@ export async function followStorage(
   if (!isRolledBackStorage(fault)) throw fault;
   const store = ledgerStoreOf(replica);
   const removeLedger = async (): Promise<void> => {
+    await keepFormerLedger(replica);
     for (const path of [LEDGER_CHECKPOINT_PATH, LEDGER_LOG_PATH]) await storage.remove(path);
     store.forget();
   };

@@ -6,17 +6,30 @@
 import { firstDifferentEntry, type BranchRecords } from '../../consensus/ledger/branch.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import { decideAsLoneVoter } from '../../consensus/ledger/loneVoter.js';
+import { asRaiseNonce, fieldAddressKey, type NumberWrite } from '../../consensus/strong/draws.js';
 import type { Effect, EntryOutcome, SignedRequest } from '../../consensus/strong/types.js';
 import { fieldKey, nodeStateOf } from '../../consensus/strong/worknodes.js';
 import { orNull } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
+import { showId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { isWriteEffect } from '../../repo/strong/api.js';
 import { newNonce, signProposal } from '../group/requests/requests.js';
 import { changesControlFrom, entriesOfBranch, keptBranches } from '../workspace/ledgerForks.js';
 
-/** A write of a number to a field. */
-export type NumberWrite = Extract<Effect, { readonly effect: 'set' }> & { readonly value: number };
+export interface ShownNumber {
+  readonly path: string;
+  readonly field: string;
+  readonly value: number;
+}
+
+export function showNumber({ view }: Replica, { node, path, value }: NumberWrite): ShownNumber {
+  return { path: view.pathOf(node) ?? showId(node), field: path.join('.'), value };
+}
+
+export function raisedText({ path, field, value }: ShownNumber): string {
+  return `${path}: raised ${field} to ${value}, which was handed out already`;
+}
 
 export interface BranchChoice {
   /** Null if the ledger stays. */
@@ -65,7 +78,12 @@ export async function chooseBranch(replica: Replica, ledger: Ledger): Promise<Br
     replacement: best?.branch ?? null,
     upTo: best?.upTo ?? index,
     voided: voided.size,
-    numbers: highestNumbers([...voided.values()].flat()),
+    numbers: highestNumbers(
+      [...voided.values()].flat().flatMap((effect) => {
+        if (effect.effect !== 'set' || !isWriteEffect(effect)) return [];
+        return typeof effect.value === 'number' ? { ...effect, value: effect.value } : [];
+      }),
+    ),
   };
 }
 
@@ -82,14 +100,11 @@ function acceptedIn(
   );
 }
 
-function highestNumbers(effects: readonly Effect[]): readonly NumberWrite[] {
+export function highestNumbers(writes: readonly NumberWrite[]): readonly NumberWrite[] {
   const highest = new Map<string, NumberWrite>();
-  for (const effect of effects) {
-    if (effect.effect !== 'set' || !isWriteEffect(effect)) continue;
-    const { value } = effect;
-    if (typeof value !== 'number') continue;
-    const key = `${effect.node} ${fieldKey(effect.path)}`;
-    if (value > (highest.get(key)?.value ?? -Infinity)) highest.set(key, { ...effect, value });
+  for (const write of writes) {
+    const key = fieldAddressKey(write);
+    if (write.value > (highest.get(key)?.value ?? -Infinity)) highest.set(key, write);
   }
   return [...highest.values()];
 }
@@ -98,7 +113,7 @@ function highestNumbers(effects: readonly Effect[]): readonly NumberWrite[] {
  * Raises each field to its number, unless it has a higher one or some other value. Call this right
  * after the recovery, under the same lock, so that no request comes in between. Returns what it wrote.
  */
-export async function raiseNumbers(
+export async function raiseAsLoneVoter(
   replica: Replica,
   ledger: Ledger,
   signer: Signer,
@@ -109,7 +124,7 @@ export async function raiseNumbers(
     const known = nodeStateOf(ledger.state.nodes, node).fields.get(fieldKey(path))?.value;
     if (known !== undefined && !(known.kept === 'whole' && isLower(known.value, value))) return [];
     const actions = [{ action: 'set', node, path, type, value } as const];
-    const proposal = { actions, expects: [], nonce: newNonce(replica) };
+    const proposal = { actions, expects: [], nonce: asRaiseNonce(newNonce(replica)) };
     // The file may exist only on the branch that was dropped.
     const signed = orNull(() => signProposal(replica, ledger, signer, proposal));
     return signed === null ? [] : [{ write, signed }];

@@ -4,7 +4,7 @@ import { showDevice } from '../../core/model/ids.js';
 import type { GroupStatusResult } from '../anchors/groupStatus.js';
 import type { CopyFinding } from '../findings/finding.js';
 import { anchorTicketFindings, runnerTicketFindings } from '../findings/ticketFindings.js';
-import { voidFindings } from '../findings/voidFindings.js';
+import { readVoidStatus, voidFindings } from '../findings/voidFindings.js';
 import { ConsensusClient } from '../group/client.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
 import { probeRemote } from '../remotes/probe.js';
@@ -33,8 +33,14 @@ export async function checkGroup(
     await client.refresh(timeoutMs).catch(rethrowIfBug);
     await client.updateFiles().catch(rethrowIfBug);
   }
+  // Other copies tell of void decisions in commits.
+  if (status.leader !== null && replica.strong.successions.length > 0) {
+    const client = new ConsensusClient(context, here);
+    await client.fetchCommits(() => false, timeoutMs).catch(rethrowIfBug);
+    await client.updateFiles().catch(rethrowIfBug);
+  }
   const listed = [
-    ...voidFindings(status.lost),
+    ...voidFindings(await readVoidStatus(replica)),
     ...(await expiredRemotes(context, here, status, timeoutMs)),
     ...(await runnerTicketFindings(replica)),
   ];

@@ -74,6 +74,7 @@ const KINDS = {
   forked_decisions: { check: 'quorum', level: 'problem', holdsWork: true },
   cannot_vote: { check: 'quorum', level: 'problem', holdsWork: false },
   no_majority: { check: 'quorum', level: 'problem', holdsWork: false },
+  draws_stopped: { check: 'quorum', level: 'problem', holdsWork: false },
   void_decisions: { check: 'quorum', level: 'warning', holdsWork: false },
   unsettled: { check: 'quorum', level: 'warning', holdsWork: true },
 

@@ -4,7 +4,6 @@
  */
 import { longMessageAdvice } from '../../repo/upkeep/api.js';
 import { adviceText } from '../../core/errors.js';
-import { listLostEntries, type LostEntriesFile } from '../../consensus/ledger/succession.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import { hlcMs, showTime, showWallTime } from '../../core/model/hlc.js';
 import { capAllowsFileChanges } from '../../repo/author.js';
@@ -28,7 +27,7 @@ import { rivalsAdvice, tagResult } from '../results/tag.js';
 import { FORKED_REPAIR, FORKED_TEXT, isForked } from '../workspace/ledgerForks.js';
 import { lastEnd } from '../results/grantEnd.js';
 import { finding, findingOfAdvice, type CopyFinding } from './finding.js';
-import { voidFindings } from './voidFindings.js';
+import { readVoidStatus, voidFindings, type VoidStatus } from './voidFindings.js';
 import { howMemberGetsRight } from '../../repo/rights/api.js';
 
 /** The subject of findings about this device's own right. */
@@ -58,16 +57,14 @@ export interface HistoryStatus {
   readonly group: GroupSummary | null;
   /** The number of strong requests without an answer. They may still be accepted. */
   readonly unsettled: number;
-  /** Decisions that a recovery has made void. Absent if there are none. */
-  readonly lost?: readonly LostEntriesFile[];
+  /** What a recovery has made void. Absent unless somebody must act. */
+  readonly void?: VoidStatus;
 }
 
 export async function readHistoryStatus(replica: Replica): Promise<HistoryStatus> {
   const { mayChange, held } = replica.author;
   const incompleteCommits = incompleteCommitIds(replica);
-  // Most workspaces were never recovered. For them, the ledger's code isn't even loaded.
-  const isRecovered = replica.strong.successions.length > 0;
-  const lost = isRecovered ? await listLostEntries(replica.ports.storage) : [];
+  const voided = await readVoidStatus(replica);
   return {
     mayCommit: mayChange,
     mayCommitUntil: lastEnd(held.filter(capAllowsFileChanges)),
@@ -77,7 +74,7 @@ export async function readHistoryStatus(replica: Replica): Promise<HistoryStatus
     ...waitingIn(replica),
     group: await localGroupSummary(replica),
     unsettled: await countPendingRequests(replica),
-    ...(lost.length > 0 && { lost }),
+    ...(voided !== null && { void: voided }),
   };
 }
 
@@ -124,7 +121,7 @@ export function historyFindings(
       finding('rightless_voter', { subject, message, repair, line: `${message}: ${repair}` }),
     );
   }
-  found.push(...voidFindings(status.lost ?? []));
+  found.push(...voidFindings(status.void ?? null));
   found.push(...commitWaits(replica).map(waitFinding), ...clockFindings(replica, showTimeAs));
   if (unsettled > 0) {
     const message = `${countWithNoun(unsettled, 'strong request')} without an answer`;

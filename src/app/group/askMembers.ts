@@ -3,6 +3,7 @@
  * goes to the next member, too: retries are idempotent. If all members fail, tries them again at
  * lengthening intervals, since a restarting member is soon back. `contacts.ts` selects the members.
  */
+import { stopReasonOf } from '../../consensus/strong/draws.js';
 import { WnError, rethrowIfBug, afterPartialChange } from '../../core/errors.js';
 import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
 import type { Clock, Rng } from '../../core/ports.js';
@@ -155,6 +156,11 @@ async function askFirstToGreet<T, Asked extends Closable>(
   } catch (error) {
     if (!(error instanceof WnError) || !isWorthAskingAnother(error)) throw error;
     fail(first.attempt.dialer, error, true);
+    // Another voter may lack the note on void decisions, and would accept the request.
+    if (stopReasonOf(error) !== undefined) {
+      left.clear();
+      failures.isWorthRetrying = false;
+    }
     return null;
   }
 }

@@ -32,6 +32,8 @@ export class ConsensusClient {
   readonly decider: Decider;
   /** For the commands that move or recover the decisions, which need single deciders. */
   readonly route: Route;
+  /** False if several tasks share this client. Their user isn't at this process's terminal. */
+  readonly mayAskUser: boolean;
 
   constructor(
     readonly context: Context,
@@ -40,6 +42,7 @@ export class ConsensusClient {
   ) {
     this.route = routeOf(context, repository, options);
     this.decider = this.route.decider;
+    this.mayAskUser = context.interactive && options.write === undefined;
   }
 
   /**

@@ -5,7 +5,7 @@
  * restored.
  *
  * Also fetches the entries that a damaged ledger has lost, and sends no request once the strong log
- * has forked.
+ * has forked, or one that void decisions stop.
  */
 import {
   DeciderWrapper,
@@ -32,6 +32,8 @@ import type { LedgerCopy } from './ledgerCopy.js';
 import type { LocalDecider } from './local.js';
 import { isOnlyGroupMember, ownMemberIfAlone } from './membership.js';
 import { recoveryRightOf } from './requests/rights.js';
+import { checkRequestsNotStopped, whyRequestsStop } from './void/stopRequests.js';
+import { unpassedVoidToken } from './void/voidState.js';
 
 /** A command opens the ledger several times, and should wait for absent remotes only once. */
 const PULL_PAUSE_MS = 5_000;
@@ -59,8 +61,16 @@ export class RollbackGuard extends DeciderWrapper {
     requests: readonly SignedRequest[],
     options: SubmitOptions,
   ): Promise<number> {
-    const index = await this.unlessForked(() => this.next.submit(requests, options));
-    const [{ replica }, ledger] = [this.copy.repository, await this.copy.open()];
+    const { replica } = this.copy.repository;
+    const index = await this.unlessForked(async () => {
+      if (whyRequestsStop(replica, await this.copy.open(), requests) !== null) {
+        // Another device may have raised the counter already.
+        await this.next.refresh(options);
+        checkRequestsNotStopped(replica, await this.copy.open(), requests);
+      }
+      return this.next.submit(requests, options);
+    });
+    const ledger = await this.copy.open();
     noteNumbersDecided(replica, ledger);
     noteDecided(replica, ledger);
     return index;
@@ -156,11 +166,13 @@ export class RollbackGuard extends DeciderWrapper {
  * raises the tokens, so that may take several recoveries.
  */
 export async function beginNewGroup(
-  { ports: { written }, ws }: Replica,
+  replica: Replica,
   ledger: Ledger,
   options: RecoveryOptions,
 ): Promise<void> {
-  const lastToken = written?.last(tokenHighWaterKey(ws)) ?? -1;
+  const [{ written }, ws] = [replica.ports, replica.ws];
+  const noted = written?.last(tokenHighWaterKey(ws)) ?? -1;
+  const lastToken = Math.max(noted, unpassedVoidToken(replica) ?? -1);
   do await recoverGroup(ledger, options);
   while (tokenLowerBoundAt(ledger.state.timeMs, ledger.state.successions.length) <= lastToken);
   written?.note(strongLogHighWaterKey(ws, 'alone'), ledger.head().index);

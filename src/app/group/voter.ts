@@ -61,6 +61,7 @@ import {
 import { commitsToHandIn } from './requests/basisHere.js';
 import { expiryRequests } from './requests/requests.js';
 import { checkReceivedRequests, usesRevokedCapability } from './requests/rights.js';
+import { checkRequestsNotStopped, mayMissVoidNotes } from './void/stopRequests.js';
 import type { VoterCommits } from './voterCommits.js';
 import { VoterQueue } from './waiterQueues.js';
 
@@ -321,6 +322,11 @@ export class Voter implements Decider {
     if (this.self.id < this.ledger.state.nextMember && !this.isInGroup)
       throw new WnError('no_quorum', 'this voter has left the group');
     checkReceivedRequests(replica, this.ledger, requests);
+    if (mayMissVoidNotes(replica, requests)) {
+      await this.refresh(options);
+      await this.applyEntries();
+    }
+    checkRequestsNotStopped(replica, this.ledger, requests);
     const index = await this.decide(requests, options);
     this.promisedIndex = Math.max(this.promisedIndex, index);
     this.options.decided?.(clock.monotonicMs() - startMs);

@@ -168,6 +168,8 @@ export interface RemoteOutcome extends SentCommits {
   readonly holds: readonly AdvertisedLogHead[] | null;
   /** The last entry of the remote's strong log, if it has said. */
   readonly strongIndex?: number;
+  /** True if the remote has dropped void decisions. The next exchange brings its notes on them. */
+  readonly hadVoidEntries?: true | undefined;
   /** True if the device was offline and its mailbox has all that it is known to lack. */
   readonly mailbox: boolean;
   /** What the remote couldn't write. */

@@ -195,7 +195,13 @@ async function trySession(
     const [strongIndex, files] = [report.peerStrongIndex ?? 0, report.peerFiles];
     const { peerDeclined: declined, sentRanges } = report;
     const counts = { sent, sentRanges, received, bytes, ms: Math.round(ms) };
-    const there = { holds, strongIndex, files, declined };
+    const there = {
+      holds,
+      strongIndex,
+      files,
+      declined,
+      hadVoidEntries: report.peerHadVoidEntries,
+    };
     const outcome = { name, ...counts, ...there, error, mailbox: false, rejected, rejectedByPeer };
     await noteRoomThere(exchange, name, mode, report);
     if (error !== null || (await haveChunksArrived(exchange, report, round))) return outcome;

@@ -72,10 +72,11 @@ export async function adviceIfMajorityLost(
 /** Only the founder, or somebody with the recovery key, can recover a group. */
 function consequenceOfForce({ authority }: Replica, founderStays: boolean): string {
   const recovering = 'you need wn anchors recover afterwards';
-  if (founderStays) return recovering;
+  const numbers = ', and numbers that jobs drew last can go out twice unless you give it --skip';
+  if (founderStays) return recovering + numbers;
   return authority.recoveryKey === null
     ? 'nobody can claim or make strong commits, because this workspace has no recovery key'
-    : `${recovering}, with the recovery key (--key FILE)`;
+    : `${recovering}, with the recovery key (--key FILE)${numbers}`;
 }
 
 /** Strong commits by these devices after a time. No revocation undoes them. */

@@ -1,4 +1,5 @@
 /** Opens a workspace for one command with `--ticket`. */
+import { stopReasonOf } from '../../consensus/strong/draws.js';
 import { CLAIMED_HERE_TEXT, CLAIMED_TEXT } from '../group/requests/refusals.js';
 import { WnError } from '../../core/errors.js';
 import { retry, isRefusedLogin } from '../../core/retry.js';
@@ -98,6 +99,7 @@ function wordedForRunner(runner: Runner, error: WnError): WnError {
     const next = 'running the command again is safe, but may skip a number, or meet its own claim';
     return reworded(message, `the group may have accepted it or not; ${next}`);
   }
+  if (stopReasonOf(error) !== undefined) return error;
   // A storage's refusal of the login has its own advice, and so has the right to tag.
   if (code === 'denied' && !isRefusedLogin(error) && details['reason'] !== 'right_to_tag') {
     const text = details['reason'] === 'right' ? 'the ticket lacks the right for that' : message;

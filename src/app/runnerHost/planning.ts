@@ -28,6 +28,7 @@ import { decisionOn, lastDecision, movedMeanwhile } from '../history/moveTag.js'
 import { needsGroupForFields } from '../strong/assignFields.js';
 import { expectWithoutStrongError } from '../strong/commitLevel.js';
 import { parseExpectation } from '../strong/expectations.js';
+import { loweredNumbers } from '../strong/lowerNumbers.js';
 import { NO_SAVES } from '../strong/savedEdits.js';
 import { checkStrongFieldCounts, withLargestFile } from '../strong/oversized.js';
 import { guardWrites } from '../strong/sendWrites.js';
@@ -84,6 +85,8 @@ export class RunnerPlanner {
     void setFields(work, change, fillerOf(draft));
     const { writes } = draft;
     if (writes.length === 0 || draft.later.length > 0) return null;
+    // The job's temporary copy warns of that.
+    if (loweredNumbers(replica, ledger, writes).some(({ isCounter }) => isCounter)) return null;
     checkStrongFieldCounts(replica, draft);
     const files = { replica, work, path: pathFromTop };
     const given = expect.map((text) => parseExpectation(files, text, NO_SAVES));

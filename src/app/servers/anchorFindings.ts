@@ -19,6 +19,7 @@ export const ALERT_KINDS = [
   'no_majority',
   'forked_decisions',
   'void_decisions',
+  'draws_stopped',
   'ticket_expired',
 ] as const satisfies readonly FindingKind[];
 

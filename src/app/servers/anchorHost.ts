@@ -35,6 +35,7 @@ import { AnchorPeers } from './anchorPeers.js';
 import { AnchorVoucher } from './anchorVoucher.js';
 import { HostedWorkspacePool, type HostedWorkspace } from './anchorWorkspaces.js';
 import { CallerRateLimiter } from './callers.js';
+import { commitVoidNotes, uncommittedVoidNotes } from '../workspace/voidRecord.js';
 import { AnchorDamageWatch } from './damageWatch.js';
 import { DiskWatch } from './diskWatch.js';
 import type { AnchorJobService, WorkerCall } from './jobService.js';
@@ -292,16 +293,22 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     (await this.voters.of(shared.replica.ws))?.commits ?? null;
 
   /**
-   * Commits the anchor's name and capability, if it hasn't yet. Members get them with their next
-   * exchange. After a failure, the next exchange tries again.
+   * Commits the anchor's name, capability and void decisions, if it hasn't yet. Members get them with
+   * their next exchange. After a failure, the next exchange tries again.
    */
   readonly afterExchange = async ({ shared }: HostedWorkspace): Promise<void> => {
     this.peers.look(shared.replica.ws);
     try {
-      if (!(await shared.read(() => needsIntroductionCommit(shared.replica)))) return;
+      const { replica } = shared;
       const signer = (): Promise<Signer> => Promise.resolve(this.signer);
-      if (await shared.write(() => commitDeviceIntroduction(shared.replica, signer)))
-        shared.announce();
+      const isDue = (): boolean =>
+        needsIntroductionCommit(replica) || uncommittedVoidNotes(replica).length > 0;
+      if (!(await shared.read(isDue))) return;
+      await shared.write(async () => {
+        await commitDeviceIntroduction(replica, signer);
+        await commitVoidNotes(replica, signer);
+      });
+      shared.announce();
     } catch (error) {
       this.onError(error);
     }

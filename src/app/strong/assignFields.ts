@@ -6,10 +6,14 @@ import type { CommitOutcome } from '../../tree/commit/workCopy.js';
 import { firstStrongOnlyField } from '../../tree/fields/owned.js';
 import type { Schema } from '../../tree/fields/schema.js';
 import { tokenFromFlagOrEnv } from '../claims/token.js';
-import type { Context } from '../workspace/context.js';
+import { raisedText } from '../anchors/settleFork.js';
+import { notice, type Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { committerOf, type CommitLevelFlags } from './commitLevel.js';
 import { catchUpWithRemotes } from '../remotes/catchUp.js';
+import { ConsensusClient } from '../group/client.js';
+import { hasVoidNotes } from '../workspace/voidRecord.js';
+import { raiseTrustedNumbers } from './raiseNumbers.js';
 
 export async function assignFields(
   context: Context,
@@ -25,6 +29,11 @@ export async function assignFields(
     needsGroupForFields(repository.work.schemaInForce(), request, cannotSplit);
   if (strong && takesOverCount(repository, request)) {
     await catchUpWithRemotes(context, repository, (flags.timeout ?? STRONG_TIMEOUT_MS) / 2);
+  }
+  if (strong && hasVoidNotes(repository.replica) && relativeKeys(request.assignments).size > 0) {
+    const group = new ConsensusClient(context, repository);
+    for (const number of await raiseTrustedNumbers(group, flags.timeout ?? STRONG_TIMEOUT_MS))
+      await notice(context, raisedText(number));
   }
   const committer = committerOf(context, repository, { ...flags, strong });
   return setFields(repository.work, request, committer);

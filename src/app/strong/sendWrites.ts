@@ -4,12 +4,14 @@
  * that only counts or adds is planned and sent again if somebody else was faster.
  */
 import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
+import { isLowering, numberWritesIn, withCountedFields } from '../../consensus/strong/draws.js';
 import type { Action, Expectation, SignedRequest } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import type { StrongWrite } from '../../core/model/strong.js';
 import { retry } from '../../core/retry.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { pathKey } from '../../crdt/registry.js';
 import type { Replica } from '../../repo/replica.js';
 import type { StrongDraft } from '../../tree/commit/strongDraft.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
@@ -19,6 +21,7 @@ import {
   type AcceptedRequest,
   type StrongRequestOptions,
 } from '../group/send.js';
+import { warnEvenIfQuiet } from '../workspace/context.js';
 import {
   expectationHolds,
   expectFieldsUnchanged,
@@ -28,6 +31,7 @@ import {
   mergeExpectations,
   withValueOfFailedField,
 } from './expectations.js';
+import { confirmLowering } from './lowerNumbers.js';
 import { marksFor, requireMarksAllowed } from './marking.js';
 
 export interface GuardedWrites {
@@ -60,24 +64,33 @@ export function guardWrites(
   const absolute = old.filter((write) => !isRelative(write)).flatMap(expectsOf);
   const marks = marksFor(replica, marked, draft);
   const actions = [...writes, ...marks];
-  const expects = mergeExpectations(given, [...absolute, ...relative]);
+  // The log has no earlier number for a field's first write, so a step down would look like a draw.
+  const counted = numberWritesIn(old.filter(isRelative)).filter(
+    ({ node, path, value }) =>
+      replica.view.record(node).strong?.fields.has(pathKey(path)) === true ||
+      !isLowering(replica.view.fields(node).get(path.join('.'))?.value ?? 0, value),
+  );
+  const expects = withCountedFields(mergeExpectations(given, [...absolute, ...relative]), counted);
   if (marks.length > 0)
     requireMarksAllowed(replica, marked, Math.max(actions.length, expects.length));
   return { actions, expects, relative: new Set(relative) };
 }
 
-export type WritesRequest = StrongRequestOptions & Pick<GuardedWrites, 'relative'>;
+export interface WritesRequest extends StrongRequestOptions, Pick<GuardedWrites, 'relative'> {
+  /** Set if the user hasn't typed the values, and may not know that a number goes back. */
+  readonly warnsOfAnyNumber?: boolean;
+}
 
 /** A rejection that only says that somebody else counted or added first. */
 export class OvertakenError extends WnError {}
 
 /**
  * Like `sendStrongRequest`. A rejection names the field whose expectation failed, or else what
- * `about` says.
+ * `about` says. Asks or warns if a counter goes back.
  */
 export async function sendWrites(
   group: ConsensusClient,
-  { relative, about, ...request }: WritesRequest,
+  { relative, about, warnsOfAnyNumber = false, ...request }: WritesRequest,
   timeoutMs: number,
 ): Promise<AcceptedRequest> {
   const { replica } = group.repository;
@@ -87,8 +100,12 @@ export async function sendWrites(
     if (typeof about !== 'string') return about(settled, signed);
     return failedExpectationText(replica, signed, settled) ?? about;
   };
+  const warnings = await confirmLowering(group, request.actions, warnsOfAnyNumber);
   try {
-    return await sendStrongRequest(group, { ...request, about: describe }, timeoutMs);
+    const accepted = await sendStrongRequest(group, { ...request, about: describe }, timeoutMs);
+    // A script goes on after exit code 0.
+    for (const text of warnings) await warnEvenIfQuiet(group.context, text);
+    return accepted;
   } catch (thrown) {
     if (!(thrown instanceof WnError) || rejected === undefined) throw thrown;
     const error = withValueOfFailedField(replica, rejected, thrown);

@@ -32,8 +32,6 @@ import { beginDeciding } from '../../tree/commit/decidingLock.js';
 import { LostRaceError } from '../../tree/commit/lostRace.js';
 import { forgetGoneFiles } from '../../tree/commit/revival.js';
 import type { TreeState } from '../../tree/snapshot/state.js';
-import { loweredNumbers } from '../../tree/history/decidedNumbers.js';
-import { notice } from '../workspace/context.js';
 import { checkStrongFieldCounts, withLargestFile } from './oversized.js';
 import { addSavesToDraft, NO_SAVES, type TakenSaves } from './savedEdits.js';
 import { closeSaves, readSaveRecord } from '../../tree/commit/saveRecord.js';
@@ -71,6 +69,7 @@ interface StrongPlan {
   /** Null if there is nothing to write. */
   readonly guarded: GuardedWrites | null;
   readonly overrules: boolean;
+  readonly warnsOfAnyNumber?: boolean;
 }
 
 export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
@@ -105,17 +104,11 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
           lastSeq = newestOwnSeq(replica);
           if (draft.size > 0) endDeciding = await beginDeciding(replica.ports.storage);
         });
-        return {
-          refused,
-          ...this.guard(draft, saves),
-          lowered: loweredNumbers(replica, draft.writes),
-        };
+        return { refused, ...this.guard(draft, saves), warnsOfAnyNumber: true };
       });
       const outcome = await this.send(options.message, draft, plan).catch((error: unknown) => {
         throw withChoices(replica, error, plan, saves);
       });
-      // Also with `--quiet`, because a script goes on after exit code 0.
-      for (const text of plan.lowered) await notice({ ...this.group.context, quiet: false }, text);
       await this.forgetDeletedFiles(draft);
       if (readSaveRecord(replica) !== null)
         await this.group.write(() =>
@@ -165,7 +158,7 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
   private async send(
     message: string | null,
     draft: StrongDraft,
-    { refused, guarded, overrules }: StrongPlan,
+    { refused, guarded, overrules, warnsOfAnyNumber = false }: StrongPlan,
   ): Promise<CommitOutcome> {
     const { own, replica } = this.group.repository;
     if (guarded === null) {
@@ -177,6 +170,7 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       ...guarded,
       expects: [...(await this.claim()), ...guarded.expects],
       nonce: draft.nonce,
+      warnsOfAnyNumber,
       placeholders: draft.reserved,
       about: (settled: SettledEntry, signed: SignedRequest) =>
         lostName(replica, settled, signed) ??

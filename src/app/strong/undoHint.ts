@@ -2,10 +2,12 @@
  * Explains how to revert strong commits. `wn undo` can't do that, because an ordinary commit can't
  * override the group. So its error lists the commands that can. `tree/history` has undo itself.
  */
+import { isLowering, type NumberWrite } from '../../consensus/strong/draws.js';
 import { WnError } from '../../core/errors.js';
 import { showHlc } from '../../core/model/hlc.js';
-import { showId, type NodeId } from '../../core/model/ids.js';
+import { showId } from '../../core/model/ids.js';
 import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { pathKey } from '../../crdt/registry.js';
 import { frontierAtTime } from '../../repo/history/api.js';
 import { stateAtMoment, type FoldedState } from '../../repo/past/api.js';
 import { equalValues, isScalar } from '../../tree/fields/field.js';
@@ -13,6 +15,8 @@ import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { fieldShown } from '../../tree/text/renderFile.js';
 import { newestUndoableChange } from '../../tree/history/undo.js';
 import { parseValue } from '../../tree/fields/assignments.js';
+import { countersOf } from '../group/counters.js';
+import { openLedger } from '../workspace/ledger.js';
 import type { Repository } from '../workspace/repository.js';
 import type { StrongCommit, WriteEffect } from '../../repo/strong/api.js';
 
@@ -46,9 +50,8 @@ export async function refuseUndoOfStrongCommit(
       hint: `nothing was changed${further}`,
     });
   }
-  const commands = await undoCommands(repository, commit);
   throw new WnError('invalid', `${id} is a strong commit, which wn undo can’t take back`, {
-    hint: `nothing was changed; to take it back: ${commands}${further}`,
+    hint: `nothing was changed; ${await undoAdvice(repository, commit)}${further}`,
   });
 }
 
@@ -56,24 +59,48 @@ function name({ id }: { readonly id: string }): string {
   return showId(id).slice(0, NAME_CHARS);
 }
 
-async function undoCommands(repository: Repository, commit: StrongCommit): Promise<string> {
+/** Offers no command that turns a counter back, since others may have drawn from it by now. */
+async function undoAdvice(repository: Repository, commit: StrongCommit): Promise<string> {
   const { replica } = repository;
   const { index, request, writes } = commit;
   const time = commit.hlc - 1n;
   const nodes = [...new Set(writes.map(({ node }) => node))];
-  if (nodes.length > COMMANDS_MAX) {
-    const all = `for each path that wn show ${name({ id: request })} lists`;
-    return `wn restore PATH --at ${showHlc(time)}, ${all}`;
-  }
   await repository.flush();
   const frontier = frontierAtTime(replica.history, time);
   const before = await stateAtMoment(replica, { frontier, time, strong: { index: index - 1 } });
-  const undoCommand = (node: NodeId): string => {
+  const ledger = await openLedger(replica);
+  const risen = nodes
+    .flatMap((node) => countersOf(replica, ledger, node))
+    .filter(({ node, path, value }) =>
+      isLowering(value, before.view.fields(node).get(path.join('.'))?.value),
+    );
+  if (nodes.length > COMMANDS_MAX && risen.length === 0) {
+    const all = `for each path that wn show ${name({ id: request })} lists`;
+    return `to take it back: wn restore PATH --at ${showHlc(time)}, ${all}`;
+  }
+  const kept = new Set<NumberWrite>();
+  const commands = nodes.flatMap((node) => {
     const path = pathAsShellArgument(lastKnownPath(replica.view, node));
-    const own = writes.filter((write) => write.node === node);
-    return commandFor(path, own, before, showHlc(time));
-  };
-  return nodes.map(undoCommand).join(', ');
+    const counters = risen.filter((counter) => counter.node === node);
+    const own = writes.filter((write) => {
+      const counter = counters.find(
+        (one) => 'path' in write && pathKey(one.path) === pathKey(write.path),
+      );
+      if (counter !== undefined && write.node === node) kept.add(counter);
+      return write.node === node && counter === undefined;
+    });
+    if (own.length === 0) return [];
+    const { command, isWholeFile } = commandFor(path, own, before, showHlc(time));
+    if (!isWholeFile || counters.length === 0) return command;
+    for (const counter of counters) kept.add(counter);
+    return `edit ${path} and run wn commit --strong`;
+  });
+  const stays = [...kept].map(
+    ({ node, path, value }) =>
+      `${path.join('.')} in ${lastKnownPath(replica.view, node)} stays at ${value}, because a lower number would go out twice`,
+  );
+  const rest = `to take ${stays.length > 0 ? 'the rest' : 'it'} back: ${commands.join(', ')}`;
+  return [...stays, ...(commands.length > 0 ? [rest] : [])].join('; ');
 }
 
 function commandFor(
@@ -81,15 +108,16 @@ function commandFor(
   writes: readonly WriteEffect[],
   before: FoldedState,
   time: string,
-): string {
+): { readonly command: string; readonly isWholeFile: boolean } {
+  const whole = (command: string) => ({ command, isWholeFile: true });
   const did = new Set(writes.map(({ effect }) => effect));
-  if (did.has('created')) return `wn rm ${path} --strong`;
-  if (did.has('deleted')) return `wn restore ${path} --at ${time}`;
+  if (did.has('created')) return whole(`wn rm ${path} --strong`);
+  if (did.has('deleted')) return whole(`wn restore ${path} --at ${time}`);
   // A write under a claim releases its fields at once, so ordinary commits can change them.
   const level = did.has('set') && did.has('released') ? '' : ' --strong';
   const assignments = new Set(writes.map((write) => assignmentOf(write, before)));
-  if (assignments.has(null)) return `wn restore ${path} --at ${time}${level}`;
-  return `wn set ${path} ${[...assignments].join(' ')}${level}`;
+  if (assignments.has(null)) return whole(`wn restore ${path} --at ${time}${level}`);
+  return { command: `wn set ${path} ${[...assignments].join(' ')}${level}`, isWholeFile: false };
 }
 
 /** The assignment that restores a field's former value. Null if no assignment can express it. */

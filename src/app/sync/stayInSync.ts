@@ -20,6 +20,7 @@ import { commitBeforeExchange } from './commitStep.js';
 import type { SynchroniseOptions } from './types.js';
 import { checkBeforeSync, explainDamage, pullLostCommits } from './healStep.js';
 import { watchDamage } from '../trouble/watchDamage.js';
+import { watchVoidDecisions } from '../trouble/watchVoid.js';
 
 /**
  * Stays connected to the remotes until it is interrupted. If asked to commit, also commits each later
@@ -45,7 +46,10 @@ export async function stayInSync(
   if (options.commit !== null && !commitsSaves)
     await warn('under a claim, wn commits only once; for later changes, run wn commit');
   await withLiveWorkspace(context, repository, (live) => {
-    watchDamage(live, (text) => void warn(text).catch((error: unknown) => live.fail(error)));
+    const tell = (text: string): void =>
+      void warn(text).catch((error: unknown) => live.fail(error));
+    watchDamage(live, tell);
+    watchVoidDecisions(live, tell);
     if (commitsSaves)
       autoCommitSavedFiles(live, new ConflictWatch(live), (problem) =>
         warn(messageAndHint(problem)),

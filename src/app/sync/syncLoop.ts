@@ -21,6 +21,7 @@ import { withGaps } from '../remotes/gaps.js';
 import { throughUpLinks } from '../remotes/linked.js';
 import { leaveStartingPointsIfDue } from '../remotes/startingPoints.js';
 import { purgeNotesAfterExchange } from '../strong/latePurges.js';
+import { voidNotesAfterExchange } from '../strong/raiseNumbers.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { chooseRemotes, isWanted, type ChosenRemotes } from './chooseRemotes.js';
@@ -51,6 +52,7 @@ export class SyncLoop {
   /** The last exchange has offered this copy's commits up to `seq`, and so many purges. */
   private offered = { seq: -1, purges: 0, keeping: null as string | null };
   private delivery: Delivery | null = null;
+  private readonly voidNotes: string[] = [];
   private readonly purgeNotes: string[] = [];
 
   constructor(
@@ -109,6 +111,10 @@ export class SyncLoop {
    */
   private async updateFiles(done: Exchanges, mode: SyncMode, round: number) {
     this.purgeNotes.push(...(await purgeNotesAfterExchange(this.context, this.repository, mode)));
+    if (round === 1 || mode === 'sync')
+      this.voidNotes.push(...(await voidNotesAfterExchange(this.context, this.repository)));
+    const hasDropped = done.exchanged.ends.some((end) => end.hadVoidEntries && end.error === null);
+    if (round === 1 && hasDropped && mode === 'sync') return mode;
     // The hook runs once, so it waits for a second round, which may bring more files.
     if (round > 1 || this.unsent() === null) this.delivery ??= await this.deliver(done);
     return this.unsent();
@@ -146,7 +152,7 @@ export class SyncLoop {
   private async result(done: Exchanges, committed: SyncCommit): Promise<SyncExchange> {
     const all = {
       ...done.exchanged,
-      notes: [...done.exchanged.notes, ...new Set(this.purgeNotes)],
+      notes: [...done.exchanged.notes, ...new Set(this.purgeNotes), ...new Set(this.voidNotes)],
     };
     const exchanged = withDamageReport(this.repository, all);
     return { ...done, ...this.delivery!, committed, exchanged };

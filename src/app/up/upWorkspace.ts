@@ -9,6 +9,7 @@ import type { WayName } from '../live/followSessions.js';
 import { LiveWorkspace } from '../live/liveWorkspace.js';
 import { BackgroundRemoteSync } from '../live/remoteSync.js';
 import { autoCommitSavedFiles } from '../live/saves.js';
+import { watchVoidDecisions } from '../trouble/watchVoid.js';
 import { watchDamage } from '../trouble/watchDamage.js';
 import { pushUnsentCommits } from '../remotes/catchUp.js';
 import { listenForCommands, UP_LOCK_PATH, type LinkPort } from '../remotes/connect/upLinks.js';
@@ -213,6 +214,7 @@ export class UpWorkspace {
     watchTakenOut(live, options.log);
     watchPrivacyChanges(live, options.log);
     watchDamage(live, options.log);
+    watchVoidDecisions(live, options.log);
     leaveStartingPoints(live);
     await this.saveState();
   }

@@ -25,6 +25,7 @@ import { STRONG_BRANCH_BYTES_MAX, TRAIL_HASH_BYTES } from '../../core/limits.js'
 import { FORMAT_WITH_MOVES } from '../../core/model/op.js';
 import { raiseRepositoryFormat } from '../../repo/config/api.js';
 import { missingCommits } from '../../repo/history/api.js';
+import { isRunner } from '../../repo/introduction.js';
 import { waitForLock } from '../../repo/lock.js';
 import type { Replica } from '../../repo/replica.js';
 import type { StrongLogSyncPort } from '../../repo/strongSyncPort.js';
@@ -34,7 +35,7 @@ import {
   type StrongForkStore,
   type StrongRecordBatch,
 } from '../../repo/strong/api.js';
-import { rethrowIfBug } from '../../core/errors.js';
+import { nullOn, rethrowIfBug } from '../../core/errors.js';
 import {
   hasUnlistedStandIn,
   LEDGER_LOCK_PATH,
@@ -52,6 +53,7 @@ import {
   removeKeptBranches,
 } from './ledgerForks.js';
 import { checkNoRevokedFounder } from './revokedFounder.js';
+import { commitVoidNotes, recordVoidEntries } from './voidRecord.js';
 
 /** A sync waits this long for the ledger's lock. Then it leaves the records to a later sync. */
 const SYNC_LOCK_TIMEOUT_MS = 500;
@@ -176,13 +178,16 @@ export async function takeRecovery(
     if ((await prepareReplacementLedger(offered)) === null) return NOTHING_TAKEN;
     await voter.supersede('the group was recovered without this member');
   }
-  return replica.transact(async () => {
+  const taken = await replica.transact(async () => {
     const release = await waitForLock(ports, SYNC_LOCK_TIMEOUT_MS, LEDGER_LOCK_PATH);
     try {
       const successor = await prepareReplacementLedger(offered, isChosen);
       if (successor === null) return NOTHING_TAKEN;
       const before = replica.strong.index;
-      const { index, loses, hasMove } = successor;
+      const { index, loses, shared, hasMove } = successor;
+      const ours = await ledgerStoreOf(replica).open();
+      // Only the new ledger can replace damaged entries, so those must not keep it out.
+      if (loses) await recordVoidEntries(replica, ours, shared).catch(nullOn('damage'));
       if (hasMove) await raiseRepositoryFormat(ports.storage, FORMAT_WITH_MOVES);
       await replica.purges.noteLedgerDue();
       const put = (): Promise<void> => keepSeatWhileReplacingLedger(ports, successor.put);
@@ -197,6 +202,11 @@ export async function takeRecovery(
       release();
     }
   });
+  // Also for a copy that only answers syncs. After a failure, its own next sync tries again.
+  // A CI job has only read those entries from a storage, as every later job will.
+  if (ports.signer !== undefined && !isRunner(replica))
+    await commitVoidNotes(replica, ports.signer).catch(rethrowIfBug);
+  return taken;
 }
 
 async function stopVoterIfOutdated(

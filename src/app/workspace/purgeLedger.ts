@@ -48,7 +48,7 @@ export const purgeLedgerOf = (replica: Replica): PurgeLedgerPort => ({
     if (replica.genesis !== null) {
       const ledger = await openLedger(replica);
       const hasRight = isByPurger(ledger.state.group, { order, signed, timeMs: origin.timeMs });
-      if ((!hasRight || isRevoked(replica, signed)) && ledger.find(origin.id) === null)
+      if ((!hasRight || isRequestRevoked(replica, signed)) && ledger.find(origin.id) === null)
         throw new WnError('invalid', 'a purge by a device whose right was revoked');
     }
     return { ...origin, targets: order.targets, standIns: order.standIns };
@@ -122,7 +122,7 @@ export const purgeLedgerOf = (replica: Replica): PurgeLedgerPort => ({
 });
 
 /** Judges by the last capability of the request's chain that this copy knows. */
-function isRevoked({ authority }: Replica, signed: SignedRequest): boolean {
+export function isRequestRevoked({ authority }: Replica, signed: SignedRequest): boolean {
   const { cap, caps } = parseSignedRequest(signed).request!;
   const ids = [...(decodeCapsOrNull(caps) ?? []).map(({ id }) => id), cap];
   const chain = ids.map((id) => authority.chainOf(id)).findLast((each) => each !== null);

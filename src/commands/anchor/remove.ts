@@ -44,7 +44,10 @@ export default class AnchorRemove extends WnCommand<typeof AnchorRemove, ListedW
       `To keep those: wn -C ${pathAsShellArgument(listed.path)} backup FILE`,
       `Or let a member fetch them first: ${FETCH_OLD_VERSIONS}`,
       ...(listed.mayVote
-        ? ['If the anchor still votes there, let a member run this first: wn anchors remove']
+        ? [
+            'If the anchor still votes there, let a member run this first: wn anchors remove',
+            'If it is the only voter, nobody else may know the last numbers that jobs drew, and they would go out twice.',
+          ]
         : []),
     ];
     await this.context.stderr.write(lines.map((line) => `${escapeTerminal(line)}\n`).join(''));
@@ -53,8 +56,11 @@ export default class AnchorRemove extends WnCommand<typeof AnchorRemove, ListedW
 
   protected render(removed: ListedWorkspace, out: TextOutput): void {
     out.line`removed ${describe(removed)}; members keep their copies, but old versions that only the anchor had are gone`;
-    if (removed.mayVote)
-      out.line('if the anchor still voted there, members see what to do with: wn anchors status');
+    if (!removed.mayVote) return;
+    out.line('if the anchor still voted there, members see what to do with: wn anchors status');
+    out.line(
+      'if it was the only voter, numbers that jobs drew last can go out twice; to leave a gap: wn anchors recover --skip 100',
+    );
   }
 }
 

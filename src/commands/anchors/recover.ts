@@ -1,12 +1,19 @@
 /** Continues the consensus group after a majority of its voters was lost for good. */
 import { Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
+import { raisedText } from '../../app/anchors/settleFork.js';
+import { settleVoidDecisions } from '../../app/strong/raiseNumbers.js';
+import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import {
   followStorage,
   recoverLostGroup,
   type GroupRecoveryResult,
 } from '../../app/anchors/recover.js';
+
+/** The gap in the example that the command prints. */
+const USUAL_SKIP = 100;
+const SKIP_MAX = 1_000_000_000;
 
 export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, GroupRecoveryResult> {
   static override readonly summary = 'Replace a consensus group that has lost most anchors';
@@ -19,10 +26,12 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
     '--dry-run. From then on this repository decides ' +
     'alone. Fields, claims and tokens stay. Next, add anchors again with wn anchors add, also ' +
     'those that are left.\n\n' +
-    'Decisions that only lost anchors had are void. If a copy still has some, wn anchors status ' +
-    'lists them there, and .wn/strong/lost keeps them. Members never trust the old group again.\n\n' +
-    'After a fork, the branch with the most decisions counts. If a void decision has given a field a ' +
-    'higher number, the field gets that number, so that n++ doesn’t repeat it.\n\n' +
+    'Decisions that this repository lacks are void; wn anchors void lists those that other copies ' +
+    'still have. After a fork, the branch with the most decisions counts. Members never trust the ' +
+    'old group again.\n\n' +
+    'A counter goes on above the highest number that this repository knows, and each copy that has ' +
+    'seen a higher one raises it at its next sync. But CI jobs keep no copy, so nobody may know their ' +
+    'last number. Give --skip with more than they can have drawn since the last sync.\n\n' +
     'Run the command on the device that made the workspace, or give the recovery key. If both ' +
     'happened, the recovery with the key counts. If this device may not add anchors, first run wn ' +
     'recover with the key.';
@@ -31,26 +40,35 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
     'dry-run': Flags.boolean({
       description: 'Only collect the decisions, and say what would be dropped.',
     }),
+    skip: Flags.integer({
+      helpValue: 'N',
+      min: 0,
+      max: SKIP_MAX,
+      description: 'Leave out the next N numbers of each counter.',
+    }),
     'follow-storage': Flags.boolean({
       description: 'Instead, drop the decisions here that the deciding storage has lost.',
-      exclusive: ['key', 'dry-run'],
+      exclusive: ['key', 'dry-run', 'skip'],
     }),
     timeout: timeoutFlag,
   };
   static override readonly examples = [
     'wn anchors recover --dry-run',
-    'wn anchors recover',
+    'wn anchors recover --skip 100',
     'wn anchors recover --key ../runbooks.recovery',
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{group, predecessor, upTo, without, dropped: [{place, why}], voided?, raised?: [{path, field, value}], dryRun?}';
+    '{group, predecessor, upTo, without, dropped: [{place, why}], voided?, raised?: [{path, field, value}], counters?: [{path, field, value}], dryRun?}';
 
   protected async execute(): Promise<GroupRecoveryResult> {
     const group = await this.group();
-    const { key, timeout: timeoutMs, 'dry-run': dryRun } = this.flags;
-    if (this.flags['follow-storage']) return followStorage(group, timeoutMs);
-    return recoverLostGroup(group, { key, timeoutMs, dryRun });
+    const { key, timeout: timeoutMs, 'dry-run': dryRun, skip = 0 } = this.flags;
+    if (!this.flags['follow-storage'])
+      return recoverLostGroup(group, { key, timeoutMs, dryRun, skip });
+    const result = await followStorage(group, timeoutMs);
+    for (const text of await settleVoidDecisions(group, timeoutMs)) await this.notice(text);
+    return result;
   }
 
   protected render(result: GroupRecoveryResult, out: TextOutput): void {
@@ -59,8 +77,8 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
       out.line`${dryRun ? 'would drop' : 'dropped'} any decision that only ${place} has: ${why}`;
     if (voided !== undefined)
       out.line`${dryRun ? 'would drop' : 'dropped'} ${countWithNoun(voided, 'decision')} that the remaining log lacks`;
-    for (const { path, field, value } of raised)
-      out.line`${path}: raised ${field} to ${value}, which was handed out already`;
+    for (const number of raised) out.line(raisedText(number));
+    this.renderCounters(result, out);
     if (this.flags['follow-storage']) {
       out.line`this copy goes on from the storage’s entry ${upTo}`;
       return;
@@ -71,5 +89,18 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
     }
     out.line`the group goes on from entry ${upTo}; this repository decides alone`;
     out.line('next: wn anchors add URL, for each anchor; wn sync tells the others');
+  }
+
+  private renderCounters({ counters = [], dryRun }: GroupRecoveryResult, out: TextOutput): void {
+    for (const { path, field, value } of counters)
+      out.line`${path}: ${field} ${dryRun ? 'would go' : 'goes'} on after ${value}`;
+    const { skip } = this.flags;
+    const [first] = skip === undefined ? counters : [];
+    const gap = `${first?.field ?? 'FIELD'}+=${skip ?? USUAL_SKIP}`;
+    const set = `wn set ${first ? pathAsShellArgument(first.path) : 'FILE'} ${shellQuoteIfNeeded(gap)} --strong`;
+    if (skip !== undefined)
+      return out.prose`--skip covers only counters that this copy has seen drawn; for any other, run before the jobs go on: ${set}`;
+    const way = dryRun && first ? `add --skip ${USUAL_SKIP}` : `run for each counter: ${set}`;
+    out.prose`CI jobs keep no copy, so they may have drawn later numbers, which would go out twice; to leave a gap, ${way}`;
   }
 }

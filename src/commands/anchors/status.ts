@@ -52,7 +52,8 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
     else this.renderLines(shown, out);
     // The lines above have the repairs of the other kinds.
     for (const { kind, message, repair } of shown.findings ?? [])
-      if (kind === 'ticket_expired' || kind === undefined) out.prose`${message}; ${repair}`;
+      if ([undefined, 'ticket_expired', 'void_decisions', 'draws_stopped'].includes(kind))
+        out.prose`${message}; ${repair}`;
   }
 
   private renderLines(shown: GroupCheckResult, out: TextOutput): void {

@@ -3,6 +3,7 @@
  * device answers them in order. A timeout closes the channel, because a late reply would be mistaken
  * for the next call's. A request that was sent but got no reply has an unknown outcome.
  */
+import { STOP_REASONS, STOP_TEXTS } from '../strong/draws.js';
 import { batches } from '../../core/collections.js';
 import { WnError, type ErrorCode } from '../../core/errors.js';
 import { STRONG_RECEIVED_BYTES_MAX } from '../../core/limits.js';
@@ -196,6 +197,9 @@ const MISSING_RIGHT_HINT =
 function refused(code: string, text: string): WnError {
   const known = NO_EFFECT_CODES.find((one) => one === code);
   if (known === undefined) return new WnError('unreachable', text);
+  const reason = STOP_REASONS.find((one) => STOP_TEXTS[one] === text);
+  if (reason !== undefined)
+    return new NoEffect(known, text, { hint: 'nothing was changed', details: { reason } });
   const ofRight = { hint: MISSING_RIGHT_HINT, details: { reason: 'no_right' } };
   return new NoEffect(known, text, known === 'denied' ? ofRight : {});
 }

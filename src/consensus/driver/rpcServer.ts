@@ -1,4 +1,5 @@
 /** Serves a decider to another device over a channel, one call at a time (`rpcMessages.ts`). */
+import { STOP_TEXTS, stopReasonOf } from '../strong/draws.js';
 import { batches } from '../../core/collections.js';
 import { rethrowIfBug, type ErrorCode, type WnError } from '../../core/errors.js';
 import {
@@ -157,7 +158,10 @@ const REFUSAL_TEXTS: Partial<Record<ErrorCode, string>> = {
   clock: 'the group would refuse this, because the clocks differ too much',
 };
 
-function refusalFor({ code, message }: WnError): { readonly code: string; readonly text: string } {
+function refusalFor(error: WnError): { readonly code: string; readonly text: string } {
+  const { code, message } = error;
+  const stop = stopReasonOf(error);
+  if (stop !== undefined) return { code, text: STOP_TEXTS[stop] };
   const text = message === DISK_FAILED_TEXT ? message : REFUSAL_TEXTS[code];
   return text === undefined ? { code: 'failed', text: 'its store failed' } : { code, text };
 }

@@ -128,6 +128,8 @@ export interface ReplacementLedger {
   readonly index: number;
   /** True if it lacks entries of the current ledger. */
   readonly loses: boolean;
+  /** The last entry that both ledgers have. */
+  readonly shared: number;
   readonly hasMove: boolean;
   /** Replaces the ledger. Processes that have it open must reopen it. */
   readonly put: () => Promise<void>;
@@ -160,12 +162,11 @@ export async function prepareReplacementLedger(
   if (isUsurping && !isChosen) throw usurpationError();
   const put = async (): Promise<void> => {
     assert(bytes !== null, 'the recovered group’s log is missing just after it was written');
-    const name = `${shared + 1}-${toHex(ours.state.entryHash).slice(0, 16)}`;
-    if (lost.byteLength > 0) await storage.create(LOST + name, lost);
+    await keepLostEntries(storage, ours, shared, lost);
     await storage.remove(LEDGER_CHECKPOINT_PATH);
     await storage.replace(LEDGER_LOG_PATH, bytes);
   };
-  return { index, loses: lost.byteLength > 0, hasMove, put };
+  return { index, loses: lost.byteLength > 0, shared, hasMove, put };
 }
 
 /**
@@ -193,7 +194,7 @@ function usurpationError(): WnError {
 }
 
 /** Both ledgers are known to be equal up to entry `after`. */
-function lastSharedEntry(ours: Ledger, other: Ledger, after: number): number {
+export function lastSharedEntry(ours: Ledger, other: Ledger, after: number): number {
   const last = Math.min(ours.head().index, other.head().index);
   let index = after;
   while (index < last && toHex(ours.entryHash(index + 1)) === toHex(other.entryHash(index + 1)))
@@ -206,6 +207,26 @@ function lastSharedEntry(ours: Ledger, other: Ledger, after: number): number {
  * index.
  */
 const LOST = 'strong/lost/';
+
+/** Names the entries that a ledger loses, by the hash of its last one. */
+export function branchNameOf({ state }: Ledger): string {
+  return toHex(state.entryHash).slice(0, 16);
+}
+
+export function lostEntriesPath(from: number, branch: string): Path {
+  return `${LOST}${from}-${branch}`;
+}
+
+/** `records` are the framed records of `ledger` after the entry `shared`. */
+export async function keepLostEntries(
+  storage: Storage,
+  ledger: Ledger,
+  shared: number,
+  records: Uint8Array,
+): Promise<void> {
+  if (records.byteLength > 0)
+    await storage.create(lostEntriesPath(shared + 1, branchNameOf(ledger)), records);
+}
 
 export interface LostEntriesFile {
   readonly file: Path;

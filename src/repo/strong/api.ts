@@ -43,3 +43,14 @@ export {
   type StrongLogUpdate,
   type StrongRecordBatch,
 } from './strongLog.js';
+export {
+  committedVoidNotes,
+  decodeVoidNotes,
+  encodeVoidNotes,
+  isVoidNoteOp,
+  VOID_RECEIPT_CHARS_MAX,
+  voidNoteOps,
+  type CommittedVoidNotes,
+  type VoidNote,
+  type VoidNumberNote,
+} from './voidNotes.js';

@@ -215,8 +215,8 @@ export class StrongHistory {
   }
 
   /** The entries with an effect on a worknode, oldest first, without their other effects. */
-  *changesOf(node: NodeId, upTo = Infinity): Iterable<StrongChange> {
-    for (const [at] of this.tables.prefix(key.strongTouchesOf(node))) {
+  *changesOf(node: NodeId, upTo = Infinity, from = 0): Iterable<StrongChange> {
+    for (const [at] of this.tables.from(key.strongTouchesOf(node), key.strongTouch(node, from))) {
       if (seqOfKey(at) > upTo) return;
       const change = this.change(seqOfKey(at));
       yield { ...change, effects: change.effects.filter((effect) => effect.node === node) };

@@ -166,6 +166,8 @@ export interface SyncOutcome extends SentCommits {
   readonly peerHave: readonly AdvertisedLogHead[] | null;
   /** The last entry of the peer's strong log, if it has said. */
   readonly peerStrongIndex?: number | null;
+  /** The peer has only now heard of a recovery. It commits what it has lost, too late for this session. */
+  readonly peerHadVoidEntries?: true;
 }
 
 export function sendMessage(message: SyncMessage): SyncEffect {

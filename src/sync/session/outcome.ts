@@ -84,6 +84,7 @@ export function outcomeOf(facts: SessionFacts, error: WnError | null): SyncOutco
     ...(facts.room.lackedByBoth.length > 0 && { peerDeclined: facts.room.lackedByBoth }),
     peerHave: compared === null ? null : peerHave(facts, compared, error),
     peerStrongIndex: facts.strong.peerIndex,
+    ...(facts.strong.peerHadVoidEntries && { peerHadVoidEntries: true }),
   };
 }
 

@@ -71,6 +71,8 @@ export class StrongLogTransfer {
   private owesIndex = false;
   /** The peer's last index; null before it was received. */
   peerIndex: number | null = null;
+  /** True if the peer had entries that a recovery here has dropped. */
+  peerHadVoidEntries = false;
   /** The recoveries of the peer's group. */
   private successions: readonly Succession[] = [];
   /** Index up to which the peer is expected to send records. */
@@ -180,6 +182,7 @@ export class StrongLogTransfer {
       this.successions = message.type === 'recovered' ? message.successions : [];
       const { upTo, counts } = this.agreement();
       const index = counts === 'ours' ? Math.min(message.index, upTo) : message.index;
+      this.peerHadVoidEntries ||= index < message.index;
       this.branches?.compare(this.offeredIndex ?? 0, { upTo, counts });
       // A lower index comes from a peer that has just set a damaged part aside.
       this.isPeerStuck = this.isSending && index === this.peerIndex;

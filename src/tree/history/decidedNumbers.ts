@@ -3,14 +3,12 @@
  * back. Jobs draw build numbers from such fields, and would then get the same ones again.
  */
 import type { NodeId } from '../../core/model/ids.js';
-import type { StrongWrite } from '../../core/model/strong.js';
-import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { pathKey } from '../../crdt/registry.js';
 import type { StrongField } from '../../repo/fold/api.js';
 import type { FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
-import { lastKnownPath } from '../paths/lastPath.js';
 
 interface DecidedNumber extends StrongField {
   readonly name: string;
@@ -33,8 +31,8 @@ function lowerValue({ value }: DecidedNumber, next: unknown): number | null {
 }
 
 /**
- * Why the restore of a folder leaves out this file; null if it needn't. The log doesn't record `++`,
- * so a counter is a number whose last change added one.
+ * Why the restore of a folder leaves out this file; null if it needn't. Only the ledger shows `++`,
+ * so here a counter is a number whose last change added one.
  */
 export function whyCounterStays(
   replica: Replica,
@@ -49,24 +47,7 @@ export function whyCounterStays(
     if ((before?.value ?? then) !== value - 1) continue;
     if (past.view.pathOf(node) === null)
       return `it was made later, but jobs may draw from its counter ${name}; to delete it: wn rm ${pathAsShellArgument(path)} --strong`;
-    return `its counter ${name} would go back from ${value} to ${then}, and numbers would go out twice; if you want that, run the same restore for ${pathAsShellArgument(path)} alone`;
+    return `its counter ${name} would go back from ${value} to ${then}, and numbers would go out twice`;
   }
   return null;
-}
-
-/** A sentence for each decided number that these writes lower. Call it before they are decided. */
-export function loweredNumbers(
-  replica: Replica,
-  writes: readonly StrongWrite[],
-): readonly string[] {
-  return writes.flatMap((write) => {
-    if (write.action !== 'set') return [];
-    const name = write.path.join('.');
-    const field = decidedNumbersOf(replica, write.node).find((each) => each.name === name);
-    const next = field === undefined ? null : lowerValue(field, write.value);
-    if (field === undefined || next === null) return [];
-    const path = lastKnownPath(replica.view, write.node);
-    const undo = `wn set ${pathAsShellArgument(path)} ${shellQuoteIfNeeded(`${name}+=${field.value - next}`)} --strong`;
-    return `${name} in ${path} goes back from ${field.value} to ${next}; if jobs draw from it, numbers go out twice, unless you run: ${undo}`;
-  });
 }

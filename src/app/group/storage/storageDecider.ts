@@ -63,6 +63,7 @@ import { logDebug } from '../../workspace/debugLog.js';
 import type { Repository } from '../../workspace/repository.js';
 import { expiryRequests } from '../requests/requests.js';
 import { checkRequestsNotRevoked, entitledSigner } from '../requests/rights.js';
+import { checkRequestsNotStopped } from '../void/stopRequests.js';
 import { refusalFor } from '../requests/refusals.js';
 import { expiredClaims, watchLeases } from './storageLeases.js';
 import { StoragePace } from './storagePace.js';
@@ -314,6 +315,7 @@ export class StorageDecider extends DeciderWrapper {
       if (reason !== null) throw refusalFor(reason, replica);
     }
     checkRequestsNotRevoked(replica, ledger, requests);
+    checkRequestsNotStopped(replica, ledger, requests);
     const expired = await expiredClaims(replica, ledger, time);
     const expiries = expiryRequests(replica, ledger, entitled.signer, expired).filter(
       (signed) => whyInadmissible(state, 'normal', time.timeMs, signed) === null,

@@ -19,7 +19,7 @@ import { decodePayload } from '../../../core/model/frame.js';
 import type { DeviceId, NodeId } from '../../../core/model/ids.js';
 import { targetOf, type Op } from '../../../core/model/op.js';
 import { purgePlaceholderId } from '../../../core/model/purge.js';
-import { nextFencingToken } from '../../../repo/strong/api.js';
+import { isVoidNoteOp, nextFencingToken } from '../../../repo/strong/api.js';
 import { branchOfSuccessions } from '../../../sync/storage/publish.js';
 import { runsInSegment } from '../../../sync/storage/reading.js';
 import type { Segment } from '../../../sync/storage/segment.js';
@@ -178,6 +178,7 @@ export class FollowedSummary {
   private takeOp(op: Op): void {
     if (['revoke', 'format', 'unknown'].includes(op.op))
       throw new SummaryMiss(`a commit has the op ${op.op}`);
+    if (isVoidNoteOp(op)) throw new SummaryMiss('a commit tells of void decisions');
     if (this.watchedNodes.has(targetOf(op) ?? ''))
       throw new SummaryMiss('a commit has changed one of its files');
     if (op.op === 'create' || op.op === 'place') this.takeName(op.parent, op.name);

@@ -27,6 +27,7 @@ import { entitledSigner } from '../../group/requests/rights.js';
 import { lastEntryOfClaim } from '../../group/storage/storageLeases.js';
 import { openLedger } from '../../workspace/ledger.js';
 import type { Repository } from '../../workspace/repository.js';
+import { stoppingNumbers, unpassedVoidToken } from '../../group/void/voidState.js';
 import {
   asPrevious,
   nameHash,
@@ -88,6 +89,8 @@ export async function makeSummary(
     !index.hasPendingCommits() &&
     strong.index === state.index &&
     strong.unreadOrders.length === 0 &&
+    stoppingNumbers(replica, ledger).length === 0 &&
+    unpassedVoidToken(replica) === null &&
     memory.segments.every(({ tried }) => tried === undefined) &&
     (last?.strong?.head ?? (state.index === state.configuration.index && strong.storage!.head)) ===
       toHex(state.entryHash);

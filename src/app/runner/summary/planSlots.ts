@@ -8,6 +8,7 @@ import { withBasis } from '../../../consensus/strong/basis.js';
 import { provesRight } from '../../../consensus/strong/deviceProof.js';
 import { encodeRequest, requestId, signRequests } from '../../../consensus/strong/request.js';
 import type { Action, Expectation } from '../../../consensus/strong/types.js';
+import { withCountedFields } from '../../../consensus/strong/draws.js';
 import { fieldKey } from '../../../consensus/strong/worknodes.js';
 import { toHex } from '../../../core/bytes.js';
 import { orNull } from '../../../core/errors.js';
@@ -95,12 +96,17 @@ export class SlotPlanner {
         type,
         value,
       })),
-      [
-        ...(fence ? [{ expect: 'token', node: fence.file.node, token: fence.entry } as const] : []),
-        ...writes.map(
-          ({ field: { path, index } }) => ({ expect: 'index', node, path, index }) as const,
-        ),
-      ],
+      withCountedFields(
+        [
+          ...(fence
+            ? [{ expect: 'token', node: fence.file.node, token: fence.entry } as const]
+            : []),
+          ...writes.map(
+            ({ field: { path, index } }) => ({ expect: 'index', node, path, index }) as const,
+          ),
+        ],
+        writes.map(({ field: { path } }) => ({ node, path })),
+      ),
     );
     const history = [...move.history, move.proof];
     const strong = {

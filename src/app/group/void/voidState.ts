@@ -1,0 +1,158 @@
+/**
+ * What the notes on void decisions mean now. Nothing records that a counter was raised: each call
+ * compares the notes with the present log. So a number is open again if a second recovery drops the raise.
+ */
+import { RIGHT_BITS, hasRights } from '../../../caps/acts.js';
+import type { Ledger } from '../../../consensus/ledger/ledger.js';
+import { fieldAddressKey, isLowering, type FieldAddress } from '../../../consensus/strong/draws.js';
+import { lastStrongWrite } from '../../../consensus/strong/worknodes.js';
+import type { DeviceId } from '../../../core/model/ids.js';
+import type { Replica } from '../../../repo/replica.js';
+import {
+  committedVoidNotes,
+  tokenLowerBoundAt,
+  type CommittedVoidNotes,
+  type VoidNumberNote,
+} from '../../../repo/strong/api.js';
+import { countWithNoun } from '../../results/counted.js';
+import { allowsStrongWrite, ownVoidNotes } from '../../workspace/voidRecord.js';
+import { workspaceWideCapFilter } from '../requests/rights.js';
+import { isProvenVoidNumber } from './voidProof.js';
+
+/** A token that needs more recoveries than this to be passed can only be a lie. */
+const RECOVERIES_BEHIND_MAX = 64;
+
+/** A number that is in use, and that its counter hasn't reached again. */
+export interface OpenNumber extends VoidNumberNote {
+  readonly by: DeviceId;
+  /**
+   * Why it counts: this copy has seen it, or the note's author may write the field anyway, or a receipt
+   * proves it. Null if it doesn't count, and so stops nothing.
+   */
+  readonly trust: 'own' | 'right' | 'receipt' | null;
+}
+
+/** Void decisions that nobody has dismissed. */
+export interface VoidBranch {
+  readonly branch: string;
+  /** A device that has their content. This one, if it does. */
+  readonly by: DeviceId;
+  readonly count: number;
+}
+
+export const VOID_REPAIR = 'to read, commit again or dismiss them: wn anchors void';
+
+export function voidDecisionsText(holder: string, count: number): string {
+  return `${holder} has ${countWithNoun(count, 'decision')} that a recovery has made void`;
+}
+
+/** This copy's own notes come first. */
+function allNotes(replica: Replica): readonly (CommittedVoidNotes & { readonly isOwn?: true })[] {
+  const own = { by: replica.device, timeMs: 0, notes: ownVoidNotes(replica), isOwn: true } as const;
+  return [own, ...committedVoidNotes(replica.history)];
+}
+
+export function openNumbers(replica: Replica, ledger: Ledger): readonly OpenNumber[] {
+  const nowMs = replica.ports.clock.wallMs();
+  const found = new Map<string, OpenNumber>();
+  for (const { by, notes, isOwn } of allNotes(replica)) {
+    const trustIn = (note: VoidNumberNote): OpenNumber['trust'] => {
+      if (isOwn) return 'own';
+      if (allowsStrongWrite(replica, replica.authority.capsInForce(by, nowMs), note))
+        return 'right';
+      return isProvenVoidNumber(replica, ledger, note) ? 'receipt' : null;
+    };
+    for (const note of notes) {
+      if (note.note !== 'number' || !isOpen(replica, ledger, note)) continue;
+      const key = `${fieldAddressKey(note)} ${note.value}`;
+      const known = found.get(key)?.trust ?? null;
+      const trust = known === 'own' || known === 'right' ? null : trustIn(note);
+      if (trust !== null || !found.has(key)) found.set(key, { ...note, by, trust });
+    }
+  }
+  return [...found.values()].sort((a, b) => a.value - b.value);
+}
+
+/** Of several numbers for one field, keeps the last. `openNumbers` has the highest there. */
+export function onePerField<T extends FieldAddress>(numbers: readonly T[]): readonly T[] {
+  return [...new Map(numbers.map((number) => [fieldAddressKey(number), number])).values()];
+}
+
+/** The numbers that stop their counters. */
+export function stoppingNumbers(replica: Replica, ledger: Ledger): readonly OpenNumber[] {
+  return onePerField(openNumbers(replica, ledger).filter(({ trust }) => trust !== null));
+}
+
+/** The field's value. A voter's ledger may be ahead of its view. */
+export function currentValue({ view }: Replica, { state }: Ledger, field: FieldAddress): unknown {
+  const owned = lastStrongWrite(state.nodes, field.node, field.path);
+  if (owned?.released === false && owned.value.kept === 'whole') return owned.value.value;
+  return view.fields(field.node).get(field.path.join('.'))?.value;
+}
+
+/** Somebody who lowers a counter after the recovery has chosen to begin again, so that closes it, too. */
+function isOpen(replica: Replica, ledger: Ledger, note: VoidNumberNote): boolean {
+  const value = currentValue(replica, ledger, note) ?? 0;
+  if (typeof value !== 'number' || value >= note.value) return false;
+  if (replica.view.pathOf(note.node) === null) return false;
+  // The earlier entries matter only if the first write since has lowered the number.
+  return !isClosedByWrites(replica, note, note.from) && !isClosedByWrites(replica, note, 0);
+}
+
+function isClosedByWrites({ strong }: Replica, note: VoidNumberNote, from: number): boolean {
+  let before: unknown;
+  for (const { index, effects } of strong.history.changesOf(note.node, Infinity, from)) {
+    for (const effect of effects) {
+      if (effect.effect !== 'set' || fieldAddressKey(effect) !== fieldAddressKey(note)) continue;
+      const isReached = typeof effect.value === 'number' && effect.value >= note.value;
+      if (index >= note.from && (isReached || isLowering(before, effect.value))) return true;
+      before = effect.value;
+    }
+  }
+  return false;
+}
+
+/**
+ * The highest void fencing token, if the next claim could get a lower one. Else null. That takes a
+ * void log with more recoveries than this one, since each recovery raises the tokens. No receipt shows a
+ * token, so this believes only a device that could take every claim anyway.
+ */
+export function unpassedVoidToken(replica: Replica): number | null {
+  const { authority, ports, strong } = replica;
+  const [nowMs, recoveries] = [ports.clock.wallMs(), strong.successions.length];
+  const next = Math.max(strong.lastToken, tokenLowerBoundAt(nowMs, recoveries));
+  const limit = tokenLowerBoundAt(nowMs, recoveries + RECOVERIES_BEHIND_MAX);
+  const mayClaim = workspaceWideCapFilter(replica, RIGHT_BITS.write | RIGHT_BITS.strong);
+  let highest = next;
+  for (const { by, notes, isOwn } of allNotes(replica)) {
+    for (const note of notes) {
+      if (note.note !== 'decisions' || note.lastToken <= highest || note.lastToken > limit)
+        continue;
+      if (isOwn || authority.capsInForce(by, nowMs).some(({ cap }) => mayClaim(cap)))
+        highest = note.lastToken;
+    }
+  }
+  return highest > next ? highest : null;
+}
+
+/** A device with the right `strong` dismisses for everybody, and any other only its own note. */
+export function voidBranches(replica: Replica): readonly VoidBranch[] {
+  const all = allNotes(replica);
+  const dismissed = new Set(
+    all.flatMap(({ by, timeMs, notes }) => {
+      const caps = replica.authority.capsInForce(by, timeMs);
+      const whose = caps.some(({ cap }) => hasRights(cap.act, RIGHT_BITS.strong)) ? '' : by;
+      return notes.flatMap((note) => (note.note === 'dismissed' ? note.branch + whose : []));
+    }),
+  );
+  const found = new Map<string, VoidBranch>();
+  for (const { by, notes } of all) {
+    for (const note of notes) {
+      if (note.note !== 'decisions' || note.count === 0 || found.has(note.branch)) continue;
+      const { branch, count } = note;
+      if (!dismissed.has(branch) && !dismissed.has(branch + by))
+        found.set(branch, { branch, by, count });
+    }
+  }
+  return [...found.values()];
+}

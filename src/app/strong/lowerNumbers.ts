@@ -1,0 +1,72 @@
+/**
+ * Asks before a request turns a counter back, and warns afterwards if nobody could be asked. All
+ * commands that write through the group come here: set, commit, restore and the others.
+ */
+import type { Ledger } from '../../consensus/ledger/ledger.js';
+import { isLowering } from '../../consensus/strong/draws.js';
+import type { Action } from '../../consensus/strong/types.js';
+import { lastStrongWrite } from '../../consensus/strong/worknodes.js';
+import { WnError } from '../../core/errors.js';
+import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import type { Replica } from '../../repo/replica.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
+import type { ConsensusClient } from '../group/client.js';
+import { isCounter } from '../group/counters.js';
+import { currentValue } from '../group/void/voidState.js';
+import { messageLine } from '../workspace/context.js';
+
+export interface LoweredNumber {
+  readonly file: string;
+  readonly field: string;
+  readonly from: number;
+  readonly to: number;
+  readonly isCounter: boolean;
+}
+
+/** The decided whole numbers that these actions lower. Call it before they are decided. */
+export function loweredNumbers(
+  replica: Replica,
+  ledger: Ledger,
+  actions: readonly Action[],
+): readonly LoweredNumber[] {
+  return actions.flatMap((write) => {
+    if (write.action !== 'set' || typeof write.path[0] !== 'string') return [];
+    const last = lastStrongWrite(ledger.state.nodes, write.node, write.path);
+    if (last === null) return [];
+    const from = currentValue(replica, ledger, write);
+    if (!Number.isSafeInteger(from) || !isLowering(from, write.value)) return [];
+    const counts = isCounter(replica, ledger, write);
+    if (last.released && !counts) return [];
+    return {
+      file: lastKnownPath(replica.view, write.node),
+      field: write.path.join('.'),
+      from: from as number,
+      to: (write.value ?? 0) as number,
+      isCounter: counts,
+    };
+  });
+}
+
+/** Returns the warnings to give once the group has accepted the actions. Throws `interrupted`. */
+export async function confirmLowering(
+  { context, repository, route, mayAskUser }: ConsensusClient,
+  actions: readonly Action[],
+  warnsOfAnyNumber: boolean,
+): Promise<readonly string[]> {
+  const lowered = loweredNumbers(repository.replica, await route.copy.open(), actions);
+  const counters = lowered.filter((one) => one.isCounter);
+  if (counters.length > 0 && mayAskUser) {
+    for (const { file, field, from, to } of counters) {
+      const text = `This turns ${field} in ${file} back from ${from} to ${to}. The numbers in between were drawn, and would go out again.`;
+      await context.stderr.write(messageLine(context.stderr, text));
+    }
+    if (!(await context.prompter.confirm(context, { text: 'Go on', flag: '--json' })))
+      throw new WnError('interrupted', 'the counter stays as it is', {
+        hint: 'the group has changed nothing; any edits are still in your files',
+      });
+  }
+  return (warnsOfAnyNumber ? lowered : counters).map(({ file, field, from, to }) => {
+    const undo = `wn set ${pathAsShellArgument(file)} ${shellQuoteIfNeeded(`${field}+=${from - to}`)} --strong`;
+    return `${field} in ${file} goes back from ${from} to ${to}; if jobs draw from it, numbers go out twice, unless you run: ${undo}`;
+  });
+}

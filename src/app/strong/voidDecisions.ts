@@ -1,0 +1,204 @@
+/** `wn anchors void`: reads the decisions that a recovery has made void, and commits them again. */
+import type { Ledger } from '../../consensus/ledger/ledger.js';
+import { decodeLedgerRecord } from '../../consensus/ledger/records.js';
+import { lostEntriesPath } from '../../consensus/ledger/succession.js';
+import { isLowering } from '../../consensus/strong/draws.js';
+import { decodeEntryData } from '../../consensus/strong/entry.js';
+import {
+  createdNodeId,
+  nullIfInvalid,
+  parseSignedRequest,
+} from '../../consensus/strong/request.js';
+import type { Request } from '../../consensus/strong/types.js';
+import { WnError } from '../../core/errors.js';
+import { payloadsIn } from '../../core/model/frame.js';
+import { showTime } from '../../core/model/hlc.js';
+import { showId, type NodeId } from '../../core/model/ids.js';
+import { ATTRIBUTE } from '../../core/model/op.js';
+import type { StrongWrite } from '../../core/model/strong.js';
+import { asValue } from '../../crdt/value.js';
+import type { Replica } from '../../repo/replica.js';
+import { keyOfField, StrongDraft } from '../../tree/commit/strongDraft.js';
+import { lastKnownPath } from '../../tree/paths/lastPath.js';
+import { joinPath } from '../../tree/paths/names.js';
+import type { ConsensusClient } from '../group/client.js';
+import { isCounter } from '../group/counters.js';
+import { newNonce } from '../group/requests/requests.js';
+import { currentValue, voidBranches } from '../group/void/voidState.js';
+import { deviceIdAndName, type DeviceIdAndName } from '../results/authorship.js';
+import { fieldName, fieldValueForJson } from '../results/operations.js';
+import { commitVoidNotes, ownVoidBranches } from '../workspace/voidRecord.js';
+import { guardWrites, sendWrites } from './sendWrites.js';
+
+export const VOID_ID_CHARS = 10;
+
+export interface VoidChange {
+  readonly change: 'set' | 'create' | 'delete' | 'claim' | 'members';
+  readonly path?: string;
+  readonly field?: string;
+  /** Absent if the decision removes the field. */
+  readonly value?: unknown;
+}
+
+export interface VoidDecisionResult extends DeviceIdAndName {
+  readonly id: string;
+  readonly time: string;
+  readonly changes: readonly VoidChange[];
+}
+
+export interface VoidDecision {
+  readonly id: string;
+  readonly branch: string;
+  readonly request: Request;
+}
+
+/** Oldest first. Leaves out what a purge has erased. */
+export async function ownVoidDecisions(replica: Replica): Promise<readonly VoidDecision[]> {
+  const found = new Map<string, VoidDecision>();
+  for (const { branch, from, indexes } of ownVoidBranches(replica)) {
+    const entries = payloadsIn(await replica.ports.storage.read(lostEntriesPath(from, branch)))
+      .map((payload) => decodeLedgerRecord(payload))
+      .filter((record) => record.record === 'entry');
+    for (const index of indexes) {
+      const data = entries[index - from]?.data;
+      const read = data && nullIfInvalid(() => parseSignedRequest(decodeEntryData(data).signed));
+      if (read?.request) found.set(read.id, { id: showId(read.id), branch, request: read.request });
+    }
+  }
+  return [...found.values()];
+}
+
+/** Throws `not_found`. */
+export function findVoidDecision(all: readonly VoidDecision[], prefix: string): VoidDecision {
+  const [found, other] = all.filter(({ id }) => id.startsWith(prefix));
+  if (found !== undefined && other === undefined) return found;
+  const what = found === undefined ? 'no void decision here has' : 'several void decisions have';
+  throw new WnError('not_found', `${what} the id ${prefix}`, {
+    hint: 'nothing was changed; to list them, and the devices that have others: wn anchors void',
+  });
+}
+
+/** The paths of the worknodes that these decisions have created, which the view no longer has. */
+export function createdPaths({ view }: Replica, all: readonly VoidDecision[]): Map<NodeId, string> {
+  const paths = new Map<NodeId, string>();
+  for (const { request } of all) {
+    request.actions.forEach((action, at) => {
+      if (action.action !== 'create') return;
+      const folder = paths.get(action.parent) ?? lastKnownPath(view, action.parent);
+      paths.set(createdNodeId(request, at, action.parent), joinPath(folder, action.name));
+    });
+  }
+  return paths;
+}
+
+/** The writes that users see: no marks, names, tags or steps of jobs. */
+function shownWrites({ actions }: Request): readonly (readonly [StrongWrite, at: number])[] {
+  const hidden: readonly unknown[] = [ATTRIBUTE.name, ATTRIBUTE.record];
+  return actions.flatMap((action, at): (readonly [StrongWrite, number])[] => {
+    if (action.action === 'create' || action.action === 'delete') return [[action, at]];
+    const isOfField = action.action === 'set' || action.action === 'release';
+    return isOfField && !hidden.includes(action.path[0]) ? [[action, at]] : [];
+  });
+}
+
+export function voidDecisionResult(
+  replica: Replica,
+  { id, request }: VoidDecision,
+  created: ReadonlyMap<NodeId, string>,
+): VoidDecisionResult {
+  const pathOf = (node: NodeId): string => created.get(node) ?? lastKnownPath(replica.view, node);
+  const changes = shownWrites(request).flatMap(([write, at]): VoidChange | [] => {
+    if (write.action === 'release') return [];
+    if (write.action === 'create')
+      return { change: 'create', path: pathOf(createdNodeId(request, at, write.parent)) };
+    if (write.action === 'delete') return { change: 'delete', path: pathOf(write.node) };
+    const value = write.value === undefined ? undefined : fieldValueForJson(asValue(write.value));
+    return { change: 'set', path: pathOf(write.node), field: fieldName(write.path), value };
+  });
+  for (const action of request.actions) {
+    if (action.action === 'roster') changes.push({ change: 'members' });
+    if (action.action === 'claim')
+      changes.push({ change: 'claim', path: action.nodes.map(pathOf).join(' or ') });
+  }
+  return { id, ...deviceIdAndName(replica, request.author), time: showTime(request.hlc), changes };
+}
+
+/**
+ * Sends a void decision's writes again, over what the fields have now. Leaves out those that would turn
+ * a counter back. Returns the new entry's index. Throws `invalid`, and like `sendWrites`.
+ */
+export async function recommitVoidDecision(
+  group: ConsensusClient,
+  { id, request }: VoidDecision,
+  created: ReadonlyMap<NodeId, string>,
+  timeoutMs: number,
+): Promise<number> {
+  const { replica } = group.repository;
+  await group.refresh(timeoutMs);
+  const ledger = await group.ledger();
+  const draft = new StrongDraft(replica, newNonce(replica));
+  const remade = new Map<NodeId, NodeId>();
+  // A file that an earlier void decision has created gets a new id when that one is committed again.
+  const nodeNow = (node: NodeId): NodeId => {
+    const path = created.get(node) ?? replica.view.pathOf(node);
+    const now = remade.get(node) ?? (path === '' ? node : replica.view.entry(path ?? '/')?.node);
+    if (now !== undefined) return now;
+    throw cannotRecommit(id, `${path ?? lastKnownPath(replica.view, node)} doesn’t exist now`);
+  };
+  const [written, releases] = [new Set<string>(), [] as StrongWrite[]];
+  const guarded = await group.write(async () => {
+    for (const [write, at] of request.transactions === undefined ? shownWrites(request) : []) {
+      if (write.action === 'create') {
+        const node = createdNodeId(request, at, write.parent);
+        if (replica.view.entry(created.get(node)!) !== null)
+          throw cannotRecommit(id, `${created.get(node)} exists already`);
+        remade.set(node, draft.create(nodeNow(write.parent), write.name, write.type));
+        continue;
+      }
+      const node = nodeNow(write.node);
+      if (write.action === 'delete') draft.add({ op: 'delete', node });
+      else if (write.action === 'release') {
+        if (written.has(keyOfField(write))) releases.push({ ...write, node });
+      } else if (!isPassedDraw(replica, ledger, { ...write, node })) {
+        written.add(keyOfField(write));
+        draft.put({ ...write, node });
+      }
+    }
+    if (draft.size === 0) throw cannotRecommit(id, 'it has no write to send, or only draws');
+    return guardWrites(replica, draft, [...draft.writes, ...releases]);
+  });
+  const stored = { purpose: 'commit', message: null } as const;
+  const sent = { ...guarded, nonce: draft.nonce, about: id, stored };
+  const { settled } = await sendWrites(group, sent, timeoutMs);
+  await group.updateFiles();
+  return settled.index;
+}
+
+function isPassedDraw(
+  replica: Replica,
+  ledger: Ledger,
+  write: Extract<StrongWrite, { readonly action: 'set' }>,
+): boolean {
+  const now = currentValue(replica, ledger, write);
+  return (now === write.value || isLowering(now, write.value)) && isCounter(replica, ledger, write);
+}
+
+function cannotRecommit(id: string, why: string): WnError {
+  const short = id.slice(0, VOID_ID_CHARS);
+  return new WnError('invalid', `${short} can’t be committed again: ${why}`, {
+    hint: `nothing was changed; commit void decisions in their order, or read this one and make the change yourself: wn anchors void ${short}`,
+  });
+}
+
+/** Ends the findings. Returns the number of decisions. Their content stays readable. */
+export async function dismissVoidDecisions({ repository }: ConsensusClient): Promise<number> {
+  const { replica, signer } = repository;
+  const count = (): number => voidBranches(replica).reduce((sum, one) => sum + one.count, 0);
+  const before = count();
+  const notes = voidBranches(replica).map(({ branch }) => ({ note: 'dismissed', branch }) as const);
+  await commitVoidNotes(replica, signer, notes);
+  if (count() === 0) return before;
+  throw new WnError('denied', 'this device may dismiss only its own void decisions', {
+    hint: 'those are dismissed; for the others, run this on a device with the right strong',
+  });
+}

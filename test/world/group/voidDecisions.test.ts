@@ -1,0 +1,200 @@
+/** Decisions that a recovery drops. `simulation/recovery` has random histories of the usual kinds. */
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { decodeReceipt, encodeReceipt } from '../../../src/consensus/receipts/receiptText.js';
+import { decodeVoidNotes, encodeVoidNotes } from '../../../src/repo/strong/api.js';
+import type { Json } from '../../commands/machine.js';
+import { inWorld } from '../load.js';
+import { Site } from '../simulation/recovery/site.js';
+import type { SimMachine } from '../world.js';
+
+async function findings(machine: SimMachine): Promise<string[]> {
+  const { findings: all } = (await machine.run('doctor')).result;
+  return all.map(({ kind }: Json) => kind).filter((kind = '') => /void|stopped/.test(kind));
+}
+
+describe('void decisions', () => {
+  it('are a finding everywhere, and can be read, committed again and dismissed', () =>
+    inWorld(async (world) => {
+      const site = await Site.setUp(world);
+      const [{ desk }, lap] = [site, await site.join('lap', 'write,strong')];
+      await site.draw(lap);
+      await lap.ok('set', 'counters.md', 'build++', 'replicas=5', '--strong');
+      lap.write('plans/next.md', '---\nowner: lap\n---\nTwo\nlines.\n');
+      await lap.ok('commit', '--strong');
+      await site.loseAnchors();
+      await site.recover();
+      await desk.ok('set', 'counters.md', 'replicas=2', '--strong');
+
+      const { text, notices } = await lap.run('sync');
+      assert.match(text + notices, /counters.md: raised build to 2/);
+      assert.equal(await site.draw(), 3);
+      await desk.ok('sync');
+      assert.match(desk.read('counters.md'), /replicas: 2/, 'only draws are made up for');
+      for (const copy of [lap, desk]) assert.deepEqual(await findings(copy), ['void_decisions']);
+      const metrics = () => world.network.statusPage('a1', '/metrics');
+      assert.match(await metrics(), /kind="void_decisions"} 1/);
+      assert.match(await desk.text('anchors', 'void'), /lap has 3 void decisions/);
+
+      const [draw, mixed, file] = (await lap.ok('anchors', 'void')).decisions;
+      assert.match(await lap.text('anchors', 'void', file.id), /plans\/next.md[^]*Two\nlines\./);
+      const refused = await lap.run('anchors', 'void', draw.id, '--recommit');
+      assert.match(refused.failure!.message, /only draws/);
+      for (const { id } of [mixed, file]) await lap.ok('anchors', 'void', id, '--recommit');
+      await lap.ok('anchors', 'void', '--dismiss');
+      for (const copy of [lap, desk]) await copy.ok('sync');
+      assert.match(desk.read('counters.md'), /build: 3\n[^]*replicas: 5/);
+      assert.equal(desk.read('plans/next.md'), '---\nowner: lap\n---\nTwo\nlines.\n');
+      for (const copy of [lap, desk]) assert.deepEqual(await findings(copy), []);
+      assert.match(await metrics(), /kind="void_decisions"} 0/);
+
+      // A counter that somebody turns back on purpose stays there.
+      await desk.ok('set', 'counters.md', 'build=0', '--strong');
+      await lap.ok('sync');
+      assert.equal(await site.draw(), 1);
+    }));
+
+  it('of a reader stop one counter, but only with a receipt for that number', () =>
+    inWorld(async (world) => {
+      const site = await Site.setUp(world);
+      const [{ desk }, eve] = [site, await site.join('eve', 'read')];
+      await site.draw(site.job, 'build+=5');
+      await eve.ok('sync');
+      await site.loseAnchors();
+      await site.recover();
+      await eve.ok('sync');
+      for (const by of [site.job, desk]) {
+        const { failure } = await site.tryDraw(by);
+        assert.match(`${failure?.message} ${failure?.hint}`, /wn anchors void --raise/);
+      }
+      assert.equal(await site.draw(site.job, 'release++'), 1);
+      await desk.ok('sync');
+      assert.deepEqual((await findings(desk)).sort(), ['draws_stopped', 'void_decisions']);
+      assert.equal((await eve.run('anchors', 'void', '--raise')).failure?.code, 'denied');
+      await desk.ok('anchors', 'void', '--raise');
+      assert.equal(await site.draw(), 6);
+
+      const file = join(eve.folder, '.wn/strong/void-notes');
+      const note = decodeVoidNotes(readFileSync(file)).find((one) => one.note === 'number')!;
+      const altered: Json = decodeReceipt(note.receipt!);
+      altered.proof.outcome.effects.find(({ value }: Json) => value === 5).value = 900;
+      const lies = [
+        { ...note, value: 700, receipt: null },
+        { ...note, value: 800 },
+        { ...note, value: 900, receipt: encodeReceipt(altered) },
+        { note: 'decisions', branch: '0'.repeat(16), count: 1, lastToken: 1e15 } as const,
+      ];
+      writeFileSync(file, encodeVoidNotes(lies));
+      for (const copy of [eve, desk]) await copy.ok('sync');
+      const { raised, numbers } = await desk.ok('anchors', 'void', '--raise');
+      assert.deepEqual([raised, numbers[0].value, numbers[0].proven], [[], 900, false]);
+      assert.equal(await site.draw(), 7);
+      await desk.ok('claim', 'deploy.md');
+    }));
+
+  it('of an anchor that returns late stop the draws, too', () =>
+    inWorld(async (world) => {
+      const site = await Site.setUp(world, 2);
+      const [a1, a2] = site.anchors as [SimMachine, SimMachine];
+      await site.draw();
+      await world.advance(1_000);
+      await site.stop(a2);
+      await site.loseAnchors([a1]);
+      await site.desk.ok('anchors', 'recover', '--timeout', '2s');
+      await site.addAnchors(site.desk, [a1]);
+      await site.start(a2);
+      await site.addAnchors(site.desk, [a2]);
+      await world.advance(2_000);
+      assert.equal((await site.tryDraw(site.job)).failure?.details['reason'], 'void_numbers');
+      await site.desk.ok('sync');
+      await site.desk.ok('anchors', 'void', '--raise');
+      assert.equal(await site.draw(), 2);
+    }));
+
+  it('of a copy that only answers count after one sync with it', () =>
+    inWorld(async (world) => {
+      const site = await Site.setUp(world);
+      const [{ desk }, hub] = [site, await site.join('hub', 'write,strong')];
+      await site.draw(hub);
+      await site.loseAnchors();
+      await site.recover();
+      const { address } = await hub.serve('serve', '--listen', 'hub:5000');
+      await desk.ok('remote', 'add', 'hub', address);
+      await desk.ok('sync');
+      assert.equal(await site.draw(), 2);
+    }));
+
+  it('of a copy that stays connected raise the counter without a command', () =>
+    inWorld(async (world) => {
+      const site = await Site.setUp(world);
+      const lap = await site.join('lap', 'write,strong');
+      await site.draw(lap);
+      await site.loseAnchors();
+      await site.recover();
+      lap.start('sync', '--follow');
+      await world.advance(3_000);
+      assert.equal(await site.draw(), 2);
+    }));
+
+  it('that a deciding storage has lost count after --follow-storage, also for jobs', () =>
+    inWorld(async (world) => {
+      const site = await Site.setUp(world, 0);
+      const [lap, eve] = [await site.join('lap', 'write,strong'), await site.join('eve', 'read')];
+      await site.draw();
+      const bucket = world.network.buckets[0]!;
+      const older = bucket.files;
+      await site.draw();
+      await lap.ok('sync');
+      await site.draw();
+      await eve.ok('sync');
+      bucket.files = older;
+      await lap.ok('anchors', 'recover', '--follow-storage');
+      assert.match(lap.read('counters.md'), /build: 2/);
+      await eve.ok('anchors', 'recover', '--follow-storage');
+      await eve.ok('sync');
+      assert.equal((await site.tryDraw(site.job)).failure?.details['reason'], 'void_numbers');
+      await lap.ok('sync');
+      await lap.ok('anchors', 'void', '--raise');
+      assert.equal(await site.draw(), 4);
+    }));
+
+  it('with higher fencing tokens stop claims until another recovery', () =>
+    inWorld(async (world) => {
+      const site = await Site.setUp(world);
+      const [{ desk }, lap] = [site, await site.join('lap', 'write,strong,admin,vote')];
+      for (let left = 2; left > 0; left--) {
+        await site.loseAnchors();
+        await site.recover();
+      }
+      const { token } = await desk.ok('claim', 'deploy.md');
+      await site.loseAnchors();
+      const byKey = ['anchors', 'recover', '--key', site.recoveryKey, '--timeout', '2s'];
+      await lap.ok(...byKey);
+      await site.addAnchors(lap);
+      await desk.ok('sync');
+      const { failure } = await lap.run('claim', 'deploy.md');
+      assert.match(failure!.message, /claims .* stopped.*wn anchors recover/);
+      await lap.ok('sync');
+      await lap.ok(...byKey);
+      assert.ok((await lap.ok('claim', 'deploy.md')).token > token);
+    }));
+});
+
+describe('a recovery', () => {
+  it('says that jobs may have drawn more, and --skip leaves a gap in counters only', () =>
+    inWorld(async (world) => {
+      const site = await Site.setUp(world);
+      const { desk } = site;
+      await site.draw();
+      await desk.ok('set', 'deploy.md', 'replicas=2', '--strong');
+      await desk.ok('set', 'deploy.md', 'replicas=3', '--strong');
+      await site.draw();
+      await site.loseAnchors();
+      const planned = await desk.text('anchors', 'recover', '--dry-run', '--timeout', '2s');
+      assert.match(planned, /build would go on after 1\nCI jobs keep no copy.*--skip 100/);
+      assert.match(await site.recover('--skip', '100'), /build goes on after 101/);
+      assert.match(desk.read('deploy.md'), /replicas: 3/);
+      assert.equal(await site.draw(), 102);
+    }));
+});
