@@ -62,6 +62,11 @@ import {
   findRetentionFault,
   RETENTION_FAULTS,
 } from '../test/world/simulation/retention/plantedFaults.js';
+import {
+  findRecoveryFault,
+  RECOVERY_FAULTS,
+} from '../test/world/simulation/recovery/plantedFaults.js';
+import { runRecovery } from '../test/world/simulation/recovery/run.js';
 import { runRetention } from '../test/world/simulation/retention/run.js';
 import {
   damagedShapeOf,
@@ -106,6 +111,8 @@ function measuredTests(): string[] {
 const PLANTED = Object.entries({ ...COMMON_FAULTS, ...RARE_FAULTS, ...OPERATOR_FAULTS });
 const UNDONE = Object.entries(UNDONE_REPAIRS);
 const PLANTED_IN_STAFF = Object.entries(STAFF_FAULTS);
+const PLANTED_IN_RECOVERY = Object.entries(RECOVERY_FAULTS);
+const recoverySteps = new Map<string, number>();
 const PLANTED_IN_RETENTION = Object.entries(RETENTION_FAULTS);
 const retentionSteps = new Map<string, number>();
 const staffSteps = new Map<string, number>();
@@ -227,6 +234,20 @@ const SOAKS: Readonly<Record<string, Soak>> = {
     run: async (number) => {
       const [name, fault] = PLANTED_IN_RETENTION[number - 1] ?? assert.fail(`no bug ${number}`);
       console.log(`${name}: ${await findRetentionFault(fault, 100)}`);
+    },
+  },
+  'application-recovery': {
+    what: 'histories in which the anchors are lost, a device that is behind recovers, and others return late',
+    n: 200,
+    run: (seed) => runRecovery(seed, { counts: recoverySteps }),
+    end: () => console.log(countsText(recoverySteps)),
+  },
+  'recovery-faults': {
+    what: 'bugs that are planted in the handling of void decisions, each of which that simulation must find',
+    n: PLANTED_IN_RECOVERY.length,
+    run: async (number) => {
+      const [name, fault] = PLANTED_IN_RECOVERY[number - 1] ?? assert.fail(`no bug ${number}`);
+      console.log(`${name}: ${await findRecoveryFault(fault, 100)}`);
     },
   },
   'purge-kills': {

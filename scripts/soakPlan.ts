@@ -50,7 +50,7 @@ export const SOAK_PLAN = {
     ...whole('system processes measured checks faults staff-faults together-faults'),
     ...whole('release older-releases purge-release'),
     // Simulations.
-    ...whole('application-retention retention-faults'),
+    ...whole('application-retention retention-faults application-recovery recovery-faults'),
     ...whole(`
       application application-storage application-operator application-damage application-runners
       application-upgrade application-purge application-staff accidents accidents-upgrade together
