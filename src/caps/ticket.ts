@@ -275,8 +275,14 @@ function invalid(why: string): WnError {
 function checkTime({ cap }: SignedCap, nowMs: number): void {
   if (nowMs >= (cap.exp ?? Infinity)) {
     const what = cap.isMember === true && !isTicketCap(cap) ? 'invitation' : 'ticket';
+    // A secret usually ends with its member, but only the list of members can show that.
+    const renewal =
+      what === 'ticket'
+        ? '; if the membership has ended, too, an admin first runs: wn member set NAME --expires 90d'
+        : '';
     throw new WnError('expired', `the ${what} expired on ${showMs(cap.exp)}; nothing was changed`, {
-      hint: cap.isMember === true ? 'ask for a new one: wn member invite NAME' : ASK_AGAIN,
+      hint:
+        cap.isMember === true ? `ask for a new one: wn member invite NAME${renewal}` : ASK_AGAIN,
     });
   }
   if (nowMs < (cap.nbf ?? 0)) {

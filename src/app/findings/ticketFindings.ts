@@ -5,6 +5,7 @@
 import { formatRights } from '../../caps/acts.js';
 import { capCovers } from '../../caps/attenuate.js';
 import { isRunnerCap, type SignedCap } from '../../caps/cap.js';
+import type { RosterMember } from '../../caps/roster/records.js';
 import { requestOfEntry } from '../../consensus/purge/eraseLedger.js';
 import { decodeCapsOrNull } from '../../consensus/strong/authority.js';
 import { getOrInsert } from '../../core/collections.js';
@@ -14,7 +15,7 @@ import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastWrites, shortTime } from '../results/authorship.js';
 import { rightResult, widestCapOf } from '../results/capabilities.js';
-import { expiredMemberOf, renewalCommand } from '../results/expiredMember.js';
+import { expiredMemberOf, hasExpired, renewalCommand } from '../results/expiredMember.js';
 import { openLedger } from '../workspace/ledger.js';
 import { finding, type CopyFinding } from './finding.js';
 
@@ -40,21 +41,24 @@ const searches = new WeakMap<Replica, { index: number; readonly uses: Map<string
 
 /** The tickets that jobs have used, and that have expired without a successor. */
 export async function runnerTicketFindings(replica: Replica): Promise<readonly CopyFinding[]> {
-  const { authority, ports } = replica;
+  const { ports } = replica;
   const uses = await ticketUses(replica);
   return uses.flatMap((use) => {
     const { ticket, runner } = use;
     const endMs = ticket.cap.exp ?? Infinity;
     const agoMs = ports.clock.wallMs() - endMs;
     if (agoMs < 0 || agoMs > REPORTED_FOR_MS || isRevoked(replica, ticket)) return [];
-    if (uses.some((other) => isSuccessor(other, use))) return [];
+    const member = memberOf(replica, ticket);
+    // Each CI member is a pipeline of its own, so no other ticket replaces its secret.
+    const mayReplace = (other: TicketUse): boolean =>
+      member === null || memberOf(replica, other.ticket)?.number === member.number;
+    if (uses.some((other) => isSuccessor(other, use) && mayReplace(other))) return [];
     const subject = showId(ticket.id);
-    const key = authority.roster.key(ticket.cap.aud);
-    const member = key && authority.roster.member(key.member);
+    const renewal = member && hasExpired(replica, member) ? `${renewalCommand(member)}, then ` : '';
     const repair =
       member === null
         ? `on a device that may invite, run: ${inviteCommand(replica, runner)}; give the runners the new ticket, then end the old one: wn cap revoke ${subject}`
-        : `an admin runs: ${renewalCommand(member)}, then wn member invite ${member.name} --out FILE; give the runners the new secret`;
+        : `an admin runs: ${renewal}wn member invite ${member.name} --out FILE; give the runners the new secret; if no job needs it any more: wn member remove ${member.name}`;
     const message = `a ticket that runners use expired ${shortTime(showWallTime(endMs))}`;
     return [finding('ticket_expired', { subject, message, repair })];
   });
@@ -83,6 +87,11 @@ export function inviteCommand(replica: Replica, signed: SignedCap): string {
   const { path } = rightResult(replica, signed);
   const below = path ? ` --path ${pathAsShellArgument(path)}` : '';
   return `wn invite --act ${formatRights(signed.cap.act)}${below} --expires 90d`;
+}
+
+function memberOf({ authority: { roster } }: Replica, { cap }: SignedCap): RosterMember | null {
+  const key = roster.key(cap.aud);
+  return key && roster.member(key.member);
 }
 
 function isRevoked({ authority }: Replica, signed: SignedCap): boolean {

@@ -11,6 +11,7 @@ import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { ticketOfIssuedKey } from '../group/roster/invitations.js';
 import { pushCommitsForTicket } from '../remotes/pushForNewDevice.js';
 import { showTimeOrNull } from '../results/capabilities.js';
+import { hasExpired, renewalCommand } from '../results/expiredMember.js';
 import { defaultFetchAddresses, resolveFetchAddresses } from '../rights/fetchAddresses.js';
 import { beyondRoleWarning } from '../rights/otherRights.js';
 import { grantWarnings } from '../rights/tickets.js';
@@ -97,6 +98,12 @@ export async function inviteDevice(
   if (kind === 'anchor') {
     throw new WnError('invalid', `${name} is an anchor, which has only one device`, {
       hint: 'nothing was changed; to add another anchor: wn anchors add ADDRESS',
+    });
+  }
+  // A key never lasts longer than its member, so the new one would be useless.
+  if (hasExpired(replica, member)) {
+    throw new WnError('expired', `the membership of ${name} has ended`, {
+      hint: `nothing was changed; an admin renews it first: ${renewalCommand(member)}; then run this command again`,
     });
   }
   const changesFor: Admission['changesFor'] = (key) => [

@@ -6,16 +6,18 @@ import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 
 /** The device's member, if a renewal would give the device its right back. */
-export function expiredMemberOf(
-  { authority, ports }: Replica,
-  device: DeviceId,
-): RosterMember | null {
+export function expiredMemberOf(replica: Replica, device: DeviceId): RosterMember | null {
+  const { authority } = replica;
   const { roster } = authority;
   const key = roster.key(device);
   if (key?.endedMs !== null) return null;
   const member = roster.member(key.member);
   const isRevoked = roster.capsOf(key).every((signed) => authority.isRevoked([signed], null));
-  return !isRevoked && (member?.terms.exp ?? Infinity) <= ports.clock.wallMs() ? member : null;
+  return !isRevoked && member !== null && hasExpired(replica, member) ? member : null;
+}
+
+export function hasExpired({ ports }: Replica, { terms }: RosterMember): boolean {
+  return (terms.exp ?? Infinity) <= ports.clock.wallMs();
 }
 
 export function mayVote({ terms }: RosterMember): boolean {

@@ -118,6 +118,41 @@ describe('alerts', () => {
       assert.deepEqual([await alertsAt(a1), await checkAt(ann)], [[], []]);
     }));
 
+  it('name the secret of a CI member beside that of another, and each hint leads to a new one', () =>
+    inWorld(async (world) => {
+      const [ann, ci, a1] = [world.machine('ann'), world.machine('ci'), world.machine('a1')];
+      await countOn(ann);
+      await ann.ok('anchors', 'add', (await a1.serveAnchor()).address);
+      await ann.ok('member', 'init', '--yes');
+      const fileOf = (name: string) => join(world.root, name);
+      const job = (name: string) => ci.run('set', 't.md', `by=${name}`, '--ticket', fileOf(name));
+      for (const [name, expires] of [
+        ['deploy', '1d'],
+        ['docs', '60d'],
+      ] as const) {
+        await ann.ok('member', 'add', name, '--ci', '--expires', expires, '--out', fileOf(name));
+        assert.equal((await job(name)).exit, 0);
+      }
+      await ann.ok('sync');
+      for (const { clock } of [ann, ci, a1]) clock.jump(2 * 86_400_000);
+      assert.deepEqual(
+        [await alertsAt(a1), await checkAt(ann)],
+        [['ticket_expired'], ['ticket_expired']],
+      );
+      assert.match((await job('deploy')).failure!.hint!, /wn member set NAME --expires 90d/);
+
+      const invite = ['member', 'invite', 'deploy', '--out', fileOf('new')];
+      const { failure } = await ann.run(...invite);
+      assert.equal(failure?.code, 'expired');
+      assert.ok(!fs.existsSync(fileOf('new')));
+      await ann.ok(.../wn (member set [^;]*)/.exec(failure.hint!)![1]!.split(' '));
+      assert.match((await ann.run('doctor')).text, /an admin runs: wn member invite deploy/);
+      await ann.ok(...invite);
+      assert.equal((await job('new')).exit, 0);
+      await ann.ok('sync');
+      assert.deepEqual([await alertsAt(a1), await checkAt(ann)], [[], []]);
+    }));
+
   it('name the expired ticket of an anchor, until it has a new one', () =>
     inWorld(async (world) => {
       const [ann, a1] = [world.machine('ann'), world.machine('a1')];
