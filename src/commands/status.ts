@@ -13,6 +13,7 @@ import { readFilesStatus, type FilesStatus } from '../app/findings/fileFindings.
 import type { CopyFinding } from '../app/findings/finding.js';
 import { findingsIn, readStoredStatus, type StoredStatus } from '../app/findings/listFindings.js';
 import { mergeEqual, NAMES_SHOWN } from '../app/findings/mergeEqual.js';
+import { withFailedSyncs } from '../app/findings/roomFindings.js';
 import { remoteStatusText } from '../app/remotes/lag.js';
 import { matchesDevice } from '../app/results/deviceSearch.js';
 import { listOverriddenChanges, type OverriddenChangeResult } from '../app/results/overridden.js';
@@ -133,7 +134,10 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       ...(without.length > 0 && { without }),
       ...(follows !== null && { follows }),
       overridden: stored.conflicts === 0 ? [] : listOverriddenChanges(repository),
-      findings: [...findings, ...(await untoldFindings(repository))],
+      findings: [
+        ...withFailedSyncs(findings, stored.remotes),
+        ...(await untoldFindings(repository)),
+      ],
     };
     const against = this.flags.check ? findings.filter(({ holdsWork }) => holdsWork) : [];
     if (against.length === 0) return result;

@@ -9,10 +9,12 @@ import { SharedReplica } from '../../sync/shared.js';
 import type { Diagnosis } from '../findings/diagnosis.js';
 import { repairOf, type CopyFinding } from '../findings/finding.js';
 import { listFindings } from '../findings/listFindings.js';
+import { withFailedSyncs } from '../findings/roomFindings.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { leastDistanceText } from '../remotes/lag.js';
 import { throughUpLinks } from '../remotes/linked.js';
 import { remoteNamesOf, type RemoteNames } from '../remotes/remoteNames.js';
+import { remoteStatuses } from '../remotes/remotes.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import { watchLedger } from '../workspace/ledgerCheck.js';
@@ -92,7 +94,9 @@ export async function runChecks(
   const problems = findings.filter(({ level }) => level === 'problem').length;
   let warnings = 0;
   for (const each of findings) if (await isSeriousWarning(here.replica, each)) warnings += 1;
-  return { findings, problems, warnings, diagnosis };
+  const isFull = context.json && findings.some((each) => 'kind' in each && each.kind === 'no_room');
+  const remotes = isFull ? await remoteStatuses(here.replica) : [];
+  return { findings: withFailedSyncs(findings, remotes), problems, warnings, diagnosis };
 }
 
 function failureOf(error: WnError): Finding {

@@ -26,7 +26,8 @@ import type { Repository } from '../workspace/repository.js';
 import { forkFinding } from '../findings/historyFindings.js';
 import { fromList, ok, orOk, problem, warning, withKind, type Finding } from './finding.js';
 import type { RemoteProbe } from '../remotes/probe.js';
-import type { RemoteNames } from '../remotes/remoteNames.js';
+import { fullRemotes } from '../remotes/noRoom.js';
+import { remoteNamesOf, type RemoteNames } from '../remotes/remoteNames.js';
 
 const STOPPED = 'strong commits and claims don’t work';
 const COMPARE = 'stop the pipelines that draw numbers; a sync repairs this, or names the repair';
@@ -104,12 +105,15 @@ export async function voterFindings(
   const answering = voters.filter(isAnswering);
   const count = `${answering.length} of ${countWithNoun(voters.length, 'voter')} reached`;
   const busy = members.filter((member) => isBusy(here, member, probes));
-  const others = members.filter((member) => !busy.includes(member));
+  const others = withoutLagForRoom(
+    here,
+    members.filter((member) => !busy.includes(member)),
+  );
   if (leader !== null && isMajorityOf(voters, isAnswering))
     return orOk(
       [
         ...rollbackFindings(leaderCommit ?? commit, commit, probes),
-        ...others.flatMap((member) => memberFindings(member, remoteNames, true)),
+        ...others.flatMap((member) => memberFindings(member, remoteNames, true, members.length)),
       ],
       count,
     );
@@ -137,7 +141,7 @@ export async function voterFindings(
   const finding = commit === 0 ? warning : problem;
   return [
     withKind('no_majority', finding(`${STOPPED}: ${count}, and no leader`, repair)),
-    ...members.flatMap((member) => memberFindings(member, remoteNames, false)),
+    ...members.flatMap((member) => memberFindings(member, remoteNames, false, members.length)),
   ];
 }
 
@@ -182,6 +186,22 @@ function isBusy(
   return state === 'unreachable' && error != null && isOverloaded(error);
 }
 
+/** A full anchor neither has the chunks nor passes them on. The finding `no_room` has the repair. */
+function withoutLagForRoom(
+  here: Repository,
+  members: readonly MemberStatusResult[],
+): readonly MemberStatusResult[] {
+  if (members.every(({ lacks }) => lacks === undefined)) return members;
+  const [names, full] = [remoteNamesOf(here), fullRemotes(here)];
+  const isFull = ({ device }: MemberStatusResult): boolean =>
+    full.some(({ name }) => name === names.get(device));
+  if (!members.some(isFull)) return members;
+  return members.map((member) => {
+    const { lacks, ...rest } = member;
+    return isFull(member) || lacks?.commits === 0 ? rest : member;
+  });
+}
+
 function isAnswering({ state }: MemberStatusResult): boolean {
   return state === 'leader' || state === 'follower';
 }
@@ -190,6 +210,7 @@ function memberFindings(
   member: MemberStatusResult,
   remoteNames: RemoteNames,
   hasQuorum: boolean,
+  groupSize: number,
 ): readonly Finding[] {
   const { device, address, state, hint, rightless, lacks } = member;
   const [name, remote] = [nameOfMember(member, remoteNames), remoteNames.get(device)];
@@ -201,8 +222,8 @@ function memberFindings(
   if (hint !== undefined)
     return [cannotVote(`${name} answers, but can’t vote: ${whyVoteless(member)}`, hint)];
   if (lacks !== undefined) {
-    const repair =
-      'if that lasts, let the anchors reach each other, and run on the device that committed it: wn sync';
+    const connect = groupSize > 1 ? 'let the anchors reach each other, and ' : '';
+    const repair = `if that lasts, ${connect}run on the device that committed it: wn sync`;
     return [warning(`${name} lacks ${anchorLagText(lacks)}`, repair)];
   }
   if (state !== 'unreachable' || address === '') return [];

@@ -1,5 +1,6 @@
 /** The remotes that have no room, for this copy's work or for that of another member. */
 import type { FullRemote } from '../remotes/noRoom.js';
+import type { RemoteStatus } from '../remotes/remotes.js';
 import { finding, type CopyFinding } from './finding.js';
 
 /** If only the files of others wait, it is a warning: what this copy lacks has its own finding. */
@@ -11,6 +12,22 @@ export function noRoomFinding(
   return waits === null
     ? { ...found, level: 'warning', holdsWork: false }
     : { ...found, holdsWork: maxLagMs === undefined };
+}
+
+/**
+ * Adds `sync_failed` beside each `no_room` that has failed a sync, because programs look for that
+ * kind in JSON to learn of a failed push. It has no line, so that `wn status` says the cause once.
+ */
+export function withFailedSyncs<
+  Found extends { readonly message: string } & Partial<Pick<CopyFinding, 'kind' | 'subject'>>,
+>(findings: readonly Found[], remotes: readonly RemoteStatus[]): readonly Found[] {
+  return findings.flatMap((each) => {
+    const { kind, subject } = each;
+    const hasFailed = remotes.some(({ name, failure }) => name === subject && failure?.noRoom);
+    if (kind !== 'no_room' || !hasFailed) return [each];
+    const message = `the last sync with ${subject} failed: ${each.message}`;
+    return [each, { ...each, kind: 'sync_failed', message, ...('line' in each && { line: null }) }];
+  });
 }
 
 /** Another sync can't bring content that the remote has no room for. */

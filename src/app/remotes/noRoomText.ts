@@ -1,4 +1,5 @@
 /** Says what a remote has no room for, which files take the space, and how to go on. */
+import { posix } from 'node:path';
 import { groupBy } from '../../core/collections.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { sizeText } from '../../core/text/sizes.js';
@@ -6,7 +7,8 @@ import type { Replica } from '../../repo/replica.js';
 import { noRoomThereText } from '../../sync/session/refusal.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { parentPath } from '../../tree/paths/names.js';
-import { firstFew } from '../results/counted.js';
+import { countWithNoun } from '../results/counted.js';
+import { namesInProse } from '../results/inWords.js';
 import { mayPurge } from '../workspace/mayPurge.js';
 import type { Repository } from '../workspace/repository.js';
 import {
@@ -23,6 +25,8 @@ import {
 
 /** The most paths in a command to copy. The next sync names the others. */
 const PATHS_IN_COMMAND_MAX = 20;
+/** A list has this many entries, or more if a hint erases more. */
+const NAMES_MAX = 3;
 
 /** A remote's lack of room. It has ids and no paths, which a rename or a purge would outdate. */
 export interface Shortage extends SpaceUse {
@@ -45,8 +49,16 @@ export function shortageWording(
   shortage: Shortage,
 ): { readonly message: string; readonly repair: string } {
   const { replica } = repository;
-  const { cause, quotaBytes, refused, waits } = shortage;
-  const what = refused.length > 0 ? namesOf(replica, refused, true) : null;
+  const { cause, quotaBytes, refused, takers, waits } = shortage;
+  const purges = plannedPurges(replica, shortage);
+  const erased = purges.flatMap(({ targets }) => targets);
+  // If the refused files are all that takes the space, one list is enough.
+  const listsTakers =
+    cause !== 'mailbox' && takers.some((file) => refusedBytes(file) < totalBytes(file));
+  const what = refused.length > 0 && namesOf(replica, refused, true, listsTakers ? [] : erased);
+  const space = listsTakers
+    ? `; most of the workspace’s space goes to ${namesOf(replica, takers, false, erased)}`
+    : '';
   // A purge knows a refused push by the words of the protocol; see `isNoRoomThere`.
   const why = {
     disk: noRoomThereText(false),
@@ -58,59 +70,104 @@ export function shortageWording(
   }[cause];
   const unnamed = waits === 'commits' ? 'new commits' : 'some files';
   return {
-    message: `${remote} has no room for ${what ?? unnamed}, because ${why}${takersText(replica, shortage)}`,
-    repair: [CURES[cause], ...purgeHints(repository, shortage)].join('; or '),
+    message: `${remote} has no room for ${what || unnamed}, because ${why}${space}`,
+    repair: [CURES[cause], ...purgeHints(repository, purges)].join('; or '),
   };
 }
 
-/** Empty if the refused files are all that takes the space. */
-function takersText(replica: Replica, { takers, cause }: Shortage): string {
-  if (cause === 'mailbox' || takers.every((file) => refusedBytes(file) === totalBytes(file)))
-    return '';
-  return `; most of the workspace’s space goes to ${namesOf(replica, takers, false)}`;
+/** A path in a purge command, and the file or the files of the folder that it erases. */
+interface PurgeTarget {
+  readonly path: string;
+  readonly files: readonly FileSpace[];
 }
 
-function namesOf(replica: Replica, files: readonly FileSpace[], isRefused: boolean): string {
-  const nameOf = (group: readonly FileSpace[]): string => {
-    const file = group[0]!;
-    const path = lastKnownPath(replica.view, file.node);
-    const size = sizeText(sumOf(group, isRefused ? refusedBytes : totalBytes));
-    if (group.length > 1) return `${patternOf(path)} (${group.length} files, ${size})`;
+interface Purge {
+  readonly way: keyof typeof PURGES;
+  readonly targets: readonly PurgeTarget[];
+}
+
+/** Names each of `erased` by its path, so that no hint erases what the user hasn't seen here. */
+function namesOf(
+  replica: Replica,
+  files: readonly FileSpace[],
+  isRefused: boolean,
+  erased: readonly PurgeTarget[],
+): string {
+  const pathOf = ({ node }: FileSpace): string => lastKnownPath(replica.view, node);
+  const sizeOf = (group: readonly FileSpace[]): string =>
+    sizeText(sumOf(group, isRefused ? refusedBytes : totalBytes));
+  const nameOf = ({ path, files: group }: PurgeTarget): string => {
+    const [file, size] = [group[0]!, sizeOf(group)];
+    if (path !== pathOf(file))
+      return `the folder ${path} (${countWithNoun(group.length, 'file')}, ${size})`;
     if (!replica.view.record(file.node).shown) return `${path} (deleted, ${size})`;
     if (isRefused) return `${file.refusedCurrent === 0 ? 'old versions of ' : ''}${path} (${size})`;
     return `${path} (${size}${file.old > file.current ? ' with its old versions' : ''})`;
   };
-  return firstFew(groupsOfFiles(replica, files).map(nameOf));
+  const isErased = new Set(erased.flatMap((target) => target.files.map(({ node }) => node)));
+  const groups = groupsOfFiles(
+    replica,
+    files.filter(({ node }) => !isErased.has(node)),
+  );
+  const shown = groups.slice(0, Math.max(1, NAMES_MAX - erased.length));
+  const named = [
+    ...erased,
+    ...shown
+      .filter((group) => group.length === 1)
+      .map((one) => ({ path: pathOf(one[0]!), files: one })),
+  ].sort((a, b) => sumOf(b.files) - sumOf(a.files));
+  const kindOf = (group: readonly FileSpace[]): string => {
+    const path = pathOf(group[0]!);
+    const isOther = named.some((each) => patternOf(each.path) === patternOf(path));
+    const words = [group.length, isOther && 'other', posix.extname(path), 'files'];
+    const place = parentPath(path) === '' ? '' : ` in ${parentPath(path)}`;
+    return `${words.filter(Boolean).join(' ')}${place} (${sizeOf(group)})`;
+  };
+  const rest = groups.slice(shown.length).flat();
+  return [
+    ...named.map(nameOf),
+    ...shown.filter((group) => group.length > 1).map(kindOf),
+    ...(rest.length === 0 ? [] : [`${countWithNoun(rest.length, 'more file')} (${sizeOf(rest)})`]),
+  ].join(', ');
 }
 
 const PURGES = {
-  deleted: ['erase these deleted files from the history', ''],
-  old: ['erase the old versions of these files', ' --keep'],
-  present: [
-    'erase these files from the history (they stay on disk, but no longer sync)',
-    ' --ignore',
-  ],
+  deleted: { flag: '', purpose: (names: string) => `erase ${names} from the history` },
+  old: { flag: ' --keep', purpose: (names: string) => `erase the old versions of ${names}` },
+  present: {
+    flag: ' --ignore',
+    purpose: (names: string, isOne: boolean) =>
+      `erase ${names} from the history (${isOne ? 'it stays on disk, but no longer syncs' : 'they stay on disk, but no longer sync'})`,
+  },
 } as const;
 
 /** Empty unless a purge of files that take the space would help. */
-function purgeHints(repository: Repository, shortage: Shortage): readonly string[] {
-  const { replica } = repository;
+function plannedPurges(replica: Replica, shortage: Shortage): readonly Purge[] {
   const { takers, neededBytes, cause, waits } = shortage;
   if (cause === 'mailbox') return [];
   const isAllowed = mayPurge(replica);
   // No other device can purge commits that it doesn't have.
   const known = takers.filter((file) => isAllowed || waits !== 'commits' || !refusedBytes(file));
-  const byWay = groupBy(filesToPurge(known, neededBytes), (file) =>
+  const byWay = groupBy(filesToPurge(known, neededBytes), (file): Purge['way'] =>
     !replica.view.record(file.node).shown ? 'deleted' : mayKeep(file) ? 'old' : 'present',
   );
-  const steps = [...byWay].flatMap(([way, files]) => {
-    const paths = pathsOfOnly(replica, files)
-      .slice(0, PATHS_IN_COMMAND_MAX)
-      .map((path) =>
-        pathAsShellArgument(isAllowed ? repository.pathFromCurrentFolder(path) : path),
-      );
-    const [purpose, flag] = PURGES[way];
-    return paths.length === 0 ? [] : `${purpose}: wn purge ${paths.join(' ')}${flag}`;
+  return [...byWay]
+    .map(([way, files]) => ({
+      way,
+      targets: targetsOf(replica, files).slice(0, PATHS_IN_COMMAND_MAX),
+    }))
+    .filter(({ targets }) => targets.length > 0);
+}
+
+function purgeHints(repository: Repository, purges: readonly Purge[]): readonly string[] {
+  const isAllowed = mayPurge(repository.replica);
+  const steps = purges.map(({ way, targets }) => {
+    const paths = targets.map(({ path }) => path);
+    const typed = paths.map((path) =>
+      pathAsShellArgument(isAllowed ? repository.pathFromCurrentFolder(path) : path),
+    );
+    const { purpose, flag } = PURGES[way];
+    return `${purpose(namesInProse(paths, NAMES_MAX), paths.length === 1)}: wn purge ${typed.join(' ')}${flag}`;
   });
   const who = isAllowed ? '' : 'since this device may not purge, have an owner sync and then ';
   return steps.length === 0 ? [] : [who + steps.join('; and ')];
@@ -120,7 +177,7 @@ function purgeHints(repository: Repository, shortage: Shortage): readonly string
  * Paths whose purge takes nothing but these files. A purge takes all that is or last was at a path,
  * so this leaves out a file that shares its path, and names a folder only if it has no other files.
  */
-function pathsOfOnly({ view, index, purges }: Replica, files: readonly FileSpace[]): string[] {
+function targetsOf({ view, index, purges }: Replica, files: readonly FileSpace[]): PurgeTarget[] {
   const meant = new Set(files.map(({ node }) => node));
   const mixed = new Set(['']);
   for (const node of index.nodes()) {
@@ -131,6 +188,8 @@ function pathsOfOnly({ view, index, purges }: Replica, files: readonly FileSpace
   }
   const widest = (path: string): string =>
     mixed.has(parentPath(path)) ? path : widest(parentPath(path));
-  const paths = [...meant].map((node) => lastKnownPath(view, node));
-  return [...new Set(paths.filter((path) => !mixed.has(path)).map(widest))];
+  const pathOf = ({ node }: FileSpace): string => lastKnownPath(view, node);
+  const alone = files.filter((file) => !mixed.has(pathOf(file)));
+  const byPath = groupBy(alone, (file) => widest(pathOf(file)));
+  return [...byPath].map(([path, group]) => ({ path, files: group }));
 }

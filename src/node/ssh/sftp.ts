@@ -2,7 +2,8 @@
  * A client for SFTP, version 3 (draft-ietf-secsh-filexfer-02), which every server speaks. It runs over
  * the user's own `ssh`, whose configuration `ssh2` doesn't read.
  */
-import { WnError } from '../../core/errors.js';
+import { posix } from 'node:path';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { RemoteProgram } from './sshProgram.js';
 import type { SystemSshSettings, SshTarget } from './sshArguments.js';
 import { mapConcurrent } from '../../core/pool.js';
@@ -35,8 +36,17 @@ const REPLY = {
   data: 103,
   name: 104,
   attributes: 105,
+  extended: 201,
 } as const;
-const STATUS = { ok: 0, end: 1, missing: 2, denied: 3, invalid: 5, unsupported: 8 } as const;
+const STATUS = {
+  ok: 0,
+  end: 1,
+  missing: 2,
+  denied: 3,
+  failure: 4,
+  invalid: 5,
+  unsupported: 8,
+} as const;
 const ATTRIBUTE = { size: 1, owner: 2, mode: 4, times: 8, extended: 2 ** 31 } as const;
 const FOLDER_TYPE = 0o040_000;
 const TYPES = 0o170_000;
@@ -70,10 +80,12 @@ export class SftpError extends WnError {
     readonly status: number,
     host: string,
     reason: string,
+    isFull = false,
   ) {
     const isDenied = status === STATUS.denied;
     super(isDenied ? 'denied' : 'unreachable', `${host} refuses by SFTP: ${reason}`, {
       hint: 'nothing is lost; may this user read and write the folder there, and has its disk space?',
+      ...(isFull && { details: { full: 'disk' } }),
     });
   }
 }
@@ -174,6 +186,30 @@ export class SftpClient {
 
   /** Creates or overwrites a file, and has the server sync it if it can. */
   async write(path: string, bytes: Uint8Array): Promise<void> {
+    try {
+      await this.writeAndSync(path, bytes);
+    } catch (error) {
+      // Version 3 has no status for a full disk, so only the free space can show that cause.
+      const isVague = error instanceof SftpError && error.status === STATUS.failure;
+      if (!isVague || (await this.freeBytes(posix.dirname(path))) >= bytes.byteLength) throw error;
+      throw new SftpError(STATUS.failure, this.host, 'its disk is full', true);
+    }
+  }
+
+  /** Infinite if the server doesn't say. OpenSSH's file `PROTOCOL` describes the reply. */
+  private async freeBytes(folder: string): Promise<number> {
+    const statvfs = 'statvfs@openssh.com';
+    if (!this.extensions.has(statvfs)) return Infinity;
+    const reply = await this.ask(REPLY.extended, REQUEST.extended, statvfs, folder).catch(
+      rethrowIfBug,
+    );
+    if (reply instanceof WnError) return Infinity;
+    const next = (): number => Number(reply.take(8).readBigUInt64BE());
+    const [, blockBytes, blocks, , available] = [next(), next(), next(), next(), next()];
+    return blocks === 0 ? Infinity : available * blockBytes;
+  }
+
+  private async writeAndSync(path: string, bytes: Uint8Array): Promise<void> {
     const handle = await this.open(REQUEST.open, path, WRITE_TRUNCATED, 0);
     if (handle === null) throw new SftpError(STATUS.missing, this.host, `no folder for ${path}`);
     await this.inChunks(bytes.byteLength, async (start, end) => {

@@ -18,9 +18,11 @@ function reply(kind, ...parts) {
 let isBroken = false;
 function answer(packet) {
   const [kind, id, rest] = [packet[0], packet.readUInt32BE(1), String(packet.subarray(9))];
-  if (kind === 1) return reply(2, numbers(3), text('fsync@openssh.com'), text('1'));
+  if (kind === 1) return reply(2, numbers(3), text('fsync@openssh.com'), text('1'), text('statvfs@openssh.com'), text('2'));
   if (rest.endsWith('quit')) process.exit(1);
-  if (kind === 3) isBroken = rest.includes('/broken/');
+  if (kind === 3) isBroken = /broken|full/.test(rest);
+  if (kind === 200 && rest.includes('statvfs'))
+    return reply(201, numbers(id, 0, 512, 0, 512, 0, 99, 0, 9, 0, rest.includes('full') ? 0 : 9));
   if (kind === 200 && isBroken) return reply(101, numbers(id, 4));
   if (kind === 3) return reply(102, numbers(id), text('handle'));
   if (kind === 5) return reply(103, numbers(id), text('longer'));
@@ -64,6 +66,13 @@ describe('an SFTP server', () => {
   it('is asked to sync each file, and fails the write if its disk can’t', async () => {
     const storage = open('/notes');
     await assert.rejects(storage.put([['broken/a', bytes('x')]]), { code: 'unreachable' });
+    await storage.close();
+  });
+
+  it('is full if a write fails and its disk lacks the space', async () => {
+    const storage = open('/notes');
+    await assert.rejects(storage.put([['full/a', bytes('x')]]), { details: { full: 'disk' } });
+    await assert.rejects(storage.put([['broken/a', bytes('x')]]), { details: {} });
     await storage.close();
   });
 

@@ -51,6 +51,17 @@ describe('no room at a remote', () => {
         assert.doesNotMatch(await each.text('status'), /a copy that has it/);
         assert.match((await noRoomOf(each)).repair, /wn purge party\.mp4 --ignore$/);
       }
+      for (const command of ['status', 'doctor']) {
+        const { findings } = (await ben.run(command, '--json')).result;
+        const ofRemote = findings.filter(({ check }: Json) => check === 'remotes');
+        assert.deepEqual(
+          ofRemote.map(({ kind }: Json) => kind),
+          ['no_room', 'sync_failed'],
+        );
+        const said = await outputOf(ben, command === 'doctor' ? 4 : 0, command);
+        assert.equal(said.match(/no room for party/g)?.length, 1, said);
+        assert.doesNotMatch(said, /lacks .* of files/);
+      }
       await setQuota('5MB');
       for (const each of [ben, ann]) await each.ok('sync');
       await cy.ok('pull');
@@ -99,6 +110,22 @@ describe('no room at a remote', () => {
         assert.ok(hasNoise(await invite(world, ann, 'ben'), 'budget.xlsx', 60_000));
       }));
   }
+
+  it('names each file that it offers to erase, also among others of its kind', () =>
+    inWorld(async (world) => {
+      const { ann } = await withQuota(world, '3MB');
+      await add(ann, 'fill.pdf', 1.6 * MB);
+      for (const path of ['a.pdf', 'b.pdf']) await add(ann, path, 0.35 * MB);
+      await ann.ok('sync');
+      await add(ann, 'late.pdf', 0.9 * MB);
+      await ann.partly('sync');
+      const { message, repair } = await noRoomOf(ann);
+      assert.match(
+        message,
+        /goes to fill\.pdf \(1\.6 MB\), late\.pdf \(900.*\), 2 other \.pdf files \(700/,
+      );
+      assert.match(repair, /erase late\.pdf from the history .*: wn purge late\.pdf --ignore$/);
+    }));
 
   it('offers no purge that would take another file, and follows the folder and renames', () =>
     inWorld(async (world) => {
