@@ -77,12 +77,12 @@ function renderPlainRows(devices: readonly DeviceResult[], out: TextOutput): voi
     devices
       .map((item) => [
         `${item.self ? '*' : ' '} ${nameText(item)}`,
+        dim(grantedByText(item)),
         rightsText(item, (right) => plainRightText(right, out.style)),
         item.lastWriteAt === null ? 'never wrote' : `wrote ${when(item.lastWriteAt)}`,
-        dim(grantedByText(item)),
       ])
       .map(([name, ...rest]) => [bold(name!), ...rest]),
-    2,
+    1,
   );
   // A command needs an id where a name doesn't identify one device.
   const names = new Set(
