@@ -50,8 +50,8 @@ export interface PrivacyChange {
 
 export function privacyAdvice({ path, isPrivate, hint }: PrivacyChange): Required<Advice> {
   const message = isPrivate
-    ? `${path} has become private, so other users can’t read it on any device`
-    : `${path} is no longer private, so other users can read it on every device`;
+    ? `${path} has become private, so on each machine, other accounts can’t read it (members still get it)`
+    : `${path} is no longer private, so on each machine, other accounts can read it`;
   return { message, repair: `to take that back: ${hint}` };
 }
 
