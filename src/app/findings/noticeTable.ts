@@ -2,7 +2,7 @@
 import type { SkippedPath } from '../../tree/paths/names.js';
 import type { Advice } from '../../core/errors.js';
 import { pathAsShellArgument, withPathArgument } from '../../core/text/shellQuote.js';
-import { claimedByOthers } from '../../tree/commit/claimedFiles.js';
+import { claimedByOthers, type ClaimedFile } from '../../tree/commit/claimedFiles.js';
 import {
   markPrivacyChangesTold,
   privacyChanges,
@@ -11,7 +11,9 @@ import {
 import { markTakenOutTold } from '../../tree/history/takenOut.js';
 import { markKeptBackTold, untoldKeptBack } from '../../tree/private/keptBack.js';
 import { unsyncedTest } from '../../tree/scan/unsynced.js';
+import { unsyncedInWorkspace } from '../../tree/write/withheld.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
+import { markClaimedTold } from '../results/claimedTold.js';
 import { unwrittenText } from '../results/committed.js';
 import { countWithNoun, firstFew } from '../results/counted.js';
 import { healedText } from '../results/damage.js';
@@ -87,6 +89,31 @@ function shared<Item extends StoredItem>(
     },
     keep: ({ replica }, items) => storeUntold(replica, field, items),
     markTold: ({ replica }, told) => storeUntold(replica, field, [], told),
+  };
+}
+
+/** Remembers a told path until no rule names it, so that a later rule is news again. */
+function unsyncedRecord(): NoticeRecord<readonly string[]> {
+  const record = shared<string>('unsynced', ({ work }) => {
+    const isUnsynced = unsyncedTest(work.dir);
+    return (path) => isUnsynced({ path, type: 'file' });
+  });
+  return {
+    ...record,
+    async untold(repository, mayWrite) {
+      const { replica, work } = repository;
+      const told = mayWrite ? readUntold(replica, 'unsyncedTold').map(pathOfItem) : [];
+      if (told.length > 0) {
+        const tests = [unsyncedTest(work.dir), unsyncedInWorkspace({ replica, dir: work.dir })];
+        const ended = told.filter((path) => !tests.some((test) => test({ path, type: 'file' })));
+        await storeUntold(replica, 'unsyncedTold', [], ended);
+      }
+      return record.untold(repository, mayWrite);
+    },
+    async markTold(repository, told) {
+      await record.markTold(repository, told);
+      await storeUntold(repository.replica, 'unsyncedTold', told);
+    },
   };
 }
 
@@ -170,10 +197,7 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
     })),
     mark: '',
     more: (count) => `${count} more that .wnignore names`,
-    record: shared('unsynced', ({ work }) => {
-      const isUnsynced = unsyncedTest(work.dir);
-      return (path) => isUnsynced({ path, type: 'file' });
-    }),
+    record: unsyncedRecord(),
     untoldAs: 'stopped_syncing',
   },
   invalid: {
@@ -212,10 +236,13 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
       return { subject: path, message, repair: `your change counts, so tell ${who}` };
     }),
     more: (count) => countWithNoun(count, 'more claimed file'),
-    record: shared('claimed', ({ replica }) => {
-      const claimed = claimedByOthers(replica, replica.index.claimedNodes());
-      return (path) => claimed.some((file) => file.path === path);
-    }),
+    record: {
+      ...shared<ClaimedFile>('claimed', ({ replica }) => {
+        const claimed = claimedByOthers(replica, replica.index.claimedNodes());
+        return (path) => claimed.some((file) => file.path === path);
+      }),
+      markTold: ({ replica }, told) => markClaimedTold(replica, told),
+    },
     untoldAs: 'changed_claimed',
   },
   conflicted: {

@@ -7,6 +7,7 @@ import { claimedAndChangedSince } from '../../tree/commit/claimedFiles.js';
 import { NOTICES } from '../findings/noticeTable.js';
 import { storeUntold } from '../workspace/untoldFile.js';
 import { noticesIn, noticeTexts, untoldNotices } from '../findings/presentNotices.js';
+import { withoutToldClaims } from '../results/claimedTold.js';
 import { skippedPathsMessage } from '../results/committed.js';
 import { mergeNotices, type Notices } from '../results/notices.js';
 import { adoptedFilesResult } from '../results/adoptedFiles.js';
@@ -50,7 +51,7 @@ export async function reportSync(
   const { remotes, lan, exchanged, committed, received } = exchange;
   const { ends, notes: exchangeNotes, takenIn, ...rest } = exchanged;
   const { tolerateMs = 0 } = options;
-  const notices = await noticesOfSync(repository, options, exchange);
+  const notices = await noticesOfSync(context, repository, options, exchange);
   const results = await Promise.all(ends.map((end) => resultOf(repository, end, tolerateMs)));
   const blocked = await blockedAmong(repository, rest.waiting);
   const { gaps = [] } = rest;
@@ -91,13 +92,17 @@ export async function reportSync(
 
 /** Those of the commit, of the exchange, and all that no earlier command has written. */
 async function noticesOfSync(
+  context: Context,
   repository: Repository,
   { reportsConflicts }: SynchroniseOptions,
   { committed, exchanged: { ends, unwritten } }: SyncExchange,
 ): Promise<Notices> {
   // The exchange may have brought claims that this copy didn't know when it committed.
-  const claimed = claimedAndChangedSince(repository.replica, committed.sentSeq);
-  await storeUntold(repository.replica, 'claimed', claimed);
+  const sent = claimedAndChangedSince(repository.replica, committed.sentSeq);
+  const news = await withoutToldClaims(repository.replica, sent, committed.sentSeq);
+  await storeUntold(repository.replica, 'claimed', news);
+  // A program may read only the result of the sync, and not that of the commit.
+  const claimed = context.json ? sent : news;
   // The error of a sync that reached nobody has no result, in which to report new conflicts.
   const isInVain = ends.length > 0 && ends.every((end) => end.error && end.received === 0);
   const untold = await untoldNotices(

@@ -11,7 +11,7 @@ import type { SkippedPath } from '../../tree/paths/names.js';
 import type { MaterialiseResult } from '../../tree/write/materialise.js';
 import type { BlockedIncomingChange } from '../../tree/write/plan.js';
 import { lacksChunks } from '../../tree/write/upToDate.js';
-import { storeUntold } from './untoldFile.js';
+import { storeUnsynced } from './untoldFile.js';
 
 export interface FileUpdateTotals {
   /** The number of files written or removed here. */
@@ -107,7 +107,7 @@ export class FileUpdater {
     if (!result) return null;
     this.applied += result.written + result.removed;
     for (const path of result.merged) this.merged.add(path);
-    await storeUntold(this.shared.replica, 'unsynced', result.unsynced);
+    await storeUnsynced(this.shared.replica, result.unsynced);
     return result;
   }
 }

@@ -11,7 +11,7 @@ import { sha256 } from '../../core/model/crypto.js';
 import type { CommitOptions, CommitOutcome } from '../../tree/commit/workCopy.js';
 import { matchesPathFilter, type NewFileGuard } from '../../tree/paths/names.js';
 import type { HeldChange } from '../../tree/scan/massChange.js';
-import { storeUntold } from './untoldFile.js';
+import { storeUnsynced, storeUntold } from './untoldFile.js';
 
 const HELD_BACK_PATH = 'held-back';
 const FAILED_PATH = 'commit-failed';
@@ -69,14 +69,15 @@ export async function notingHeldBackCommit(
   try {
     const outcome = await commit();
     await storeUntold(replica, 'claimed', outcome.claimed);
-    await storeUntold(replica, 'unsynced', outcome.materialised?.unsynced);
+    const { materialised } = outcome;
+    const unsynced = await storeUnsynced(replica, materialised?.unsynced ?? []);
     const isWhole = options.under === undefined;
     if (outcome.heldBack !== undefined) await note(outcome.heldBack.error);
     else if (isWhole && readHeldBackCommit(replica) !== null) await storage.remove(HELD_BACK_PATH);
     if (isWhole && readFailedCommit(replica) !== null) await storage.remove(FAILED_PATH);
     if (isWhole || outcome.refused.length > 0)
       await noteHolds(replica, options, outcome).catch(rethrowIfBug);
-    return outcome;
+    return materialised ? { ...outcome, materialised: { ...materialised, unsynced } } : outcome;
   } catch (error) {
     if (error instanceof WnError && error.code === 'mass_change') await note(error);
     else if (error instanceof WnError && options.automatic === true && !PASSING.has(error.code)) {

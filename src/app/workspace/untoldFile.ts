@@ -5,7 +5,8 @@ import type { Replica } from '../../repo/replica.js';
 
 const PATH = 'untold.json';
 
-export type StoredField = 'claimed' | 'unsynced' | 'secrets';
+/** The fields that end in `Told` have what the user has heard, and no command must say again. */
+export type StoredField = 'claimed' | 'claimedTold' | 'unsynced' | 'unsyncedTold' | 'secrets';
 export type StoredItem = string | { readonly path: string };
 type Entry = readonly [StoredField, StoredItem];
 
@@ -16,6 +17,21 @@ export function readUntold({ ports }: Replica, field: StoredField): readonly Sto
   return readJsonList<Entry>(ports.storage, PATH).flatMap(([of, item]) =>
     of === field ? item : [],
   );
+}
+
+/**
+ * Stores and returns the paths that are news. An update lists all files that `.wnignore` names
+ * whenever the rules change, or wait to be written. A file that has left the workspace comes once.
+ */
+export async function storeUnsynced(
+  replica: Replica,
+  paths: readonly string[],
+): Promise<readonly string[]> {
+  if (paths.length === 0) return paths;
+  const told = new Set(readUntold(replica, 'unsyncedTold'));
+  const news = paths.filter((path) => !told.has(path) || replica.view.entry(path) === null);
+  await storeUntold(replica, 'unsynced', news);
+  return news;
 }
 
 /** A full disk is no error here, because the commit or exchange has happened. */

@@ -57,7 +57,10 @@ export function isWithheld(
 }
 
 /** Judges by the committed ignore files alone. */
-export function unsyncedInWorkspace({ replica, dir }: Places): UnsyncedTest {
+export function unsyncedInWorkspace({
+  replica,
+  dir,
+}: Pick<Places, 'replica' | 'dir'>): UnsyncedTest {
   return unsyncedTest(dir, (path) => textOf(committedFile(replica, path)));
 }
 
