@@ -4,7 +4,6 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AnchorProcess } from '../../support/anchor.js';
-import { eventually } from '../../support/anchor.js';
 import { AnchorGroup } from '../support/anchorgroup.js';
 import { skip } from '../../support/skip.js';
 import { PRODUCT_TEST_MS } from '../../support/device.js';
@@ -24,8 +23,6 @@ describe('an anchor that votes', function () {
     return Number(result?.['token']);
   };
   const listen = ({ address }: AnchorProcess): string => address.slice(address.indexOf('@') + 1);
-  const deviceOf = ({ address }: AnchorProcess): string =>
-    `did:key:${address.slice('wn://'.length, address.indexOf('@'))}`;
 
   /** Words that run a command under another host name and machine id, as a container does. */
   function container(name: string): readonly string[] {
@@ -47,20 +44,6 @@ describe('an anchor that votes', function () {
     assert.deepEqual(second.log('cannot_vote'), []);
   });
 
-  /** Follows the advice of `wn anchors status`, then claims. */
-  async function expectAdvised(anchor: AnchorProcess, task: number): Promise<number> {
-    await eventually('its log', () => anchor.log('cannot_vote').length > 0);
-    const { desk } = group;
-    const { stdout } = await desk.run(['anchors', 'status']);
-    const advice = /to let it vote again: (wn anchors \S+(?: did:\S+)?), then wn anchors add/;
-    const [, line = ''] = advice.exec(stdout) ?? assert.fail(stdout);
-    assert.ok(stdout.includes(`${deviceOf(anchor)} answers, but can’t vote`), stdout);
-    await desk.json([...line.split(' ').slice(1), ...PATIENCE]);
-    await desk.json(['anchors', 'add', anchor.address, '--timeout', '60s']);
-    assert.doesNotMatch((await desk.run(['anchors', 'status'])).stdout, /can’t vote/);
-    return claim(task);
-  }
-
   it('stays the only one where the founder is set back to a time before it', async () => {
     const data = join(group.desk.root, '.wn');
     const saved = join(group.folder, 'saved');
@@ -75,18 +58,5 @@ describe('an anchor that votes', function () {
     await group.desk.json(['remote', 'add', 'anchor', anchor.address]);
     await claim(3);
     await group.desk.refuses(['claim', 'tasks/2.md', ...PATIENCE], 14, 'conflict');
-  });
-
-  it('says so where a backup was unpacked over its data', async () => {
-    const anchor = await group.add();
-    await claim(1);
-    await anchor.stop('SIGTERM');
-    const saved = join(group.folder, 'saved.tar');
-    execFileSync('tar', ['-C', anchor.root, '-cf', saved, '.']);
-    const again = await group.restart(anchor);
-    await claim(2);
-    await again.stop('SIGTERM');
-    execFileSync('tar', ['-C', anchor.root, '-xf', saved]);
-    await expectAdvised(await group.restart(again), 3);
   });
 });

@@ -6,7 +6,6 @@ import { finished, startWn } from '../../support/program.js';
 import { AnchorGroup, type MemberShown } from '../support/anchorgroup.js';
 import { eventually, type AnchorProcess } from '../../support/anchor.js';
 import { PRODUCT_TEST_MS } from '../../support/device.js';
-import { assertMeasured } from '../../support/measured.js';
 
 describe('anchors that vote', function () {
   this.timeout(2 * PRODUCT_TEST_MS);
@@ -88,24 +87,6 @@ describe('anchors that vote', function () {
     const latest = result?.['latest'] as { signers: string[] };
     const voters = (await group.members()).map(({ device }) => device);
     assert.ok(latest.signers.length >= 2 && latest.signers.every((one) => voters.includes(one)));
-  });
-
-  it('say in time that nothing can be decided with two away, and go on by themselves', async () => {
-    const [a, b] = group.anchors as [AnchorProcess, AnchorProcess];
-    for (const anchor of [a, b]) await anchor.stop('SIGKILL');
-    const startedMs = performance.now();
-    const refused = await group.desk.json(['claim', 'tasks/200.md', '--timeout', '3s'], 13);
-    assertMeasured(performance.now() - startedMs < 15_000, 'long after its time');
-    assert.match(refused.error?.code ?? '', /^(no_quorum|unknown_outcome)$/);
-    group.desk.write('tasks/1.md', 'as ever\n');
-    assert.notEqual((await group.desk.json(['commit'])).result?.['commit'], null);
-    await group.desk.json(['show', 'tasks/2.md']);
-    for (const anchor of [a, b]) await group.restart(anchor);
-    await claim();
-    await eventually('all are seen again', async () => {
-      const states = (await group.members()).map(({ state }) => state);
-      return states.sort().join() === 'follower,follower,leader';
-    });
   });
 
   it('settle what was asked before they died, however often nobody was there to say', async () => {

@@ -30,9 +30,14 @@ export class Operator {
     for (const { host, line } of commands) if (host !== 'ci') await this.type(host, line);
   }
 
-  async kill(name: string): Promise<void> {
+  /** The key of the anchor that was started last on this host. */
+  keyOf(name: string): string {
+    return this.anchors.get(name)![0]!.match;
+  }
+
+  async kill(name: string, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
     const { child } = this.anchors.get(name)![0]!;
-    child.kill('SIGKILL');
+    child.kill(signal);
     await once(child, 'exit');
   }
 
