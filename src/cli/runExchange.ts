@@ -11,9 +11,10 @@ import {
 } from '../app/workspace/outcome.js';
 import { Repository } from '../app/workspace/repository.js';
 import { EXIT, rethrowIfBug, WnError } from '../core/errors.js';
+import { messageLine } from '../app/workspace/context.js';
 import type { CommandContext } from './context.js';
 import { styleFor } from './output.js';
-import { withDiagnosis } from './syncDiagnosis.js';
+import { unsentWhileOffline, withDiagnosis } from './syncDiagnosis.js';
 
 export async function runExchange(
   context: CommandContext,
@@ -34,6 +35,14 @@ export async function runExchange(
     const shown = await withDiagnosis(context, session, ending);
     if (shown.failure !== undefined) throw plainFailure(shown.failure, shown.result);
     if (shown.result !== undefined) return shown.result;
+  } else if (
+    session instanceof Repository &&
+    ending.exit !== 0 &&
+    !context.quiet &&
+    !context.json
+  ) {
+    const unsent = options.mode === 'pull' ? null : await unsentWhileOffline(session);
+    if (unsent !== null) await context.stderr.write(messageLine(context.stderr, unsent));
   }
   if (outcome instanceof WnError) throw outcome;
   return outcome;

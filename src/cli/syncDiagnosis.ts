@@ -1,8 +1,9 @@
 /** Lets the diagnosis of the copy take the place of the remotes' own errors, on the screen of a sync. */
 import { backgroundStatus } from '../app/findings/backgroundStatus.js';
-import { diagnose, type Diagnosis } from '../app/findings/diagnosis.js';
+import { diagnose, unsentCommits, type Diagnosis } from '../app/findings/diagnosis.js';
 import { endedAccessOf } from '../app/members/endedAccess.js';
 import { remoteStatuses } from '../app/remotes/remotes.js';
+import { countWithNoun } from '../app/results/counted.js';
 import { namesInProse } from '../app/results/inWords.js';
 import type { SyncResult } from '../app/sync/types.js';
 import type { CommandEnding } from '../app/workspace/outcome.js';
@@ -40,6 +41,15 @@ export async function withDiagnosis(
   return others.length === 0 && (failure?.code === 'unreachable' || failure?.code === 'partly')
     ? { exit, result: rest, failure: new WnError(failure.code, diagnosis.message) }
     : { ...ending, result: { ...rest, diagnosis: diagnosis.message } };
+}
+
+/** For a pipe, which gets each remote's own error: what waits because no remote is in reach. */
+export async function unsentWhileOffline(repository: Repository): Promise<string | null> {
+  const remotes = await remoteStatuses(repository.replica);
+  const unsent = unsentCommits(remotes);
+  if (unsent === 0 || diagnose(repository, { remotes, devices: [] })?.mayLackNetwork !== true)
+    return null;
+  return `no remote is in reach: ${countWithNoun(unsent, 'commit')} to send with the next sync`;
 }
 
 /** A sync has opened the device's key, so it can make the request that renews an expired right. */

@@ -7,6 +7,8 @@ import {
   type TextOutput,
 } from '../cli/command.js';
 import type { CommitCommandResult } from '../app/results/committed.js';
+import { accessDiagnosis } from '../app/findings/diagnosis.js';
+import { remoteStatuses } from '../app/remotes/remotes.js';
 import { noticesShape } from '../app/findings/noticeTable.js';
 import type { ClaimResult } from '../app/claims/claims.js';
 import { resumePendingRequests, type ResumeResult } from '../app/strong/resume.js';
@@ -104,13 +106,21 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
       allowsMassChange,
       trustsClock: this.flags['trust-clock'],
     };
-    return commitFiles(this.context, repository, request).catch(async (error: unknown) => {
-      // What the user typed into the editor is nowhere else.
-      const isTyped = this.flags.edit ?? (this.flags.message ?? this.flags.file) === undefined;
-      if (isTyped && message !== undefined)
-        await this.notices(['your message was:', ...message.split('\n')]);
-      throw error;
-    });
+    const outcome = await commitFiles(this.context, repository, request).catch(
+      async (error: unknown) => {
+        // What the user typed into the editor is nowhere else.
+        const isTyped = this.flags.edit ?? (this.flags.message ?? this.flags.file) === undefined;
+        if (isTyped && message !== undefined)
+          await this.notices(['your message was:', ...message.split('\n')]);
+        throw error;
+      },
+    );
+    const removed = accessDiagnosis(repository, await remoteStatuses(repository.replica));
+    if (removed?.repair && !this.context.json) {
+      const { purpose, command } = removed.repair;
+      await this.notice(`warning: ${removed.message} ${purpose}: ${command}`);
+    }
+    return outcome;
   }
 
   protected render(result: CommitResult, out: TextOutput): void {

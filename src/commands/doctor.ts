@@ -8,6 +8,7 @@ import {
   type TextOutput,
 } from '../cli/command.js';
 import { runChecks, type DoctorResult } from '../app/doctor/doctor.js';
+import { withOneCause } from '../app/doctor/oneCause.js';
 import type { Diagnosis } from '../app/findings/diagnosis.js';
 import { styleFor } from '../cli/output.js';
 import { countFindings, renderDoctorScreen } from '../cli/render/doctorScreen.js';
@@ -55,8 +56,10 @@ export default class Doctor extends WnCommand<typeof Doctor, DoctorResult> {
     const repository = await openRepositoryToHeal(context);
     const isForScreen = styleFor(context).isPlain && !context.json && !flags.all;
     const options = { timeoutMs: flags.timeout, isForScreen };
-    const { diagnosis, ...result } = await runChecks(context, repository, options);
-    this.#diagnosis = isForScreen ? diagnosis : null;
+    const checked = await runChecks(context, repository, options);
+    const output = isForScreen ? 'screen' : context.json || flags.all ? 'list' : 'table';
+    const result = await withOneCause(context, repository, checked, output);
+    this.#diagnosis = isForScreen ? checked.diagnosis : null;
     if (result.problems === 0 && (result.warnings === 0 || !flags.strict)) return result;
     return new ResultWithExitCode(result, EXIT.conditionNotMet, summaryOf(result, this.#diagnosis));
   }

@@ -10,18 +10,24 @@ export default class RequestCommand extends WnCommand<typeof RequestCommand, Req
     'Prints a line with the public key and the name of this device. Send the line to a member who ' +
     'may invite others. That member runs wn cap grant LINE, which prints what to run here next.\n\n' +
     'In a copy whose right has expired, wn also prints the command that renews it. On a ' +
-    'member’s device, it prints the command that changes the role.\n\n' +
+    'member’s device, it prints the command that changes the role, or that invites a removed device again.\n\n' +
     'The line is no secret, because only this device can use the answer. wn itself sends nothing.';
   static override readonly examples = [
     'wn request',
     'wn request | ssh desk wn -C notes cap grant -',
   ];
-  static override readonly result = '{request, device, name, renewal?, promotion?}';
+  static override readonly result = '{request, device, name, renewal?, promotion?, invitation?}';
 
   protected async execute(): Promise<RequestResult> {
     const result = await requestRight(this.context);
-    const { renewal, promotion } = result;
+    const { renewal, promotion, invitation } = result;
     if (styleFor(this.context).isPlain && !this.context.json) return result;
+    if (invitation !== undefined) {
+      await this.notice(
+        `this device seems to be removed, so it needs a new invitation; ask an admin to run: ${invitation} (or, if the member was removed: wn member add NAME); afterwards, run here: wn join INVITATION`,
+      );
+      return result;
+    }
     const first =
       promotion === undefined
         ? 'send this line to a member who may invite others; that member runs: wn cap grant LINE'
@@ -34,8 +40,17 @@ export default class RequestCommand extends WnCommand<typeof RequestCommand, Req
     return result;
   }
 
-  protected render({ request, renewal, promotion }: RequestResult, out: TextOutput): void {
+  protected render(
+    { request, renewal, promotion, invitation }: RequestResult,
+    out: TextOutput,
+  ): void {
     if (!out.style.isPlain) return out.line(request);
+    if (invitation !== undefined) {
+      out.line('This device seems to be removed, so it needs a new invitation.');
+      out.nextStep('Ask an admin to run', invitation);
+      out.nextStep('Or, if the member was removed', 'wn member add NAME');
+      return out.nextStep('Afterwards, run here', 'wn join INVITATION');
+    }
     if (promotion !== undefined) {
       out.nextStep('For more rights, ask an admin to run', promotion);
       return out.nextStep('Afterwards, run here', 'wn sync');

@@ -5,6 +5,7 @@ import { nextCronStartMs } from '../app/schedule/crontab.js';
 import { localTimeText } from '../core/text/localTime.js';
 import { checkNewSchedule } from '../app/schedule/newSchedule.js';
 import type { ScheduleObstacle } from '../app/schedule/plan.js';
+import { failedRuns } from '../app/schedule/stoppedSchedule.js';
 import { renderObstacles } from '../cli/render/scheduleObstacles.js';
 import { styleFor, TextOutput } from '../cli/output.js';
 import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
@@ -49,7 +50,7 @@ function intervalText(every: string): string {
 }
 
 interface ScheduleResult extends ScheduleListResult {
-  /** What will keep a new schedule from syncing. */
+  /** What will keep a new schedule from syncing, or why the last run has failed. */
   readonly warnings?: readonly ScheduleObstacle[];
 }
 
@@ -108,7 +109,7 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
       list,
       remove,
     } = this.flags;
-    if (list) return listSchedules(this.context);
+    if (list) return this.list();
     if (remove) return removeSchedules(this.context);
     const scheduler: SchedulerName | null = using ?? null;
     const result = await scheduleSync(this.context, scheduler, {
@@ -120,6 +121,14 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
     const warnings = await checkNewSchedule(this.context);
     if (!this.context.json) await this.notices(result.notes).then(() => this.warnOf(warnings));
     return { ...result, warnings: warnings.map(({ steps: _, ...warning }) => warning) };
+  }
+
+  private async list(): Promise<ScheduleResult> {
+    const result = listSchedules(this.context);
+    const warnings = await failedRuns(this.context);
+    if (warnings.length === 0) return result;
+    if (!this.context.json) await this.warnOf(warnings);
+    return { ...result, warnings };
   }
 
   private async warnOf(warnings: readonly ScheduleObstacle[]): Promise<void> {

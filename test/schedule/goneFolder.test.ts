@@ -3,6 +3,9 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { nextCronStartMs } from '../../src/app/schedule/crontab.js';
+import { noteRunStart } from '../../src/app/schedule/failedRun.js';
+import { readSchedules } from '../../src/app/schedule/schedule.js';
+import { findRepository } from '../../src/app/workspace/location.js';
 import { splitWords } from '../../src/core/text/shellWords.js';
 import { workspaceOfTwo, type Answer, type Machine } from '../commands/machine.js';
 import { needs } from '../support/needs.js';
@@ -102,6 +105,30 @@ describe('a schedule', () => {
         assert.match(await lap.text('status', '--check'), says);
         assert.match((await lap.run('doctor')).text, says);
       });
+
+    it('shows in status and the list while its runs fail', async () => {
+      const key = join(lap.home, 'device_ed25519');
+      const good = fs.readFileSync(key);
+      fs.writeFileSync(key, 'damaged');
+      lap.write('b.md', 'Two.\n');
+      assert.notEqual((await cron()).exit, 0);
+      fs.writeFileSync(key, good);
+      await lap.ok('sync', '-m', 'by hand');
+      const says = /the last scheduled sync failed .*key/;
+      assert.match(await lap.text('status'), says);
+      assert.match(await lap.onTerminal('status'), /the last scheduled sync failed/);
+      assert.match(said(await lap.run('schedule', '--list')), says);
+      assert.equal((await cron()).exit, 0);
+      assert.doesNotMatch(await lap.text('status'), /schedule/);
+    });
+
+    it('shows in status if a run has never ended', async () => {
+      const { id } = readSchedules(lap.context(), findRepository(lap.folder, {}))[0]!;
+      await noteRunStart(lap.context(), id);
+      assert.doesNotMatch(await lap.text('status'), /schedule/);
+      await noteRunStart(lap.context(), id);
+      assert.match(await lap.text('status'), /crashed or was killed/);
+    });
 
     it('shows in the status of a renamed folder, whose command repairs it', async () => {
       const moved = join(lap.root, 'notes');

@@ -10,12 +10,15 @@ import {
 import { listLostEntries, type LostEntriesFile } from '../../consensus/ledger/succession.js';
 import type { Configuration, Member } from '../../consensus/strong/types.js';
 import type { Remote } from '../../repo/config/api.js';
+import { endpointOrNull } from '../remotes/endpoint.js';
+import { isDeviceRefused } from '../remotes/refusals.js';
+import { remoteStatuses } from '../remotes/remotes.js';
 import { probeRemote } from '../remotes/probe.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 import { deviceIdAndName } from '../results/authorship.js';
 import type { Context } from '../workspace/context.js';
-import type { Repository } from '../workspace/repository.js';
+import { deviceKey, type Repository } from '../workspace/repository.js';
 import { probeMember } from '../group/callMember.js';
 import { ConsensusClient } from '../group/client.js';
 import { voterRemotes } from '../group/contacts.js';
@@ -80,6 +83,7 @@ export interface GroupStatusResult {
   readonly forked?: true;
 }
 
+/** Throws `denied` if the members can't be asked, because the key is locked or they refuse this device. */
 export async function fetchGroupStatus(
   context: Context,
   repository: Repository,
@@ -94,20 +98,15 @@ export async function fetchGroupStatus(
   const { configuration, group, term, index } = state;
   const here = await ownGroupMember(replica, configuration);
   const known = membersOf(configuration);
-  const answers = new Map<DeviceId, GroupStatus>();
-  const voteless = new Set<DeviceId>();
-  const holdings = new Map<DeviceId, Holdings>();
-  const badDisks = new Map<DeviceId, string>();
-  const ask = async (member: Member): Promise<void> => {
-    const onBadDisk = (text: string): void => void badDisks.set(member.device, text);
-    const answer = await probeMember(context, replica, member, timeoutMs, { onBadDisk });
-    voteless.delete(member.device);
-    if (answer === 'voteless') voteless.add(member.device);
-    else if (answer !== null) answers.set(member.device, answer);
-    const held = answer && (await fetchHoldings(context, replica, member, timeoutMs));
-    if (held !== null) holdings.set(member.device, held);
-  };
+  if (known.some(({ address }) => address !== '')) await deviceKey(context, repository.location);
+  const { answers, voteless, holdings, badDisks, refusing, ask } = memberPoll(
+    context,
+    replica,
+    timeoutMs,
+  );
   await Promise.all(known.map(ask));
+  if (here === null && refusing.size > 0 && answers.size + voteless.size === 0)
+    await checkAccess(repository, refusing);
   const voters = known.filter(({ device }) => voteless.has(device));
   const withoutVote = voterRemotes(repository, { ...configuration, voters, outgoing: [] });
   // An anchor is also voteless after a move that this copy has missed, and while its disk is full.
@@ -171,6 +170,51 @@ export async function fetchGroupStatus(
       ...lagOf(replica, holdings, device),
     })),
   };
+}
+
+interface MemberPoll {
+  readonly answers: ReadonlyMap<DeviceId, GroupStatus>;
+  readonly voteless: ReadonlySet<DeviceId>;
+  readonly holdings: ReadonlyMap<DeviceId, Holdings>;
+  readonly badDisks: ReadonlyMap<DeviceId, string>;
+  /** The members that don't admit this device. */
+  readonly refusing: ReadonlySet<DeviceId>;
+  /** Adds the member's answer to the other fields. */
+  readonly ask: (member: Member) => Promise<void>;
+}
+
+function memberPoll(context: Context, replica: Replica, timeoutMs: number): MemberPoll {
+  const answers = new Map<DeviceId, GroupStatus>();
+  const voteless = new Set<DeviceId>();
+  const holdings = new Map<DeviceId, Holdings>();
+  const badDisks = new Map<DeviceId, string>();
+  const refusing = new Set<DeviceId>();
+  const ask = async (member: Member): Promise<void> => {
+    const onBadDisk = (text: string): void => void badDisks.set(member.device, text);
+    const onError = (error: WnError): void => {
+      if (isDeviceRefused(error)) refusing.add(member.device);
+    };
+    const answer = await probeMember(context, replica, member, timeoutMs, { onBadDisk, onError });
+    voteless.delete(member.device);
+    if (answer === 'voteless') voteless.add(member.device);
+    else if (answer !== null) answers.set(member.device, answer);
+    const held = answer && (await fetchHoldings(context, replica, member, timeoutMs));
+    if (held !== null) holdings.set(member.device, held);
+  };
+  return { answers, voteless, holdings, badDisks, refusing, ask };
+}
+
+/** Throws if each remote that has admitted this device before refuses it now. A storage admits anybody. */
+async function checkAccess(repository: Repository, refusing: ReadonlySet<DeviceId>): Promise<void> {
+  const { replica, location } = repository;
+  const hosts = (await remoteStatuses(replica))
+    .filter(({ lastOkAt }) => lastOkAt !== null)
+    .flatMap((remote) => endpointOrNull(remote, location.root) ?? [])
+    .filter(({ storage }) => storage === null);
+  if (hosts.length === 0 || !hosts.every(({ device }) => device && refusing.has(device))) return;
+  throw new WnError('denied', 'each anchor refuses this device, so it was probably removed', {
+    hint: 'for the way back: wn doctor; if the anchors have lost their data instead: wn help anchors',
+  });
 }
 
 /** Pulls from these remotes. True if that has changed the group. */

@@ -1,7 +1,7 @@
 /** The check of `wn doctor` for a key with a passphrase. Other keys get no line. */
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { tryOr } from '../../core/errors.js';
+import { rethrowIfBug, tryOr, WnError } from '../../core/errors.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import { isOpenToOthers } from '../../node/disk/trustedRoot.js';
@@ -12,8 +12,8 @@ import { readSchedules, scheduleAgainCommand } from '../schedule/schedule.js';
 import { readVariables, withoutEndedAgent } from '../schedule/variables.js';
 import { loginVariablesFile } from '../up/service.js';
 import { UpRegistry } from '../up/registry.js';
-import type { Context } from '../workspace/context.js';
-import { deviceKeyFolder, type Repository } from '../workspace/repository.js';
+import { withoutQuestions, type Context } from '../workspace/context.js';
+import { deviceKey, deviceKeyFolder, type Repository } from '../workspace/repository.js';
 import { orOk, problem, warning, type Finding } from './finding.js';
 
 export async function checkKey(context: Context, here: Repository): Promise<readonly Finding[]> {
@@ -33,6 +33,16 @@ export async function checkKey(context: Context, here: Repository): Promise<read
   for (const file of new Set(files.flatMap((one) => (one ? resolve(one) : []))))
     findings.push(...checkPassphraseFile(file, location.root));
   return isProtected ? orOk(findings, 'has a passphrase') : findings;
+}
+
+/** Null if this process can use the key. */
+export async function lockedKeyError(
+  context: Context,
+  { location }: Repository,
+): Promise<WnError | null> {
+  if (!isDeviceKeyProtected(deviceKeyFolder(context, location))) return null;
+  const key = await deviceKey(withoutQuestions(context), location).catch(rethrowIfBug);
+  return key instanceof WnError ? key : null;
 }
 
 interface BackgroundRun {

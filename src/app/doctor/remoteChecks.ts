@@ -6,6 +6,7 @@ import { isDeviceUnavailableError } from '../../sync/relay/client.js';
 import { coveringRemote, isRefusal } from '../remotes/failover.js';
 import { repairOf } from '../findings/finding.js';
 import { CORRECT_CLOCK } from '../findings/historyFindings.js';
+import { whyOutOfReach } from '../remotes/outOfReach.js';
 import { remoteStatuses } from '../remotes/remotes.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
 import { clockSkewText } from '../results/clocks.js';
@@ -37,10 +38,14 @@ export async function checkRemotes(
   }
   const statuses = new Map((await remoteStatuses(replica)).map((each) => [each.name, each]));
   const working = probes.filter(({ error }) => error === null).map(({ name }) => name);
+  // If nothing answers, the fault is most likely here, and no remote is gone.
+  const isOffline =
+    probes.every(({ error }) => error !== null) &&
+    probes.some(({ error }) => error && whyOutOfReach(error));
   return probes.map((probe) => {
     const { name } = probe;
     const status = statuses.get(name);
-    const finding = remoteFinding(probe);
+    const finding = remoteFinding(probe, isOffline);
     const others = working.filter((other) => other !== name);
     const wasEverReached = status?.lastOkAt != null;
     const isRefused = probe.error !== null && isRefusal(probe.error, wasEverReached);
@@ -51,14 +56,16 @@ export async function checkRemotes(
 }
 
 /** A probe writes nothing, so a remote that answers keeps the findings of its last sync. */
-function remoteFinding({ name, error }: RemoteProbe): Finding {
+function remoteFinding({ name, error }: RemoteProbe, isOffline: boolean): Finding {
   if (error === null) return { ...ok(`${name} answers`), subject: name };
   if (isOverloaded(error)) return warning(`${name}: ${error.message}`, BUSY_REMOTE, name);
   // A device behind a relay is often off, and gets the commits as mail.
   const finding = isDeviceUnavailableError(error) ? warning : problem;
   const repair = repairOf(error, 'check its machine, and its address: wn remote list');
   const forget =
-    error.code === 'unreachable' ? `; if it is gone for good: wn remote remove ${name}` : '';
+    error.code === 'unreachable' && !isOffline
+      ? `; if it is gone for good: wn remote remove ${name}`
+      : '';
   return finding(`${name}: ${error.message}`, (repair + forget).replace('?;', '?'), name);
 }
 

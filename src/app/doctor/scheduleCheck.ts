@@ -4,6 +4,7 @@ import { coveringRemote } from '../remotes/failover.js';
 import type { RemoteProbe } from '../remotes/probe.js';
 import type { ScheduleObstacle } from '../schedule/plan.js';
 import { isLoginFailure, probeSchedule } from '../schedule/probe.js';
+import { keyFailureInBackground } from '../schedule/protectedKey.js';
 import {
   readSchedules,
   scheduleAgainCommand,
@@ -15,6 +16,7 @@ import {
   vanishedEntry,
   whyNotStarted,
 } from '../schedule/stoppedSchedule.js';
+import { readVariables, withoutEndedAgent } from '../schedule/variables.js';
 import { checkNoRunHangs, lastRunStartMs } from '../schedule/unattended.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
@@ -39,8 +41,12 @@ export async function checkSchedule(
   const check = async (schedule: ScheduleWithCommand): Promise<readonly Finding[]> => {
     const broken = brokenEntry(schedule);
     if (broken !== null) return findingsOf(broken);
-    const runs = await checkRuns(context, here, schedule, probes, timeoutMs);
     const starts = findingsOf(whyNotStarted(context, schedule, lastRunMs));
+    const stored = schedule.variables && readVariables(schedule.variables.file);
+    // The check of the key reports that, and every login would fail for it.
+    if (stored && (await keyFailureInBackground(context, here.location, withoutEndedAgent(stored))))
+      return starts;
+    const runs = await checkRuns(context, here, schedule, probes, timeoutMs);
     return orOk([...runs, ...starts], `every ${schedule.every} by ${schedule.using}; ${last}`);
   };
   return (await Promise.all(schedules.map(check))).flat();

@@ -19,6 +19,8 @@ export interface Diagnosis {
    * the network is in reach. `away`: some remotes are out of reach, and so the network works.
    */
   readonly cause: 'access' | 'offline' | 'away';
+  /** True if `offline`, unless a machine has refused the connection, which takes a network. */
+  readonly mayLackNetwork?: boolean;
   /** Whole sentences. */
   readonly message: string;
   /** The remotes whose failures it explains. */
@@ -79,7 +81,8 @@ export function explains(diagnosis: Diagnosis | null, finding: AnyFinding): bool
   return (isOfProbe || OF_CONNECTION.has(kind)) && diagnosis.remotes.includes(subject);
 }
 
-function accessDiagnosis(
+/** Null while this device has access. */
+export function accessDiagnosis(
   repository: Repository,
   remotes: readonly RemoteStatus[],
 ): Diagnosis | null {
@@ -161,6 +164,7 @@ function reachDiagnosis(
   if (isOffline)
     return {
       cause: 'offline',
+      mayLackNetwork: silent.every(({ failure }) => failure?.outOfReach !== 'connection refused'),
       message: `Offline${why}: ${unsent} to send to ${names}.`,
       ...explained,
     };
@@ -185,7 +189,7 @@ function wasReached({ lastOkAt }: RemoteStatus): boolean {
 }
 
 /** The commits that even the remote with the most of them lacks. */
-function unsentCommits(remotes: readonly RemoteStatus[]): number {
+export function unsentCommits(remotes: readonly RemoteStatus[]): number {
   return remotes.length === 0 ? 0 : Math.min(...remotes.map(({ ahead }) => ahead));
 }
 

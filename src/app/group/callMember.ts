@@ -101,6 +101,8 @@ export async function fetchStatusFromMember(
 export interface ProbeOptions extends DialOptions {
   /** Receives the member's words if it blames its disk. It then counts as out of reach. */
   readonly onBadDisk?: (text: string) => void;
+  /** Receives the error for which the member counts as out of reach or as voteless. */
+  readonly onError?: (error: WnError) => void;
 }
 
 /** Like `fetchStatusFromMember`, but returns `voteless` if the member answers and doesn't vote. */
@@ -109,7 +111,7 @@ export async function probeMember(
   replica: Replica,
   member: MemberAddress,
   timeoutMs: number,
-  { onBadDisk, ...dialOptions }: ProbeOptions = {},
+  { onBadDisk, onError, ...dialOptions }: ProbeOptions = {},
 ): Promise<GroupStatus | 'voteless' | null> {
   if (member.address === '') return null;
   try {
@@ -122,6 +124,7 @@ export async function probeMember(
     }
   } catch (error) {
     if (!(error instanceof WnError)) throw error;
+    onError?.(error);
     const badDisk = [DISK_HANGS_TEXT, DISK_FAILED_TEXT].find((text) =>
       error.message.endsWith(text),
     );

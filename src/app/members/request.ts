@@ -4,6 +4,8 @@ import { toHex } from '../../core/bytes.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { showDevice } from '../../core/model/ids.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { accessDiagnosis } from '../findings/diagnosis.js';
+import { remoteStatuses } from '../remotes/remotes.js';
 import { memberResult } from './list.js';
 import { ownMember } from './names.js';
 import type { Context } from '../workspace/context.js';
@@ -19,6 +21,8 @@ export interface RequestResult {
   readonly renewal?: string;
   /** Present if this device belongs to a member: what an admin runs to give it more. */
   readonly promotion?: string;
+  /** Present if this device of a member seems to be removed: what an admin runs to invite it again. */
+  readonly invitation?: string;
 }
 
 export async function requestRight(context: Context): Promise<RequestResult> {
@@ -33,14 +37,19 @@ export async function requestRight(context: Context): Promise<RequestResult> {
 async function answeringCommand(
   context: Context,
   request: string,
-): Promise<Pick<RequestResult, 'renewal' | 'promotion'>> {
+): Promise<Pick<RequestResult, 'renewal' | 'promotion' | 'invitation'>> {
   if (findRepositoryOrNull(context.cwd, context.env) === null) return {};
-  const { replica } = await openCurrentRepository(context);
+  const repository = await openCurrentRepository(context);
+  const { replica } = repository;
   const member = ownMember(replica);
   if (member !== null) {
     const { state, self, role } = memberResult(replica, member);
     const set = `wn member set ${shellQuoteIfNeeded(member.name)}`;
     if (state === 'expired') return { renewal: `${set} --expires 90d` };
+    if (member.kind === 'person' && accessDiagnosis(repository, await remoteStatuses(replica))) {
+      const verb = state === 'removed' ? 'add' : 'invite';
+      return { invitation: `wn member ${verb} ${shellQuoteIfNeeded(member.name)}` };
+    }
     if (self) return { promotion: `${set} --role ${role === 'reader' ? 'writer' : 'ROLE'}` };
   }
   const flags = expiredRightFlags(replica, replica.device);

@@ -1,6 +1,7 @@
 /** Explains exchanges that ended with `denied`: which side lacks a right, and what to do. */
 import { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Remote } from '../../repo/config/api.js';
 import { howMemberGetsRight, memberOfDevice } from '../../repo/rights/api.js';
@@ -48,7 +49,7 @@ export function explainDenial(
     const member = own?.isEnrolled === true ? own.member : null;
     const hint =
       member?.kind === 'person'
-        ? `this device or ${member.name} may have been removed; an admin sees that in wn member list, and can make an invitation for wn join`
+        ? `this device or ${member.name} may have been removed; an admin sees that in wn device list ${shellQuoteIfNeeded(member.name)}, and can make an invitation for wn join`
         : (isDeviceRefused(error) && howMemberGetsRight(replica)) || (error.hint ?? '');
     return new WnError('denied', message, { hint: hint + newAnchorHintSuffix(remote), details });
   }

@@ -126,9 +126,9 @@ export function takenOutTexts({ paths, by, toCheck = [] }: TakenOutResult): read
   }
   if (others.length > 0) {
     texts.push({
-      message: `a revocation has taken work by ${firstFew(by, 3)} out of your files: ${firstFew(others, 3)}, and a file that was edited on top of it may mix both versions`,
+      message: `a revocation has taken work by ${firstFew(by, 3)} out of your files: ${firstFew(others, 3)}; if somebody has edited such a file since, it may mix both versions`,
       repair:
-        'read each file, and commit any correction with wn commit; the work is kept in wn quarantine list, and wn quarantine adopt brings it back',
+        'read each file, and commit any correction with wn commit; to see the work: wn quarantine list; to bring it back: wn quarantine adopt COMMIT',
     });
   }
   return texts;

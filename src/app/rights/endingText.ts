@@ -124,7 +124,7 @@ function workLines(
     const names = firstFew(unreached.map(({ name }) => name));
     const wayBack = dryRun
       ? 'to avoid that, run this when they answer'
-      : 'wn quarantine adopt brings such work back';
+      : 'wn quarantine adopt COMMIT brings such work back';
     lines.push(
       `nothing was fetched from ${names} (${first.why})`,
       `work under these rights that this copy lacks ${dryRun ? 'would become' : 'becomes'} void, and leaves the files of others; ${wayBack}`,

@@ -4,6 +4,7 @@ import { readFilesStatus } from '../findings/fileFindings.js';
 import type { CopyFinding, FindingKind } from '../findings/finding.js';
 import { findingsIn, readStoredStatus } from '../findings/listFindings.js';
 import type { LiveProblem } from '../live/problems.js';
+import type { RemoteStatus } from '../remotes/remotes.js';
 import { untoldTakenOut } from '../results/quarantined.js';
 import type { SyncResult } from '../sync/types.js';
 import type { Context } from '../workspace/context.js';
@@ -14,6 +15,8 @@ import { notifyOfConflicts, notifyOfProblems, notifyOfTakenOut } from '../troubl
 export interface RunProblem extends CopyFinding {
   /** Tells a remote's kinds of failure apart. Unlike the message, it has no numbers or times. */
   readonly cause: string;
+  /** Of a remote whose sync has failed. */
+  readonly failure?: RemoteStatus['failure'];
 }
 
 /**
@@ -65,8 +68,9 @@ export async function showProblemsOfRun(
     result?.remotes.some((each) => each.name === name && each.toleratedMs !== undefined) === true;
   return found.flatMap((each) => {
     if (each.check !== 'remotes') return { ...each, cause: '' };
-    const { code = '', refusal = false } = failureOf(each.subject) ?? {};
-    return isTolerated(each.subject) ? [] : { ...each, cause: `${code} ${refusal}` };
+    const failure = failureOf(each.subject);
+    const { code = '', refusal = false } = failure ?? {};
+    return isTolerated(each.subject) ? [] : { ...each, cause: `${code} ${refusal}`, failure };
   });
 }
 

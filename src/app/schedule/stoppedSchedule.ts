@@ -1,12 +1,15 @@
-/** Finds a schedule that doesn't sync any more. Its runs can't report that, since none gets here. */
+/** Finds a schedule that doesn't sync any more. Its runs don't start, or fail where nobody reads it. */
 import { existsSync, statSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { orNull } from '../../core/errors.js';
 import { parseDuration } from '../../tree/fields/dates.js';
 import { finding, type CopyFinding } from '../findings/finding.js';
+import { remoteStatuses } from '../remotes/remotes.js';
 import { timeAgoText } from '../results/counted.js';
 import type { Context } from '../workspace/context.js';
+import { findRepository } from '../workspace/location.js';
 import type { Repository } from '../workspace/repository.js';
+import { lastRunFailure } from './failedRun.js';
 import { scheduleId, type ScheduleObstacle } from './plan.js';
 import {
   hasEverScheduled,
@@ -30,16 +33,33 @@ export async function stoppedScheduleFindings(
   if (!hasEverScheduled(context.env)) return [];
   const schedules = readSchedules(context, here.location);
   const lastRunMs = await lastRunStartMs(here.replica.ports.storage);
+  const whyStopped = async (each: ScheduleWithCommand): Promise<ScheduleObstacle | null> => {
+    const obstacle = brokenEntry(each) ?? whyNotStarted(context, each, lastRunMs);
+    if (obstacle !== null && obstacle.isAfterLogout !== true) return obstacle;
+    const failed = await lastRunFailure(context, each);
+    if (failed?.remote === undefined) return failed;
+    // The remote's own finding says the same, until a sync at a terminal succeeds.
+    const remote = (await remoteStatuses(here.replica)).find(({ name }) => name === failed.remote);
+    return remote === undefined || remote.failure ? null : failed;
+  };
   const obstacles =
     schedules.length === 0
       ? [vanishedEntry(context, here)]
-      : schedules.map((each) => brokenEntry(each) ?? whyNotStarted(context, each, lastRunMs));
+      : await Promise.all(schedules.map(whyStopped));
   return obstacles.flatMap((obstacle) => {
-    if (obstacle === null || obstacle.isAfterLogout === true) return [];
+    if (obstacle === null) return [];
     const { message, repair } = obstacle;
     const line = `${message}; to repair that: ${repair}`;
     return finding('schedule_stopped', { message, repair, line });
   });
+}
+
+/** For `wn schedule --list`, which also works if the copy can't be opened. */
+export async function failedRuns(context: Context): Promise<readonly ScheduleObstacle[]> {
+  const location = orNull(() => findRepository(context.cwd, context.env));
+  const schedules = location === null ? [] : readSchedules(context, location);
+  const failures = await Promise.all(schedules.map((each) => lastRunFailure(context, each)));
+  return failures.flatMap((each) => (each ? { message: each.message, repair: each.repair } : []));
 }
 
 /** For a workspace without a schedule. `wn schedule --remove` would have deleted the variables. */

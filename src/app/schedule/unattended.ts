@@ -3,7 +3,7 @@
  * still running. A lock detects that, and the system releases it if its process dies.
  */
 import { utf8 } from '../../core/bytes.js';
-import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { WnError, orNull, rethrowIfBug } from '../../core/errors.js';
 import { SCHEDULE_RUN_OVERDUE_MS } from '../../core/limits.js';
 import type { Clock, Storage } from '../../core/ports.js';
 import { randomBelow, sleep } from '../../core/retry.js';
@@ -11,6 +11,8 @@ import { withoutQuestions, type Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import { findRepository } from '../workspace/location.js';
 import { resultOf, ResultWithExitCode } from '../workspace/outcome.js';
+import { noteRunEnd, noteRunStart, type RunFailure } from './failedRun.js';
+import { scheduleId } from './plan.js';
 import { checkScheduledFolder } from './goneFolder.js';
 import { remindOfConflicts } from './remindOfConflicts.js';
 import { showConflicts, showProblemsOfRun, type RunProblem } from './scheduledTrouble.js';
@@ -59,8 +61,26 @@ export async function runScheduledSync(
   context: Context,
   options: ScheduledSyncOptions,
 ): Promise<ScheduledRun> {
-  const run = await runUnlessRunning(context, options).catch(rethrowIfBug);
-  return run instanceof WnError ? { ending: run, problems: null } : run;
+  const ended = await runUnlessRunning(context, options).catch(rethrowIfBug);
+  const run = ended instanceof WnError ? { ending: ended, problems: null } : ended;
+  const location = orNull(() => findRepository(context.cwd, context.env));
+  if (location !== null && !('skipped' in run.ending))
+    await noteRunEnd(context, scheduleId(location), failureOf(run));
+  return run;
+}
+
+/**
+ * Null if the run has worked, or if its trouble isn't the schedule's: a remote is out of reach, or
+ * `wn status` finds the same in the files.
+ */
+function failureOf({ ending, problems }: ScheduledRun): RunFailure | null {
+  if (!(ending instanceof WnError || ending instanceof ResultWithExitCode)) return null;
+  for (const { subject: remote, failure } of problems ?? [])
+    if (failure && !failure.outOfReach)
+      return { message: failure.message, hint: failure.hint, remote };
+  if (!(ending instanceof WnError) || ending.code === 'interrupted') return null;
+  const isListed = ending.code === 'unreachable' || ending.result !== undefined;
+  return isListed && problems?.length ? null : { message: ending.message, hint: ending.hint };
 }
 
 async function runUnlessRunning(
@@ -69,7 +89,8 @@ async function runUnlessRunning(
 ): Promise<ScheduledRun> {
   const context = variablesFile === null ? given : withStoredVariables(given, variablesFile);
   checkScheduledFolder(context, variablesFile);
-  const { storage } = createDiskPorts(context, findRepository(context.cwd, context.env));
+  const location = findRepository(context.cwd, context.env);
+  const { storage } = createDiskPorts(context, location);
   const release = await lockUnlessRunning(storage, context.clock);
   if (release === null) return { ending: { skipped: true }, problems: null };
   try {
@@ -78,6 +99,7 @@ async function runUnlessRunning(
     const { signal } = context.interruption;
     if (waitMs > 0) await sleep(context.clock, waitMs, signal);
     if (signal.aborted) throw interruptedError();
+    await noteRunStart(given, scheduleId(location));
     const options: SynchroniseOptions = {
       mode: 'sync',
       remotes: null,

@@ -34,7 +34,7 @@ async function unlock(context: Context, locked: LockedKey): Promise<DeviceKeyPai
     throw (
       stored ??
       new WnError('denied', 'the device key is encrypted and there is no passphrase', {
-        hint: `wn can ask for it only at a terminal; put it in a file and name the file in WN_PASSPHRASE_FILE, or ${SET_PASSPHRASE_COMMAND}`,
+        hint: `a schedule or a script can’t ask for it; put the passphrase in a file and name the file in WN_PASSPHRASE_FILE, or ${SET_PASSPHRASE_COMMAND}`,
       })
     );
   }

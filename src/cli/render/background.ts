@@ -17,10 +17,9 @@ export function renderBackground(
   showsDetails: boolean,
 ): void {
   // The line about a remote says why it isn't connected. Details have the state of each direct way.
-  const devices =
-    out.style.isPlain && !showsDetails
-      ? all.filter(({ remote, connected }) => connected || remote === undefined)
-      : all.map(({ through: _, ...each }) => each);
+  const devices = showsDetails
+    ? all.map(({ through: _, ...each }) => each)
+    : all.filter(({ remote, connected }) => !out.style.isPlain || connected || !remote);
   if (up === 'running' && all.length === 0)
     out.line('syncs in the background; to add a device: wn pair');
   const isCut = !showsDetails && out.style.isTerminal && devices.length > DEVICE_LINES_MAX;

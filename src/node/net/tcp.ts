@@ -36,13 +36,17 @@ export async function dialTcp(
   }
 }
 
+const NO_NETWORK = /^ENET(UNREACH|DOWN)$/;
+const NO_NETWORK_HINT =
+  'nothing was exchanged; this machine isn’t connected to that network; try again when it is';
+
 export function noConnectionError(
   { host, port }: HostPort,
   reason: string,
-  hint = 'nothing was exchanged; does wn serve run there, and does a firewall let it through?',
+  hint = 'nothing was exchanged; does wn serve or wn anchor run there, and does a firewall let it through?',
 ): WnError {
   return new WnError('unreachable', `no connection to ${host}, port ${port}: ${reason}`, {
-    hint,
+    hint: NO_NETWORK.test(reason) ? NO_NETWORK_HINT : hint,
     details: { reason: 'no_connection' },
   });
 }

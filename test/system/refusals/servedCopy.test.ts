@@ -86,7 +86,7 @@ describe('a hint on a served copy', () => {
             /copy the whole address/,
             `remote add served ${at(free)}`,
           ],
-          ['sync', /does wn serve run there/, serve],
+          ['sync', /does wn serve or wn anchor run there/, serve],
           [`remote add stranger ${at(free).replace(key, stranger)}`],
           ['sync stranger', /ask for the new address/, () => again('stranger', address)],
           () => void (greeting = 'SSH-2.0-OpenSSH_9.9\r\n'),

@@ -1,0 +1,23 @@
+/** A key that can't be opened is the one cause. The anchor is neither blamed nor called unreachable. */
+import assert from 'node:assert/strict';
+import { deviceKey } from '../../../src/app/workspace/repository.js';
+import { setDevicePassphrase } from '../../../src/node/home.js';
+import { inWorld } from '../load.js';
+
+describe('a locked key', () => {
+  it('is what anchors status and doctor name', () =>
+    inWorld(async (world) => {
+      const ann = world.machine('ann');
+      await ann.ok('init');
+      await ann.ok('anchors', 'add', (await world.machine('a1').serveAnchor()).address);
+      const context = ann.context();
+      await setDevicePassphrase(ann.home, await deviceKey(context), 'sesame', context.rng);
+      const { exit, failure } = await ann.run('anchors', 'status', '--check');
+      assert.equal(exit, 12);
+      assert.match(failure!.message, /key is encrypted/);
+      const { result, text } = await ann.run('doctor');
+      assert.equal(result.problems, 1, text);
+      assert.match(text, /^problem .* key is encrypted/);
+      assert.doesNotMatch(text, /voter|wn anchor there/);
+    }));
+});
