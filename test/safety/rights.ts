@@ -55,7 +55,7 @@ export const RIGHTS: ChecksByTest = {
   ],
   'workspace/formerOwner': [
     ['app/workspace/purgeLedger.ts', '!hasRight', 'false'],
-    ['app/workspace/purgeLedger.ts', 'isRevoked(replica, signed)', 'false'],
+    ['app/workspace/purgeLedger.ts', 'isRequestRevoked(replica, signed)', 'false'],
   ],
   'remotes/statements': [
     ['app/remotes/secondAddress.ts', "provesRight(group, proof, 'admin', timeMs)"],
