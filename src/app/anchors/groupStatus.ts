@@ -1,5 +1,5 @@
 /** Shows the group as its members see it. Asks each member separately. */
-import { WnError, rethrowIfBug, messageAndHint } from '../../core/errors.js';
+import { WnError, rethrowIfBug, messageAndHint, type Advice } from '../../core/errors.js';
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
 import type { GroupStatus, MemberStatus } from '../../consensus/driver/decider.js';
 import {
@@ -81,9 +81,10 @@ export interface GroupStatusResult {
   readonly needsRecovery?: true;
   /** Present if the decisions have forked, so that the group needs a recovery. */
   readonly forked?: true;
+  /** Present if the members only seem unreachable: the key is locked, or they refuse this device. */
+  readonly cannotAsk?: Required<Advice>;
 }
 
-/** Throws `denied` if the members can't be asked, because the key is locked or they refuse this device. */
 export async function fetchGroupStatus(
   context: Context,
   repository: Repository,
@@ -98,15 +99,16 @@ export async function fetchGroupStatus(
   const { configuration, group, term, index } = state;
   const here = await ownGroupMember(replica, configuration);
   const known = membersOf(configuration);
-  if (known.some(({ address }) => address !== '')) await deviceKey(context, repository.location);
+  const isRemote = known.some(({ address }) => address !== '');
+  let cannotAsk = isRemote ? await whyKeyIsLocked(context, repository) : null;
   const { answers, voteless, holdings, badDisks, refusing, ask } = memberPoll(
     context,
     replica,
     timeoutMs,
   );
-  await Promise.all(known.map(ask));
+  if (cannotAsk === null) await Promise.all(known.map(ask));
   if (here === null && refusing.size > 0 && answers.size + voteless.size === 0)
-    await checkAccess(repository, refusing);
+    cannotAsk = await whyRefused(repository, refusing);
   const voters = known.filter(({ device }) => voteless.has(device));
   const withoutVote = voterRemotes(repository, { ...configuration, voters, outgoing: [] });
   // An anchor is also voteless after a move that this copy has missed, and while its disk is full.
@@ -152,6 +154,7 @@ export async function fetchGroupStatus(
     lost: await listLostEntries(replica.ports.storage),
     ...((await lacksAuthorisedMajority(replica)) && { needsRecovery: true as const }),
     ...(forked && { forked }),
+    ...(cannotAsk && { cannotAsk }),
     members: members.map(({ device, address, role, state: seen }) => ({
       ...deviceAndName(replica, device),
       address,
@@ -204,17 +207,33 @@ function memberPoll(context: Context, replica: Replica, timeoutMs: number): Memb
   return { answers, voteless, holdings, badDisks, refusing, ask };
 }
 
-/** Throws if each remote that has admitted this device before refuses it now. A storage admits anybody. */
-async function checkAccess(repository: Repository, refusing: ReadonlySet<DeviceId>): Promise<void> {
+async function whyKeyIsLocked(
+  context: Context,
+  { location }: Repository,
+): Promise<Required<Advice> | null> {
+  const key = await deviceKey(context, location).catch(rethrowIfBug);
+  if (!(key instanceof WnError)) return null;
+  if (key.code !== 'denied') throw key;
+  return { message: key.message, repair: key.hint ?? 'see wn help id' };
+}
+
+/** Null unless each remote that has admitted this device before refuses it now. A storage admits anybody. */
+async function whyRefused(
+  repository: Repository,
+  refusing: ReadonlySet<DeviceId>,
+): Promise<Required<Advice> | null> {
   const { replica, location } = repository;
   const hosts = (await remoteStatuses(replica))
     .filter(({ lastOkAt }) => lastOkAt !== null)
     .flatMap((remote) => endpointOrNull(remote, location.root) ?? [])
     .filter(({ storage }) => storage === null);
-  if (hosts.length === 0 || !hosts.every(({ device }) => device && refusing.has(device))) return;
-  throw new WnError('denied', 'each anchor refuses this device, so it was probably removed', {
-    hint: 'for the way back: wn doctor; if the anchors have lost their data instead: wn help anchors',
-  });
+  if (hosts.length === 0 || !hosts.every(({ device }) => device && refusing.has(device)))
+    return null;
+  return {
+    message: 'each anchor refuses this device, so it was probably removed',
+    repair:
+      'for the way back: wn doctor; if the anchors have lost their data instead: wn help anchors',
+  };
 }
 
 /** Pulls from these remotes. True if that has changed the group. */

@@ -79,12 +79,13 @@ function noMajority(message: string, repair: string): Finding {
 export async function voterFindings(
   context: Context,
   here: Repository,
-  { members, leader, commit, leaderCommit, needsRecovery, forked }: GroupStatusResult,
+  { members, leader, commit, leaderCommit, needsRecovery, forked, cannotAsk }: GroupStatusResult,
   probes: readonly RemoteProbe[],
   timeoutMs: number,
   remoteNames: RemoteNames = new Map(),
 ): Promise<readonly Finding[]> {
   const nameOf = (member: MemberStatusResult): string => nameOfMember(member, remoteNames);
+  if (cannotAsk) return [problem(cannotAsk.message, cannotAsk.repair)];
   // The status may only just have found the fork, after the list of findings was made.
   if (forked) return [fromList(forkFinding())];
   if (needsRecovery) {

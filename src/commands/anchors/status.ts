@@ -32,7 +32,7 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
   };
   static override readonly examples = ['wn anchors status', 'wn anchors status --check --quiet'];
   static override readonly result =
-    '{group, term, leader, commit, leaderCommit?, members: [{device, address, role, state, hint?, diskFull?, rightless?, renewal?, lacks?: {commits, chunks}, storage?, ssh?, problem?}], lost: [{file, from, entries}], needsRecovery?, forked?, findings?: [{level, kind?, subject?, message, repair}]}; findings only with --check';
+    '{group, term, leader, commit, leaderCommit?, members: [{device, address, role, state, hint?, diskFull?, rightless?, renewal?, lacks?: {commits, chunks}, storage?, ssh?, problem?}], lost: [{file, from, entries}], needsRecovery?, forked?, cannotAsk?: {message, repair}, findings?: [{level, kind?, subject?, message, repair}]}; findings only with --check';
 
   #remotes: readonly Remote[] = [];
 
@@ -48,6 +48,8 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
   }
 
   protected render(shown: GroupCheckResult, out: TextOutput): void {
+    const { cannotAsk } = shown;
+    if (cannotAsk !== undefined) return out.prose`${cannotAsk.message}; ${cannotAsk.repair}`;
     if (out.style.isPlain) renderAnchorsScreen(shown, this.#remotes, out);
     else this.renderLines(shown, out);
     // The lines above have the repairs of the other kinds.

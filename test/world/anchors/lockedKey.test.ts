@@ -13,8 +13,9 @@ describe('a locked key', () => {
       const context = ann.context();
       await setDevicePassphrase(ann.home, await deviceKey(context), 'sesame', context.rng);
       const { exit, failure } = await ann.run('anchors', 'status', '--check');
-      assert.equal(exit, 12);
+      assert.equal(exit, 4);
       assert.match(failure!.message, /key is encrypted/);
+      assert.match(await ann.text('anchors', 'status'), /^[^\n]*key is encrypted/);
       const { result, text } = await ann.run('doctor');
       assert.equal(result.problems, 1, text);
       assert.match(text, /^problem .* key is encrypted/);
