@@ -77,7 +77,7 @@ function shortValue(value: unknown): string {
 
 function renderRemedy({ declare, pattern, writes }: FieldAdvice, out: TextOutput): void {
   const keys = Object.entries(declare).map(([key, value]) => `${key}: ${value}`);
-  out.line`  StatsAdvice: ${out.style.green(keys.join(', '))}. ${EFFECTS[pattern]}`;
+  out.line`  Advice: ${out.style.green(keys.join(', '))}. ${EFFECTS[pattern]}`;
   if (writes === null) return;
   out.line`  Cost: about ${writes.offline} of ${countWithNoun(writes.total, 'write')} were made offline, and would have failed.`;
   out.line`  History records no connections. This counts writes whose commit was concurrent with another,`;
