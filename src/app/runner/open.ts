@@ -1,6 +1,5 @@
 /** Opens a workspace for one command with `--ticket`. */
 import { stopReasonOf } from '../../consensus/strong/draws.js';
-import { CLAIMED_HERE_TEXT, CLAIMED_TEXT } from '../group/requests/refusals.js';
 import { WnError } from '../../core/errors.js';
 import { retry, isRefusedLogin } from '../../core/retry.js';
 import { EXCHANGE_RETRY_POLICY } from '../remotes/exchangeOne.js';
@@ -106,8 +105,7 @@ function wordedForRunner(runner: Runner, error: WnError): WnError {
     const next = `if the ticket is revoked or has too few rights, make a new one: ${newTicketCommand(runner, 'write,strong')}`;
     return reworded(text, `nothing was changed; ${next}`);
   }
-  if (details['reason'] !== 'claimed') return error;
-  // Other jobs are the same device.
-  const text = message.replace(CLAIMED_HERE_TEXT, CLAIMED_TEXT);
-  return reworded(text, 'to wait for it, add --wait 10m');
+  return details['reason'] === 'claimed'
+    ? reworded(message, 'to wait for it, add --wait 10m')
+    : error;
 }

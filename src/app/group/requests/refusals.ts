@@ -4,6 +4,7 @@ import { showWallTime } from '../../../core/model/hlc.js';
 import type { SettledEntry } from '../../../consensus/ledger/ledgerIndex.js';
 import type { Effect, RejectionReason, Winner } from '../../../consensus/strong/types.js';
 import { isPlaceholderWrite } from '../../../core/model/strong.js';
+import { isRunner } from '../../../repo/introduction.js';
 import type { Replica } from '../../../repo/replica.js';
 import { withMemberHint } from '../../../repo/rights/api.js';
 import { deviceNameOrShortKey, deviceIdAndName } from '../../results/authorship.js';
@@ -14,13 +15,13 @@ import { tokenOfEntry } from './claimsHere.js';
  */
 export function effectsOrThrow(
   replica: Replica,
-  { outcome }: SettledEntry,
+  { outcome, author }: SettledEntry,
   what: string,
 ): readonly Effect[] {
   if (outcome.outcome === 'accepted')
     return outcome.effects.filter((one) => !isPlaceholderWrite(one));
   if (outcome.outcome === 'repeat') return [];
-  throw withMemberHint(refusal(replica, outcome.reason, outcome.winner, what), replica);
+  throw withMemberHint(refusal(replica, author, outcome, what), replica);
 }
 
 interface Explanation {
@@ -29,8 +30,6 @@ interface Explanation {
   readonly hint: string;
 }
 
-export const CLAIMED_TEXT = 'somebody else has claimed it';
-export const CLAIMED_HERE_TEXT = 'this device has claimed it already';
 const AGAIN = 'nothing was changed; look at it (wn show), then decide again';
 const MISSING_RIGHT: Explanation = {
   code: 'denied',
@@ -62,14 +61,14 @@ export const CLOCK_SKEW_REFUSAL: Explanation = {
  */
 const claimedHere = (token: number): Explanation => ({
   code: 'conflict',
-  text: CLAIMED_HERE_TEXT,
+  text: 'this device has claimed it already',
   hint: `go on with --token ${token} if it was you who claimed it; else take another: wn claim --next ready`,
 });
 
 const EXPLANATIONS: Partial<Record<RejectionReason, Explanation>> = {
   claimed: {
     code: 'conflict',
-    text: CLAIMED_TEXT,
+    text: 'somebody else has claimed it',
     hint: 'wait for it (wn claim PATH --wait 10m), or take another: wn claim --next ready',
   },
   fenced: {
@@ -128,11 +127,13 @@ function explanationOf(reason: RejectionReason): Explanation {
 
 function refusal(
   replica: Replica,
-  reason: RejectionReason,
-  winner: Winner | null,
+  author: SettledEntry['author'],
+  { reason, winner }: { readonly reason: RejectionReason; readonly winner: Winner | null },
   what: string,
 ): WnError {
-  const isOwnClaim = reason === 'claimed' && winner?.author === replica.device;
+  // All jobs with one ticket are the same device, and a host words the refusals of their requests.
+  const isOwnRequest = author === replica.device && !isRunner(replica);
+  const isOwnClaim = reason === 'claimed' && isOwnRequest && winner?.author === author;
   const token = isOwnClaim ? tokenOfEntry(replica, winner.index) : null;
   const explanation = token === null ? explanationOf(reason) : claimedHere(token);
   const who = winner === null ? null : winnerDetails(replica, winner);
