@@ -36,7 +36,7 @@ import { Command } from '@oclif/core/command';
 import type { Config } from '@oclif/core/config';
 import type { Interfaces } from '@oclif/core';
 
-import { EXIT } from '../core/errors.js';
+import { EXIT, rethrowIfBug } from '../core/errors.js';
 import { withSkippedJobs } from '../jobs/client/skippedJobs.js';
 import {
   openCurrentRepository,
@@ -152,6 +152,7 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   override run(): Promise<CommandEnding<Result>> {
     const { context } = this;
     const { idempotent } = this.constructor as unknown as CommandClass;
+    const { afterOutput } = (context.shared.command = { afterOutput: [] });
     const execute = (): Promise<CommandEnding<Result>> => this.#execute();
     const isWorthRepeating = ({ exit, failure }: CommandEnding<Result>): boolean =>
       idempotent &&
@@ -163,16 +164,21 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
       // The lines of a batch become durable together, so one of them can't be repeated alone.
       context.inBatch ? execute : () => repeatAfterIndexDamage(context, execute, isWorthRepeating),
       (failure, ending) => ({ failure, ...ending, exit: ending.exit || failure.exit }),
-    ).then((ending) => this.#withNoticesPresented(ending));
+    ).then((ending) => this.#withNoticesPresented(ending, afterOutput));
   }
 
-  #withNoticesPresented(ending: CommandEnding<Result>) {
+  async #withNoticesPresented(ending: CommandEnding<Result>, marks: (() => Promise<void>)[]) {
     const [{ result }, { context }] = [ending, this];
-    if (!isCommitOrExchange(result) || noticesIn(result).length === 0) return ending;
-    const isOnScreen = 'changed' in result && this.#style?.isPlain && context.stderr.isTty;
-    const isQuiet = this.isQuiet || this.#keyPath !== undefined;
-    const output = isQuiet ? 'quiet' : isOnScreen ? 'screen' : 'full';
-    return presentNotices(context, result, output).then((markTold) => ({ ...ending, markTold }));
+    if (isCommitOrExchange(result) && noticesIn(result).length > 0) {
+      const isOnScreen = 'changed' in result && this.#style?.isPlain && context.stderr.isTty;
+      const isQuiet = this.isQuiet || this.#keyPath !== undefined;
+      const output = isQuiet ? 'quiet' : isOnScreen ? 'screen' : 'full';
+      marks.push(await presentNotices(context, result, output));
+    }
+    const markTold = async (): Promise<void> => {
+      for (const mark of marks) await mark().catch(rethrowIfBug);
+    };
+    return marks.length === 0 ? ending : { ...ending, markTold };
   }
 
   async #execute(): Promise<CommandEnding<Result>> {

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
+import { closeRepositorySession } from '../../src/app/workspace/context.js';
+import { prepareCommand } from '../../src/cli/run.js';
 import { sharedClock } from '../commands/clock.js';
 import { workspaceOfTwo, type Machine } from '../commands/machine.js';
 
@@ -32,6 +34,15 @@ describe('what cron mails', () => {
       plugIn(desk);
       assert.deepEqual(await cron(), [0, '']);
     }
+  });
+
+  it('has a failure that an earlier run didn’t get to print', async () => {
+    unplug(desk);
+    const context = lap.context();
+    await (await prepareCommand(['schedule', 'run', '--quiet'], context)).command.run();
+    await closeRepositorySession(context);
+    assert.match((await cron())[1], /no wn repository/);
+    assert.equal((await cron())[1], '');
   });
 
   it('has no failure again whose numbers change, but has a further one', async () => {

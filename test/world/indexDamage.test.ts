@@ -66,6 +66,27 @@ describe('an index that is damaged during a command', function () {
       assert.equal(ben.read('count.md'), ann.read('count.md'));
     }));
 
+  it('keeps the notices of the commit when a sync runs twice', () =>
+    inWorld(async (world) => {
+      const [, ben] = await setUp(world);
+      ben.write(
+        'wn.yaml',
+        'types:\n  task: { match: "task*", fields: { status: { values: [done] } } }\n',
+      );
+      await ben.ok('commit');
+      ben.write('id_rsa', '-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1rZXktdjEAAAAABG5vbmU\n');
+      await atEachMoment(ben, async (number, run) => {
+        ben.write(`task${number}.md`, `---\nstatus: typo${number}\n---\n`);
+        const { exit, text } = await run('sync', '-m', 'task');
+        assert.equal(exit, 3);
+        assert.equal(
+          text.match(new RegExp(`task${number}\\.md: .*typo`, 'g'))?.length,
+          1,
+          `round ${number}: ${text}`,
+        );
+      });
+    }));
+
   it('lets a reading command print its whole answer once', () =>
     inWorld(async (world) => {
       const [ann] = await setUp(world);

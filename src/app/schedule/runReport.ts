@@ -26,7 +26,7 @@ export interface RunReport {
 }
 
 /** Compares the run with the earlier ones. A problem that has ended is news again when it returns. */
-export async function takeRunReport(context: Context, run: ScheduledRun): Promise<RunReport> {
+export async function reportOfRun(context: Context, run: ScheduledRun): Promise<RunReport> {
   const { ending } = run;
   if ('skipped' in ending) return { isNews: false, findings: [] };
   const hasFailed = ending instanceof WnError || ending instanceof ResultWithExitCode;
@@ -36,7 +36,7 @@ export async function takeRunReport(context: Context, run: ScheduledRun): Promis
   );
   const causes = new Map(problems.map((each) => [keyOf(each), each.cause]));
   if (hasFailed) causes.set(ENDING, ending.code);
-  const fresh = await noteCauses(context, causes, run.problems !== null).catch(rethrowIfBug);
+  const fresh = await freshCauses(context, causes, run.problems !== null).catch(rethrowIfBug);
   const isFresh = (key: string): boolean => fresh instanceof WnError || fresh.has(key);
   return {
     isNews: hasOneTimeNews(run) || [...causes.keys()].some(isFresh),
@@ -53,8 +53,8 @@ export function hasOneTimeNews({ ending, hasNewConflicts = false }: ScheduledRun
  * Returns the keys whose cause is new. The record is in the device's folder, since the failure may
  * be that the workspace is gone. Only a complete list can show that a problem has ended.
  */
-async function noteCauses(
-  { env, cwd }: Context,
+async function freshCauses(
+  { env, cwd, shared }: Context,
   causes: ReadonlyMap<string, string>,
   isComplete: boolean,
 ): Promise<ReadonlySet<string>> {
@@ -69,7 +69,9 @@ async function noteCauses(
     after[key] = fresh.has(key) ? [...known, cause] : known;
   }
   if (JSON.stringify(after) === JSON.stringify(before)) return fresh;
-  await (causes.size === 0 ? storage.remove(path) : writeJsonCache(storage, path, after));
+  shared.command?.afterOutput.push(() =>
+    causes.size === 0 ? storage.remove(path) : writeJsonCache(storage, path, after),
+  );
   return fresh;
 }
 

@@ -62,7 +62,10 @@ export async function commitBeforeExchange(
     return null;
   });
   if (committed?.heldBack !== undefined) heldBack = committed.heldBack.error;
-  const notices = committed ? noticesOfCommit(committed) : {};
+  const { command } = context.shared;
+  const earlier = { ...command?.commitNotices, refused: [] };
+  const notices = mergeNotices(earlier, committed ? noticesOfCommit(committed) : {});
+  if (command) command.commitNotices = notices;
   const rights = rightsHere(repository);
   const commit = committed?.commit ? showId(committed.commit.id) : null;
   const wasDamaged = notices.refused !== undefined && isDamaged(repository);

@@ -1,12 +1,11 @@
 /** Keeps the conflicts file and the notifications of a live workspace current. */
 import type { BackgroundTask } from '../../core/backgroundTask.js';
-import { orNull, WnError, rethrowIfBug } from '../../core/errors.js';
+import { adviceText, orNull, WnError, rethrowIfBug } from '../../core/errors.js';
 import { privacyChanges, privacyAdvice } from '../../tree/commit/privacyChanges.js';
 import { conflictsOfFile, listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
 import { CONFLICTS_FILE } from '../../tree/scan/ignore.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import type { LiveProblem } from '../live/problems.js';
-import { adviceText } from '../../core/errors.js';
 import { takenOutTexts, untoldTakenOut } from '../results/quarantined.js';
 import { checkWorkspaceIsThere } from '../workspace/location.js';
 import { noteOf } from './conflictNotes.js';

@@ -55,8 +55,17 @@ export interface ProcessState {
   session: RepositorySession | undefined;
   /** Committed tickets whose only copy has yet to be written to standard output. */
   unprinted?: UnprintedTicket[];
+  /** Absent in the library. */
+  command?: RunningCommand;
   /** Set while an action commits under a claim. `withHandIn` calls it to send those commits. */
   handIn?: (() => Promise<void>) | undefined;
+}
+
+export interface RunningCommand {
+  /** Each marks something as told, and is called once the command's output was written. */
+  readonly afterOutput: (() => Promise<void>)[];
+  /** The notices of a sync's commit. A sync that runs again has nothing left to commit. */
+  commitNotices?: object;
 }
 
 export interface UnprintedTicket {

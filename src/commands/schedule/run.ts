@@ -9,7 +9,7 @@ import {
 } from '../../cli/command.js';
 import type { CopyFinding } from '../../app/findings/finding.js';
 import { mergeEqual } from '../../app/findings/mergeEqual.js';
-import { hasOneTimeNews, takeRunReport } from '../../app/schedule/runReport.js';
+import { hasOneTimeNews, reportOfRun } from '../../app/schedule/runReport.js';
 import { runScheduledSync, type SkippedSyncResult } from '../../app/schedule/unattended.js';
 import type { SyncResult } from '../../app/sync/types.js';
 import type { CommandEnding } from '../../app/workspace/outcome.js';
@@ -66,7 +66,7 @@ export default class ScheduleRun extends WnCommand<typeof ScheduleRun, RunResult
     const run = await runScheduledSync(this.context, options);
     const { quiet, json, stdout, inBatch } = this.context;
     const isMailed = quiet && !json && !stdout.isTty && !inBatch;
-    const report = isMailed ? await takeRunReport(this.context, run) : null;
+    const report = isMailed ? await reportOfRun(this.context, run) : null;
     this.#isSilent = report?.isNews === false;
     const { ending } = run;
     if (ending instanceof WnError) throw ending;

@@ -2,7 +2,10 @@
 import { isDamagedIndexError } from '../../core/errors.js';
 import type { CommitOutcome, WorkCopy } from './workCopy.js';
 
-export type BeforeWrite = (outcome: CommitOutcome) => void;
+export type BeforeWrite = (
+  outcome: CommitOutcome,
+  notices?: () => Partial<CommitOutcome> | null,
+) => void;
 
 /**
  * `commit` reports its outcome to `beforeWrite` before it appends to the log. After the rebuild, the
@@ -12,15 +15,15 @@ export async function commitDespiteIndexDamage(
   work: Pick<WorkCopy, 'replica' | 'updateFiles'>,
   commit: (beforeWrite: BeforeWrite) => Promise<CommitOutcome>,
 ): Promise<CommitOutcome> {
-  const planned: CommitOutcome[] = [];
+  const planned: Parameters<BeforeWrite>[] = [];
   try {
-    return await commit((outcome) => planned.push(outcome));
+    return await commit((...given) => planned.push(given));
   } catch (error) {
     if (!isDamagedIndexError(error)) throw error;
   }
   const materialised = await work.updateFiles();
-  const [outcome] = planned;
+  const [outcome, notices] = planned[0] ?? [];
   if (outcome?.commit && work.replica.history.find(outcome.commit.id) !== null)
-    return { ...outcome, materialised };
+    return { ...outcome, materialised, ...notices?.() };
   return commit(() => undefined);
 }

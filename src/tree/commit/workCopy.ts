@@ -353,7 +353,13 @@ export class WorkCopy {
         draft,
         options,
       ).finally(() => draft.spool?.close());
-      beforeWrite({ commit: last, ...outcome, remade, materialised: null });
+      const notices = () =>
+        last && {
+          late: late.filter((path) => options.staleSaveAnswers?.has(path) !== true),
+          claimed: claimedInDraft(replica, draft),
+          invalid: filesWithInvalidFields(this.dir, marked, this.schemaInForce()),
+        };
+      beforeWrite({ commit: last, ...outcome, remade, materialised: null }, notices);
       if (records.length > 0) await replica.flush(last && (await this.signer()), records.splice(0));
       if (options.save === undefined) await closeSaves(replica, options.under);
       else if (last !== null) await noteSave(replica, last, options.save, options.message);
@@ -363,12 +369,7 @@ export class WorkCopy {
       // Only now, because writing the restored file has noted the saved version as replaced.
       const restored = late.flatMap((path) => state.entries.get(path)?.node ?? []);
       await forgetReplacedVersions(replica.ports.storage, new Set(restored));
-      const notices = last && {
-        late: late.filter((path) => options.staleSaveAnswers?.has(path) !== true),
-        claimed: claimedInDraft(replica, draft),
-        invalid: filesWithInvalidFields(this.dir, marked, this.schemaInForce()),
-      };
-      return { commit: last, ...outcome, remade, materialised, ...notices };
+      return { commit: last, ...outcome, remade, materialised, ...notices() };
     });
   }
 
