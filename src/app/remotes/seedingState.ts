@@ -2,14 +2,13 @@
  * Remembers which remotes lack old versions that this copy has left out. Such a remote stays marked
  * until it has them all, so that neither a pull nor a broken transfer lets it pass for whole.
  */
-import { EXIT } from '../../core/errors.js';
 import { missingChunkHashes, type BlobRef } from '../../repo/blobs/api.js';
 import { isRunner } from '../../repo/introduction.js';
 import type { Replica } from '../../repo/replica.js';
 import { oldVersionsNotHere, omittedContents } from '../../repo/upkeep/api.js';
 import type { SyncReport } from '../../sync/driver.js';
 import { readJsonCache, remoteStatePath, writeJsonCache } from '../../sync/remoteFiles.js';
-import { ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
+import type { Context } from '../workspace/context.js';
 
 export interface SeedingState {
   /** The hashes of the versions that the remote has missed. Absent for a new remote, which gets all. */
@@ -86,7 +85,8 @@ async function leftOutHere(replica: Replica): Promise<readonly BlobRef[]> {
  * The reason to exit with 3, or null. Only a new remote gives one. Versions that no remote has count
  * only once, since otherwise no later sync could succeed; the findings go on listing them.
  */
-export async function takeSeedingProblem(
+export async function untoldSeedingProblem(
+  { shared }: Context,
   replica: Replica,
   names: readonly string[],
 ): Promise<string | null> {
@@ -97,17 +97,7 @@ export async function takeSeedingProblem(
     problems.push(state.problem);
     if (state.isFinal !== true) continue;
     const versions = (await leftOutHere(replica)).map(({ hash }) => hash);
-    await saveSeedingState(replica, name, { ...state, versions });
+    shared.command?.afterOutput.push(() => saveSeedingState(replica, name, { ...state, versions }));
   }
   return problems.length === 0 ? null : problems.join('; ');
-}
-
-/** Gives the result of a command that has added a remote the exit code 3 if that remote isn't whole. */
-export async function partlyIfUnseeded<Result>(
-  replica: Replica,
-  name: string,
-  result: Result,
-): Promise<Outcome<Result>> {
-  const problem = await takeSeedingProblem(replica, [name]);
-  return problem === null ? result : new ResultWithExitCode(result, EXIT.partly, problem);
 }

@@ -14,7 +14,7 @@ import { adoptedFilesResult } from '../results/adoptedFiles.js';
 import type { Context } from '../workspace/context.js';
 import { countWithNoun } from '../results/counted.js';
 import { namesInProse } from '../results/inWords.js';
-import { takeSeedingProblem } from '../remotes/seedingState.js';
+import { untoldSeedingProblem } from '../remotes/seedingState.js';
 import { ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
 import type { RemoteOutcome } from '../remotes/exchangeContext.js';
 import {
@@ -87,7 +87,7 @@ export async function reportSync(
   };
   const hasNotices = noticesIn(notices, ({ quiet }) => !isQuiet || quiet).length > 0;
   const said = { notes, gaps: isTolerated ? [] : gaps, hasNotices };
-  return judgeResult(repository, result, options, exchange, said);
+  return judgeResult(context, repository, result, options, exchange, said);
 }
 
 /** Those of the commit, of the exchange, and all that no earlier command has written. */
@@ -163,6 +163,7 @@ export function heldBackError(heldBack: WnError, ending: Outcome<SyncResult> | W
 
 /** Gives the result its exit code, or throws if no remote could be used. */
 async function judgeResult(
+  context: Context,
   repository: Repository,
   result: SyncResult,
   options: SynchroniseOptions,
@@ -179,7 +180,7 @@ async function judgeResult(
   const refusal =
     refusedCommitsText(result.refusedCommits) ??
     gapsText(gaps) ??
-    (await takeSeedingProblem(repository.replica, sentTo));
+    (await untoldSeedingProblem(context, repository.replica, sentTo));
   const undone =
     refusal ??
     skippedPathsMessage(refused, result.unwritten) ??

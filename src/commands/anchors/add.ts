@@ -1,6 +1,13 @@
 /** Lets a storage or a server's copy decide claims and strong commits, or makes an anchor a voter on them. */
-import { partlyIfUnseeded } from '../../app/remotes/seedingState.js';
-import { Args, Flags, WnCommand, type Outcome, type TextOutput } from '../../cli/command.js';
+import { untoldSeedingProblem } from '../../app/remotes/seedingState.js';
+import {
+  Args,
+  Flags,
+  partlyIf,
+  WnCommand,
+  type Outcome,
+  type TextOutput,
+} from '../../cli/command.js';
 import { forceFormatFlag, timeoutFlag } from '../../cli/options/groupFlags.js';
 import { addAnchor, type AddAnchorResult } from '../../app/anchors/addAndRemove.js';
 import { grantEndText } from '../../app/results/grantEnd.js';
@@ -77,7 +84,8 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
       force,
       timeoutMs: timeout,
     });
-    return partlyIfUnseeded(group.repository.replica, result.remote, result);
+    const { replica } = group.repository;
+    return partlyIf(result, await untoldSeedingProblem(this.context, replica, [result.remote]));
   }
 
   protected render(result: AddAnchorResult, out: TextOutput): void {

@@ -18,7 +18,7 @@ import { decidingRemoteOf } from '../../remotes/decidingStorage.js';
 import { endpointOf } from '../../remotes/endpoint.js';
 import { exchangeOrThrow } from '../../remotes/exchangeAll.js';
 import { deleteRemoteState, putRemote } from '../../remotes/remotes.js';
-import { partlyIfUnseeded } from '../../remotes/seedingState.js';
+import { untoldSeedingProblem } from '../../remotes/seedingState.js';
 import { countWithNoun } from '../../results/counted.js';
 import { withGaps, withoutGapNotes } from '../../remotes/gaps.js';
 import { pushStorageKeysForTicket } from '../../remotes/pushForNewDevice.js';
@@ -28,7 +28,7 @@ import { grantToDevice, signGrant, type DeviceGrant } from '../../rights/grant.j
 import type { Context } from '../../workspace/context.js';
 import { repositoryLocationAt, type RepositoryLocation } from '../../workspace/location.js';
 import { withRepositoryAt, type Repository } from '../../workspace/repository.js';
-import type { Outcome } from '../../workspace/outcome.js';
+import { partlyIf, type Outcome } from '../../workspace/outcome.js';
 import type { CloneResult, RightLimits } from './getRight.js';
 import {
   confirmUpload,
@@ -242,7 +242,8 @@ async function fillCopy(
     ...(notes.length > 0 && { note: notes.join('; ') }),
   };
   const ending = endingOfCopy(result);
-  return ending === result ? partlyIfUnseeded(replica, remote.name, result) : ending;
+  if (ending !== result) return ending;
+  return partlyIf(result, await untoldSeedingProblem(context, replica, [remote.name]));
 }
 
 /** Returns a note on the outcome. Null if the workspace has no members, or the host is one. */
