@@ -54,8 +54,10 @@ export default class Doctor extends WnCommand<typeof Doctor, DoctorResult> {
   protected async execute(): Promise<Outcome<DoctorResult>> {
     const { context, flags } = this;
     const repository = await openRepositoryToHeal(context);
-    const isForScreen = styleFor(context).isPlain && !context.json && !flags.all;
-    const options = { timeoutMs: flags.timeout, isForScreen };
+    const { isPlain, when } = styleFor(context);
+    const isForScreen = isPlain && !context.json && !flags.all;
+    const shown = isPlain && !context.json && { showEndAs: when };
+    const options = { timeoutMs: flags.timeout, isForScreen, ...shown };
     const checked = await runChecks(context, repository, options);
     const output = isForScreen ? 'screen' : context.json || flags.all ? 'list' : 'table';
     const result = await withOneCause(context, repository, checked, output);

@@ -45,12 +45,14 @@ export interface DoctorOptions {
   readonly timeoutMs: number;
   /** Calls each machine by its remote's name, and doesn't wait for voters that can't answer. */
   readonly isForScreen: boolean;
+  /** Formats the time at which a right ends. By default as UTC. */
+  readonly showEndAs?: (iso: string) => string;
 }
 
 export async function runChecks(
   context: Context,
   here: Repository,
-  { timeoutMs, isForScreen }: DoctorOptions,
+  { timeoutMs, isForScreen, showEndAs }: DoctorOptions,
 ): Promise<DoctorResult & { readonly diagnosis: Diagnosis | null }> {
   await checkBeforeSync(context, here, { isForced: true });
   await watchLedger(new SharedReplica(here.replica, context.clock)).catch(rethrowIfBug);
@@ -69,7 +71,7 @@ export async function runChecks(
       ...checkOlderMerges(here, probes),
       ...checkFormat(here),
     ],
-    rights: () => checkRights(here, names),
+    rights: () => checkRights(here, names, showEndAs),
     control: () => checkControl(here),
     key: () => checkKey(context, here),
     schedule: () => checkSchedule(context, here, probes, timeoutMs),

@@ -22,6 +22,7 @@ const PROBLEM_DAYS = 3;
 export async function checkRights(
   { replica }: Repository,
   remoteNames: RemoteNames,
+  showEndAs = shortTime,
 ): Promise<readonly Finding[]> {
   if (replica.author.held.length === 0) return [];
   const nowMs = replica.ports.clock.wallMs();
@@ -45,7 +46,7 @@ export async function checkRights(
   ending.sort((a, b) => (a.cap.exp ?? 0) - (b.cap.exp ?? 0));
   const findings = ending.map((signed) => {
     const { id, cap } = signed;
-    const ends = `ends ${shortTime(rightResult(replica, signed).expires ?? '')}`;
+    const ends = `ends ${showEndAs(rightResult(replica, signed).expires ?? '')}`;
     // A ticket itself may also delegate, which its runners must not get.
     const invite = `on a device that may invite, run: ${inviteCommand(replica, runnerTickets.get(id) ?? signed)}`;
     const urgent = endsWithin(PROBLEM_DAYS, signed) ? problem : warning;

@@ -100,8 +100,6 @@ interface TableRow {
 }
 
 const COLOURS = { ok: 'green', warning: 'yellow', problem: 'red' } as const;
-/** The checks write their messages for JSON, with times in UTC. */
-const END_TIME = /(?<=\b(?:ends|ended) )\d{4}-\d\d-\d\d[T ][\d:.]+Z/g;
 const ROWS_PER_CHECK_MAX = 10;
 
 /** Unless `showsAll`, similar findings share a row. */
@@ -122,9 +120,7 @@ export function renderFindingTable(
       const { level, message, repair } = shown;
       // With this, the rows add up to the number that the summary gives.
       const tally = count > 1 && level !== 'ok' ? ` (${countWithNoun(count, level)})` : '';
-      const text = out.style.isPlain
-        ? message.replace(END_TIME, (time) => out.style.when(time)) + tally
-        : message;
+      const text = out.style.isPlain ? message + tally : message;
       out.fittedTable([[out.style[COLOURS[level]](level.padEnd(7)), check.padEnd(8), text]]);
       if (repair !== undefined && out.style.isPlain) out.prose`  repair: ${repair}`;
       else if (repair !== undefined) out.line`         repair:   ${repair}`;
