@@ -16,19 +16,33 @@ export async function confirm(context: Context, question: ConfirmationQuestion):
   return /^y(es)?$/i.test(answer.trim());
 }
 
-/** Reads one line. Throws `usage` without a terminal. */
+/** Reads one line. Throws `usage` without a terminal, and `interrupted` at Ctrl-D. */
 export async function ask(context: Context, question: ConfirmationQuestion): Promise<string> {
   if (!context.interactive) {
     throw new WnError('usage', `an answer is needed: ${question.text}`, {
       hint: `nobody can be asked here; give ${question.flag}`,
     });
   }
-  return withTerminal(context, 'question', () => {
-    const terminal = openTerminal({ output: process.stderr });
-    const { signal } = context.interruption;
-    const line = terminal.question(`${escapeTerminal(question.text)} `, { signal });
-    return line.finally(() => terminal.close());
+  return withTerminal(context, 'question', async () => {
+    // In raw mode, a Ctrl-D that was typed before the question would get lost, and wn would wait for ever.
+    const terminal = openTerminal({ output: process.stderr, terminal: false });
+    try {
+      return await readAnswer(context, terminal, `${escapeTerminal(question.text)} `);
+    } catch (error) {
+      await context.stderr.write('\n');
+      throw error;
+    } finally {
+      terminal.close();
+    }
   });
+}
+
+async function readAnswer(context: Context, terminal: Interface, prompt: string): Promise<string> {
+  const closed = new Promise<null>((resolve) => terminal.once('close', () => resolve(null)));
+  const { signal } = context.interruption;
+  const answer = await Promise.race([terminal.question(prompt, { signal }), closed]);
+  if (answer === null) throw interruptedError();
+  return answer;
 }
 
 /** Reads one line without showing it. Only call this if `canAskNow`. Throws `interrupted` at Ctrl-D. */
@@ -38,13 +52,9 @@ export function askSecret(context: Context, text: string): Promise<string> {
     const output = new Writable({ write: (_bytes, _encoding, done) => done() });
     // Prints the prompt only once echo is off. Otherwise the terminal would show the first keys.
     const terminal = openTerminal({ input, output, terminal: true });
-    const closed = new Promise<null>((resolve) => terminal.once('close', () => resolve(null)));
     try {
       await write(`${escapeTerminal(text)} `);
-      const { signal } = context.interruption;
-      const answer = await Promise.race([terminal.question('', { signal }), closed]);
-      if (answer === null) throw interruptedError();
-      return answer;
+      return await readAnswer(context, terminal, '');
     } finally {
       terminal.close();
       await write('\n').finally(close);
