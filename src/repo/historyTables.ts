@@ -1,9 +1,10 @@
 /** Fills the tables of the index that the fold doesn't read. */
 import { stampedOps, type Commit, type OpGroup } from '../core/model/commit.js';
+import { entryMarkOf } from '../core/model/entryMark.js';
 import { hlcMs } from '../core/model/hlc.js';
 import type { NodeId } from '../core/model/ids.js';
 import { nodeAffectedByOp } from './fold/ops.js';
-import { strongIndexDeclaredIn } from './fold/seen.js';
+import { recordEntryMark, strongIndexDeclaredIn } from './fold/seen.js';
 import { AUTOSAVE_MESSAGE } from './history/autosave.js';
 import { putAutosave, type Autosave } from './index/autosaves.js';
 import { notePlacesOfMoves } from './index/places.js';
@@ -25,6 +26,8 @@ export function addToHistoryTables(
     putAutosave(tables, history.log(log)!.number, autosaveOf(commit, groups));
   const index = strongIndexDeclaredIn(groups);
   const ref = { log, seq: header.seq };
+  const mark = entryMarkOf(commit, groups);
+  if (mark !== null) recordEntryMark(tables, history, ref, mark);
   if (index > 0 && header.kind !== 'part' && history.record(ref)?.ops === 1)
     strong.history.noteMessage(index, header.dev, ref);
 }

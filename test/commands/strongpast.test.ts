@@ -1,5 +1,7 @@
 /** Changes by strong commits, as history shows them and as they can be restored. */
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
+import { EntryWait } from '../../src/repo/entryWait.js';
 import { workspaceOfOne, type Json, type Machine } from './machine.js';
 
 const NOTE = '---\ns: none\n---\nOne.\n';
@@ -55,6 +57,19 @@ describe('the past of strong commits', function () {
     assert.deepEqual([level, refused, desk.read('docs/deep/b.md')], ['strong', [], NOTE]);
     assert.equal((await desk.ok('show', 'docs/deep/b.md')).id, id);
     assert.equal((await desk.ok('status')).clean, true);
+  });
+
+  it('blame ends although a commit names an entry that came after it', async () => {
+    await desk.ok('set', 'n.md', 's=one', '--strong');
+    const forged = mock.method(EntryWait.prototype, 'markFor', () => ({
+      index: 99,
+      recoveries: 0,
+    }));
+    desk.write('n.md', `${desk.read('n.md')}Two.\n`);
+    await desk.ok('commit', '-m', 'forged').finally(() => forged.mock.restore());
+    await desk.ok('set', 'n.md', 's=two', '--strong');
+    const { lines } = await desk.ok('blame', 'n.md');
+    assert.deepEqual([lines.length, lines.at(-1).subject], [5, 'forged']);
   });
 
   it('fields show as they were, at a time, a stamp, or a strong commit', async () => {

@@ -74,7 +74,8 @@ function changesOf(
     const records = rosterRecordsIn(outcome);
     if (records.length > 0) {
       roster.push({ index, records });
-      decisions.push({ index, request, author, hlc, timeMs, records });
+      const basis = basisIfReadable(ledger, index);
+      decisions.push({ index, request, author, hlc, timeMs, records, basis });
     }
     const effects = outcome.effects.filter(isWorknodeEffect);
     if (effects.length === 0) continue;

@@ -1,12 +1,13 @@
 /**
  * `seen` ops declare how far an author had folded the strong log. A commit stays pending until the
  * strong log is here up to that entry, or a recovery has dropped it. For a released field, `seen` decides which ordinary writes
- * count.
+ * count. An entry mark also names an entry, and every change has one, but it decides nothing in the fold.
  */
 import type { OpGroup } from '../../core/model/commit.js';
+import { decodeEntryMark, entryMarkSalt, type EntryMark } from '../../core/model/entryMark.js';
 import type { CommitRef, History } from '../history/history.js';
-import { decodeSeq, encodeSeq } from '../index/records.js';
-import { key, seqOfKey, type Tables } from '../index/tables.js';
+import { decodeSeq, encodeSeq, type LogNumber } from '../index/records.js';
+import { key, seqOfKey, type Key, type Tables } from '../index/tables.js';
 
 /** The last entry that a commit declares as seen. 0 if it declares none. */
 export function strongIndexDeclaredIn(groups: readonly (OpGroup | null)[]): number {
@@ -43,14 +44,39 @@ export function* declarationsFrom(
  * Includes declarations in the log that this one continues.
  */
 export function strongIndexSeenAt(tables: Tables, history: History, at: CommitRef): number {
+  const found = lastRowUpTo(tables, history, at, key.strongKnowledgeOf, key.strongKnowledge);
+  return found === null ? 0 : decodeSeq(found);
+}
+
+export function recordEntryMark(
+  tables: Tables,
+  history: History,
+  at: CommitRef,
+  mark: EntryMark,
+): void {
+  tables.put(key.entryMark(history.log(at.log)!.number, at.seq), entryMarkSalt(mark));
+}
+
+/** The author's last entry mark up to the commit `at`, also in the log that this one continues. */
+export function entryMarkAt(tables: Tables, history: History, at: CommitRef): EntryMark | null {
+  const found = lastRowUpTo(tables, history, at, key.entryMarksOf, key.entryMark);
+  return found && decodeEntryMark(found);
+}
+
+function lastRowUpTo(
+  tables: Tables,
+  history: History,
+  at: CommitRef,
+  prefixOf: (log: LogNumber) => Key,
+  keyOf: (log: LogNumber, seq: number) => Key,
+): Uint8Array | null {
   let place: CommitRef | null = at;
   while (place !== null) {
     const log = history.log(place.log);
-    if (log === null) return 0;
-    const last = key.strongKnowledge(log.number, place.seq);
-    const found = tables.floor(key.strongKnowledgeOf(log.number), last);
-    if (found !== undefined) return decodeSeq(found[1]);
+    if (log === null) return null;
+    const found = tables.floor(prefixOf(log.number), keyOf(log.number, place.seq));
+    if (found !== undefined) return found[1];
     place = log.link;
   }
-  return 0;
+  return null;
 }

@@ -36,10 +36,15 @@ export function waitingMovedLogs(history: History): readonly LogRecord[] {
   return movedLogs(history).filter(({ folded, firstSeq }) => folded < firstSeq);
 }
 
+/** The first digits of the id of the log whose commits a moved log repeats. */
+export function startOfOriginalLog(epoch: Epoch): string {
+  return epoch.slice(6, 10);
+}
+
 /** Whether the commit that once had this position may be in a moved log now. */
 export function hasMovedFrom(history: History, { log, seq }: CommitRef): boolean {
   return movedLogs(history).some(
-    ({ epoch, stored }) => log.startsWith(epoch.slice(6, 10)) && stored.seq >= seq,
+    ({ epoch, stored }) => log.startsWith(startOfOriginalLog(epoch)) && stored.seq >= seq,
   );
 }
 
@@ -51,7 +56,7 @@ export function hasMovedFrom(history: History, { log, seq }: CommitRef): boolean
 export function epochForMove(history: History, { id, log, header }: Commit): Epoch {
   const isAgain = isMovedEpoch(header.epoch);
   const moves = isAgain ? Math.min(parseInt(header.epoch.slice(4, 6), 16) + 1, 0xff) : 1;
-  const original = isAgain ? header.epoch.slice(6, 10) : log.slice(0, 4);
+  const original = isAgain ? startOfOriginalLog(header.epoch) : log.slice(0, 4);
   const start = TAG + moves.toString(16).padStart(2, '0') + original;
   const others = history.allLogIds();
   for (let attempt = 0; ; attempt++) {

@@ -1,4 +1,5 @@
 /** What other layers may use of earlier states. */
+export { momentOfCommit, momentWithout, type CommitMoment } from './commitMoment.js';
 export {
   currentStateOf,
   nodeAtFrontier,

@@ -34,8 +34,8 @@ export function replicaOf(folded: FoldedState): ReplicaState {
 }
 
 /**
- * Includes the entries of the strong log before the first one that was requested after `time`, and
- * all entries that the commits of `frontier` declare as seen.
+ * Without `strongIndex`, a moment includes the entries of the strong log before the first one that was
+ * requested after `time`, and all entries that the commits of `frontier` declare as seen.
  */
 export interface Moment {
   readonly frontier: Frontier;
@@ -43,7 +43,7 @@ export interface Moment {
   readonly time: Hlc;
   /** The strong commit that names the moment. The strong log is included up to its entry. */
   readonly strong: { readonly index: number } | null;
-  /** Only for a tag: the last included entry, whatever `time` says. */
+  /** For a commit or a tag: the last included entry, whatever `time` says. */
   readonly strongIndex?: number;
   /** Only for a tag: commits that counted then and are void now, and the reverse. */
   readonly verdicts?: { readonly live: readonly CommitRef[]; readonly dead: readonly CommitRef[] };

@@ -15,6 +15,7 @@ import { assert } from '../../core/errors.js';
 import { HLC_CODEC } from '../../core/model/commit.js';
 import { hlcFromMs, stamp, type Hlc, type Stamp } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
+import type { Frontier } from '../history/frontier.js';
 import type { CommitRef } from '../history/history.js';
 import { key, type Tables } from '../index/tables.js';
 import type { StrongCommit, StrongCommitRef } from './strongHistory.js';
@@ -28,6 +29,8 @@ export interface DecidedEntry {
   readonly hlc: Hlc;
   readonly timeMs: number;
   readonly records: readonly RosterRecord[];
+  /** As in `StrongChange`. */
+  readonly basis?: Frontier;
 }
 
 export interface RosterRecordChange {
@@ -52,6 +55,8 @@ const DECISION = record('decision', {
     record('change', { before: nullable(bytes('record')), after: bytes('record') }),
   ),
 });
+
+const BASIS = list('basis', record('commit', { log: id('log', 16), seq: uint('seq') }));
 
 const [STAMP_CHARS, LOG_ID_CHARS] = [48, 32];
 /** A thief can set the clock back. So a decision is never dated much before its entry. */
@@ -80,7 +85,15 @@ export class MemberDecisions {
       const hlc = entry.hlc > earliest ? entry.hlc : earliest;
       const at = stamp(hlc, entry.index.toString(16).padStart(LOG_ID_CHARS, '0'));
       tables.write(key.memberDecision(at, author), DECISION, { ...entry, author, hlc, records });
+      const basis = Array.from(entry.basis ?? [], ([log, seq]) => ({ log, seq }));
+      tables.write(key.decisionBasis(entry.index), BASIS, basis);
     }
+  }
+
+  /** The commits that a decision's request names. Null if the entry is no decision. */
+  basisOf(index: number): Frontier | null {
+    const basis = this.tables.read(key.decisionBasis(index), BASIS);
+    return basis && new Map(basis.map(({ log, seq }) => [log, seq]));
   }
 
   private noteCuts({ endings }: Extract<RosterRecord, { record: 'enrolment' }>): [] {

@@ -90,6 +90,7 @@ export class StrongHistory {
     }
     const writes = effects.filter(isWriteEffect);
     if (writes.length === 0) return;
+    if ((change.basis?.size ?? 0) === 0) tables.setFlag(key.withoutBasis(index));
     const at = stampOf(change);
     tables.put(key.strongCommits(null) + at, fromHex(author));
     for (const { node } of writes) tables.put(key.strongCommits(node) + at, fromHex(author));
@@ -187,6 +188,12 @@ export class StrongHistory {
   indexAtTime(time: Hlc): number {
     const [later] = this.tables.from(key.table('strongTime'), `${key.strongTime(time)}00`);
     return later === undefined ? Infinity : decodeSeq(later[1]) - 1;
+  }
+
+  /** The last strong commit up to an entry that has no basis, as before version 0.3; 0 if none. */
+  lastCommitWithoutBasis(upTo: number): number {
+    const found = this.tables.floor(key.table('withoutBasis'), key.withoutBasis(upTo));
+    return found === undefined ? 0 : seqOfKey(found[0]);
   }
 
   /** Whether one of the entries after `after`, and up to `upTo`, has an effect on a worknode. */

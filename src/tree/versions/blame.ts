@@ -7,10 +7,10 @@ import type { Hlc } from '../../core/model/hlc.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import { diffByLine, withFinalNewline } from '../../crdt/diff/lines.js';
 import type { DiffEdit } from '../../crdt/diff/myers.js';
-import { commitKey, includes, type CommitRef } from '../../repo/history/api.js';
+import { includes, type CommitRef } from '../../repo/history/api.js';
 import type { Moment } from '../../repo/past/api.js';
 import { autosaveRunOf, isInRun, type CommitRange } from '../history/autosaveRuns.js';
-import { textIn, type AnyCommit, type Versions } from './versions.js';
+import { keyOfCommit, textIn, type AnyCommit, type Versions } from './versions.js';
 
 export interface BlamedLine {
   readonly text: string;
@@ -27,6 +27,8 @@ interface OpenLine {
 interface Suspect {
   readonly commit: AnyCommit;
   readonly time: Hlc;
+  /** The lines are older than later entries. A made-up entry mark must not lead back to those. */
+  readonly lastEntry: number;
   readonly lines: readonly OpenLine[];
 }
 
@@ -57,9 +59,10 @@ class LineTracer {
     this.passOn(moment, text, open);
     while (this.suspects.size > 0) {
       const newest = [...this.suspects.values()].reduce((a, b) => (b.time > a.time ? b : a));
-      this.suspects.delete(keyOf(newest.commit));
+      this.suspects.delete(keyOfCommit(newest.commit));
       const commits = 'index' in newest.commit ? [newest.commit] : this.savesUpTo(newest.commit);
-      const before = this.versions.before(commits[0]!);
+      const past = this.versions.before(commits[0]!);
+      const before = { ...past, strongIndex: Math.min(past.strongIndex, newest.lastEntry) };
       const older = this.textAt(before);
       const left = newest.lines.filter(({ line }) => this.credits[line] === undefined);
       this.passOn(before, older, this.creditChanges(commits, older, left));
@@ -90,11 +93,12 @@ class LineTracer {
   /** Hands lines of the text at a moment to the commits that this text was merged from. */
   private passOn(moment: Moment, text: string, lines: readonly OpenLine[]): void {
     const heads = this.headsAt(moment);
+    const lastEntry = moment.strongIndex ?? Infinity;
     let left = lines;
     for (const head of heads) {
       if (left.length === 0) return;
       const { kept, changed } = followLines(this.textAfter(head), text, left);
-      this.suspect(head, kept);
+      this.suspect(head, lastEntry, kept);
       left = changed;
     }
     if (left.length === 0) return;
@@ -103,16 +107,18 @@ class LineTracer {
     for (const head of heads) {
       const similar = similarLines(this.textAfter(head), text, left);
       for (const { line } of similar) passed.add(line);
-      this.suspect(head, similar);
+      this.suspect(head, lastEntry, similar);
     }
     for (const { line } of left) if (!passed.has(line)) this.credits[line] = heads.at(-1)!;
   }
 
-  private suspect(commit: AnyCommit, more: readonly OpenLine[]): void {
+  private suspect(commit: AnyCommit, upTo: number, more: readonly OpenLine[]): void {
     if (more.length === 0) return;
-    const all = [...(this.suspects.get(keyOf(commit))?.lines ?? []), ...more];
+    const known = this.suspects.get(keyOfCommit(commit));
+    const all = [...(known?.lines ?? []), ...more];
     const lines = [...new Map(all.map((open) => [open.line, open])).values()];
-    this.suspects.set(keyOf(commit), { commit, time: this.versions.timeOf(commit), lines });
+    const [time, lastEntry] = [this.versions.timeOf(commit), Math.max(upTo, known?.lastEntry ?? 0)];
+    this.suspects.set(keyOfCommit(commit), { commit, time, lastEntry, lines });
   }
 
   /** The commits on the file that no other one has seen, oldest first. */
@@ -154,7 +160,9 @@ class LineTracer {
   }
 
   private textAfter(commit: AnyCommit): string {
-    return getOrInsert(this.texts, keyOf(commit), () => this.textAt(this.versions.after(commit)));
+    return getOrInsert(this.texts, keyOfCommit(commit), () =>
+      this.textAt(this.versions.after(commit)),
+    );
   }
 
   /** With uniform line ends, so that a change of those takes no credit. */
@@ -162,10 +170,6 @@ class LineTracer {
     const text = textIn(this.versions.stateAt(moment), this.node) ?? '';
     return withFinalNewline(text).replaceAll('\r\n', '\n');
   }
-}
-
-function keyOf(commit: AnyCommit): string {
-  return 'index' in commit ? String(commit.index) : commitKey(commit);
 }
 
 /** Splits lines of `newer` into those that `older` has too, with their numbers there, and the rest. */

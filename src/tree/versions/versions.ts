@@ -7,16 +7,13 @@ import type { Hlc } from '../../core/model/hlc.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import type { StrongChange } from '../../core/model/strong.js';
 import { Fold, type NodeRecord } from '../../repo/fold/api.js';
-import {
-  commitKey,
-  frontierAtTime,
-  type CommitRef,
-  type Frontier,
-} from '../../repo/history/api.js';
+import { commitKey, type CommitRef } from '../../repo/history/api.js';
 import type { Autosave } from '../../repo/indexQueries.js';
 import {
+  momentOfCommit,
   nodeOpsInCommits,
-  strongIndexAt,
+  momentWithout,
+  type CommitMoment,
   type FoldedState,
   type Moment,
 } from '../../repo/past/api.js';
@@ -31,6 +28,10 @@ import { NodeVersions } from './nodeVersions.js';
 export type AnyCommit = CommitRef | StrongEntry;
 type StrongEntry = Pick<StrongChange, 'index' | 'hlc'>;
 
+export function keyOfCommit(commit: AnyCommit): string {
+  return 'index' in commit ? String(commit.index) : commitKey(commit);
+}
+
 const NODES_CACHED_MIN = 64;
 const PASTS_CACHED_MIN = 16;
 
@@ -38,7 +39,7 @@ const PASTS_CACHED_MIN = 16;
 export class Versions {
   private readonly nodes = new RecentCache<NodeId, NodeVersions>(NODES_CACHED_MIN);
   /** Diffs and blame ask for the past of one commit several times in a row. */
-  private readonly pasts = new RecentCache<string, Frontier>(PASTS_CACHED_MIN);
+  private readonly pasts = new RecentCache<string, CommitMoment>(PASTS_CACHED_MIN);
   /** The block that was last read of each log. */
   private readonly autosaves = new Map<LogId, ReadonlyMap<number, Autosave>>();
 
@@ -60,30 +61,13 @@ export class Versions {
   }
 
   /** A commit with everything that its author had seen. */
-  after(commit: AnyCommit): Moment {
-    const time = this.timeOf(commit);
-    if ('index' in commit) return { frontier: this.frontierBefore(commit), time, strong: commit };
-    const { history } = this.replica;
-    const frontier = getOrInsert(this.pasts, commitKey(commit), () => history.frontierOf(commit));
-    return { frontier, time, strong: null };
+  after(commit: AnyCommit): CommitMoment {
+    return getOrInsert(this.pasts, keyOfCommit(commit), () => momentOfCommit(this.replica, commit));
   }
 
   /** The same without the commit itself. */
-  before(commit: AnyCommit): Moment {
-    const moment = this.after(commit);
-    if ('index' in commit) return { ...moment, strong: { index: commit.index - 1 } };
-    return { ...moment, frontier: new Map(moment.frontier).set(commit.log, commit.seq - 1) };
-  }
-
-  /** With a slow clock, a commit may be dated before an entry that it has seen. It doesn't count. */
-  private frontierBefore({ index, hlc }: StrongEntry): Frontier {
-    const frontier = new Map(frontierAtTime(this.replica.history, hlc));
-    for (const [log, last] of frontier) {
-      const isEarlier = (seq: number): boolean =>
-        strongIndexAt(this.replica, this.after({ log, seq })) < index;
-      if (!isEarlier(last)) frontier.set(log, lowerBound(last, isEarlier) - 1);
-    }
-    return frontier;
+  before(commit: AnyCommit): CommitMoment {
+    return momentWithout(this.after(commit), commit);
   }
 
   /**
