@@ -50,8 +50,8 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     'With a path, wn lists only commits that changed this path or something below it. You can ' +
     'name a deleted file by its last path, and a renamed one by an earlier path that no other ' +
     'file has now.\n\n' +
-    'At a terminal and with --format, wn leaves out commits that only change devices and rights, ' +
-    'unless you add --all.\n\n' +
+    'At a terminal and with --format, wn leaves out commits that only change devices, rights or tags, ' +
+    'unless you add --all. HEAD is the first commit of that list.\n\n' +
     'wn up commits each save. One line stands for a run of such autosaves from one device. Five ' +
     'minutes without a save end a run, and so does any other commit of that device. With --each, ' +
     '--graph or --json, wn lists every commit.\n\n' +
@@ -119,7 +119,9 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     }),
     skip: Flags.integer({ min: 0, helpValue: 'N', description: 'Leave out the newest N.' }),
     reverse: Flags.boolean({ description: 'List the oldest first.' }),
-    all: Flags.boolean({ description: 'Also list the changes of members, devices and rights.' }),
+    all: Flags.boolean({
+      description: 'Also list the changes of members, devices, rights and tags.',
+    }),
     ...changeFlags,
     ...formatFlags,
     follow: idleFlag(['full-history', 'extended-regexp', 'branches', 'remotes', 'tags'], 'E'),
@@ -146,7 +148,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
   /** Null for wn's own lines. */
   #printer: CommitPrinter | null = null;
   #showTime: DatePrinter | undefined;
-  #hidden = 0;
+  #hidden: CommitLog['hidden'] = { rights: 0, tag: 0 };
   #isRange = false;
 
   protected async execute(): Promise<LogResult | void> {
@@ -208,7 +210,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
       limit: flags['max-count'] ?? flags.limit ?? (listsAll ? 0 : LIST_LIMIT_DEFAULT),
       skip: flags.skip,
       isOldestFirst: reverse,
-      hidesRights: isForPeople && !flags.all && !flags.verbose && !graph,
+      hidesUnlisted: isForPeople && !flags.all && !flags.verbose && !graph,
       // A text may come and go within one run.
       foldsRuns:
         !each && !graph && !context.json && (search ?? flags['changed-lines']) === undefined,
@@ -375,12 +377,11 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     const { dim } = out.style;
     if ((this.flags['max-count'] ?? this.flags.limit ?? 0) > 0) return;
     if (next !== null) out.line(dim('There are older commits. For all, add -n 0'));
-    const hidden = countWithNoun(
-      this.#hidden,
-      'change of devices and rights is',
-      'changes of devices and rights are',
-    );
-    if (this.#hidden > 0) out.line(dim(`${hidden} hidden: wn log --all`));
+    const { rights, tag } = this.#hidden;
+    const what =
+      tag === 0 ? 'devices and rights' : rights === 0 ? 'tags' : 'devices, rights and tags';
+    const hidden = countWithNoun(rights + tag, `change of ${what} is`, `changes of ${what} are`);
+    if (rights + tag > 0) out.line(dim(`${hidden} hidden: wn log --all`));
   }
 }
 

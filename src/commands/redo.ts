@@ -7,6 +7,7 @@ import { redo } from '../tree/history/undo.js';
 import { renderUndoResult } from '../cli/render/committed.js';
 import { fetchRevivedBlobs } from '../app/remotes/oldVersions.js';
 import { undoConfirmation } from '../app/history/confirmUndo.js';
+import { reportUndone, type CommitLabel } from '../app/history/othersCommits.js';
 import { yesFlag } from '../cli/options/deletionFlags.js';
 
 export default class Redo extends WnCommand<typeof Redo, UndoCommandResult> {
@@ -19,7 +20,9 @@ export default class Redo extends WnCommand<typeof Redo, UndoCommandResult> {
   static override readonly examples = ['wn undo && wn redo'];
   static override readonly reports = true;
   static override readonly result =
-    '{commit, hlc, ops, level, undone, notUndone: [{path, field?, why}]}';
+    '{commit, hlc, ops, level, undone, undoneCommit: {device, deviceName, member?, msg}, notUndone: [{path, field?, why}]}';
+
+  #label: CommitLabel | undefined;
 
   protected async execute(): Promise<Outcome<UndoCommandResult>> {
     const repository = await this.repository();
@@ -28,11 +31,12 @@ export default class Redo extends WnCommand<typeof Redo, UndoCommandResult> {
       work,
       undoConfirmation(this.context, repository.replica, this.flags, 'wn undo'),
     );
+    this.#label = await reportUndone(this.context, repository.replica, redone);
     await this.notices(await fetchRevivedBlobs(this.context, repository));
-    return undoCommandResult(redone);
+    return undoCommandResult(repository.replica, redone);
   }
 
   protected render(result: UndoCommandResult, out: TextOutput): void {
-    renderUndoResult(result, out, 'taken back');
+    renderUndoResult(result, this.#label, out, 'taken back');
   }
 }

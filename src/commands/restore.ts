@@ -33,7 +33,8 @@ import {
 } from '../tree/versions/deleted.js';
 import { statOf } from '../tree/write/onDisk.js';
 import { confirmDeletion } from '../app/workspace/confirmDeletion.js';
-import { yesFlag } from '../cli/options/deletionFlags.js';
+import { confirmRestoreOverOthers } from '../app/history/othersCommits.js';
+import { yesToUndoFlag } from '../cli/options/deletionFlags.js';
 import { pathAsShellArgument } from '../core/text/shellQuote.js';
 import type { BlobRef } from '../repo/blobs/api.js';
 import { laterEntries } from '../tree/history/laterFiles.js';
@@ -95,7 +96,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
       exclusive: ['saved', 'strong', 'message'],
       description: 'Write the files into this new or empty folder, and commit nothing.',
     }),
-    yes: yesFlag,
+    yes: yesToUndoFlag,
     ...commitFlags,
   };
   static override readonly examples = [
@@ -155,6 +156,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
       else await this.fetchOldVersions(repository, await blobsToRestore(replica, path, old));
     }
     if (old !== null) own.followed.refuseOtherVersions();
+    if (old !== null) await confirmRestoreOverOthers(this.context, replica, old, paths, this.flags);
     if (old !== null && isExact) await this.confirmExact(repository, paths, old, 'here');
     const { changes } =
       this.context.stdout.isTty && paths.length > 0
@@ -243,6 +245,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
         { past: await stateAtMoment(replica, moment), present: replica },
         path,
       );
+    await confirmRestoreOverOthers(this.context, replica, moment, [path], this.flags);
     if (exact) await this.confirmExact(repository, [path], moment);
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const by = committerOf(this.context, repository, this.flags);

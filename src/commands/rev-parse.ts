@@ -1,4 +1,5 @@
 /** The questions that scripts ask Git's `rev-parse`. */
+import { commitOfRevision } from '../app/results/revision.js';
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import { revisionArgument } from '../cli/options/revisionArgument.js';
 import { showId } from '../core/model/ids.js';
@@ -12,7 +13,7 @@ export default class RevParse extends WnCommand<typeof RevParse, RevParseResult>
   static override readonly summary = 'Print a commit’s id, or the workspace’s folder';
   static override readonly hidden = true;
   static override readonly args = {
-    rev: Args.string({ description: 'A revision. Default: the newest commit.' }),
+    rev: Args.string({ description: 'A revision. Default: this device’s newest commit.' }),
   };
   static override readonly flags = {
     short: Flags.boolean({ description: 'Print the id as wn log does.' }),
@@ -29,8 +30,8 @@ export default class RevParse extends WnCommand<typeof RevParse, RevParseResult>
     if (this.flags['show-toplevel']) return { value: location.root };
     if (this.flags['is-inside-work-tree']) return { value: 'true' };
     const { rev = '@' } = this.args;
-    const { commit } = await revisionArgument(this.context, replica, rev);
-    const id = commit && replica.history.record(commit)?.id;
+    const commit = commitOfRevision(await revisionArgument(this.context, replica, rev));
+    const id = commit && ('at' in commit ? commit.request : replica.history.record(commit)?.id);
     if (id == null)
       throw new WnError('usage', `${rev} names no single commit`, { hint: 'see: wn log' });
     return { value: this.flags.short ? shortCommitId(id) : showId(id) };

@@ -3,7 +3,7 @@ import { Args, Flags, WnError, type TextOutput } from '../cli/command.js';
 import { forbidRepeating } from '../app/workspace/repeatAction.js';
 import { styleFor } from '../cli/output.js';
 import type { Repository } from '../app/workspace/repository.js';
-import { tagPlaceNamed, type Revision } from '../app/results/revision.js';
+import { commitOfRevision, tagPlaceNamed, type Revision } from '../app/results/revision.js';
 import { worknodeResult, type WorknodeResult } from '../app/results/worknode.js';
 import { disputedReadText } from '../app/results/openConflicts.js';
 import { warnEvenIfQuiet } from '../app/workspace/context.js';
@@ -31,7 +31,7 @@ import {
   selectPaths,
   sortHistoryWords,
 } from '../cli/options/historyWords.js';
-import { CommitLog, type CommitLogOptions } from '../app/history/commitLog.js';
+import { listedCommits } from '../app/results/listedCommits.js';
 import { wasEverPath, type PathSelection, type TimelineCommit } from '../app/results/timeline.js';
 import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
 import { fileContentOf } from '../tree/text/readFile.js';
@@ -227,7 +227,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     }
     await repository.flush();
     const paths = what === undefined ? undefined : [repository.printedPath(what)];
-    const commit = newestListed(repository, { path: paths });
+    const [commit = null] = listedCommits(repository.replica, { path: paths });
     return commit && { commit, paths };
   }
 
@@ -403,12 +403,10 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     const revision = await this.revisionNamed(repository, word);
     if (revision === null || (/^[a-z]+$/.test(word) && taskNamedOrNull(repository, word) !== null))
       return null;
-    return (
-      revision.strong ??
-      revision.decision ??
-      revision.commit ??
-      newestListed(repository, { until: revision })
-    );
+    const named = commitOfRevision(revision);
+    if (named !== null) return named;
+    const [newest = null] = listedCommits(repository.replica, { until: revision });
+    return newest;
   }
 
   protected render(result: ShowResult, out: TextOutput): void {
@@ -440,16 +438,6 @@ function tooManyWords(words: readonly string[]): WnError {
       hint: 'run it once for each; for the changes of several commits: wn log -p',
     },
   );
-}
-
-/** The first commit that `wn log` lists at a terminal. */
-function newestListed(
-  { replica }: Repository,
-  scope: Pick<CommitLogOptions, 'path' | 'until'>,
-): TimelineCommit | null {
-  const log = new CommitLog(replica, { ...scope, limit: 1, ignoresCase: false, hidesRights: true });
-  for (const entry of log.entries()) if (entry !== null) return entry.commit;
-  return null;
 }
 
 function nodeAtPath(repository: Repository, { view }: FoldedState, what: string): NodeId | null {

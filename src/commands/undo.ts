@@ -23,8 +23,14 @@ import { renderUndoneAuthor } from '../cli/render/undoneAuthor.js';
 import { fetchRevivedBlobs } from '../app/remotes/oldVersions.js';
 import { undoConfirmation } from '../app/history/confirmUndo.js';
 import { confirmDeletion } from '../app/workspace/confirmDeletion.js';
-import { yesFlag } from '../cli/options/deletionFlags.js';
-import { ownChangeAtHead } from '../app/history/ownChangeAtHead.js';
+import { yesToUndoFlag } from '../cli/options/deletionFlags.js';
+import {
+  confirmUndoOfOthers,
+  ownChangeAtHead,
+  reportUndone,
+  type CommitLabel,
+} from '../app/history/othersCommits.js';
+import { commitOfRevision } from '../app/results/revision.js';
 
 const STAYS_IN_HISTORY =
   'the undone commit stays in the history, and still goes out with the next sync; to erase a secret, see: wn purge --help';
@@ -38,6 +44,8 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     'Takes back the newest commit of this device that isn’t undone yet. You can also name a ' +
     'commit, even one of another device. wn makes a new commit for this, so the history stays. ' +
     'Your uncommitted edits stay, too.\n\n' +
+    'If HEAD or HEAD~N is somebody else’s commit, wn asks at a terminal, and offers your own last ' +
+    'commit. Elsewhere it names the author on standard error, and goes on.\n\n' +
     'With --keep, your files stay as they are, and the undone changes count as uncommitted again. ' +
     'Other devices get the undo as usual. At a terminal, wn asks before it deletes most files.\n\n' +
     'In a text, wn keeps what others have typed since, and merges as a sync does. Fields, files and moves change back only ' +
@@ -50,7 +58,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     'wn can’t take back a strong commit in this way. It prints the commands that do.';
   static override readonly args = {
     commit: Args.string({
-      description: 'A commit id, or @~N. Default: the newest change of this device.',
+      description: 'A commit id, HEAD~N or @~N. Default: the newest change of this device.',
     }),
   };
   static override readonly flags = {
@@ -79,7 +87,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     'dry-run': Flags.boolean({
       description: 'With --author: only list what would change, and what would stay.',
     }),
-    yes: yesFlag,
+    yes: yesToUndoFlag,
     token: tokenFlag,
   };
   static override readonly examples = [
@@ -91,7 +99,9 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{commit, hlc, ops, level, undone, notUndone: [{path, field?, why}]}; with --author, in place of undone: dryRun, commits, devices, changes: [{path, change, from?, parts}]';
+    '{commit, hlc, ops, level, undone, undoneCommit: {device, deviceName, member?, msg}, notUndone: [{path, field?, why}]}; with --author, in place of undone and undoneCommit: dryRun, commits, devices, changes: [{path, change, from?, parts}]';
+
+  #label: CommitLabel | undefined;
 
   protected async execute(): Promise<Outcome<UndoResult>> {
     const { author, since, until, 'dry-run': dryRun } = this.flags;
@@ -105,17 +115,16 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     if (named === null && repository.replica.strong.index > 0) {
       await refuseUndoIfNewestIsStrong(repository);
     }
-    const chosen = ifHead
-      ? await ownChangeAtHead(repository.replica, this.context.clock.wallMs())
-      : named;
+    const chosen = ifHead ? await this.ownChangeAtHead(repository) : named;
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const undone = await (this.flags.run ? undoRun : undo)(work, chosen, {
       keepsFiles: this.flags.keep,
       ...undoConfirmation(this.context, repository.replica, this.flags, 'wn redo'),
     });
+    this.#label = await reportUndone(this.context, repository.replica, undone);
     await this.notices(await fetchRevivedBlobs(this.context, repository));
     if (this.flags.keep && undone.commit !== null) await this.notice(STAYS_IN_HISTORY);
-    return undoCommandResult(undone, named !== null);
+    return undoCommandResult(repository.replica, undone, named !== null);
   }
 
   private async undoPeriod(): Promise<Outcome<UndoAuthorResult>> {
@@ -146,8 +155,17 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     return undoAuthor(context, repository, work, { author, ...period, dryRun });
   }
 
+  private async ownChangeAtHead({ replica }: Repository): Promise<CommitRef | null> {
+    const head = commitOfRevision(await revisionArgument(this.context, replica, 'HEAD'));
+    return ownChangeAtHead(this.context, replica, head, this.flags.yes);
+  }
+
   private async named(repository: Repository, word: string): Promise<CommitRef> {
-    const { commit, strong } = await revisionArgument(this.context, repository.replica, word);
+    const { context, flags } = this;
+    const revision = await revisionArgument(context, repository.replica, word);
+    const own = await confirmUndoOfOthers(context, repository.replica, word, revision, flags);
+    const { commit, strong } = revision;
+    if (own !== null) return own;
     if (commit !== null) return commit;
     if (strong !== null) return refuseUndoOfStrongCommit(repository, strong);
     throw new WnError('usage', `${word} names no commit`, {
@@ -157,7 +175,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
 
   protected render(result: UndoResult, out: TextOutput): void {
     if ('changes' in result) return renderUndoneAuthor(result, out);
-    renderUndoResult(result, out);
+    renderUndoResult(result, this.#label, out);
     if (this.flags.keep && result.commit !== null)
       out.line('Your files stay as they were. To commit them again:  wn commit');
   }

@@ -11,6 +11,7 @@ import { skip } from '../support/skip.js';
 import { createHosts, whyNoHosts, type Host } from './support/hosts.js';
 import { protectSshKey, requireJumpHost, requirePassword } from './support/loginSetups.js';
 import { Network } from './support/namespaces.js';
+import { CTRL_D } from './support/shellWindow.js';
 import { SECRET, typeLine, type TypedLine } from './support/terminalUser.js';
 
 const PAGE = fs.readFileSync(join(ROOT, 'docs/guide/tutorial.md'), 'utf8');
@@ -30,10 +31,40 @@ const BAD_ADVICE =
 type HostName = 'desk' | 'lap' | 'ci' | 'server' | 'gate';
 type Hosts = Readonly<Record<HostName, Host>>;
 
+interface Bystander {
+  afterLine(): Promise<void>;
+  end(): Promise<void>;
+}
+
+/** Works in the server's copy from the moment that it exists, which spares a login for each commit. */
+function colleague({ server, desk }: Hosts): Bystander {
+  const folder = join(server.home, 'notes');
+  let batch: ReturnType<Host['batch']> | undefined;
+  let text = '';
+  return {
+    async afterLine() {
+      if (!fs.existsSync(folder)) return;
+      text += 'One more line.\n';
+      fs.writeFileSync(join(folder, 'colleague.md'), text);
+      await (batch ??= server.batch(folder)).ask('commit -m "their work"');
+    },
+    async end() {
+      await batch!.close();
+      const line = 'cd ~/notes && wn pull -q && wn revert HEAD';
+      const { exit, screen } = await typeLine(desk, line, { keys: [['[y/N]', CTRL_D]] });
+      assert.match(screen, /HEAD isn’t your commit, but \w+ by server: "their work"/);
+      assert.equal(exit, 130, screen);
+      assert.equal(fs.readFileSync(join(desk.home, 'notes/colleague.md'), 'utf8'), text);
+    },
+  };
+}
+
 interface Condition {
   readonly prepare: (hosts: Hosts, clients: readonly Host[]) => unknown;
   /** The line as the person types it. */
   readonly typed?: (line: string) => string;
+  /** Runs after each line, and ends with a check. */
+  readonly meanwhile?: (hosts: Hosts) => Bystander;
   /** The lines that must ask for a secret. */
   readonly asks?: RegExp;
   /** What `wn schedule` must say, since its runs can't ask. */
@@ -77,6 +108,7 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
     asks: /^wn (init|commit|sync|invite)/,
     scheduleWarning: /key\.passphraseCommand/,
   },
+  'a colleague who commits between any two steps': { prepare: () => null, meanwhile: colleague },
   'output in a pipe': {
     prepare: (_, clients) => clients.forEach(protectSshKey),
     typed: (line) =>
@@ -129,9 +161,10 @@ describe('the tutorial at a terminal', function () {
 
   async function follow(
     hosts: Hosts,
-    { typed = (line) => line, asks, scheduleWarning, mishap }: Condition,
+    { typed = (line) => line, asks, scheduleWarning, mishap, meanwhile }: Condition,
   ) {
     const ends = new Map<string, TypedLine[]>();
+    const bystander = meanwhile?.(hosts);
     for (const [at, { host, line }] of STEPS.entries()) {
       const variables = { XDG_RUNTIME_DIR: `/run/user/${at}` };
       const script = `mkdir ${variables.XDG_RUNTIME_DIR}; cd "$(cat ~/.folder 2>/dev/null)"; ${typed(line)} && pwd > ~/.folder`;
@@ -145,7 +178,9 @@ describe('the tutorial at a terminal', function () {
       if (asks?.test(line)) assert.ok(questions.length > 0, `asked nothing: ${said}`);
       ends.set(line, [...(ends.get(line) ?? []), end]);
       if (line === mishap?.after) break;
+      await bystander?.afterLine();
     }
+    await bystander?.end();
     return ends;
   }
 

@@ -1,13 +1,12 @@
 /** One page of `wn log`: the timeline, filtered by message and text, with what each commit changed. */
 import type { NodeId } from '../../core/model/ids.js';
-import type { Op } from '../../core/model/op.js';
 import type { Replica } from '../../repo/replica.js';
-import { isMemberDecision } from '../../repo/strong/api.js';
 import type { DiffWithVersions } from '../../tree/versions/commitDiffs.js';
 import { TextSearch, type TextMatch } from '../../tree/versions/textSearch.js';
 import { Versions } from '../../tree/versions/versions.js';
 import { changesOf } from './changes.js';
 import { messageOf } from '../results/commit.js';
+import { unlistedKindOf, type UnlistedKind } from '../results/listedCommits.js';
 import { strongCommitSummary } from '../results/strongCommit.js';
 import {
   cursorAfter,
@@ -24,8 +23,8 @@ export interface CommitLogOptions extends TimelineOptions {
   readonly pick?: (changes: Iterable<DiffWithVersions>) => Iterable<DiffWithVersions>;
   /** Only commits of which `pick` leaves a change. */
   readonly needsChange?: boolean;
-  /** Leaves out the commits that only change devices and rights, and counts them. */
-  readonly hidesRights?: boolean;
+  /** Leaves out the commits that only change devices, rights or tags, and counts them. */
+  readonly hidesUnlisted?: boolean;
   /** The number of matching commits that come before the page. */
   readonly skip?: number | undefined;
   /** Turns the page around, after its commits have been chosen. */
@@ -44,8 +43,8 @@ export interface CommitLogEntry {
 export class CommitLog {
   /** The cursor of the next page. Known once `entries` has ended. */
   next: string | null = null;
-  /** The number of commits that `hidesRights` has left out so far. */
-  hidden = 0;
+  /** The numbers of commits that `hidesUnlisted` has left out so far. */
+  readonly hidden: Record<UnlistedKind, number> = { rights: 0, tag: 0 };
   private readonly timeline: Timeline;
   private readonly only: ReadonlySet<NodeId> | null;
   private lazyVersions: Versions | undefined;
@@ -76,20 +75,21 @@ export class CommitLog {
   }
 
   private *newestFirst(): Generator<CommitLogEntry | null, void> {
-    const { limit, text, ignoresCase, hidesRights, skip = 0 } = this.options;
+    const { limit, text, ignoresCase, hidesUnlisted, skip = 0 } = this.options;
     const search =
       text === undefined ? null : new TextSearch(this.versions, text, ignoresCase, this.only);
     let count = -skip;
     let last: TimelineCommit | undefined;
     for (const commit of this.timeline.commits) {
-      const isHidden = hidesRights === true && changesOnlyRights(this.replica, commit);
+      const kind = hidesUnlisted === true ? unlistedKindOf(this.replica, commit) : null;
+      const isHidden = kind !== null;
       // Doesn't look for one more match, which might take the rest of the history.
       if (!isHidden && last !== undefined && count === limit) {
         this.next = cursorAfter(this.replica.history, last);
         return;
       }
       const entry = this.entryIfWanted(commit, search);
-      if (entry !== null && isHidden) this.hidden += 1;
+      if (entry !== null && isHidden) this.hidden[kind] += 1;
       const isListed = entry !== null && !isHidden && ++count > 0;
       if (isListed) last = commit;
       yield isListed ? entry : null;
@@ -124,32 +124,4 @@ export class CommitLog {
     const { replica } = this;
     return 'at' in commit ? strongCommitSummary(replica, commit).msg : messageOf(replica, commit);
   }
-}
-
-const RIGHTS_OPS: readonly Op['op'][] = [
-  'genesis',
-  'device',
-  'grant',
-  'revoke',
-  'seen',
-  'format',
-  'barrier',
-];
-
-export function hasRightsChangeAfter(replica: Replica, since: TimelineOptions['since']): boolean {
-  for (const commit of openTimeline(replica, { since }).commits)
-    if (changesOnlyRights(replica, commit)) return true;
-  return false;
-}
-
-/** False if this device can't read all of the commit. */
-function changesOnlyRights({ history, fold }: Replica, commit: TimelineCommit): boolean {
-  if ('at' in commit) return isMemberDecision(commit);
-  if (commit.autosaves !== undefined) return false;
-  if (history.record({ log: commit.log, seq: commit.seq - 1 })?.part === true) return false;
-  const groups = fold.groups.of(history.commit(commit));
-  return (
-    groups.some((group) => group?.ops.length !== 0) &&
-    groups.every((group) => group?.ops.every(({ op }) => RIGHTS_OPS.includes(op)) === true)
-  );
 }

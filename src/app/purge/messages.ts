@@ -21,13 +21,13 @@ import type { SelectedFiles } from './select.js';
 /** The message of the commit that `revision` names, and the messages that quote it. Throws. */
 export async function selectMessage(replica: Replica, revision: string): Promise<SelectedFiles> {
   const { history, ports } = replica;
-  const { commit: at, strong } = await resolveRevision(replica, revision, ports.clock.wallMs());
+  const { commit, strong } = await resolveRevision(replica, revision, ports.clock.wallMs());
+  const at = strong === null ? commit : replica.strong.history.messageCommit(strong.index);
   const named = at ? [history.commit(at)] : [];
   const keys = keysWithQuotes(replica, named);
   if (keys.length === 0) {
-    const where = strong ? '; the message of a strong commit is in the commit after it' : '';
     throw new WnError('not_found', `${revision} names no commit with a message`, {
-      hint: `nothing was changed; see wn log${where}`,
+      hint: 'nothing was changed; see wn log',
     });
   }
   const quoted = named

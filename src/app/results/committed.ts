@@ -6,6 +6,9 @@ import type { BoundFile } from '../../tree/commit/boundFiles.js';
 import type { ClaimedFile } from '../../tree/commit/claimedFiles.js';
 import type { CommitOutcome, StrongCommitInfo } from '../../tree/commit/workCopy.js';
 import { partlyIf, type Outcome } from '../workspace/outcome.js';
+import type { Replica } from '../../repo/replica.js';
+import { authorOfLog } from './authorship.js';
+import { messageOf, type CommitHeading } from './commit.js';
 import { countWithNoun } from './counted.js';
 import { mergeNotices, type Notices } from './notices.js';
 import { staleSaveResult } from './staleSave.js';
@@ -120,6 +123,8 @@ export function skippedPathsMessage(
 export interface UndoCommandResult extends CommitCommandResult {
   /** The commit that was undone. For a change that was split over several commits, the last one. */
   readonly undone: string;
+  /** The author and the message of that commit. */
+  readonly undoneCommit: Pick<CommitHeading, 'device' | 'deviceName' | 'member' | 'msg'>;
   readonly notUndone: readonly NotUndonePartResult[];
 }
 
@@ -127,12 +132,14 @@ export type NotUndonePartResult = Omit<NotUndonePart, 'field'> & { readonly fiel
 
 /** Exit code 3 if some changes couldn't be undone. */
 export function undoCommandResult(
+  replica: Replica,
   undone: UndoOutcome,
   wasNamed = false,
 ): Outcome<UndoCommandResult> {
   const result: UndoCommandResult = {
     ...commitResult(undone),
     undone: showId(undone.undone),
+    undoneCommit: { ...authorOfLog(replica, undone.ref.log), msg: messageOf(replica, undone.ref) },
     notUndone: undone.notUndone.map(notUndonePartResult),
   };
   if (result.notUndone.length === 0) return result;

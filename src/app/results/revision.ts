@@ -2,8 +2,8 @@
  * Parses REV, a point in history: a tag, `TAG@{1}` (its previous place), the id of a commit or of a
  * tagged state or its beginning, `@` (now), `@~3` (three own commits back), a printed stamp, a time,
  * or one of Git's spellings: `HEAD~2`, `main`, `origin/main`, `@{u}`, `2.weeks.ago`.
- * Each resolves to a frontier. The frontier of a commit holds the commit and everything its author
- * had seen.
+ * Each resolves to a moment. That of a commit's id is what its author had. `HEAD` names the first commit
+ * of `wn log`, with the present files.
  */
 import { orNull, WnError } from '../../core/errors.js';
 import { hlcFromMs, type Hlc } from '../../core/model/hlc.js';
@@ -11,6 +11,7 @@ import { showId } from '../../core/model/ids.js';
 import {
   commitByPrefix,
   commitsNewestFirst,
+  commitsOfChange,
   commonFrontier,
   frontierAtTime,
   frontierNow,
@@ -30,10 +31,12 @@ import {
   type TagPlace,
 } from '../../repo/tags/api.js';
 import { openTag } from '../../tree/text/taggedFiles.js';
-import type { Moment } from '../../repo/past/api.js';
+import { momentOfCommit, strongIndexAt, momentWithout, type Moment } from '../../repo/past/api.js';
 import { parseDate, parseRelativeTimeMs } from '../../tree/fields/dates.js';
 import type { StrongCommit } from '../../repo/strong/api.js';
 import { countWithNoun } from './counted.js';
+import { listedCommitBack, listedCommits } from './listedCommits.js';
+import type { TimelineCommit } from './timeline.js';
 import { parseLocalTime } from '../../core/text/localTime.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { parseGitTime } from '../../core/text/gitTime.js';
@@ -53,6 +56,13 @@ export interface Revision extends Moment {
   readonly tag?: TagPlace;
   /** The name of the remote, if the text names one or counts back from one. */
   readonly remote?: string;
+  /** True if the text names a commit by its position in the log, which a sync can change. */
+  readonly isByPosition?: true;
+}
+
+/** The ordinary commit, strong commit or decision that a revision names. */
+export function commitOfRevision({ strong, decision, commit }: Revision): TimelineCommit | null {
+  return strong ?? decision ?? commit;
 }
 
 /** `A..B` or `A...B`, but not a path such as `../a`. */
@@ -95,14 +105,7 @@ export async function resolveRevision(
       hint: `to list its commits: wn log ${shellQuoteIfNeeded(text)}`,
     });
   }
-  const [, base, steps] = ANCESTOR.exec(text) ?? [];
-  if (base === '@') return ownRevision(replica, '1');
-  if (base !== undefined) {
-    const { frontier, strong, remote } = await resolveRevision(replica, base, nowMs);
-    const ancestor = strong === null ? commitBack(replica, frontier, Number(steps || 1)) : null;
-    if (ancestor !== null) return { ...atCommit(history, ancestor), ...(remote && { remote }) };
-    throw new WnError('not_found', `no commit here is ${text}`, { hint: 'take an id from wn log' });
-  }
+  if (ANCESTOR.test(text)) return resolveAncestor(replica, text, nowMs);
   const time = timeOf(text, nowMs);
   if (time !== null) return atTime(history, time);
   // A name such as `beta` could also begin the id of a commit that arrives later.
@@ -116,17 +119,44 @@ export async function resolveRevision(
     throw new WnError('usage', `not a revision: ${text}`, { hint });
   }
   const commit = commitByPrefix(history, text);
-  if (commit !== null) return atCommit(history, commit);
+  if (commit !== null) return atCommit(replica, commit);
   const strong = findStrongCommitById(replica, text);
-  if (strong !== null) return { ...atTime(history, strong.hlc), strong };
+  if (strong !== null) return atCommit(replica, strong);
   const decision = replica.strong.decisions.byPrefix(text);
-  if (decision !== null) return { ...atTime(history, decision.hlc), decision };
+  if (decision !== null) return { ...atCommit(replica, decision), strong: null, decision };
   const tagged = taggedStateByPrefix(replica, text);
   if (tagged !== null) return atTag(replica, tagged);
   throw new WnError('not_found', `no commit here begins with ${text}`, {
     details: { reason: 'unknown_commit' },
     hint: 'see wn log; to fetch commits made elsewhere, run: wn sync',
   });
+}
+
+async function resolveAncestor(replica: Replica, text: string, nowMs: number): Promise<Revision> {
+  let [start, steps] = [text, 0];
+  for (let found; (found = ANCESTOR.exec(start)) !== null; start = found[1]!)
+    steps += Number(found[2] || 1);
+  if (start === '@') return ownRevision(replica, String(steps));
+  const base = await resolveRevision(replica, start, nowMs);
+  const ancestor = steps === 0 ? base : stepBack(replica, base, steps);
+  if (ancestor !== null) return { ...ancestor, ...(base.remote && { remote: base.remote }) };
+  throw new WnError('not_found', `no commit here is ${text}`, { hint: 'take an id from wn log' });
+}
+
+function stepBack(replica: Replica, base: Revision, steps: number): Revision | null {
+  const named = commitOfRevision(base);
+  if (named === null || base.isByPosition === true) {
+    const found = listedCommitBack(replica, base, steps, true);
+    return found && { ...revisionOf(found.moment, found.commit), isByPosition: true };
+  }
+  // Scripts get the id of each autosave, and compare it with `ID~1`. So runs don't count as one here.
+  const first = 'at' in named ? named : commitsOfChange(replica.history, named)[0]!;
+  const before = momentWithout(momentOfCommit(replica, first), first);
+  const found = listedCommitBack(replica, before, steps - 1, false);
+  if (found !== null) return revisionOf(found.moment, found.commit);
+  // They do the same with the first commit, before which the workspace was only created.
+  const creation = steps === 1 ? commitBack(replica, before.frontier, 0) : null;
+  return creation && atCommit(replica, creation);
 }
 
 async function resolveGitName(
@@ -153,8 +183,18 @@ async function resolveGitName(
 }
 
 function atHead(replica: Replica): Revision {
-  const now = ownRevision(replica, undefined);
-  return { ...now, commit: commitBack(replica, now.frontier, 0) };
+  return atNewestListed(replica, {
+    frontier: frontierNow(replica.history),
+    time: HLC_MAX,
+    strong: null,
+  });
+}
+
+/** The whole moment, with the first commit that `wn log` lists of it. */
+function atNewestListed(replica: Replica, until: Moment): Revision {
+  const [newest = null] = listedCommits(replica, { until });
+  const moment = { ...until, strongIndex: strongIndexAt(replica, until) };
+  return { ...revisionOf(moment, newest), isByPosition: true };
 }
 
 /** What the remote had at the last exchange, as far as this copy has it, too. Asks nobody. */
@@ -171,7 +211,7 @@ async function atRemote(replica: Replica, remote: string): Promise<Revision> {
     [...shared].filter(([log, seq]) => seq >= (history.log(log)?.firstSeq ?? 0)),
   );
   const time = endOf(Date.parse(state.lastOkAt));
-  return { frontier, commit: commitBack(replica, frontier, 0), time, strong: null, remote };
+  return { ...atNewestListed(replica, { frontier, time, strong: null }), remote };
 }
 
 /** Finds a strong commit by the id that `wn log` prints. */
@@ -233,9 +273,13 @@ function atTime(history: History, time: Hlc): Revision {
   return { frontier: frontierAtTime(history, time), commit: null, time, strong: null };
 }
 
-function atCommit(history: History, commit: CommitRef): Revision {
-  const time = history.record(commit)?.hlc ?? 0n;
-  return { frontier: history.frontierOf(commit), commit, time, strong: null };
+function atCommit(replica: Replica, commit: TimelineCommit): Revision {
+  return revisionOf(momentOfCommit(replica, commit), commit);
+}
+
+function revisionOf(moment: Moment, named: TimelineCommit | null): Revision {
+  if (named !== null && 'at' in named) return { ...moment, commit: null, strong: named };
+  return { ...moment, commit: named && { log: named.log, seq: named.seq }, strong: null };
 }
 
 /** `@` is now, `@~0` this device's newest commit, `@~1` the one before. */
@@ -245,7 +289,7 @@ function ownRevision(replica: Replica, steps: string | undefined): Revision {
   if (steps === undefined) {
     return { frontier: frontierNow(history), commit: found, time: HLC_MAX, strong: null };
   }
-  if (found !== null) return atCommit(history, found);
+  if (found !== null) return atCommit(replica, found);
   throw new WnError(
     'not_found',
     `this device has no ${countWithNoun(Number(steps), 'commit')} before its newest`,

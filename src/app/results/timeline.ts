@@ -23,7 +23,6 @@ import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import type { StrongCommit, StrongCommitRef } from '../../repo/strong/api.js';
 import { listedAutosaves, type FoldedCommit } from './autosaves.js';
 import { decodeCursor, encodeCursor, type Page } from './paging.js';
-import type { Revision } from './revision.js';
 
 /** Ordinary commits by their first and last seq, and strong commits by index. */
 export interface CommitRanges {
@@ -38,7 +37,7 @@ export interface TimelineOptions {
   /** Only commits that touched this path or something below it. */
   readonly path?: string | PathSelection | undefined;
   /** Only commits after this revision. */
-  readonly since?: Pick<Revision, 'frontier' | 'time' | 'strongIndex'> | undefined;
+  readonly since?: Pick<Moment, 'frontier' | 'time' | 'strongIndex'> | undefined;
   /** Only commits that this revision includes. */
   readonly until?: Moment | undefined;
   readonly within?: CommitRanges | undefined;
@@ -141,7 +140,7 @@ function scopeOf(replica: Replica, options: Omit<TimelineOptions, 'limit'>): Sco
     .filter((index) => index <= replica.strong.index)
     .map((index) => replica.strong.history.commit(index).hlc - 1n)
     .reduce((a, b) => (a < b ? a : b), 2n ** 64n);
-  // An entry after a tag may be dated before it.
+  // An entry after a commit or a tag may be dated before it.
   const sinceTime = since?.strongIndex === undefined ? since?.time : undefined;
   const firstIndex = (since?.strongIndex ?? 0) + 1;
   return {
@@ -237,7 +236,8 @@ function* newestFirst(
   const decided = decisions
     .filter(({ at }) => cursor === null || at < cursor)
     .map((ref): Candidate => ({ at: ref.at, read: () => replica.strong.decisions.read(ref) }));
-  const from = cursor === null ? scope.now : before(replica.history, scope.now, cursor);
+  const from =
+    cursor === null ? scope.now : frontierBeforeStamp(replica.history, scope.now, cursor);
   const logs = [...from].map(([log, seq]) => candidatesOf(replica, scope, selection, { log, seq }));
   for (const candidate of mergeSorted(
     [...logs, strong(), decided.values()],
@@ -298,7 +298,7 @@ export function cursorAfter(history: History, commit: TimelineCommit): string {
 }
 
 /** The part of a frontier that is older than a stamp. */
-function before(history: History, frontier: Frontier, at: Stamp): Frontier {
+export function frontierBeforeStamp(history: History, frontier: Frontier, at: Stamp): Frontier {
   const older = new Map<LogId, number>();
   for (const [log, seq] of frontier) {
     const time = stampTime(at) - (log < stampLog(at) ? 0n : 1n);

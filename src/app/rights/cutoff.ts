@@ -44,8 +44,8 @@ function refuseCutoff(error: unknown): never {
   throw withHint(error, `${WITHOUT_SINCE_HINT}; for --since, ${error.hint ?? 'see wn log'}`);
 }
 
-function isTime({ commit, tag }: Revision): boolean {
-  return commit === null && tag === undefined;
+function isTime({ commit, tag, isByPosition }: Revision): boolean {
+  return commit === null && tag === undefined && isByPosition !== true;
 }
 
 /**

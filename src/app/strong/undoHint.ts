@@ -8,7 +8,8 @@ import { showHlc } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
 import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { pathKey } from '../../crdt/registry.js';
-import { frontierAtTime } from '../../repo/history/api.js';
+import { frontierAtTime, type CommitRefWithRecord } from '../../repo/history/api.js';
+import type { Replica } from '../../repo/replica.js';
 import { stateAtMoment, type FoldedState } from '../../repo/past/api.js';
 import { equalValues, isScalar } from '../../tree/fields/field.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
@@ -27,14 +28,21 @@ const COMMANDS_MAX = 3;
 /** Throws `invalid` if this device's newest change is a strong commit. */
 export async function refuseUndoIfNewestIsStrong(repository: Repository): Promise<void> {
   const { replica } = repository;
-  const { history } = replica.strong;
   const ordinary = newestUndoableChange(replica);
   const older = ordinary === null ? '' : `; the change before it: wn undo ${name(ordinary.record)}`;
+  const strong = newerOwnStrongCommit(replica, ordinary);
+  if (strong !== null) await refuseUndoOfStrongCommit(repository, strong, older);
+}
+
+/** This device's newest strong commit, if it is newer than the ordinary one. */
+export function newerOwnStrongCommit(
+  { strong, device }: Replica,
+  ordinary: CommitRefWithRecord | null,
+): StrongCommit | null {
   const since = ordinary === null ? undefined : ordinary.record.hlc - 1n;
-  for (const { author, index } of history.commits({ since })) {
-    if (author === replica.device)
-      await refuseUndoOfStrongCommit(repository, history.commit(index), older);
-  }
+  for (const { author, index } of strong.history.commits({ since }))
+    if (author === device) return strong.history.commit(index);
+  return null;
 }
 
 /** Always throws `invalid`, with the commands that revert the strong commit as its hint, if there are any. */

@@ -1,9 +1,7 @@
 /** Sorts the words of `wn log`, `diff`, `show` and `blame` into revisions and paths. */
-import { hasRightsChangeAfter } from '../../app/history/commitLog.js';
 import { RANGE, type Revision } from '../../app/results/revision.js';
 import { resolveRange, type RevisionRange } from '../../app/results/revisionRange.js';
 import type { PathSelection } from '../../app/results/timeline.js';
-import { notice } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { orNull, rethrowIfBug, WnError, hasReason } from '../../core/errors.js';
 import { isPathPattern, pathMatcher } from '../../core/text/pathPattern.js';
@@ -24,8 +22,6 @@ export interface HistoryWords {
 
 /** Hardly any file has such a name. */
 const REVISION_SYNTAX = /^(?:HEAD|@)(?:$|[~^{])|@\{|^\^|\w[~^]\d+$|\w\^+$/;
-/** In a new copy, `HEAD` is its own joining, so `HEAD~1` has the same files. */
-const BEFORE_HEAD = /^(?:HEAD|main|master)[~^]/;
 /** Git's `:!PATH` leaves a path out, and `:/PATH` starts at the top. */
 const [EXCLUDED, FROM_TOP] = [/^:(?:[!^]|\(exclude\))/, /^:(?:\/|\(top\))/];
 
@@ -75,16 +71,7 @@ export async function readRevisionWord(
 ): Promise<RevisionWord | WnError | null> {
   const { replica } = repository;
   await repository.flush();
-  const resolve = async (text: string): Promise<Revision> => {
-    const revision = await revisionArgument(context, replica, text);
-    if (BEFORE_HEAD.test(text) && !context.json && hasRightsChangeAfter(replica, revision)) {
-      await notice(
-        context,
-        `${text} also counts changes of devices and rights; to see them: wn log --all`,
-      );
-    }
-    return revision;
-  };
+  const resolve = (text: string): Promise<Revision> => revisionArgument(context, replica, text);
   const read = async (): Promise<RevisionWord> =>
     word.startsWith('^')
       ? { from: await resolve(word.slice(1)) }

@@ -9,6 +9,7 @@ import type {
   NotUndonePartResult,
   UndoCommandResult,
 } from '../../app/results/committed.js';
+import type { CommitLabel } from '../../app/history/othersCommits.js';
 import { releaseHint } from '../../tree/fields/owned.js';
 
 export function renderCommitted(
@@ -52,15 +53,19 @@ function renderUndecidedFiles({ undecided = [] }: CommitCommandResult, out: Text
 
 const SHOWN_MAX = 10;
 
+/** `label` is for a terminal. */
 export function renderUndoResult(
   result: UndoCommandResult,
+  label: CommitLabel | undefined,
   out: TextOutput,
   done = 'undone',
 ): void {
   const { style } = out;
   if (result.commit === null) out.line`nothing to change for ${result.undone.slice(0, 10)}`;
   else renderCommitted(result, out);
-  if (result.commit !== null) out.line`${done}: ${style.yellow(result.undone.slice(0, 10))}`;
+  const whose = label === undefined ? '' : ` by ${label.author}: ${label.subject}`;
+  if (result.commit !== null)
+    out.prose`${done}: ${style.yellow(result.undone.slice(0, 10))}${whose}`;
   renderNotUndone(result.notUndone, out);
 }
 

@@ -29,6 +29,8 @@ import type { CommitOutcome, WorkCopy } from '../commit/workCopy.js';
 
 export interface UndoOutcome extends CommitOutcome {
   readonly undone: CommitId;
+  /** The position of that commit. */
+  readonly ref: CommitRef;
   /** Parts that were changed again since; those stay as they are. */
   readonly notUndone: readonly NotUndonePart[];
 }
@@ -120,7 +122,7 @@ async function commitInverse(
     for (const op of inverse.ops) draft.add(op);
     notUndone = inverse.notUndone;
   });
-  return { ...committed, undone: id, notUndone };
+  return { ...committed, undone: id, ref, notUndone };
 }
 
 function targetOf(replica: Replica, wished: CommitRef | null, kind: 'change' | 'undo'): Target {

@@ -1,0 +1,87 @@
+/** The commits that `wn log` lists for people. `HEAD` is the first of them, and `HEAD~N` counts them. */
+import { stampTime } from '../../core/model/hlc.js';
+import type { Op } from '../../core/model/op.js';
+import { momentOfCommit, strongIndexAt, type Moment } from '../../repo/past/api.js';
+import type { Replica } from '../../repo/replica.js';
+import { isMemberDecision } from '../../repo/strong/api.js';
+import { isTagCommit } from '../../repo/tags/api.js';
+import {
+  frontierBeforeStamp,
+  openTimeline,
+  type TimelineCommit,
+  type TimelineOptions,
+} from './timeline.js';
+
+const RIGHTS_OPS: readonly Op['op'][] = [
+  'genesis',
+  'device',
+  'grant',
+  'revoke',
+  'seen',
+  'format',
+  'barrier',
+];
+
+/** What a commit changes, if that is no file. Git has no commits for such changes. */
+export type UnlistedKind = 'rights' | 'tag';
+
+/** Null for a listed commit, and if this device can't read all of the commit. */
+export function unlistedKindOf(replica: Replica, commit: TimelineCommit): UnlistedKind | null {
+  const { history, fold } = replica;
+  if ('at' in commit) return isMemberDecision(commit) ? 'rights' : null;
+  if (commit.autosaves !== undefined) return null;
+  if (isTagCommit(replica, commit)) return 'tag';
+  if (history.record({ log: commit.log, seq: commit.seq - 1 })?.part === true) return null;
+  const groups = fold.groups.of(history.commit(commit));
+  const changesOnlyRights =
+    groups.some((group) => group?.ops.length !== 0) &&
+    groups.every((group) => group?.ops.every(({ op }) => RIGHTS_OPS.includes(op)) === true);
+  return changesOnlyRights ? 'rights' : null;
+}
+
+/** Newest first. A change in several parts counts once. */
+export function* listedCommits(
+  replica: Replica,
+  options: Pick<TimelineOptions, 'path' | 'since' | 'until' | 'foldsRuns'>,
+): Generator<TimelineCommit, void> {
+  const isPart = (commit: TimelineCommit): boolean =>
+    options.foldsRuns !== true &&
+    !('at' in commit) &&
+    replica.history.record(commit)?.part === true;
+  for (const commit of openTimeline(replica, options).commits)
+    if (!isPart(commit) && unlistedKindOf(replica, commit) === null) yield commit;
+}
+
+export interface ListedCommit {
+  readonly commit: TimelineCommit;
+  /** The commit, and all that the list has below it. */
+  readonly moment: Moment;
+}
+
+/**
+ * Skips the newest `steps` listed commits of a moment. The result keeps older work that the author of
+ * the next commit hadn't seen, as after a rebase in Git. Otherwise `HEAD~1` would lack more than `HEAD`.
+ */
+export function listedCommitBack(
+  replica: Replica,
+  until: Moment,
+  steps: number,
+  foldsRuns: boolean,
+): ListedCommit | null {
+  let [left, index] = [steps, strongIndexAt(replica, until)];
+  const lastIndex = index;
+  for (const commit of listedCommits(replica, { until, foldsRuns })) {
+    if (left-- > 0) {
+      if ('at' in commit) index = Math.min(index, commit.index - 1);
+      continue;
+    }
+    const at = 'at' in commit ? commit.at : replica.history.stampOf(commit);
+    const frontier = new Map(frontierBeforeStamp(replica.history, until.frontier, at));
+    if (!('at' in commit)) frontier.set(commit.log, commit.seq);
+    // The list is sorted by time, so a slow clock can put a commit below an entry that it needs.
+    const needed = 'at' in commit ? commit.index : momentOfCommit(replica, commit).strongIndex;
+    const strongIndex = Math.max(index, Math.min(needed, lastIndex));
+    return { commit, moment: { frontier, time: stampTime(at), strong: null, strongIndex } };
+  }
+  return null;
+}
