@@ -29,6 +29,7 @@ import type {
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { hasCode, WnError, rethrowIfBug } from '../../core/errors.js';
 import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
+import { parseSignedRequest } from '../../consensus/strong/request.js';
 import { isDeviceRefused, sleep } from '../../core/retry.js';
 import { timeLimitClock } from '../../core/terminal.js';
 import { missingCommits } from '../../repo/history/api.js';
@@ -104,7 +105,7 @@ export class RemoteDecider implements Decider {
         requests,
         { ...limits, unwanted },
         submit,
-      ).catch((error: unknown) => this.explainRefusal(error, member, limits));
+      ).catch((error: unknown) => this.explainRefusal(error, requests, member, limits));
       await this.copy.fetchUpTo(source, index, limits).catch(asUnknownOutcome);
       this.lastDecider = member.remote;
       // A copy takes only chunks that it knows a use for, so these can't go before their entry.
@@ -304,18 +305,26 @@ export class RemoteDecider implements Decider {
    */
   private async explainRefusal(
     error: unknown,
+    requests: readonly SignedRequest[],
     member: Contact,
     limits: CallOptions,
   ): Promise<never> {
     if (!isDeviceRefused(error)) throw error;
-    const groupBefore = (await this.copy.open()).state.group.id;
-    try {
-      await this.catchUpWith(member, limits);
-    } catch {
-      throw error;
+    // The sync that has sent the request's commits may have brought the recovery already.
+    const groups = requests.flatMap((signed) => parseSignedRequest(signed).request?.group ?? []);
+    const areForThisGroup = async (): Promise<boolean> => {
+      const { id } = (await this.copy.open()).state.group;
+      return groups.every((group) => group === id);
+    };
+    const fault = await this.catchUpWith(member, limits).then(() => null, rethrowIfBug);
+    if (fault !== null && isDeviceRefused(fault)) throw error;
+    if (error.code === 'denied' && (await areForThisGroup())) {
+      // If a recovery has dropped this ledger's last entries, only a sync can replace them.
+      await this.options.carrier.exchange(member.remote, 'pull', limits.timeoutMs);
+      await this.copy.showFetched();
     }
-    const isSameGroup = (await this.copy.open()).state.group.id === groupBefore;
-    if (isSameGroup && error.code === 'denied') throw error;
+    const isSameGroup = await areForThisGroup();
+    if (isSameGroup && (error.code === 'denied' || fault !== null)) throw error;
     const { code, text, hint } = isSameGroup ? CLOCK_SKEW_REFUSAL : GROUP_RECOVERED_REFUSAL;
     throw new WnError(code, text, { hint });
   }
