@@ -6,14 +6,18 @@ import type { Ledger } from '../../consensus/ledger/ledger.js';
 import { isLowering } from '../../consensus/strong/draws.js';
 import type { Action } from '../../consensus/strong/types.js';
 import { lastStrongWrite } from '../../consensus/strong/worknodes.js';
-import { WnError } from '../../core/errors.js';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
+import type { LostFile } from '../../tree/commit/lostRace.js';
+import { StrongDraft } from '../../tree/commit/strongDraft.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import type { ConsensusClient } from '../group/client.js';
-import { isCounter } from '../group/counters.js';
+import { countersOf, isCounter } from '../group/counters.js';
+import { newNonce } from '../group/requests/requests.js';
 import { currentValue } from '../group/void/voidState.js';
 import { messageLine } from '../workspace/context.js';
+import { addSavesToDraft } from './savedEdits.js';
 
 export interface LoweredNumber {
   readonly file: string;
@@ -45,6 +49,29 @@ export function loweredNumbers(
       isCounter: counts,
     };
   });
+}
+
+/** What to offer instead of `--force`, if a forced commit of the file would turn a counter back. */
+export async function keepCountersAdvice(
+  group: ConsensusClient,
+  { node, path }: LostFile,
+): Promise<string | undefined> {
+  const { own, replica } = group.repository;
+  const ledger = await group.route.copy.open();
+  if (countersOf(replica, ledger, replica.view.entry(path)?.node ?? node).length === 0) return;
+  const draft = new StrongDraft(replica, newNonce(replica));
+  const forced = { message: null, under: [path], force: true };
+  const abandon = async (): Promise<never> => {
+    await addSavesToDraft(replica, draft, forced);
+    // A finished plan would record the file as sent.
+    throw new WnError('interrupted', 'this plan is only a preview');
+  };
+  await group.write(() => own.plan(draft, forced, abandon)).catch(rethrowIfBug);
+  const counters = loweredNumbers(replica, ledger, draft.writes).filter((one) => one.isCounter);
+  if (counters.length === 0) return;
+  const turns = counters.map(({ field, from, to }) => `${field} back from ${from} to ${to}`);
+  const fields = counters.map(({ field }) => field).join(' and ');
+  return `yours would turn ${turns.join(' and ')}, so numbers would go out twice; to keep your other edits, undo your edit of ${fields} in the file, and run this command again`;
 }
 
 /** Returns the warnings to give once the group has accepted the actions. Throws `interrupted`. */

@@ -36,6 +36,7 @@ import { checkStrongFieldCounts, withLargestFile } from './oversized.js';
 import { addSavesToDraft, NO_SAVES, type TakenSaves } from './savedEdits.js';
 import { closeSaves, readSaveRecord } from '../../tree/commit/saveRecord.js';
 import { commitAfterDecision, recordStrongCommitMessage } from './strongMessage.js';
+import { keepCountersAdvice } from './lowerNumbers.js';
 import { withChoices } from './loserChoices.js';
 import { failedExpectationText, parseExpectation, requireExpectation } from './expectations.js';
 import type { ConsensusClient } from '../group/client.js';
@@ -118,7 +119,8 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       return { ...outcome, ...(strong && { strong: { ...strong, undecided: saves.older } }) };
     } catch (error) {
       if (!(error instanceof LostRaceError)) throw error;
-      throw error.inFolder(orNull(() => this.group.repository.path('.')) ?? '');
+      const mine = await keepCountersAdvice(this.group, error.file);
+      throw error.inFolder(orNull(() => this.group.repository.path('.')) ?? '', mine);
     } finally {
       endDeciding?.();
     }

@@ -20,19 +20,21 @@ export interface LostFile {
 
 /** Its hint has paths from the workspace's top, until `inFolder` says where the user is. */
 export class LostRaceError extends WnError {
-  readonly #hintIn: (folder: string) => string;
+  readonly file: LostFile;
+  readonly #hintIn: (folder: string, mine?: string) => string;
 
   constructor(replica: Replica, file: LostFile, message: string, options: WnErrorOptions = {}) {
-    const hintIn = (folder: string): string =>
-      `nothing was changed; ${lostRaceChoices(replica, file, folder)}`;
+    const hintIn = (folder: string, mine?: string): string =>
+      `nothing was changed; ${lostRaceChoices(replica, file, folder, mine)}`;
     super('conflict', message, { ...options, hint: hintIn('') });
+    this.file = file;
     this.#hintIn = hintIn;
   }
 
-  /** The same error, with commands that work in a folder of the workspace. */
-  inFolder(folder: string): WnError {
+  /** The same error, with commands that work in a folder of the workspace. `mine` replaces the first choice. */
+  inFolder(folder: string, mine?: string): WnError {
     const { code, message, details, cause } = this;
-    return new WnError(code, message, { hint: this.#hintIn(folder), details, cause });
+    return new WnError(code, message, { hint: this.#hintIn(folder, mine), details, cause });
   }
 }
 
@@ -90,9 +92,14 @@ export function refuseUnseen(replica: Replica, entry: TreeEntry): void {
 }
 
 /** The paths in the commands are relative to `folder`. */
-export function lostRaceChoices(replica: Replica, file: LostFile, folder = ''): string {
-  const [mine, theirs] = choicesOf(replica, file, folder);
-  return `to keep yours: ${mine}; to take theirs: ${theirs}`;
+export function lostRaceChoices(
+  replica: Replica,
+  file: LostFile,
+  folder = '',
+  mine?: string,
+): string {
+  const [command, theirs] = choicesOf(replica, file, folder);
+  return `${mine ?? `to keep yours: ${command}`}; to take theirs: ${theirs}`;
 }
 
 function choicesOf(
