@@ -11,9 +11,10 @@ import { openDiskStorage } from '../../node/disk/storage.js';
 import { diskSpaceAt, folderBytes, updateAnchorSpareFile } from '../../node/disk/room.js';
 import { parseSshPublicKey } from '../../node/sshPublicKey.js';
 import { readConfigIfValid } from '../../repo/config/api.js';
-import { hasSeatFile, noteRestored } from '../../repo/strong/api.js';
+import { hasSeatFile, noteRestored, readSeat } from '../../repo/strong/api.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
+import { createDiskPorts } from '../workspace/repository.js';
 import { asOwner } from './allow.js';
 import { CONFIG_FILE, quotaOf, readAnchorConfig, type AnchorConfig } from './anchorConfig.js';
 import { AnchorFolder } from './anchorFolder.js';
@@ -123,6 +124,8 @@ export function showOrSetOwner(
 
 export interface RestoredAnchor {
   readonly workspaces: readonly string[];
+  /** Those of them whose files are copies. The anchor has no vote there until it is added again. */
+  readonly mustRejoin: readonly string[];
 }
 
 /** Throws `busy` if the anchor runs, since it would go on voting. */
@@ -136,12 +139,14 @@ export function markAnchorRestored(context: Context, root: string): Promise<Rest
     }
     try {
       updateAnchorSpareFile(folder.root);
-      const workspaces: string[] = [];
+      const [workspaces, mustRejoin]: [string[], string[]] = [[], []];
       for (const workspace of folder.hosted()) {
-        const storage = openDiskStorage(folder.locate(workspace).data);
-        if (await noteRestored({ storage })) workspaces.push(showId(workspace));
+        const ports = createDiskPorts(context, folder.locate(workspace));
+        if (!(await noteRestored(ports))) continue;
+        workspaces.push(showId(workspace));
+        if ((await readSeat(ports)) === null) mustRejoin.push(showId(workspace));
       }
-      return { workspaces };
+      return { workspaces, mustRejoin };
     } finally {
       unlock();
     }

@@ -1,5 +1,6 @@
 /** An anchor that starts from a snapshot hands out no number again. */
 import assert from 'node:assert/strict';
+import { cpSync, renameSync } from 'node:fs';
 import { ALL_ROUNDS } from '../../support/seed.js';
 import { inWorld } from '../load.js';
 import type { SimMachine } from '../world.js';
@@ -99,12 +100,27 @@ describe('an anchor from a snapshot', () => {
       for (const anchor of restored) await markRestored(anchor);
       for (const anchor of machines) await start(anchor);
       assert.equal(await job(), null);
-      assert.match(await ann.text('anchors', 'status'), /vote again: wn anchors recover/);
+      assert.match(await ann.text('anchors', 'status'), /vote again: wn anchors recover --skip/);
 
       await ann.ok('anchors', 'recover');
       for (const anchor of machines) await ann.ok('anchors', 'add', addressOf(anchor));
       await assertAllVote();
       assert.equal(await job(), 2);
+    }));
+
+  it('is told that it has lost its vote if the restore has made new files', () =>
+    inWorld(async (world) => {
+      const [ann, a1] = [world.machine('ann'), world.machine('a1')];
+      await countOn(ann);
+      const { address, command } = await a1.serveAnchor();
+      await ann.ok('anchors', 'add', address);
+      await command.kill();
+      assert.deepEqual((await markRestored(a1)).mustRejoin, []);
+      renameSync(`${a1.folder}/root`, `${a1.folder}/backup`);
+      cpSync(`${a1.folder}/backup`, `${a1.folder}/root`, { recursive: true });
+      const said = await a1.text('anchor', 'restored', '--root', 'root');
+      assert.match(said, /has lost its vote/);
+      assert.doesNotMatch(said, /votes only after/);
     }));
 
   it('that is the only one waits for a recovery', () =>
