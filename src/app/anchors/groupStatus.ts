@@ -390,10 +390,14 @@ function rejoinGroupHint(majority: MajorityState, device: DeviceId): string {
   const first = {
     answers: `wn anchors remove ${showDevice(device)}`,
     silent:
-      'start the anchors that don’t answer, and look again; only if they are lost for good: wn anchors recover',
-    gone: 'wn anchors recover',
+      'start the anchors that don’t answer, and look again; only if they are lost for good: wn anchors recover --skip 100',
+    gone: 'wn anchors recover --skip 100',
   }[majority];
-  return `${first}, then wn anchors add with its address`;
+  const gap =
+    majority === 'answers'
+      ? ''
+      : '; skip more numbers than jobs can have drawn since the last sync';
+  return `${first}, then wn anchors add with its address${gap}`;
 }
 
 function statusFromLedger(

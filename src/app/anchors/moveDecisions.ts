@@ -110,7 +110,7 @@ export async function sendMove(
   remote: Remote,
 ): Promise<void> {
   await exchangeOrThrow(context, repository, remote).catch((error: unknown) => {
-    const hint = `${remote.name} decides once it has got the move, so run: wn sync`;
+    const hint = `${remote.name} decides once it has synced, so run: wn sync`;
     throw withHint(rethrowIfBug(error), hint);
   });
 }
@@ -151,34 +151,41 @@ async function replaceAnchors(
   return warnings;
 }
 
+/** `isLost` marks a place that a recovery has given up. Nobody expects it to answer. */
+type PlaceInUse = Remote & { readonly isLost?: boolean };
+
 /** Where members look for decisions. After an interrupted move, only the remotes name the anchors. */
-export async function placesInUse(group: ConsensusClient): Promise<readonly Remote[]> {
+export async function placesInUse(group: ConsensusClient): Promise<readonly PlaceInUse[]> {
   const { repository } = group;
-  const { configuration } = (await group.ledger()).state;
+  const { configuration, successions } = (await group.ledger()).state;
+  const isLost = successions.at(-1)?.index === configuration.index;
   const alone = decidingRemoteOf(repository) ?? decidingSshRemoteOf(repository, configuration);
   const { remotes, knownAnchors = [] } = repository.replica.config;
   const deciding = alone ? [alone] : voterRemotes(repository, configuration);
-  return [...new Set([...deciding, ...remotes.filter(({ url }) => knownAnchors.includes(url))])];
+  const known = remotes.filter((one) => knownAnchors.includes(one.url) && !deciding.includes(one));
+  return [...new Set(deciding), ...known.map((one) => ({ ...one, isLost }))];
 }
 
 /**
  * Members and tickets may know only the places that decided until now, and find the move there.
- * Returns a note for each place that failed.
+ * Returns a note for each place that failed, unless it is lost.
  */
 export async function tellFormerPlaces(
   { context, repository }: ConsensusClient,
-  places: readonly Remote[],
+  places: readonly PlaceInUse[],
 ): Promise<readonly string[]> {
   if (places.length === 0) return [];
   const { ends } = await exchangeWithRemotes(context, repository, places, 'sync');
-  return places.flatMap(({ name, url }, at) => {
+  return places.flatMap(({ name, url, isLost = false }, at) => {
     const error = ends[at]?.error ?? null;
-    if (error === null) return [];
+    if (error === null || isLost) return [];
     // A former anchor ceases to be a remote once others vote.
     const next = isWnUrl(url)
       ? `run this once it answers: wn remote add former ${url} && wn sync former && wn remote remove former`
       : 'run wn sync once it answers';
-    return [`${name} hasn’t got the move: ${error.message}; if members still use it, ${next}`];
+    return [
+      `couldn’t tell ${name} who decides now: ${error.message}; if members still use it, ${next}`,
+    ];
   });
 }
 

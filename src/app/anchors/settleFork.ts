@@ -28,7 +28,7 @@ export function showNumber({ view }: Replica, { node, path, value }: NumberWrite
 }
 
 export function raisedText({ path, field, value }: ShownNumber): string {
-  return `${path}: raised ${field} to ${value}, which was handed out already`;
+  return `${path}: raised ${field} to ${value}, so that no number goes out twice`;
 }
 
 export interface BranchChoice {

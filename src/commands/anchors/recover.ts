@@ -74,7 +74,7 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
   protected render(result: GroupRecoveryResult, out: TextOutput): void {
     const { upTo, dropped, voided, raised = [], dryRun } = result;
     for (const { place, why } of dropped)
-      out.line`${dryRun ? 'would drop' : 'dropped'} any decision that only ${place} has: ${why}`;
+      out.line`can’t read the decisions of ${place}, so any that this copy lacks ${dryRun ? 'would be' : 'are'} void: ${why}`;
     if (voided !== undefined)
       out.line`${dryRun ? 'would drop' : 'dropped'} ${countWithNoun(voided, 'decision')} that the remaining log lacks`;
     for (const number of raised) out.line(raisedText(number));
