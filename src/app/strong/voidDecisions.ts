@@ -2,7 +2,7 @@
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import { decodeLedgerRecord } from '../../consensus/ledger/records.js';
 import { lostEntriesPath } from '../../consensus/ledger/succession.js';
-import { isLowering } from '../../consensus/strong/draws.js';
+import { fieldAddressKey, isLowering, type NumberWrite } from '../../consensus/strong/draws.js';
 import { decodeEntryData } from '../../consensus/strong/entry.js';
 import {
   createdNodeId,
@@ -10,7 +10,7 @@ import {
   parseSignedRequest,
 } from '../../consensus/strong/request.js';
 import type { Request } from '../../consensus/strong/types.js';
-import { WnError } from '../../core/errors.js';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { payloadsIn } from '../../core/model/frame.js';
 import { showTime } from '../../core/model/hlc.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
@@ -21,16 +21,26 @@ import type { Replica } from '../../repo/replica.js';
 import { keyOfField, StrongDraft } from '../../tree/commit/strongDraft.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
+import { highestNumbers } from '../anchors/settleFork.js';
 import type { ConsensusClient } from '../group/client.js';
 import { isCounter } from '../group/counters.js';
 import { newNonce } from '../group/requests/requests.js';
-import { currentValue, voidBranches } from '../group/void/voidState.js';
-import { deviceIdAndName, type DeviceIdAndName } from '../results/authorship.js';
+import {
+  currentValue,
+  recommittedDecisions,
+  unreviewedBranches,
+  voidBranches,
+} from '../group/void/voidState.js';
+import { deviceIdAndName, deviceLabel, type DeviceIdAndName } from '../results/authorship.js';
 import { fieldName, fieldValueForJson } from '../results/operations.js';
-import { commitVoidNotes, ownVoidBranches } from '../workspace/voidRecord.js';
+import { commitVoidNotes, ownVoidBranches, ownVoidNotes } from '../workspace/voidRecord.js';
 import { guardWrites, sendWrites } from './sendWrites.js';
 
 export const VOID_ID_CHARS = 10;
+
+const ONLY_DRAWS = 'it has only draws';
+const NOTHING_TO_REPEAT = 'a draw needs no repeat, because wn sync raises its counter';
+const COPY_BY_HAND = 'copy what you need into that file, but leave its counters as they are';
 
 export interface VoidChange {
   readonly change: 'set' | 'create' | 'delete' | 'claim' | 'members';
@@ -44,11 +54,14 @@ export interface VoidDecisionResult extends DeviceIdAndName {
   readonly id: string;
   readonly time: string;
   readonly changes: readonly VoidChange[];
+  /** `open` if `--recommit` has something to send. `manual` if only the original command can repeat it. */
+  readonly state: 'open' | 'recommitted' | 'draw' | 'manual';
 }
 
 export interface VoidDecision {
   readonly id: string;
-  readonly branch: string;
+  /** One decision is in several branches if this copy has lost it more than once. */
+  readonly branches: readonly string[];
   readonly request: Request;
 }
 
@@ -62,10 +75,20 @@ export async function ownVoidDecisions(replica: Replica): Promise<readonly VoidD
     for (const index of indexes) {
       const data = entries[index - from]?.data;
       const read = data && nullIfInvalid(() => parseSignedRequest(decodeEntryData(data).signed));
-      if (read?.request) found.set(read.id, { id: showId(read.id), branch, request: read.request });
+      if (!read?.request) continue;
+      const branches = [...(found.get(read.id)?.branches ?? []), branch];
+      found.set(read.id, { id: showId(read.id), branches, request: read.request });
     }
   }
   return [...found.values()];
+}
+
+export function unreviewedDecisions(
+  replica: Replica,
+  all: readonly VoidDecision[],
+): readonly VoidDecision[] {
+  const open = unreviewedBranches(replica);
+  return all.filter(({ branches }) => branches.some((branch) => open.has(branch)));
 }
 
 /** Throws `not_found`. */
@@ -101,11 +124,45 @@ function shownWrites({ actions }: Request): readonly (readonly [StrongWrite, at:
   });
 }
 
-export function voidDecisionResult(
+/** The highest number that this copy's void decisions have drawn from each field, by `fieldAddressKey`. */
+function voidDraws(replica: Replica): ReadonlyMap<string, NumberWrite> {
+  const numbers = ownVoidNotes(replica).filter((note) => note.note === 'number');
+  return new Map(highestNumbers(numbers).map((number) => [fieldAddressKey(number), number]));
+}
+
+export function voidDecisionResults(
   replica: Replica,
-  { id, request }: VoidDecision,
+  decisions: readonly VoidDecision[],
   created: ReadonlyMap<NodeId, string>,
-): VoidDecisionResult {
+): readonly VoidDecisionResult[] {
+  const [draws, recommitted] = [voidDraws(replica), recommittedDecisions(replica)];
+  return decisions.map(({ id, request }) => ({
+    id,
+    ...deviceIdAndName(replica, request.author),
+    time: showTime(request.hlc),
+    changes: changesOf(replica, request, created),
+    state: recommitted.has(id) ? 'recommitted' : stateOf(request, draws),
+  }));
+}
+
+function stateOf(
+  request: Request,
+  draws: ReadonlyMap<string, NumberWrite>,
+): VoidDecisionResult['state'] {
+  const writes = shownWrites(request).filter(([{ action }]) => action !== 'release');
+  if (writes.length === 0 || request.transactions !== undefined) return 'manual';
+  const isDrawn = ([write]: (typeof writes)[number]): boolean =>
+    write.action === 'set' &&
+    typeof write.value === 'number' &&
+    write.value <= (draws.get(fieldAddressKey(write))?.value ?? -Infinity);
+  return writes.every(isDrawn) ? 'draw' : 'open';
+}
+
+function changesOf(
+  replica: Replica,
+  request: Request,
+  created: ReadonlyMap<NodeId, string>,
+): readonly VoidChange[] {
   const pathOf = (node: NodeId): string => created.get(node) ?? lastKnownPath(replica.view, node);
   const changes = shownWrites(request).flatMap(([write, at]): VoidChange | [] => {
     if (write.action === 'release') return [];
@@ -120,12 +177,12 @@ export function voidDecisionResult(
     if (action.action === 'claim')
       changes.push({ change: 'claim', path: action.nodes.map(pathOf).join(' or ') });
   }
-  return { id, ...deviceIdAndName(replica, request.author), time: showTime(request.hlc), changes };
+  return changes;
 }
 
 /**
  * Sends a void decision's writes again, over what the fields have now. Leaves out those that would turn
- * a counter back. Returns the new entry's index. Throws `invalid`, and like `sendWrites`.
+ * a counter back, and gives a file's counters their highest void numbers. Returns the new entry's index. Throws `invalid`, and like `sendWrites`.
  */
 export async function recommitVoidDecision(
   group: ConsensusClient,
@@ -133,7 +190,12 @@ export async function recommitVoidDecision(
   created: ReadonlyMap<NodeId, string>,
   timeoutMs: number,
 ): Promise<number> {
-  const { replica } = group.repository;
+  const { replica, signer } = group.repository;
+  const draws = voidDraws(replica);
+  const state = stateOf(request, draws);
+  if (state === 'draw') throw cannotRecommit(id, ONLY_DRAWS, NOTHING_TO_REPEAT);
+  if (state === 'manual')
+    throw cannotRecommit(id, 'it has no write to send', 'run its original command again');
   await group.refresh(timeoutMs);
   const ledger = await group.ledger();
   const draft = new StrongDraft(replica, newNonce(replica));
@@ -143,15 +205,16 @@ export async function recommitVoidDecision(
     const path = created.get(node) ?? replica.view.pathOf(node);
     const now = remade.get(node) ?? (path === '' ? node : replica.view.entry(path ?? '/')?.node);
     if (now !== undefined) return now;
-    throw cannotRecommit(id, `${path ?? lastKnownPath(replica.view, node)} doesn’t exist now`);
+    const why = `${path ?? lastKnownPath(replica.view, node)} doesn’t exist now`;
+    throw cannotRecommit(id, why, 'first bring that back, with --recommit if it is void, too');
   };
   const [written, releases] = [new Set<string>(), [] as StrongWrite[]];
   const guarded = await group.write(async () => {
-    for (const [write, at] of request.transactions === undefined ? shownWrites(request) : []) {
+    for (const [write, at] of shownWrites(request)) {
       if (write.action === 'create') {
         const node = createdNodeId(request, at, write.parent);
         if (replica.view.entry(created.get(node)!) !== null)
-          throw cannotRecommit(id, `${created.get(node)} exists already`);
+          throw cannotRecommit(id, `${created.get(node)} exists already`, COPY_BY_HAND);
         remade.set(node, draft.create(nodeNow(write.parent), write.name, write.type));
         continue;
       }
@@ -159,18 +222,29 @@ export async function recommitVoidDecision(
       if (write.action === 'delete') draft.add({ op: 'delete', node });
       else if (write.action === 'release') {
         if (written.has(keyOfField(write))) releases.push({ ...write, node });
-      } else if (!isPassedDraw(replica, ledger, { ...write, node })) {
+      } else {
+        const drawn = draws.get(fieldAddressKey(write))?.value;
+        const value = isLowering(drawn, write.value) ? drawn : write.value;
+        if (isPassedDraw(replica, ledger, { ...write, node, value }, drawn !== undefined)) continue;
         written.add(keyOfField(write));
-        draft.put({ ...write, node });
+        draft.put({ ...write, node, value });
       }
     }
-    if (draft.size === 0) throw cannotRecommit(id, 'it has no write to send, or only draws');
+    // The first draw may have added the field.
+    for (const { node, path, type, value } of draws.values()) {
+      if (remade.has(node) && !written.has(keyOfField({ node, path })))
+        draft.put({ node: remade.get(node)!, path, type, value });
+    }
+    if (draft.size === 0) throw cannotRecommit(id, ONLY_DRAWS, NOTHING_TO_REPEAT);
     return guardWrites(replica, draft, [...draft.writes, ...releases]);
   });
   const stored = { purpose: 'commit', message: null } as const;
   const sent = { ...guarded, nonce: draft.nonce, about: id, stored };
   const { settled } = await sendWrites(group, sent, timeoutMs);
   await group.updateFiles();
+  const note = { note: 'recommitted', decision: id } as const;
+  // The decision counts, so a missing mark must not fail the command.
+  await group.write(() => commitVoidNotes(replica, signer, [note])).catch(rethrowIfBug);
   return settled.index;
 }
 
@@ -178,26 +252,42 @@ function isPassedDraw(
   replica: Replica,
   ledger: Ledger,
   write: Extract<StrongWrite, { readonly action: 'set' }>,
+  wasDrawn: boolean,
 ): boolean {
   const now = currentValue(replica, ledger, write);
-  return (now === write.value || isLowering(now, write.value)) && isCounter(replica, ledger, write);
+  const isPassed = now === write.value || isLowering(now, write.value);
+  return isPassed && (wasDrawn || isCounter(replica, ledger, write));
 }
 
-function cannotRecommit(id: string, why: string): WnError {
+function cannotRecommit(id: string, why: string, next: string): WnError {
   const short = id.slice(0, VOID_ID_CHARS);
   return new WnError('invalid', `${short} can’t be committed again: ${why}`, {
-    hint: `nothing was changed; commit void decisions in their order, or read this one and make the change yourself: wn anchors void ${short}`,
+    hint: `nothing was changed; ${next}; to read this decision: wn anchors void ${short}`,
   });
 }
 
-/** Ends the findings. Returns the number of decisions. Their content stays readable. */
-export async function dismissVoidDecisions({ repository }: ConsensusClient): Promise<number> {
-  const { replica, signer } = repository;
-  const count = (): number => voidBranches(replica).reduce((sum, one) => sum + one.count, 0);
-  const before = count();
-  const notes = voidBranches(replica).map(({ branch }) => ({ note: 'dismissed', branch }) as const);
+/**
+ * Dismisses the decisions that this copy can read, and returns their number. Their content stays
+ * readable. `force` also ends the findings about other copies' decisions. Throws `conflict` or `denied`.
+ */
+export async function dismissVoidDecisions(
+  { repository: { replica, signer } }: ConsensusClient,
+  all: readonly VoidDecision[],
+  force: boolean,
+): Promise<number> {
+  const own = unreviewedBranches(replica);
+  const count = unreviewedDecisions(replica, all).length;
+  const others = voidBranches(replica).filter(({ branch }) => !own.has(branch));
+  if (own.size === 0 && others.length > 0 && !force) {
+    const holders = [...new Set(others.map(({ by }) => deviceLabel(replica, by)))].join(', ');
+    throw new WnError('conflict', `this copy can’t read the void decisions of ${holders}`, {
+      hint: 'nothing was changed; dismiss them there; for an anchor or a lost device: wn anchors void --dismiss --force',
+    });
+  }
+  const branches = [...own, ...(force ? others.map(({ branch }) => branch) : [])];
+  const notes = branches.map((branch) => ({ note: 'dismissed', branch }) as const);
   await commitVoidNotes(replica, signer, notes);
-  if (count() === 0) return before;
+  if (!force || voidBranches(replica).length === 0) return count;
   throw new WnError('denied', 'this device may dismiss only its own void decisions', {
     hint: 'those are dismissed; for the others, run this on a device with the right strong',
   });

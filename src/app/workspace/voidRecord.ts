@@ -30,6 +30,7 @@ import {
 } from '../../consensus/strong/draws.js';
 import { genesisOf } from '../../consensus/strong/group.js';
 import { effectsOf } from '../../consensus/strong/outcome.js';
+import { createdNodeId } from '../../consensus/strong/request.js';
 import { concat, toHex } from '../../core/bytes.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { id, list, record, uint, type Decoded } from '../../core/encoding/codec.js';
@@ -37,6 +38,8 @@ import { orNull, rethrowIfBug } from '../../core/errors.js';
 import { mappedStorage } from '../../core/mappedStorage.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { encodeRecord } from '../../core/model/frame.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { namePlaceholderId } from '../../core/model/strong.js';
 import type { Replica } from '../../repo/replica.js';
 import {
   assignFencingTokens,
@@ -115,16 +118,35 @@ export async function recordVoidEntries(
     [...assignFencingTokens(changes, successions, 0)].at(-1) ?? [];
   if (indexes.length === 0 && lastClaim < from) return;
   const notes: VoidNote[] = [{ note: 'decisions', branch, count: indexes.length, lastToken }];
+  const created = creationNotes(ledger, indexes);
   for (const { index, write } of highestDraws(ledger, from)) {
     const needsProof = !allowsStrongWrite(replica, replica.author.held, write);
     const receipt = needsProof ? await receiptIfShort(ledger, index) : null;
     notes.push({ note: 'number', ...write, from, receipt });
+    for (let note = created.get(write.node); note !== undefined; note = created.get(note.parent)) {
+      notes.push(note);
+      created.delete(note.node);
+    }
   }
   const others = ownVoidBranches(replica).filter((one) => one.branch !== branch);
   const branches = BRANCHES.encode([...others, { branch, from, indexes }]);
   await storage.replace(ENTRIES_PATH, encodeCanonical(branches));
   const known = ownVoidNotes(replica);
   await storage.replace(NOTES_PATH, encodeVoidNotes([...known, ...without(notes, known)]));
+}
+
+function creationNotes(ledger: Ledger, indexes: readonly number[]) {
+  const notes = new Map<NodeId, Extract<VoidNote, { readonly note: 'created' }>>();
+  for (const index of indexes) {
+    const request = requestOfEntry(ledger.entries(index, index + 1, Infinity)[0]!);
+    request?.actions.forEach((action, at) => {
+      if (action.action !== 'create') return;
+      const { parent, name } = action;
+      const node = createdNodeId(request, at, parent);
+      notes.set(node, { note: 'created', node, parent, place: namePlaceholderId(parent, name) });
+    });
+  }
+  return notes;
 }
 
 /** For each field, the last draw from entry `from` on, unless somebody has lowered the number since. */

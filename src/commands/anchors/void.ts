@@ -16,8 +16,9 @@ import {
   findVoidDecision,
   ownVoidDecisions,
   recommitVoidDecision,
+  unreviewedDecisions,
   VOID_ID_CHARS,
-  voidDecisionResult,
+  voidDecisionResults,
   type VoidChange,
   type VoidDecisionResult,
 } from '../../app/strong/voidDecisions.js';
@@ -29,6 +30,13 @@ import { WnError } from '../../core/errors.js';
 import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 
 const VALUE_CHARS_MAX = 40;
+
+const STATE_MARKS: Readonly<Record<VoidDecisionResult['state'], string>> = {
+  open: '',
+  recommitted: ' (committed again)',
+  draw: ' (a draw: nothing to commit again)',
+  manual: ' (to repeat it, run its command again)',
+};
 
 interface VoidResult {
   readonly decisions: readonly VoidDecisionResult[];
@@ -49,9 +57,10 @@ export default class AnchorsVoid extends WnCommand<typeof AnchorsVoid, VoidResul
     'A recovery drops the decisions that the recovering device lacks. Each copy that had some keeps ' +
     'them, and tells the others at its next sync. This command lists the ones that are here, and ' +
     'the devices that have others.\n\n' +
-    'That sync also raises each counter to the highest number that the copy has seen drawn. If its ' +
-    'device may not, draws of the counter stop until somebody uses --raise.\n\n' +
-    '--recommit replaces the values that the fields have now, but leaves counters alone. For a claim, a tag, ' +
+    'That sync also raises each counter to the highest number that the copy has seen drawn, also in a ' +
+    'file that somebody has created again. If the copy lacks the right to write the counter, the group ' +
+    'refuses draws from it until a device with that right uses --raise.\n\n' +
+    '--recommit replaces the values that the fields have now, but never lowers a counter. For a claim, a tag, ' +
     'a purge or a change of the members, run the original command again.';
   static override readonly args = {
     id: Args.string({ description: 'Show this decision, with its whole values.' }),
@@ -62,7 +71,14 @@ export default class AnchorsVoid extends WnCommand<typeof AnchorsVoid, VoidResul
       exclusive: ['raise', 'dismiss'],
     }),
     raise: Flags.boolean({ description: 'Raise the stopped counters, so that draws go on.' }),
-    dismiss: Flags.boolean({ description: 'End the finding on all copies.' }),
+    dismiss: Flags.boolean({
+      description: 'Dismiss the decisions that are listed here, for all copies.',
+    }),
+    force: Flags.boolean({
+      description:
+        'Also end the findings about decisions that only other devices can read. They stay listed there.',
+      dependsOn: ['dismiss'],
+    }),
     timeout: timeoutFlag,
   };
   static override readonly examples = [
@@ -71,11 +87,11 @@ export default class AnchorsVoid extends WnCommand<typeof AnchorsVoid, VoidResul
     'wn anchors void --raise',
   ];
   static override readonly result =
-    '{decisions: [{id, device, deviceName, time, changes: [{change, path?, field?, value?}]}], elsewhere: [{device, deviceName, count}], numbers: [{path, field, value, device, deviceName, proven}], raised?: [{path, field, value}], index?, dismissed?}';
+    '{decisions: [{id, device, deviceName, time, state, changes: [{change, path?, field?, value?}]}], elsewhere: [{device, deviceName, count}], numbers: [{path, field, value, device, deviceName, proven}], raised?: [{path, field, value}], index?, dismissed?}';
 
   protected async execute(): Promise<VoidResult> {
     const { id } = this.args;
-    const { recommit, raise, dismiss, timeout } = this.flags;
+    const { recommit, raise, dismiss, force, timeout } = this.flags;
     if (id === undefined ? recommit : raise || dismiss) {
       throw new WnError('usage', '--recommit needs an id, and --raise and --dismiss take none', {
         hint: 'nothing was changed; to list the ids: wn anchors void',
@@ -89,12 +105,10 @@ export default class AnchorsVoid extends WnCommand<typeof AnchorsVoid, VoidResul
     const done = {
       ...(recommit && one && { index: await recommitVoidDecision(group, one, created, timeout) }),
       ...(raise && { raised: await raiseNumbers(group, ({ trust }) => trust !== null, timeout) }),
-      ...(dismiss && { dismissed: await dismissVoidDecisions(group) }),
+      ...(dismiss && { dismissed: await dismissVoidDecisions(group, all, force) }),
     };
-    const open = new Set(voidBranches(replica).map(({ branch }) => branch));
-    const decisions = (one ? [one] : all.filter(({ branch }) => open.has(branch))).map((each) =>
-      voidDecisionResult(replica, each, created),
-    );
+    const listed = one ? [one] : unreviewedDecisions(replica, all);
+    const decisions = voidDecisionResults(replica, listed, created);
     return { decisions, ...(await notedBy(group)), ...done };
   }
 
@@ -103,28 +117,34 @@ export default class AnchorsVoid extends WnCommand<typeof AnchorsVoid, VoidResul
     if (index !== undefined) return out.line`committed it again, as strong entry ${index}`;
     if (raised?.length === 0) out.line('no counter is stopped, as far as this copy knows');
     for (const number of raised ?? []) out.line(raisedText(number));
-    if (dismissed !== undefined)
-      out.line`dismissed ${countWithNoun(dismissed, 'void decision')}; wn sync tells the others`;
+    if (dismissed !== undefined) {
+      const unread = this.flags.force
+        ? ', and ended the findings about those on other devices'
+        : '';
+      out.line`dismissed ${countWithNoun(dismissed, 'void decision')} of this copy${unread}; wn sync tells the others`;
+      renderElsewhere(elsewhere, out);
+    }
     if (raised !== undefined || dismissed !== undefined) return;
     const isWhole = this.args.id !== undefined;
-    for (const { id, device, deviceName, time, changes } of decisions) {
+    for (const { id, device, deviceName, time, changes, state } of decisions) {
       const by = deviceNameOrShortKey(device, deviceName);
-      out.line`${out.style.bold(id.slice(0, VOID_ID_CHARS))} ${by}, ${shortTime(time)}`;
+      out.line`${out.style.bold(id.slice(0, VOID_ID_CHARS))} ${by}, ${shortTime(time)}${STATE_MARKS[state]}`;
       for (const change of changes) renderChange(change, isWhole, out);
       if (changes.length === 0) out.line('  a tag, a purge, or the step of a job');
     }
     if (isWhole) return;
-    for (const { device, deviceName, count } of elsewhere)
-      out.prose`${deviceNameOrShortKey(device, deviceName)} has ${countWithNoun(count, 'void decision')}; to read them, run this command there`;
+    renderElsewhere(elsewhere, out);
     for (const { path, field, value, device, deviceName, proven } of numbers) {
       const seen = `${deviceNameOrShortKey(device, deviceName)} has seen ${field} in ${path} at ${value}`;
       const set = `wn set ${pathAsShellArgument(path)} ${shellQuoteIfNeeded(`${field}=${value}`)} --strong`;
       if (proven) out.prose`${seen}, so its draws have stopped; to go on: wn anchors void --raise`;
       else out.prose`${seen}, but has no proof, so draws go on; if you believe it: ${set}`;
     }
-    if (decisions.length > 0) out.nextStep('To commit one again', 'wn anchors void ID --recommit');
-    if (decisions.length + elsewhere.length > 0)
-      out.nextStep('When you are done', 'wn anchors void --dismiss');
+    if (decisions.some(({ state }) => state === 'open'))
+      out.nextStep('To commit one again', 'wn anchors void ID --recommit');
+    if (decisions.length > 0) out.nextStep('When you are done', 'wn anchors void --dismiss');
+    else if (elsewhere.length > 0)
+      out.nextStep('For an anchor or a lost device', 'wn anchors void --dismiss --force');
     else out.line('no void decisions');
   }
 }
@@ -146,6 +166,11 @@ async function notedBy(group: ConsensusClient): Promise<Pick<VoidResult, 'elsewh
       proven: number.trust !== null,
     })),
   };
+}
+
+function renderElsewhere(elsewhere: VoidResult['elsewhere'], out: TextOutput): void {
+  for (const { device, deviceName, count } of elsewhere)
+    out.prose`${deviceNameOrShortKey(device, deviceName)} has ${countWithNoun(count, 'void decision')}; to read them, run wn anchors void there`;
 }
 
 function renderChange(

@@ -59,6 +59,12 @@ const NOTE = union('note', 'note', {
     /** Only from a device that may not write the field, since nobody takes its word. */
     receipt: nullable(text('receipt')),
   },
+  /**
+   * A file with such a number, or a folder above it, that only a void entry has created. `place` is the
+   * id of its name's placeholder, so the note shows no name that a purge would have to erase.
+   */
+  created: { node: id('worknode', 16), parent: id('worknode', 16), place: id('placeholder', 16) },
+  recommitted: { decision: text('id of a request') },
   dismissed: { branch: BRANCH },
 });
 export type VoidNote = Decoded<typeof NOTE>;

@@ -42,7 +42,15 @@ describe('void decisions', () => {
       const refused = await lap.run('anchors', 'void', draw.id, '--recommit');
       assert.match(refused.failure!.message, /only draws/);
       for (const { id } of [mixed, file]) await lap.ok('anchors', 'void', id, '--recommit');
-      await lap.ok('anchors', 'void', '--dismiss');
+      const listed = await lap.text('anchors', 'void');
+      assert.match(listed, /a draw[^]*committed again[^]*committed again/);
+      assert.doesNotMatch(listed, /--recommit/);
+      assert.match((await desk.run('anchors', 'void', '--dismiss')).failure!.message, /read.*lap/);
+      await desk.ok('anchors', 'void', '--dismiss', '--force');
+      for (const copy of [desk, lap]) await copy.ok('sync');
+      assert.equal((await lap.ok('anchors', 'void')).decisions.length, 3, 'nobody has read them');
+      assert.equal((await lap.ok('anchors', 'void', '--dismiss')).dismissed, 3);
+      assert.match(await lap.text('anchors', 'void'), /no void decisions/);
       for (const copy of [lap, desk]) await copy.ok('sync');
       assert.match(desk.read('counters.md'), /build: 3\n[^]*replicas: 5/);
       assert.equal(desk.read('plans/next.md'), '---\nowner: lap\n---\nTwo\nlines.\n');
@@ -53,6 +61,54 @@ describe('void decisions', () => {
       await desk.ok('set', 'counters.md', 'build=0', '--strong');
       await lap.ok('sync');
       assert.equal(await site.draw(), 1);
+    }));
+
+  it('that have created a file keep its numbers, however it comes back', () =>
+    inWorld(async (world) => {
+      const site = await Site.setUp(world);
+      const [{ desk, job }, lap] = [site, await site.join('lap', 'write,strong')];
+      const files = ['app.md', 'by/hand.md', 'in/plain.md'];
+      for (const file of files) {
+        lap.write(file, '---\nn: 0\n---\n');
+        await lap.ok('commit', '--strong');
+        for (const next of [1, 2]) assert.equal(await site.draw(lap, 'n++', file), next);
+      }
+      await site.draw(lap, 'added++', 'app.md');
+      await site.draw(lap);
+      await site.loseAnchors();
+      await site.recover('--skip', '1');
+      // Its first request is for the former group.
+      assert.match((await site.tryDraw(lap)).failure!.message, /group was recovered/);
+      assert.equal(await site.draw(lap), 2);
+      await lap.ok('sync');
+
+      const [creation] = (await lap.ok('anchors', 'void')).decisions;
+      await lap.ok('anchors', 'void', creation.id, '--recommit');
+      assert.equal(lap.read('app.md'), '---\nn: 2\nadded: 1\n---\n');
+      assert.equal(await site.draw(job, 'n++', 'app.md'), 3);
+
+      desk.write('by/hand.md', '---\nn: 0\n---\n');
+      await desk.ok('commit', '--strong');
+      const { result, failure } = await site.tryDraw(job, 'n++', 'by/hand.md');
+      assert.equal(failure?.details['reason'], 'void_numbers', failure?.message ?? result.values.n);
+      await desk.ok('sync');
+      assert.equal(await site.draw(job, 'n++', 'by/hand.md'), 3);
+
+      desk.write('in/plain.md', '---\nn: 0\n---\n');
+      await desk.ok('commit', '-m', 'again');
+      await desk.ok('sync');
+      assert.equal(await site.draw(job, 'n++', 'in/plain.md'), 3);
+    }));
+
+  it('are made up for before a draw that comes before any sync', () =>
+    inWorld(async (world) => {
+      const site = await Site.setUp(world);
+      const lap = await site.join('lap', 'write,strong');
+      for (const next of [1, 2]) assert.equal(await site.draw(lap), next);
+      await site.loseAnchors();
+      await site.recover();
+      assert.match((await site.tryDraw(lap)).failure!.message, /group was recovered/);
+      assert.equal(await site.draw(lap), 3);
     }));
 
   it('of a reader stop one counter, but only with a receipt for that number', () =>
@@ -181,7 +237,36 @@ describe('void decisions', () => {
     }));
 });
 
+describe('a file with an old number', () => {
+  it('gets no hint that lowers the counter', () =>
+    inWorld(async (world) => {
+      const site = await Site.setUp(world);
+      const { desk } = site;
+      await site.draw(desk);
+      desk.write('counters.md', '---\nbuild: 0\nrelease: 0\n---\nA note.\n');
+      await site.draw(site.job, 'build+=20');
+      const hint = async () => (await desk.run('commit', '--strong')).failure?.hint ?? '';
+      for (const said of [await hint(), await hint()]) {
+        assert.match(said, /turn build back from 21.*undo your edit of build.*--discard/);
+        assert.doesNotMatch(said, /--force/);
+      }
+      desk.write('counters.md', desk.read('counters.md').replace('build: 0', 'build: 1'));
+      await desk.ok('commit', '--strong');
+      assert.match(desk.read('counters.md'), /A note/);
+      assert.equal(await site.draw(), 22);
+    }));
+});
+
 describe('a recovery', () => {
+  it('is followed by no advice about the anchors that it has given up', () =>
+    inWorld(async (world) => {
+      const site = await Site.setUp(world, 2);
+      await site.loseAnchors();
+      await site.desk.ok('anchors', 'recover', '--timeout', '2s');
+      const { address } = await world.machine('next').serveAnchor();
+      assert.equal((await site.desk.ok('anchors', 'add', address)).notes, undefined);
+    }));
+
   it('says that jobs may have drawn more, and --skip leaves a gap in counters only', () =>
     inWorld(async (world) => {
       const site = await Site.setUp(world);

@@ -6,12 +6,14 @@ import { RIGHT_BITS, hasRights } from '../../../caps/acts.js';
 import type { Ledger } from '../../../consensus/ledger/ledger.js';
 import { fieldAddressKey, isLowering, type FieldAddress } from '../../../consensus/strong/draws.js';
 import { lastStrongWrite } from '../../../consensus/strong/worknodes.js';
-import type { DeviceId } from '../../../core/model/ids.js';
+import type { DeviceId, NodeId } from '../../../core/model/ids.js';
+import { namePlaceholderId } from '../../../core/model/strong.js';
 import type { Replica } from '../../../repo/replica.js';
 import {
   committedVoidNotes,
   tokenLowerBoundAt,
   type CommittedVoidNotes,
+  type VoidNote,
   type VoidNumberNote,
 } from '../../../repo/strong/api.js';
 import { countWithNoun } from '../../results/counted.js';
@@ -55,15 +57,19 @@ function allNotes(replica: Replica): readonly (CommittedVoidNotes & { readonly i
 export function openNumbers(replica: Replica, ledger: Ledger): readonly OpenNumber[] {
   const nowMs = replica.ports.clock.wallMs();
   const found = new Map<string, OpenNumber>();
-  for (const { by, notes, isOwn } of allNotes(replica)) {
+  const all = allNotes(replica);
+  for (const { by, notes, isOwn } of all) {
+    const ofAuthor = all.flatMap((each) => (each.by === by ? each.notes : []));
     const trustIn = (note: VoidNumberNote): OpenNumber['trust'] => {
       if (isOwn) return 'own';
       if (allowsStrongWrite(replica, replica.authority.capsInForce(by, nowMs), note))
         return 'right';
       return isProvenVoidNumber(replica, ledger, note) ? 'receipt' : null;
     };
-    for (const note of notes) {
-      if (note.note !== 'number' || !isOpen(replica, ledger, note)) continue;
+    for (const noted of notes) {
+      if (noted.note !== 'number') continue;
+      const note = { ...noted, node: nodeInPlaceOf(replica, ofAuthor, noted.node) ?? noted.node };
+      if (!isOpen(replica, ledger, note)) continue;
       const key = `${fieldAddressKey(note)} ${note.value}`;
       const known = found.get(key)?.trust ?? null;
       const trust = known === 'own' || known === 'right' ? null : trustIn(note);
@@ -71,6 +77,29 @@ export function openNumbers(replica: Replica, ledger: Ledger): readonly OpenNumb
     }
   }
   return [...found.values()].sort((a, b) => a.value - b.value);
+}
+
+/**
+ * Jobs know a counter by its path. So if a file's creation is void, its numbers count for the file
+ * that has its path now, whoever has created that one. Null if there is none.
+ */
+function nodeInPlaceOf(replica: Replica, notes: readonly VoidNote[], node: NodeId): NodeId | null {
+  const { view } = replica;
+  const places = new Map(notes.flatMap((one) => (one.note === 'created' ? [[one.node, one]] : [])));
+  const steps = [];
+  let top = node;
+  for (let step; view.pathOf(top) === null && (step = places.get(top)); top = step.parent) {
+    places.delete(top);
+    steps.push(step);
+  }
+  for (const { parent, place } of steps.reverse()) {
+    const folder = view.pathOf(top);
+    const children = (folder === null ? null : view.children(folder)) ?? [];
+    const child = children.find(({ name }) => namePlaceholderId(parent, name) === place);
+    if (child === undefined) return null;
+    top = child.node;
+  }
+  return top;
 }
 
 /** Of several numbers for one field, keeps the last. `openNumbers` has the highest there. */
@@ -135,14 +164,46 @@ export function unpassedVoidToken(replica: Replica): number | null {
   return highest > next ? highest : null;
 }
 
+/** The ids of the void decisions that this device, or one with the right `strong`, has committed again. */
+export function recommittedDecisions(replica: Replica): ReadonlySet<string> {
+  const trusted = allNotes(replica).filter(
+    (each) => each.by === replica.device || hasStrongRight(replica, each),
+  );
+  return new Set(
+    trusted.flatMap(({ notes }) =>
+      notes.flatMap((note) => (note.note === 'recommitted' ? note.decision : [])),
+    ),
+  );
+}
+
+function hasStrongRight({ authority }: Replica, { by, timeMs }: CommittedVoidNotes): boolean {
+  return authority.capsInForce(by, timeMs).some(({ cap }) => hasRights(cap.act, RIGHT_BITS.strong));
+}
+
+/** The branches that this copy has, unless a device that could read them has dismissed them. */
+export function unreviewedBranches(replica: Replica): ReadonlySet<string> {
+  const all = allNotes(replica);
+  const branchesIn = (notes: readonly VoidNote[], kind: 'decisions' | 'dismissed'): string[] =>
+    notes.flatMap((note) => (note.note === kind ? note.branch : []));
+  const held = new Set(
+    all.flatMap(({ by, notes }) => branchesIn(notes, 'decisions').map((branch) => branch + by)),
+  );
+  const open = new Set(branchesIn(ownVoidNotes(replica), 'decisions'));
+  for (const each of all) {
+    if (each.by !== replica.device && !hasStrongRight(replica, each)) continue;
+    for (const branch of branchesIn(each.notes, 'dismissed'))
+      if (held.has(branch + each.by)) open.delete(branch);
+  }
+  return open;
+}
+
 /** A device with the right `strong` dismisses for everybody, and any other only its own note. */
 export function voidBranches(replica: Replica): readonly VoidBranch[] {
   const all = allNotes(replica);
   const dismissed = new Set(
-    all.flatMap(({ by, timeMs, notes }) => {
-      const caps = replica.authority.capsInForce(by, timeMs);
-      const whose = caps.some(({ cap }) => hasRights(cap.act, RIGHT_BITS.strong)) ? '' : by;
-      return notes.flatMap((note) => (note.note === 'dismissed' ? note.branch + whose : []));
+    all.flatMap((each) => {
+      const whose = hasStrongRight(replica, each) ? '' : each.by;
+      return each.notes.flatMap((note) => (note.note === 'dismissed' ? note.branch + whose : []));
     }),
   );
   const found = new Map<string, VoidBranch>();
