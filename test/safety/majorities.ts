@@ -39,7 +39,7 @@ export const MAJORITIES: ChecksByTest = {
     ['app/anchors/changeMembers.ts', '(status?.commit ?? -1) >= index'],
   ],
   'world/group/restoredAnchor: the last number': [
-    ['app/servers/operate.ts', 'await noteRestored({ storage })'],
+    ['app/servers/operate.ts', 'await noteRestored(ports)'],
     ['consensus/driver/recall.ts', 'this.others.some(isMissing)', 'this.others.every(isMissing)'],
   ],
   'world/group/restoredAnchor: another restored': [
