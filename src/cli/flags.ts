@@ -7,6 +7,7 @@ import * as OclifFlags from '@oclif/core/flags';
 import type { InferredFlags } from '@oclif/core/interfaces';
 
 import { checkCommitMessage } from '../core/model/gate.js';
+import { parseSpanInWords } from '../core/text/gitTime.js';
 import { parseDuration } from '../tree/fields/dates.js';
 
 export const Flags = {
@@ -24,7 +25,7 @@ export const Flags = {
   /** In milliseconds. */
   duration: OclifFlags.custom<number>({
     helpValue: 'DURATION',
-    parse: (text) => Promise.resolve(parseDuration(text)),
+    parse: (text) => Promise.resolve(parseSpanInWords(text) ?? parseDuration(text)),
   }),
 };
 

@@ -1,6 +1,7 @@
 /** Flags of commands that use the consensus group. */
 import { STRONG_LEASE_MS_DEFAULT, STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { Flags } from '../flags.js';
+import { parseSpanInWords } from '../../core/text/gitTime.js';
 import { parseDuration } from '../../tree/fields/dates.js';
 import { checkLeaseMs } from '../../app/claims/claims.js';
 
@@ -21,7 +22,7 @@ export const leaseFlag = Flags.duration({
 
 /** Throws `usage`. */
 export function parseLeaseMs(text: string): number {
-  return checkLeaseMs(parseDuration(text), text);
+  return checkLeaseMs(parseSpanInWords(text) ?? parseDuration(text), text);
 }
 
 export const tokenFlag = Flags.integer({

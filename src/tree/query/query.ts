@@ -26,6 +26,7 @@ import {
 } from '../fields/field.js';
 import { numericValueOf, parsePlainScalar } from '../fields/yaml.js';
 import { STATUS } from '../fields/taskRules.js';
+import { parseSpanInWords } from '../../core/text/gitTime.js';
 import { isNamedDay, localDay, startOfNamedDay } from '../../core/text/localTime.js';
 
 const STATES = ['ready', 'blocked', 'claimed', 'conflicted'] as const;
@@ -205,6 +206,12 @@ function parseLiteral(parser: Parser): Literal {
   parser.at++;
   if (token.kind === 'quoted') {
     return { text: token.text, value: token.text, timeMs: parseDate(token.text), isSpan: false };
+  }
+  const spelt = `${token.text} ${peek(parser).text}`;
+  const agoMs = isWord(peek(parser, 1), 'ago') ? parseSpanInWords(spelt) : null;
+  if (agoMs !== null) {
+    parser.at += 2;
+    return { text: `${spelt} ago`, value: `${spelt} ago`, timeMs: -agoMs, isSpan: true };
   }
   const isPast = isWord(peek(parser), 'ago');
   if (isPast) parser.at++;
