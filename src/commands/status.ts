@@ -108,7 +108,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     const under =
       repository.existing(this.args.path ?? []) ?? (this.flags.ignored ? [''] : undefined);
     const files = await readFilesStatus(repository, under);
-    this.#short = shortStatusOptions(repository, files, this.flags);
+    this.#short = shortStatusOptions(repository, files, this.flags, under);
     const stored = await readStoredStatus(repository);
     const listed = findingsIn(repository, files, stored, {
       maxLagMs: this.flags['max-lag'],

@@ -1,5 +1,6 @@
 /** Git's flags of `wn status`. */
 import type { Interfaces } from '@oclif/core';
+import { conflictMarks } from '../../app/results/conflictMarks.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { orNull } from '../../core/errors.js';
 import type { WorkDirStatus } from '../../tree/scan/uncommitted.js';
@@ -8,12 +9,18 @@ import { Flags } from '../flags.js';
 import type { ShortStatusOptions } from '../render/shortStatus.js';
 
 export const shortStatusFlags = {
-  short: Flags.boolean({ char: 's', description: 'Print only the changed files, as Git does.' }),
+  short: Flags.boolean({
+    char: 's',
+    description: 'Print only the changed files and those with conflicts, as Git does.',
+  }),
   porcelain: Flags.boolean({ description: 'Like --short, with paths from the workspace’s top.' }),
   null: Flags.boolean({ char: 'z', description: 'Like --porcelain, with NUL after each path.' }),
   ignored: Flags.boolean({ description: 'Also list the files that a rule ignores.' }),
   'no-untracked': Flags.boolean({ description: 'With --short: leave out new files.' }),
-  branch: Flags.boolean({ char: 'b', hidden: true }),
+  branch: Flags.boolean({
+    char: 'b',
+    description: 'With --short: begin with the numbers of commits to send and to receive.',
+  }),
 };
 
 /** Null for the usual output. */
@@ -21,6 +28,7 @@ export function shortStatusOptions(
   repository: Repository,
   { changes, refused, ignored = [] }: Pick<WorkDirStatus, 'changes' | 'refused' | 'ignored'>,
   flags: Interfaces.InferredFlags<typeof shortStatusFlags>,
+  under: readonly string[] | undefined,
 ): ShortStatusOptions | null {
   const isForScript = flags.porcelain || flags.null;
   if (!isForScript && !flags.short && !flags['no-untracked']) return null;
@@ -29,11 +37,15 @@ export function shortStatusOptions(
     if ((statOf(repository.work.dir, path)?.kind ?? entry?.type) === 'folder') return 'folder';
     return entry === null ? 'new' : 'committed';
   };
+  const conflicts = conflictMarks(repository.replica, under);
+  const paths = [...changes, ...refused, ...ignored].map(({ path }) => path);
   return {
+    conflicts,
+    showsBranch: flags.branch,
     from: isForScript ? '' : (orNull(() => repository.path('.')) ?? ''),
     showsNew: !flags['no-untracked'],
     showsIgnored: flags.ignored,
     endsWithNul: flags.null,
-    kinds: new Map([...changes, ...refused, ...ignored].map(({ path }) => [path, kindOf(path)])),
+    kinds: new Map([...paths, ...conflicts.keys()].map((path) => [path, kindOf(path)])),
   };
 }

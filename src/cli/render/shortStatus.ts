@@ -1,6 +1,8 @@
 /** Uncommitted changes in Git's short format. The first column is the staged state, so it is blank. */
 import { posix } from 'node:path';
+import type { RemoteStatus } from '../../app/remotes/remotes.js';
 import type { WorkDirStatus } from '../../tree/scan/uncommitted.js';
+import { byPath } from '../../tree/paths/names.js';
 import type { TextOutput } from '../output.js';
 
 const MARKS = { added: '??', modified: ' M', deleted: ' D', moved: 'R ' } as const;
@@ -8,6 +10,9 @@ const MARKS = { added: '??', modified: ' M', deleted: ' D', moved: 'R ' } as con
 export interface ShortStatusOptions {
   /** Paths are relative to this folder of the workspace. */
   readonly from: string;
+  /** Git's two letters for each path with a conflict. */
+  readonly conflicts: ReadonlyMap<string, string>;
+  readonly showsBranch: boolean;
   readonly showsNew: boolean;
   readonly showsIgnored: boolean;
   /** For `-z`: NUL ends each entry, nothing is quoted, and a move has its old path last. */
@@ -15,11 +20,25 @@ export interface ShortStatusOptions {
   readonly kinds: ReadonlyMap<string, 'folder' | 'committed' | 'new'>;
 }
 
+type ShortStatus = Pick<WorkDirStatus, 'changes' | 'refused' | 'ignored'> & {
+  readonly remotes: readonly RemoteStatus[];
+};
+
 export function renderShortStatus(
-  { changes, refused, ignored = [] }: Pick<WorkDirStatus, 'changes' | 'refused' | 'ignored'>,
-  { from: folder, showsNew, showsIgnored, endsWithNul, kinds }: ShortStatusOptions,
+  { changes, refused, ignored = [], remotes }: ShortStatus,
+  {
+    from: folder,
+    conflicts,
+    showsBranch,
+    showsNew,
+    showsIgnored,
+    endsWithNul,
+    kinds,
+  }: ShortStatusOptions,
   out: TextOutput,
 ): void {
+  if (showsBranch && endsWithNul) out.raw(`${branchLine(remotes)}\0`);
+  else if (showsBranch) out.line(branchLine(remotes));
   const shown = (path: string): string => {
     const relative = posix.relative(`/${folder}`, `/${path}`) || '.';
     const name = kinds.get(path) === 'folder' ? `${relative}/` : relative;
@@ -32,12 +51,34 @@ export function renderShortStatus(
     else out.line`${mark} ${paths.join(' -> ')}`;
   };
   const filled = new Set(changes.map(({ path }) => posix.dirname(path)));
-  const listed = new Set(changes.map(({ path }) => path));
+  const listed = new Set([...changes.map(({ path }) => path), ...conflicts.keys()]);
   // Git lists files. A folder gets a line only if no file in it does.
-  for (const { path, change, from } of changes)
-    if (!filled.has(path)) print(MARKS[change], path, from);
+  const rows = changes
+    .filter(({ path }) => !filled.has(path) && !conflicts.has(path))
+    .map(({ path, change, from }) => ({ mark: MARKS[change], path, from }));
+  const unmerged = [...conflicts].map(([path, mark]) => ({ mark, path, from: undefined }));
+  for (const { mark, path, from } of conflicts.size === 0
+    ? rows
+    : [...rows, ...unmerged].sort(byPath))
+    print(mark, path, from);
   for (const { path } of refused)
     if (!listed.has(path))
       print(MARKS[kinds.get(path) === 'committed' ? 'modified' : 'added'], path);
   if (showsIgnored) for (const { path } of ignored) print('!!', path);
+}
+
+/**
+ * `## main...origin/main [ahead 1, behind 2]`, as of the last sync. Learned remotes pass commits on to
+ * each other, so the one that is least behind stands for them all.
+ */
+function branchLine(remotes: readonly RemoteStatus[]): string {
+  const first = remotes.find(({ name }) => name === 'origin') ?? remotes[0];
+  if (first === undefined) return '## main';
+  const alike = first.learned ? remotes.filter(({ learned }) => learned) : [first];
+  const { name, ahead, behind } = alike.reduce((a, b) => (b.ahead < a.ahead ? b : a), first);
+  const counts = [
+    ...(ahead > 0 ? [`ahead ${ahead}`] : []),
+    ...(behind > 0 ? [`behind ${behind}`] : []),
+  ];
+  return `## main...${name}/main${counts.length > 0 ? ` [${counts.join(', ')}]` : ''}`;
 }

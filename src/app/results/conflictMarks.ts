@@ -1,0 +1,28 @@
+/** Conflicts in the two letters of `git status --short`. The first is this device, the second the others. */
+import { stampLog } from '../../core/model/hlc.js';
+import type { LogId } from '../../core/model/ids.js';
+import type { Replica } from '../../repo/replica.js';
+import { listConflicts, pathsOfConflict, type Conflict } from '../../tree/conflicts/conflicts.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
+
+/** By path. If a file has several conflicts, a delete or a name says more than `UU`. */
+export function conflictMarks(
+  replica: Replica,
+  under: readonly string[] | undefined,
+): ReadonlyMap<string, string> {
+  const marks = new Map<string, string>();
+  for (const conflict of listConflicts(replica, under)) {
+    for (const path of pathsOfConflict(conflict))
+      if (matchesPathFilter(path, under) && (marks.get(path) ?? 'UU') === 'UU')
+        marks.set(path, markOf(replica, conflict));
+  }
+  return marks;
+}
+
+function markOf({ history, device }: Replica, conflict: Conflict): string {
+  const isOwn = (log: LogId): boolean => history.log(log)?.dev === device;
+  if (conflict.kind === 'delete')
+    return conflict.deletes.some(({ log }) => isOwn(log)) ? 'DU' : 'UD';
+  if (conflict.kind === 'edit') return conflict.edits.map(stampLog).some(isOwn) ? 'UD' : 'DU';
+  return conflict.kind === 'name' ? 'AA' : 'UU';
+}
