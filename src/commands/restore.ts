@@ -2,7 +2,10 @@
 import { mkdirSync, readdirSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Args, Flags, WnError, type Outcome, type TextOutput } from '../cli/command.js';
+import { DeletedFiles, type RestoreTarget, matcherOf } from '../app/history/deletedFiles.js';
+import { filesOnDisk, otherRestores, type RestoreAdvice } from '../app/history/restoreAdvice.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
+import { firstFew } from '../app/results/counted.js';
 import { committerOf, workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
 import { losersBeyondDiscard } from '../app/strong/loserChoices.js';
 import { orNull } from '../core/errors.js';
@@ -15,30 +18,26 @@ import {
   writeUncommitted,
   writePastTo,
 } from '../tree/history/restore.js';
+import { sortCheckoutWords } from '../cli/options/checkoutWords.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 import { expandPatterns, filesMatching, isPattern } from '../cli/options/pathPatterns.js';
 import { revisionArgument } from '../cli/options/revisionArgument.js';
+import { styleFor } from '../cli/output.js';
 import type { Repository } from '../app/workspace/repository.js';
 import type { WorkDir } from '../core/ports.js';
 import { openWorkDir } from '../node/workDir/workDir.js';
 import { stateAtMoment, type Moment } from '../repo/past/api.js';
 import { openTag } from '../tree/text/taggedFiles.js';
-import type { PastAndReplica } from '../tree/history/missingContent.js';
 import { nodeAt, type CommitOutcome } from '../tree/commit/workCopy.js';
-import {
-  listDeletions,
-  momentBeforeDeletion,
-  reviveFile,
-  type Deletion,
-} from '../tree/versions/deleted.js';
+import { reviveFiles, type Deletion } from '../tree/versions/deleted.js';
 import { statOf } from '../tree/write/onDisk.js';
 import { confirmDeletion } from '../app/workspace/confirmDeletion.js';
 import { confirmRestoreOverOthers } from '../app/history/othersCommits.js';
 import { yesToUndoFlag } from '../cli/options/deletionFlags.js';
-import { pathAsShellArgument } from '../core/text/shellQuote.js';
-import type { BlobRef } from '../repo/blobs/api.js';
+import { renderDiscarded, renderUnchanged, type DiscardedChanges } from '../cli/render/restored.js';
 import { laterEntries } from '../tree/history/laterFiles.js';
-import type { SkippedPath } from '../tree/paths/names.js';
+import { isBelowAnyFolder, matchesPathFilter, type SkippedPath } from '../tree/paths/names.js';
+import type { UncommittedChange } from '../tree/scan/uncommitted.js';
 
 /** Git's name for the whole workspace, from any of its folders. */
 const TOP = ':/';
@@ -52,7 +51,9 @@ export default class Restore extends CommitCommand<typeof Restore> {
     'With --at, wn writes the files as they were at that revision, also deleted ones, and commits ' +
     'them. wn first commits your uncommitted edits and says so, so nothing is lost. To take the ' +
     'restore back, run wn undo. With --source, or --at and --discard, wn commits nothing.\n\n' +
-    'A deleted file or folder needs no revision. To find its name, run wn list --deleted.\n\n' +
+    'Deleted files and folders need no revision, even if the delete is committed. To find their names, ' +
+    'run wn list --deleted. A folder without edits gets back the files of its last delete, if it is empty ' +
+    'now, or if that delete is your last change there and a schedule or wn up has committed it.\n\n' +
     'In a folder, files that were made later stay, unless you add --exact. If a file that wn commit leaves out is in the ' +
     'way, wn restores nothing.\n\n' +
     'If an old version of a large file isn’t in this copy, wn pulls from the remotes until it has it.\n\n' +
@@ -65,8 +66,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     path: Args.string({
       required: true,
       multiple: true,
-      description:
-        'The file or folder. If nothing is committed, also several, or patterns such as "*.txt".',
+      description: 'Files or folders. Without --at, also patterns such as "*.txt".',
     }),
   };
   static override readonly flags = {
@@ -77,10 +77,15 @@ export default class Restore extends CommitCommand<typeof Restore> {
       exclusive: ['at', 'saved', 'to', 'strong', 'message'],
       description: 'As in Git: short for --at REV --exact --discard.',
     }),
+    'as-checkout': Flags.boolean({ hidden: true, dependsOn: ['discard'] }),
     worktree: Flags.boolean({ char: 'W', hidden: true }),
     exact: Flags.boolean({
       dependsOn: ['at'],
       description: 'Also delete the files that were made later. Ignored files stay.',
+    }),
+    deleted: Flags.boolean({
+      exclusive: ['at', 'source', 'saved', 'to'],
+      description: 'Only bring back the files of the last commit that deleted any in the folder.',
     }),
     saved: Flags.boolean({
       exclusive: ['at'],
@@ -108,98 +113,263 @@ export default class Restore extends CommitCommand<typeof Restore> {
   ];
   static override readonly result = '{commit, hlc, ops, level, refused}';
 
-  #isDiscard = false;
-  /** For a terminal: the files whose edits were dropped. */
-  #dropped: readonly string[] = [];
+  #revision: string | undefined;
+  /** Set if files were written without a commit. */
+  #discarded: DiscardedChanges | undefined;
+  /** Set if the restore has changed nothing. */
+  #advice: readonly RestoreAdvice[] | undefined;
 
   protected async execute(): Promise<Outcome<CommitCommandResult>> {
     const repository = await this.flushedRepository();
-    const paths = this.args.path.map((each) => (each === TOP ? '' : repository.path(each)));
-    this.#isDiscard = this.isDiscard(repository, paths);
-    if (this.#isDiscard) return commitCommandResult(await this.discard(repository, paths));
-    if (paths.length > 1 || (await this.isPatternAt(repository, paths[0]!))) {
-      throw new WnError('usage', 'this restore takes one file or folder', {
-        hint: 'nothing was changed; to write several without a commit: wn restore --source REV PATH…',
+    const { at, source, saved, to } = this.flags;
+    const deleted = new DeletedFiles(repository.replica);
+    const { revision: rev = source ?? at, words } = this.flags['as-checkout']
+      ? sortCheckoutWords(repository, this.args.path, deleted)
+      : { revision: undefined, words: this.args.path };
+    this.#revision = rev;
+    const paths = words.map((each) => (each === TOP ? '' : repository.path(each)));
+    if (saved) return commitCommandResult(await this.restoreSaved(repository, paths));
+    const targets = paths.map((path) => ({ path, isPattern: isPattern(repository, path) }));
+    const old = rev === undefined ? null : await this.revision(repository, rev);
+    if (to !== undefined)
+      return commitCommandResult(await this.writeTo(repository, to, paths, old, deleted));
+    const watched = targets.some((each) => each.isPattern) ? [''] : paths;
+    const before = await filesOnDisk(repository, watched);
+    const outcome =
+      old === null
+        ? await this.restoreCommitted(repository, targets, before.changes, deleted)
+        : await this.restoreOld(repository, targets, before.changes, old);
+    const isEmpty = !hasCommitted(outcome) && outcome.refused.length === 0;
+    if (isEmpty && (await filesOnDisk(repository, watched)).signature === before.signature)
+      this.#advice = await this.advice(repository, targets[0]!, before.changes, deleted, old);
+    return commitCommandResult(outcome);
+  }
+
+  private async advice(
+    repository: Repository,
+    target: RestoreTarget,
+    { length }: readonly UncommittedChange[],
+    deleted: DeletedFiles,
+    moment: Moment | null,
+  ): Promise<readonly RestoreAdvice[]> {
+    const { context } = this;
+    if (context.quiet || context.json || repository.work.followed.name !== null) return [];
+    const { when } = styleFor(context);
+    const name = this.flags.source === undefined && !this.flags.exact ? this.#revision : undefined;
+    const tried = moment === null || name === undefined ? null : { moment, name };
+    return otherRestores(repository, target, { deleted, tried, hasUncommitted: length > 0, when });
+  }
+
+  /** Without a revision: drops edits, and brings deleted files back. */
+  private async restoreCommitted(
+    repository: Repository,
+    targets: readonly RestoreTarget[],
+    changes: readonly UncommittedChange[],
+    deleted: DeletedFiles,
+  ): Promise<CommitOutcome> {
+    const { own } = repository;
+    const found = targets.map((target) => this.deletionsFor(repository, target, changes, deleted));
+    const others = targets.filter((_, at) => found[at]!.length === 0);
+    // All paths are checked first, so that a misspelled one changes nothing.
+    for (const target of others) this.checkDiscard(repository, target);
+    // Each path costs a transaction, and a pattern may match thousands of unchanged files.
+    const given = others.map(({ path }) => path);
+    const wanted = new Set([...given, ...changes.map(({ path }) => path)]);
+    const paths = [...new Set(expandPatterns(repository, own.shown.view, given))].filter(
+      (path) => wanted.has(path) || statOf(own.dir, path) === null,
+    );
+    const outcomes = await this.bringBack(repository, found.flat(), deleted);
+    if (others.length > 0) {
+      this.noteDiscarded(others, changes);
+      for (const path of paths) outcomes.push(withoutCommit(await discardAt(repository, path)));
+    }
+    return combined(outcomes);
+  }
+
+  /** Empty if the target's uncommitted changes are meant. */
+  private deletionsFor(
+    { own }: Repository,
+    target: RestoreTarget,
+    changes: readonly UncommittedChange[],
+    deleted: DeletedFiles,
+  ): readonly Deletion[] {
+    const { path, isPattern } = target;
+    const { view } = own.shown;
+    if (this.flags.deleted) return deleted.lastIn(target);
+    const type = path === '' || isPattern ? 'folder' : view.entry(path)?.type;
+    if (type === undefined) return statOf(own.dir, path) === null ? deleted.at(path) : [];
+    if (type !== 'folder' || this.flags.discard || own.followed.name !== null) return [];
+    const matches = matcherOf(target);
+    if (changes.some((each) => each.change !== 'added' && matches(each.from ?? each.path)))
+      return [];
+    for (const entry of view.walk(isPattern ? '' : path))
+      if (entry.type !== 'folder' && matches(entry.path)) return deleted.savedLastIn(target);
+    return deleted.lastIn(target);
+  }
+
+  private checkDiscard({ own }: Repository, { path, isPattern }: RestoreTarget): void {
+    const { deleted, discard, strong, message } = this.flags;
+    const isAlone = this.args.path.length === 1 && !discard;
+    const isThere = isPattern || statOf(own.dir, path) !== null;
+    if (deleted || (isAlone && !isThere && own.shown.view.entry(path) === null)) {
+      throw nothingDeletedError(path);
+    }
+    if (isThere && (strong || message !== undefined)) {
+      throw new WnError('usage', 'the revision to restore is missing', {
+        hint: 'add --at REV ("2h ago", a commit of wn log), --saved, or --discard to drop uncommitted edits',
       });
     }
-    return commitCommandResult(await this.restore(repository, paths[0]!));
+    if (!isPattern) nodeAt(own.shown, path);
   }
 
-  /** A file may have had such a name at the revision, and another name since. */
-  private async isPatternAt(repository: Repository, path: string): Promise<boolean> {
-    if (!isPattern(repository, path)) return false;
-    const moment = await this.revision(repository, this.flags.at ?? '@');
-    return (await stateAtMoment(repository.replica, moment)).view.entry(path) === null;
+  private noteDiscarded(
+    targets: readonly RestoreTarget[],
+    changes: readonly UncommittedChange[],
+  ): void {
+    const named = targets.flatMap((each) => (each.isPattern ? [] : each.path));
+    const patterns = targets.filter((each) => each.isPattern).map(matcherOf);
+    const isMeant = (path: string): boolean =>
+      matchesPathFilter(path, named) || patterns.some((matches) => matches(path));
+    const pathsOf = (...kinds: readonly string[]): readonly string[] =>
+      changes
+        .flatMap(({ path, from = path, change }) => (kinds.includes(change) ? from : []))
+        .filter(isMeant);
+    const back = [...(this.#discarded?.back ?? []), ...pathsOf('deleted', 'moved')];
+    this.#discarded = { dropped: pathsOf('modified'), back };
   }
 
-  /** Without flags, Git's meaning holds. But one missing file may be one that a commit has deleted. */
-  private isDiscard(repository: Repository, paths: readonly string[]): boolean {
-    const { at, source, saved, discard, to, strong, message } = this.flags;
-    if (discard || source !== undefined) return true;
-    if (saved || strong || (at ?? to ?? message) !== undefined) return false;
-    const path = paths[0]!;
-    return (
-      paths.length > 1 || statOf(repository.work.dir, path) !== null || isPattern(repository, path)
-    );
-  }
-
-  private async discard(repository: Repository, given: readonly string[]): Promise<CommitOutcome> {
-    const { replica, own } = repository;
-    const { at, source, exact } = this.flags;
-    const rev = source ?? at;
-    const old = rev === undefined ? null : await this.revision(repository, rev);
-    const isExact = exact || source !== undefined;
-    const { paths, later } = await this.matching(repository, given, old);
-    // All paths are checked first, so that a misspelled one changes nothing.
-    for (const path of paths) {
-      if (old === null) nodeAt(own.shown, path);
-      else await this.fetchOldVersions(repository, await blobsToRestore(replica, path, old));
+  /** Makes a commit for each commit that has deleted some of the files, except with `--discard`. */
+  private async bringBack(
+    repository: Repository,
+    deletions: readonly Deletion[],
+    deleted: DeletedFiles,
+  ): Promise<CommitOutcome[]> {
+    const { discard, message = null } = this.flags;
+    const groups = await deleted.byCommit(deletions);
+    if (groups.length > 0) repository.own.followed.refuseOtherVersions();
+    for (const { paths, moment } of groups) await this.fetchOldVersions(repository, paths, moment);
+    const outcomes: CommitOutcome[] = [];
+    for (const [at, { paths, moment, moved }] of groups.entries()) {
+      if (discard) {
+        for (const path of paths)
+          outcomes.push(
+            withoutCommit(await writeUncommitted(repository.own, { path, exact: false }, moment)),
+          );
+        this.#discarded = { dropped: [], back: [...(this.#discarded?.back ?? []), ...paths] };
+      } else if (paths.length > 0) {
+        const outcome = await this.commitOld(repository, paths, moment);
+        outcomes.push(outcome);
+        // The result shows only the last commit.
+        if (hasCommitted(outcome) && (at + 1 < groups.length || moved.length > 0))
+          await this.notice(`brought back ${firstFew(paths)} in a commit of its own`);
+      }
+      if (moved.length === 0) continue;
+      if (discard || this.flags.strong) {
+        const why =
+          'its folder was renamed since; to bring it back by an ordinary commit: wn restore PATH';
+        outcomes.push(withoutCommit(moved.map(({ path }) => ({ path, why }))));
+        continue;
+      }
+      const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
+      outcomes.push(
+        await reviveFiles(
+          work,
+          moved.map(({ node }) => node),
+          message,
+        ),
+      );
     }
-    if (old !== null) own.followed.refuseOtherVersions();
-    if (old !== null) await confirmRestoreOverOthers(this.context, replica, old, paths, this.flags);
-    if (old !== null && isExact) await this.confirmExact(repository, paths, old, 'here');
-    const { changes } =
-      this.context.stdout.isTty && paths.length > 0
-        ? await own.status(paths.includes('') ? undefined : paths)
-        : { changes: [] };
-    this.#dropped = changes.filter(({ change }) => change === 'modified').map(({ path }) => path);
-    const here = orNull(() => repository.path('.')) ?? '';
+    return outcomes;
+  }
+
+  private async restoreOld(
+    repository: Repository,
+    targets: readonly RestoreTarget[],
+    changes: readonly UncommittedChange[],
+    old: Moment,
+  ): Promise<CommitOutcome> {
+    const { replica, own } = repository;
+    const { source, discard, exact } = this.flags;
+    const { view } = await stateAtMoment(replica, old);
+    const paths = outermost(
+      expandPatterns(
+        repository,
+        view,
+        targets.map(({ path }) => path),
+      ),
+    );
+    const isExact = exact || source !== undefined;
+    // A file may have had a name like a pattern at the revision.
+    const patterns = targets.filter((each) => each.isPattern && view.entry(each.path) === null);
+    const commits = !discard && source === undefined;
+    if (commits && patterns.length > 0) {
+      throw new WnError('usage', 'this restore takes files and folders, but no pattern', {
+        hint: 'nothing was changed; to write the files without a commit: wn restore --source REV PATH…',
+      });
+    }
+    const later = new Set(patterns.flatMap(({ path }) => filesMatching(replica.view, path)));
     const why = 'it was made later; to delete it: wn rm PATH';
-    const left: SkippedPath[] = isExact ? later.map((path) => ({ path, why })) : [];
+    const left: SkippedPath[] = [...later].flatMap((path) =>
+      isExact && view.entry(path) === null ? { path, why } : [],
+    );
+    // Also checks all paths, so that a misspelled one changes nothing.
+    await this.fetchOldVersions(repository, paths, old);
+    own.followed.refuseOtherVersions();
+    await confirmRestoreOverOthers(this.context, replica, old, paths, this.flags);
+    if (commits) {
+      if (isExact) await this.confirmExact(repository, paths, old);
+      return this.commitOld(repository, paths, old);
+    }
+    if (isExact) await this.confirmExact(repository, paths, old, 'here');
+    this.noteDiscarded(targets, changes);
     for (const path of paths) {
-      const losers = losersBeyondDiscard(replica, path, here);
       if (path === '' || own.shown.view.entry(path) !== null)
-        left.push(...(await discardEdits(own, path)), ...losers);
-      if (old !== null) left.push(...(await writeUncommitted(own, { path, exact: isExact }, old)));
+        left.push(...(await discardAt(repository, path)));
+      left.push(...(await writeUncommitted(own, { path, exact: isExact }, old)));
     }
     return withoutCommit(left);
   }
 
-  /** Expands patterns. `later` are the files that match one, but didn't exist at `old`. */
-  private async matching(
+  private async commitOld(
     repository: Repository,
-    given: readonly string[],
-    old: Moment | null,
-  ): Promise<{ readonly paths: readonly string[]; readonly later: readonly string[] }> {
-    const { replica, own } = repository;
-    const patterns = given.filter((path) => isPattern(repository, path));
-    if (patterns.length === 0) return { paths: given, later: [] };
-    const { view } = old === null ? own.shown : await stateAtMoment(replica, old);
-    const paths = [...new Set(expandPatterns(repository, view, given))];
-    if (old !== null) {
-      const present = new Set(patterns.flatMap((each) => filesMatching(replica.view, each)));
-      return { paths, later: [...present].filter((path) => view.entry(path) === null) };
-    }
-    // Each path costs a transaction, and a pattern may match thousands of unchanged files.
-    const { changes } = await own.status();
-    const wanted = new Set([...given, ...changes.map(({ path }) => path)]);
-    return {
-      paths: paths.filter((path) => wanted.has(path) || statOf(own.dir, path) === null),
-      later: [],
-    };
+    paths: readonly string[],
+    moment: Moment,
+  ): Promise<CommitOutcome> {
+    const { strong, exact, message = null } = this.flags;
+    const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
+    const request = { paths, message, strong, exact, onEditsCommitted: this.onEditsCommitted };
+    return restoreAt(work, request, moment, committerOf(this.context, repository, this.flags));
   }
 
-  private async fetchOldVersions(repository: Repository, blobs: readonly BlobRef[]): Promise<void> {
+  private async restoreSaved(
+    repository: Repository,
+    [path = '', ...more]: readonly string[],
+  ): Promise<CommitOutcome> {
+    if (more.length > 0 || isPattern(repository, path)) {
+      throw new WnError('usage', '--saved takes one file at a time', {
+        hint: 'nothing was changed; for each file: wn restore FILE --saved',
+      });
+    }
+    const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
+    const request = {
+      message: this.flags.message ?? null,
+      onEditsCommitted: this.onEditsCommitted,
+    };
+    return restoreReplacedVersion(
+      work,
+      path,
+      request,
+      committerOf(this.context, repository, this.flags),
+    );
+  }
+
+  /** Throws `not_found` if nothing was at one of the paths. */
+  private async fetchOldVersions(
+    repository: Repository,
+    paths: readonly string[],
+    moment: Moment,
+  ): Promise<void> {
+    const blobs = await blobsToRestore(repository.replica, paths, moment);
     if (repository.replica.config.oldVersionsUpToMs !== undefined)
       await fetchBlobsOrThrow(this.context, repository, blobs);
   }
@@ -220,40 +390,6 @@ export default class Restore extends CommitCommand<typeof Restore> {
     });
   }
 
-  private async restore(repository: Repository, path: string): Promise<CommitOutcome> {
-    const { at, saved, to, strong, exact, message = null } = this.flags;
-    const { replica } = repository;
-    const deletion = at === undefined && !saved ? this.deletionAt(repository, path) : undefined;
-    const moment =
-      deletion === undefined
-        ? await this.revision(repository, at ?? '@')
-        : momentBeforeDeletion(replica, deletion);
-    // If the file's folder was renamed since, the file never had this path.
-    const hasMoved =
-      deletion !== undefined &&
-      replica.view.typeOf(deletion.node) !== 'folder' &&
-      (await stateAtMoment(replica, moment)).view.pathOf(deletion.node) !== path;
-    if (!saved && !hasMoved && replica.config.oldVersionsUpToMs !== undefined)
-      await fetchBlobsOrThrow(
-        this.context,
-        repository,
-        await blobsToRestore(replica, path, moment),
-      );
-    if (to !== undefined)
-      return this.writeTo(
-        to,
-        { past: await stateAtMoment(replica, moment), present: replica },
-        path,
-      );
-    await confirmRestoreOverOthers(this.context, replica, moment, [path], this.flags);
-    if (exact) await this.confirmExact(repository, [path], moment);
-    const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
-    const by = committerOf(this.context, repository, this.flags);
-    if (hasMoved && !strong) return reviveFile(work, deletion.node, message);
-    const request = { path, message, strong, exact, onEditsCommitted: this.onEditsCommitted };
-    return saved ? restoreReplacedVersion(work, request, by) : restoreAt(work, request, moment, by);
-  }
-
   /** For a tag, also checks that this copy computes the files that were tagged. */
   private async revision({ replica }: Repository, text: string): Promise<Moment> {
     const { tag, ...moment } = await revisionArgument(this.context, replica, text);
@@ -261,22 +397,34 @@ export default class Restore extends CommitCommand<typeof Restore> {
     return moment;
   }
 
-  /** Undefined if the committed version is meant. Throws if the user has to choose a version. */
-  private deletionAt({ replica, work }: Repository, path: string): Deletion | undefined {
-    if (this.flags.to === undefined && statOf(work.dir, path) !== null) {
-      throw new WnError('usage', 'the revision to restore is missing', {
-        hint: 'add --at REV ("2h ago", a commit of wn log), --saved, or --discard to drop uncommitted edits',
-      });
-    }
-    if (path === '' || replica.view.entry(path) !== null) return undefined;
-    const deletion = listDeletions(replica).find((each) => each.path === path);
-    if (deletion !== undefined) return deletion;
-    throw new WnError('usage', `nothing was deleted at ${path}`, {
-      hint: 'see wn list --deleted, or add --at REV',
-    });
-  }
-
-  private writeTo(folder: string, states: PastAndReplica, path: string): CommitOutcome {
+  private async writeTo(
+    repository: Repository,
+    folder: string,
+    given: readonly string[],
+    old: Moment | null,
+    deleted: DeletedFiles,
+  ): Promise<CommitOutcome> {
+    const { replica } = repository;
+    const gone =
+      old === null ? given.filter((path) => path !== '' && replica.view.entry(path) === null) : [];
+    const deletions = gone.flatMap((path) => deleted.at(path).slice(0, 1));
+    const isDeleted = new Set(deletions.map(({ path }) => path));
+    const unknown = gone.find((path) => !isDeleted.has(path) && !isPattern(repository, path));
+    if (unknown !== undefined) throw nothingDeletedError(unknown);
+    const moment = old ?? (await this.revision(repository, '@'));
+    const { view } = await stateAtMoment(replica, moment);
+    const present = expandPatterns(
+      repository,
+      view,
+      given.filter((path) => !isDeleted.has(path)),
+    );
+    const groups = [
+      ...(present.length > 0 ? [{ paths: outermost(present), moment }] : []),
+      ...(await deleted.byCommit(deletions)).map((each) => ({
+        moment: each.moment,
+        paths: [...each.paths, ...each.moved.map(({ path }) => path)],
+      })),
+    ];
     const root = resolve(this.context.cwd, folder);
     const there = statSync(root, { throwIfNoEntry: false });
     if (there !== undefined && (!there.isDirectory() || readdirSync(root).length > 0))
@@ -287,37 +435,57 @@ export default class Restore extends CommitCommand<typeof Restore> {
       mkdirSync(root, { recursive: true });
       return openWorkDir(root);
     };
-    return withoutCommit(writePastTo(makeTarget, states, path));
+    for (const each of groups) await this.fetchOldVersions(repository, each.paths, each.moment);
+    const left: SkippedPath[] = [];
+    for (const each of groups) {
+      const past = await stateAtMoment(replica, each.moment);
+      left.push(...writePastTo(makeTarget, { past, present: replica }, each.paths));
+    }
+    return withoutCommit(left);
   }
 
   protected override render(result: CommitCommandResult, out: TextOutput): void {
-    const { at, to, saved } = this.flags;
-    const isBack = result.commit === null && result.refused.length === 0 && !saved;
-    if (out.style.isPlain && isBack && !this.#isDiscard && (at ?? to) === undefined)
-      return out.line`${this.args.path[0]!} is back.`;
-    if (to === undefined && !this.#isDiscard) return super.render(result, out);
-    if (to === undefined) this.renderDiscard(out);
-    else out.line`restored ${this.args.path[0]!} into ${to}`;
-    for (const { path, why } of result.refused) out.prose`left out ${path}: ${why}`;
+    const { to } = this.flags;
+    if (this.#advice !== undefined) return renderUnchanged(this.#revision, this.#advice, out);
+    const isUncommitted = result.commit === null && (this.#discarded ?? to) !== undefined;
+    if (!isUncommitted) super.render(result, out);
+    if (to !== undefined) out.line`restored ${firstFew(this.args.path)} into ${to}`;
+    if (this.#discarded !== undefined) renderDiscarded(this.#revision, this.#discarded, out);
+    if (isUncommitted)
+      for (const { path, why } of result.refused) out.prose`left out ${path}: ${why}`;
   }
+}
 
-  private renderDiscard(out: TextOutput): void {
-    const rev = this.flags.source ?? this.flags.at;
-    if (rev !== undefined) out.line`The files are as at ${rev}. To keep that:  wn commit`;
-    if (!this.context.stdout.isTty)
-      return out.line(
-        'discarded uncommitted edits; to get one back within 7 days: wn restore FILE --saved',
-      );
-    const [first, ...more] = this.#dropped.map((path) => out.style.path(path));
-    if (first === undefined) {
-      if (rev === undefined) out.line('The committed files are in place. No edit was dropped.');
-      return;
-    }
-    const what = more.length === 0 ? first : `${more.length + 1} files`;
-    const file = more.length === 0 ? pathAsShellArgument(first) : 'FILE';
-    out.line`Dropped your edits of ${what}. Nobody else gets them.`;
-    out.line`To get them back within 7 days:  wn restore ${file} --saved`;
-  }
+/** Returns the files that stay as they are. */
+async function discardAt(repository: Repository, path: string): Promise<readonly SkippedPath[]> {
+  const here = orNull(() => repository.path('.')) ?? '';
+  const losers = losersBeyondDiscard(repository.replica, path, here);
+  return [...(await discardEdits(repository.own, path)), ...losers];
+}
+
+/** Without the paths that are below another one. */
+function outermost(paths: readonly string[]): readonly string[] {
+  const all = new Set(paths);
+  return all.has('') ? [''] : [...all].filter((path) => !isBelowAnyFolder(path, all));
+}
+
+function nothingDeletedError(path: string): WnError {
+  return new WnError('usage', `nothing was deleted at ${path || '.'}`, {
+    hint: 'nothing was changed; see wn list --deleted, or add --at REV',
+  });
+}
+
+function hasCommitted({ commit, strong }: CommitOutcome): boolean {
+  return commit !== null || strong !== undefined;
+}
+
+/** The last commit stands for all. */
+function combined(outcomes: readonly CommitOutcome[]): CommitOutcome {
+  return {
+    ...(outcomes.findLast(hasCommitted) ?? outcomes[0] ?? withoutCommit([])),
+    ops: outcomes.reduce((sum, { ops }) => sum + ops, 0),
+    refused: outcomes.flatMap(({ refused }) => refused),
+  };
 }
 
 function withoutCommit(refused: CommitOutcome['refused']): CommitOutcome {

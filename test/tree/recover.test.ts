@@ -175,7 +175,7 @@ describe('recovery of the working directory', () => {
         for (const path of ['d/b.md', 'd/c.md']) ann.files.rm(path);
         await ann.work.commit({ message: null });
         const restore = (): Promise<unknown> =>
-          restoreAt(ann.work, { path: '', message: null, strong: false }, moment, ann.work);
+          restoreAt(ann.work, { paths: [''], message: null, strong: false }, moment, ann.work);
         if (!(await killedAt(ann, step, restore))) continue;
         if (seed % 2 === 1) {
           ann.cutPower();

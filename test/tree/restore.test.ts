@@ -6,7 +6,7 @@ import { restoreAt } from '../../src/tree/history/restore.js';
 import type { Device } from '../simulation/device.js';
 import { World } from '../simulation/world.js';
 
-const ALL = { path: '', message: null, strong: false };
+const ALL = { paths: [''], message: null, strong: false };
 
 describe('a restoring', () => {
   let ann: Device;

@@ -1,7 +1,7 @@
 /** Lists and restores deleted files for the board. */
 import { deletedFiles } from '../../app/history/pastFiles.js';
 import { showId } from '../../core/model/ids.js';
-import { reviveFile } from '../../tree/versions/deleted.js';
+import { reviveFiles } from '../../tree/versions/deleted.js';
 import type { Replica } from '../../repo/replica.js';
 import { parseFileId } from './card.js';
 import type { BoardSession } from './session.js';
@@ -18,6 +18,6 @@ export function loadDeletedFiles(replica: Replica): DeletedFileList {
 }
 
 export async function restoreDeletedFile(session: BoardSession, id: string): Promise<object> {
-  await session.commitRevival(() => reviveFile(session.repository.own, parseFileId(id), null));
+  await session.commitRevival(() => reviveFiles(session.repository.own, [parseFileId(id)], null));
   return {};
 }

@@ -1,7 +1,7 @@
 /** Saves changes that may have waited in a browser for days, and that may arrive more than once. */
 import { showId, type NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
-import { reviveFile } from '../../tree/versions/deleted.js';
+import { reviveFiles } from '../../tree/versions/deleted.js';
 import { NEW_CARD_PREFIX } from '../common/editVersion.js';
 import { fileIsGone, parseFileId } from './card.js';
 import { createCard, editCard, type CreatedCard } from './editCard.js';
@@ -52,7 +52,7 @@ export async function reviveIfDeleted(session: BoardSession, id: string): Promis
   return session.commitRevival(async () => {
     if (isThere()) return false;
     if (!isDeletedFile(replica, node)) throw fileIsGone();
-    await reviveFile(own, node, null);
+    await reviveFiles(own, [node], null);
     return true;
   });
 }

@@ -18,22 +18,22 @@ export interface LaterFiles {
   readonly kept: readonly SkippedPath[];
 }
 
-/** Looks at `top` and all below it. Commit the changes there first. */
+/** Looks at `tops` and all below them. Commit the changes there first. */
 export function findLaterFiles(
   work: WorkCopy,
   state: TreeState,
   past: FoldedState,
-  top: string,
+  tops: readonly string[],
 ): LaterFiles {
   const { replica, dir } = work;
   const omitted = new OmittedFolders(replica);
   const removable = new Set<string>();
   const kept: SkippedPath[] = [];
-  for (const entry of laterEntries(replica, past, top).toReversed()) {
+  for (const entry of tops.flatMap((top) => laterEntries(replica, past, top)).toReversed()) {
     const { path } = entry;
     if (omitted.has(entry) || statOf(dir, path) === null) continue;
     const why =
-      (path === top ? null : whyCounterStays(replica, past, entry)) ??
+      (tops.includes(path) ? null : whyCounterStays(replica, past, entry)) ??
       whyKept(work, state, entry, removable);
     if (why === null) removable.add(path);
     // A folder that stays for a file that is reported needs no line of its own.

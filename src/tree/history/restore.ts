@@ -61,8 +61,8 @@ import { OmittedFolders, WITHOUT } from '../../repo/omittedFolders.js';
 type Committer = Pick<WorkCopy, 'commit'>;
 
 export interface RestoreRequest {
-  /** A file, or a folder with all that was in it; '' is the workspace. */
-  readonly path: string;
+  /** Files, or folders with all that was in them; '' is the workspace. None is below another. */
+  readonly paths: readonly string[];
   readonly message: string | null;
   /** Whether the consensus group makes the commit. */
   readonly strong: boolean;
@@ -73,12 +73,12 @@ export interface RestoreRequest {
 }
 
 /**
- * Restores a path to its state at `moment`. Files created since then stay, unless `exact`. Throws `not_found` if
- * nothing was at the path, and `exists` if something on disk is in the way.
+ * Restores paths to their state at `moment`. Files created since then stay, unless `exact`. Throws `not_found` if
+ * nothing was at a path, and `exists` if something on disk is in the way.
  */
 export async function restoreAt(
   work: WorkCopy,
-  { path, message, strong, exact = false, onEditsCommitted }: RestoreRequest,
+  { paths, message, strong, exact = false, onEditsCommitted }: RestoreRequest,
   moment: Moment,
   by: Committer,
 ): Promise<CommitOutcome> {
@@ -86,12 +86,13 @@ export async function restoreAt(
   work.followed.refuseOtherVersions();
   const before = await stateAtMoment(replica, moment);
   const entries = await replica.progress.interruptible(() =>
-    entriesToRestore(replica, before, path),
+    paths.flatMap((path) => entriesToRestore(replica, before, path)),
   );
   const all = entries.filter((entry) => !isOldSideFile(work, entry));
   if (exact) requireWholeState(replica, before, all);
   for (const { node, path: at } of all) await checkReadable(work, at, renderNode(before, node, at));
-  const under = path === '' ? {} : { under: [path] };
+  const tops = new Set(paths);
+  const under = tops.has('') ? {} : { under: paths };
   // Before an uncommitted `chmod` is committed, since the restore takes that back.
   const closed = new Set(
     all.filter((entry) => isRestoredPrivately({ past: before, present: replica }, entry)),
@@ -104,14 +105,14 @@ export async function restoreAt(
     const { node, path: at } = file.entry;
     if (isThere(dir, at, renderNode(past, node, at))) continue;
     // A file that no longer syncs doesn't keep the rest of its folder from coming back.
-    if (!file.isUnsynced || at === path) refuseLoss([file]);
+    if (!file.isUnsynced || tops.has(at)) refuseLoss([file]);
     spared.set(file.entry, {
       path: at,
       why: 'it is ignored, so this device keeps its own version',
     });
   }
   for (const entry of all) {
-    const why = entry.path === path ? null : whyCounterStays(replica, past, entry);
+    const why = tops.has(entry.path) ? null : whyCounterStays(replica, past, entry);
     if (why !== null) spared.set(entry, { path: entry.path, why });
   }
   const wanted = all.filter((entry) => !spared.has(entry));
@@ -128,7 +129,7 @@ export async function restoreAt(
       state,
       wanted.map((entry) => entry.path),
     );
-    if (exact) stayed.push(...clearLaterFiles(work, state, past, path, wanted));
+    if (exact) stayed.push(...clearLaterFiles(work, state, past, paths, wanted));
     for (const entry of wanted)
       missing.push(...(await writeOut(work, state, past, entry, closed.has(entry))));
   });
@@ -139,7 +140,8 @@ export async function restoreAt(
   const isNothing = committed.commit === null && committed.strong === undefined;
   const done = isNothing && revived !== null ? revived : committed;
   const refused = [...missing, ...spared.values(), ...stayed, ...committed.refused];
-  if (exact) refused.push(...undeletedLaterFiles(work, past, path, refused));
+  if (exact)
+    refused.push(...paths.flatMap((path) => undeletedLaterFiles(work, past, path, refused)));
   return { ...done, refused };
 }
 
@@ -170,11 +172,11 @@ function clearLaterFiles(
   work: WorkCopy,
   state: TreeState,
   past: FoldedState,
-  top: string,
+  tops: readonly string[],
   wanted: readonly ViewEntry[],
 ): readonly SkippedPath[] {
   const { dir } = work;
-  const { removable, kept } = findLaterFiles(work, state, past, top);
+  const { removable, kept } = findLaterFiles(work, state, past, tops);
   for (const entry of wanted)
     if (!removable.has(blockingPath(dir, entry.path, entry.type) ?? '')) checkKind(dir, entry);
   return [...kept, ...removeLaterFiles(dir, state, removable)];
@@ -238,7 +240,7 @@ export async function writeUncommitted(
       state,
       wanted.map((entry) => entry.path),
     );
-    const stayed = exact ? [...clearLaterFiles(work, state, past, path, wanted)] : [];
+    const stayed = exact ? [...clearLaterFiles(work, state, past, [path], wanted)] : [];
     for (const entry of wanted) checkKind(dir, entry);
     for (const entry of wanted) {
       const { node, path: at, type } = entry;
@@ -257,19 +259,19 @@ export async function writeUncommitted(
 }
 
 /**
- * Writes a past file or folder into an empty folder. Returns the files that it couldn't write.
+ * Writes past files or folders into an empty folder. Returns the files that it couldn't write.
  * If there is nothing to write, it throws `not_found` before it makes the folder.
  */
 export function writePastTo(
   makeTarget: () => WorkDir,
   states: PastAndReplica,
-  top: string,
+  tops: readonly string[],
 ): readonly SkippedPath[] {
   const { past } = states;
-  const entries = entriesAt(past, top);
+  const entries = tops.flatMap((top) => entriesAt(past, top));
   if (entries.length === 0) throw noFilesError('nothing was written');
   const target = makeTarget();
-  restoreFolders(target, states, parentPath(top));
+  for (const top of tops) restoreFolders(target, states, parentPath(top));
   return entries.flatMap((entry) => {
     const { node, path } = entry;
     const isPrivate = isRestoredPrivately(states, entry);
@@ -284,14 +286,16 @@ export function writePastTo(
   });
 }
 
-/** The blobs that a restore would write. Throws `not_found` if nothing was at the path. */
+/** The blobs that a restore would write. Throws `not_found` if nothing was at a path. */
 export async function blobsToRestore(
   replica: Replica,
-  path: string,
+  paths: readonly string[],
   moment: Moment,
 ): Promise<readonly BlobRef[]> {
   const past = await stateAtMoment(replica, moment);
-  return entriesToRestore(replica, past, path).flatMap(({ node }) => past.view.blobOf(node) ?? []);
+  return paths
+    .flatMap((path) => entriesToRestore(replica, past, path))
+    .flatMap(({ node }) => past.view.blobOf(node) ?? []);
 }
 
 /** An old version of an ignore file may lack rules that keep today's files private. */
@@ -306,7 +310,8 @@ function transactKeepingPrivate<T>(
 /** Restores the newest uncommitted version that a pull replaced. Throws `not_found`, `exists`. */
 export async function restoreReplacedVersion(
   work: WorkCopy,
-  { path, message, onEditsCommitted }: RestoreRequest,
+  path: string,
+  { message, onEditsCommitted }: Pick<RestoreRequest, 'message' | 'onEditsCommitted'>,
   by: Committer,
 ): Promise<CommitOutcome> {
   const { replica, dir } = work;
@@ -399,7 +404,8 @@ async function keepUncommitted(
 ): Promise<readonly UncommittableFile[]> {
   // Recreates a missing folder first. Incoming changes aren't written while it is missing, and
   // would later collide with the restored file.
-  restoreFolders(work.dir, { past, present: work.replica }, parentPath(wanted[0]?.path ?? ''));
+  for (const folder of new Set(under.under?.map(parentPath)))
+    restoreFolders(work.dir, { past, present: work.replica }, folder);
   const undeleted = new Set(wanted.map(({ path }) => path));
   const { commit, refused } = await work.commit({
     message: null,

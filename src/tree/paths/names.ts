@@ -4,7 +4,7 @@
  * on this one. This module never reads the disk; the command line escapes names for terminals.
  */
 import { type Advice, adviceText } from '../../core/errors.js';
-import { memoize } from '../../core/collections.js';
+import { getOrInsert, memoize } from '../../core/collections.js';
 import { LINK_TARGET_BYTES_MAX, NAME_BYTES_MAX, TREE_DEPTH_MAX } from '../../core/limits.js';
 
 // eslint-disable-next-line no-control-regex -- control characters are what it looks for
@@ -183,8 +183,17 @@ export function whyBadPath(path: string, whyName = whyBadName): string | null {
   return parts.map((name) => whyName(name)).find((why) => why !== null) ?? null;
 }
 
+const SHORT_FILTER_MAX = 16;
+/** With thousands of paths, comparing each file with each path would take minutes. */
+const LONG_FILTERS = new WeakMap<readonly string[], ReadonlySet<string>>();
+
+/** `under` must not change between calls. */
 export function matchesPathFilter(path: string, under: readonly string[] | undefined): boolean {
   if (under === undefined) return true;
+  if (under.length > SHORT_FILTER_MAX) {
+    const tops = getOrInsert(LONG_FILTERS, under, () => new Set(under));
+    return tops.has('') || isAtOrBelow(path, tops);
+  }
   return under.some((top) => top === '' || path === top || path.startsWith(`${top}/`));
 }
 

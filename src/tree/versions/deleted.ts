@@ -56,12 +56,19 @@ export function momentBeforeDeletion(replica: Replica, { commit }: Deletion): Mo
   return versions.before('index' in commit ? commit : commitsOfChange(replica.history, commit)[0]!);
 }
 
-/** Brings a deleted file back into its folder, wherever that is now. Needs no files on disk. */
-export async function reviveFile(
+/** Brings deleted files back into their folders, wherever those are now. Needs no files on disk. */
+export async function reviveFiles(
   work: WorkCopy,
-  node: NodeId,
+  nodes: readonly NodeId[],
   message: string | null,
 ): Promise<CommitOutcome> {
+  for (const node of nodes) checkRevivable(work, node);
+  return work.change(message, (draft) => {
+    for (const node of nodes) draft.add({ op: 'revive', node });
+  });
+}
+
+function checkRevivable(work: WorkCopy, node: NodeId): void {
   const deletion = deletionOf(work.replica, node);
   if (deletion === undefined)
     throw new WnError('not_found', 'this file isn’t deleted', {
@@ -75,7 +82,4 @@ export async function reviveFile(
     throw new WnError('exists', `another file is called ${deletion.path} now`, {
       hint: 'nothing was changed; rename that file first',
     });
-  return work.change(message, (draft) => {
-    draft.add({ op: 'revive', node });
-  });
 }

@@ -1,0 +1,49 @@
+/** Shows what `wn restore` has done without a commit. */
+import type { RestoreAdvice } from '../../app/history/restoreAdvice.js';
+import { firstFew } from '../../app/results/counted.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { isBelowAnyFolder } from '../../tree/paths/names.js';
+import type { TextOutput } from '../output.js';
+
+export interface DiscardedChanges {
+  /** The files whose edits were dropped. */
+  readonly dropped: readonly string[];
+  /** The deleted files and folders that came back. */
+  readonly back: readonly string[];
+}
+
+export function renderUnchanged(
+  revision: string | undefined,
+  advice: readonly RestoreAdvice[],
+  out: TextOutput,
+): void {
+  if (revision === undefined) out.prose('Nothing changed: there is no uncommitted edit to drop.');
+  else out.prose`Nothing changed: the files are already as at ${revision}.`;
+  for (const { purpose, command } of advice) out.nextStep(purpose, command);
+}
+
+export function renderDiscarded(
+  revision: string | undefined,
+  { dropped, back }: DiscardedChanges,
+  out: TextOutput,
+): void {
+  const { isTerminal, path: shown } = out.style;
+  if (revision !== undefined) out.line`The files are as at ${revision}. To keep that:  wn commit`;
+  if (!isTerminal)
+    return out.line(
+      'discarded uncommitted edits; to get one back within 7 days: wn restore FILE --saved',
+    );
+  const all = new Set(back);
+  const tops = back.filter((path) => !isBelowAnyFolder(path, all)).map(shown);
+  if (revision === undefined && tops.length > 0)
+    out.prose`${firstFew(tops)} ${tops.length === 1 ? 'is' : 'are'} back.`;
+  const [first, ...more] = dropped.map(shown);
+  if (first === undefined) {
+    if (revision === undefined && tops.length === 0) out.line('The committed files are in place.');
+    return;
+  }
+  const what = more.length === 0 ? first : `${more.length + 1} files`;
+  const file = more.length === 0 ? pathAsShellArgument(first) : 'FILE';
+  out.line`Dropped your edits of ${what}. Nobody else gets them.`;
+  out.line`To get them back within 7 days:  wn restore ${file} --saved`;
+}
