@@ -23,7 +23,8 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
   static override readonly purpose = 'sync';
   static override readonly description =
     'wn clone ADDRESS makes a copy here, and the address becomes its remote origin. If the folder ' +
-    'has files already, wn merges them as wn join does.\n\n' +
+    'has files already, wn merges them as wn join does. If the workspace has anchors, the new copy ' +
+    'then pulls from them.\n\n' +
     'wn clone . HOST:DIR makes a copy on a machine that ssh reaches. That machine ' +
     'gets a right, and becomes a remote here: origin, or the host’s name if origin is taken. If ' +
     'the transfer stops, repeat the command. With a list of members, that copy becomes one.\n\n' +

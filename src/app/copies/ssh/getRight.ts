@@ -17,6 +17,7 @@ import {
   warnIfNested,
   type JoinOrCloneOptions,
 } from '../adopt.js';
+import { catchUpWithAnchors } from '../catchUpWithAnchors.js';
 import type { JoinResult } from '../renewal.js';
 import { withDataSetAside } from '../setDataAside.js';
 import { runOnHost, type SshLogin } from './runOnHost.js';
@@ -56,14 +57,15 @@ export async function cloneAndGetRight(
   }
   const former = isFresh ? repositoryLocationAt(resolve(context.cwd, dir ?? '.')) : null;
   if (former !== null) {
-    return withDataSetAside(context, former, (kept) =>
+    const fresh = await withDataSetAside(context, former, (kept) =>
       cloneWithRight(context, source, { ...options, settings: { ...kept, ...options.settings } }),
     );
+    return catchUpWithAnchors(context, fresh);
   }
   const cloned = await cloneWithRight(context, source, options);
   if (dir === undefined)
     await warnIfNested(context, cloned.path, [source, ...(grant ? ['--grant'] : [])]);
-  return cloned;
+  return catchUpWithAnchors(context, cloned);
 }
 
 async function cloneWithRight(
