@@ -7,11 +7,20 @@ import { openLedger } from '../workspace/ledger.js';
 import type { Repository } from '../workspace/repository.js';
 import type { Remote } from '../../repo/config/api.js';
 
-/**
- * The command that lets a remote decide, if this device decides alone although the others meet at
- * that remote. With `addresses`, only those remotes count. Null if nothing is missing.
- */
+/** Null if nothing is missing. */
 export async function commandToLetRemoteDecide(
+  repository: Repository,
+  addresses?: readonly string[],
+): Promise<string | null> {
+  const name = await remoteThatShouldDecide(repository, addresses);
+  return name === null ? null : `wn anchors add ${shellQuoteIfNeeded(name)}`;
+}
+
+/**
+ * The name of the remote at which the others meet, if this device still decides alone. With
+ * `addresses`, only those remotes count.
+ */
+export async function remoteThatShouldDecide(
   { replica, location }: Repository,
   addresses?: readonly string[],
 ): Promise<string | null> {
@@ -26,7 +35,7 @@ export async function commandToLetRemoteDecide(
   const remote = replica.config.remotes
     .filter(({ url }) => addresses?.includes(url) ?? true)
     .find(canDecide);
-  return remote === undefined ? null : `wn anchors add ${shellQuoteIfNeeded(remote.name)}`;
+  return remote?.name ?? null;
 }
 
 export function decidingPlaceText(command: string): string {

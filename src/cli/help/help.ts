@@ -87,10 +87,11 @@ const STEPS_WITH_ANCHORS: typeof FIRST_STEPS = [
 
 /** One way for each need. `docs/reference/ways-in.md` has the others. */
 const WAYS_IN: typeof FIRST_STEPS = [
-  ['wn pair', 'Your next device. There, run wn join with the words.'],
+  ['wn member invite', 'Your next device, which runs wn join with the invitation.'],
+  ['wn pair', 'The same without a server, by four words.'],
   ['wn member add NAME', 'A colleague, who runs wn join with the invitation.'],
   ['wn member add NAME --ci', 'A CI system. Its jobs give the secret to --ticket.'],
-  ['wn help members', 'Begin with members, remove them, and hand over.'],
+  ['wn help members', 'Change roles, remove members, and hand over.'],
 ];
 
 /** The commands that `wn help` lists without `--all`. */

@@ -1,6 +1,8 @@
 /** Adds a person or a CI system to the members. */
 import { addMember, type InvitationResult } from '../../app/members/invitations.js';
+import { checkedMemberName } from '../../app/members/names.js';
 import { Args, Flags, type Outcome } from '../../cli/command.js';
+import { offerToBeginMembers } from '../../cli/options/beginMembers.js';
 import { InvitationCommand } from '../../cli/options/invitationCommand.js';
 import {
   decisionFlags,
@@ -17,7 +19,7 @@ export default class MemberAdd extends InvitationCommand<typeof MemberAdd> {
   static override readonly description =
     'Prints an invitation, which the person uses with wn join. It is a secret, and works for one ' +
     'device. The membership has no end unless you give --expires, and goes on after you have left. ' +
-    'The default role is writer.\n\n' +
+    'The default role is writer. At a terminal, wn offers to begin the list of members if there is none.\n\n' +
     'A CI system gets a secret instead, which any number of jobs can use with --ticket or with wn ' +
     'join --as.\n\n' +
     'Admins add readers, writers and CI systems. Owners also add admins. If there are several ' +
@@ -47,6 +49,8 @@ export default class MemberAdd extends InvitationCommand<typeof MemberAdd> {
       ...decisionOptionsOf(flags),
       ci: flags.ci,
     };
-    return this.finish(await addMember(context, repository, this.args.name, options));
+    const name = checkedMemberName(this.args.name);
+    await offerToBeginMembers(context, repository, options);
+    return this.finish(await addMember(context, repository, name, options));
   }
 }

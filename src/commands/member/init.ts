@@ -1,17 +1,12 @@
 /** Moves a workspace over to members. */
 import { moveOver, type MoveOverResult } from '../../app/members/moveOver.js';
 import { decidingPlaceText } from '../../app/members/decidingPlace.js';
-import { outdatedText } from '../../app/remotes/formatReaders.js';
-import { rightText } from '../../app/results/capabilities.js';
-import { countWithNoun, firstFew } from '../../app/results/counted.js';
-import { holderText } from '../../app/rights/holders.js';
+import { countWithNoun } from '../../app/results/counted.js';
 import { Flags, WnCommand, WnError, type TextOutput } from '../../cli/command.js';
+import { renderMemberPlan } from '../../cli/options/beginMembers.js';
 import { forceFormatFlag } from '../../cli/options/groupFlags.js';
 import { decisionFlags, decisionOptionsOf } from '../../cli/options/memberFlags.js';
 import { styleFor, TextOutput as Text } from '../../cli/output.js';
-import { renderMemberTable } from '../../cli/render/members.js';
-
-const OTHERS_LISTED_MAX = 5;
 
 export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverResult> {
   static override readonly summary = 'Begin the list of members';
@@ -69,7 +64,7 @@ export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverRes
       });
     }
     const out = new Text(styleFor(context));
-    renderPlan(preview, out);
+    renderMemberPlan(preview, out);
     await context.stderr.write(out.content());
     this.#wasShown = true;
     return context.prompter.confirm(context, { text: 'make these members', flag: '--yes' });
@@ -82,28 +77,9 @@ export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverRes
 
   private renderMembers(result: MoveOverResult, out: TextOutput): void {
     if (result.members.length === 0) return out.prose('no device is left to make a member of');
-    if (!this.#wasShown) renderPlan(result, out);
+    if (!this.#wasShown) renderMemberPlan(result, out);
     if (result.dryRun === true) out.prose('nothing was changed; to go on, leave out --dry-run');
     else if (this.#wasShown || this.flags.yes)
       out.prose`moved ${countWithNoun(result.members.length, 'member')} over; for the next steps: wn help members`;
   }
-}
-
-function renderPlan(
-  { members, others, unfit, upgrades, outdated, unreached }: MoveOverResult,
-  out: TextOutput,
-): void {
-  renderMemberTable(members, out);
-  for (const right of others.slice(0, OTHERS_LISTED_MAX))
-    out.prose`no member, and ends with its maker’s right: ${holderText(right)}, ${rightText(right, out.style.time)}`;
-  if (others.length > OTHERS_LISTED_MAX)
-    out.prose`and ${others.length - OTHERS_LISTED_MAX} more: wn cap list`;
-  if (unfit !== undefined)
-    out.prose`no person holds the key of ${firstFew(unfit)}, so it doesn’t become a device of an admin or owner`;
-  if (unreached !== undefined)
-    out.prose`nothing was fetched from ${firstFew(unreached.map(({ name }) => name))}, so devices may be missing`;
-  if (members.filter(({ kind, devices }) => kind === 'person' && devices.length === 1).length > 1)
-    out.prose('if several devices belong to one person, say so with --person NAME=DEVICE,DEVICE');
-  if (upgrades) out.prose('with members, every device and anchor needs this version of wn');
-  if (outdated !== undefined) out.prose`${outdatedText(outdated)}`;
 }

@@ -1,6 +1,7 @@
 /** Invites another device of a member, or makes a new secret for a CI system. */
 import { inviteDevice, type InvitationResult } from '../../app/members/invitations.js';
 import { Args, type Outcome } from '../../cli/command.js';
+import { offerToBeginMembers } from '../../cli/options/beginMembers.js';
 import { InvitationCommand } from '../../cli/options/invitationCommand.js';
 import {
   decisionFlags,
@@ -31,8 +32,8 @@ export default class MemberInvite extends InvitationCommand<typeof MemberInvite>
   protected async execute(): Promise<Outcome<InvitationResult>> {
     const { context, flags } = this;
     const options = { ...invitationOptionsOf(context, flags), ...decisionOptionsOf(flags) };
-    return this.finish(
-      await inviteDevice(context, await this.repository(), this.args.name, options),
-    );
+    const repository = await this.repository();
+    await offerToBeginMembers(context, repository, options);
+    return this.finish(await inviteDevice(context, repository, this.args.name, options));
   }
 }

@@ -1,0 +1,89 @@
+/** Begins the list of members at a terminal, for `wn member init` and for the first invitation. */
+import { addAnchor } from '../../app/anchors/addAndRemove.js';
+import { ConsensusClient } from '../../app/group/client.js';
+import { refreshRoster, type DecisionOptions } from '../../app/members/decide.js';
+import { remoteThatShouldDecide } from '../../app/members/decidingPlace.js';
+import { moveOver, type MoveOverResult } from '../../app/members/moveOver.js';
+import { serverDevices } from '../../app/members/serverCopies.js';
+import { outdatedText } from '../../app/remotes/formatReaders.js';
+import { rightText } from '../../app/results/capabilities.js';
+import { firstFew } from '../../app/results/counted.js';
+import { holderText } from '../../app/rights/holders.js';
+import { notice } from '../../app/workspace/context.js';
+import type { Repository } from '../../app/workspace/repository.js';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { showDevice } from '../../core/model/ids.js';
+import type { CommandContext } from '../context.js';
+import { styleFor, TextOutput } from '../output.js';
+import { renderMemberTable } from '../render/members.js';
+
+const OTHERS_LISTED_MAX = 5;
+
+/**
+ * Does nothing in a script, or if the workspace has members. Also lets a remote decide, without which
+ * nobody could join there. Throws `interrupted` if the user declines.
+ */
+export async function offerToBeginMembers(
+  context: CommandContext,
+  repository: Repository,
+  options: DecisionOptions,
+): Promise<void> {
+  const isStarted = (): boolean => repository.replica.authority.roster.isStarted;
+  if (!context.interactive || isStarted()) return;
+  await refreshRoster(context, repository, options);
+  if (isStarted()) return;
+  let remote = null as string | null;
+  const confirm = async (preview: MoveOverResult): Promise<boolean> => {
+    remote = await remoteThatShouldDecide(repository);
+    const out = new TextOutput(styleFor(context));
+    out.prose('This workspace has no list of members yet. It would begin with:');
+    const servers = new Set([...serverDevices(repository)].map(showDevice));
+    const persons = preview.members.filter(
+      ({ devices }) => !devices.some(({ device }) => servers.has(device)),
+    );
+    renderMemberPlan(
+      preview,
+      out,
+      persons,
+      'answer no, and run: wn member init --person NAME=DEVICE,DEVICE',
+    );
+    if (remote !== null)
+      out.prose`others join through ${remote}, so it will decide on members, claims and strong commits`;
+    await context.stderr.write(out.content());
+    const question = { text: 'Begin with these members', flag: 'wn member init' };
+    if (await context.prompter.confirm(context, question)) return true;
+    throw new WnError('interrupted', 'nothing was changed', {
+      hint: 'to choose names and devices, see: wn member init --help',
+    });
+  };
+  const choices = { name: undefined, persons: [], leftOut: [], force: false };
+  await moveOver(context, repository, { ...options, ...choices, confirm });
+  if (remote === null) return;
+  const move = { url: remote, keepFounder: false, timeoutMs: options.timeoutMs };
+  // The invitation is still of use, and comes with a warning that names the missing step.
+  const moved = await addAnchor(new ConsensusClient(context, repository), move).catch(rethrowIfBug);
+  const notes = moved instanceof WnError ? [`${remote}: ${moved.message}`] : (moved.notes ?? []);
+  for (const note of notes) await notice(context, note);
+}
+
+/** `persons` are the members that may be devices of one person, and `howToGroup` tells how to say so. */
+export function renderMemberPlan(
+  { members, others, unfit, upgrades, outdated, unreached }: MoveOverResult,
+  out: TextOutput,
+  persons = members,
+  howToGroup = 'say so with --person NAME=DEVICE,DEVICE',
+): void {
+  renderMemberTable(members, out);
+  for (const right of others.slice(0, OTHERS_LISTED_MAX))
+    out.prose`no member, and ends with its maker’s right: ${holderText(right)}, ${rightText(right, out.style.time)}`;
+  if (others.length > OTHERS_LISTED_MAX)
+    out.prose`and ${others.length - OTHERS_LISTED_MAX} more: wn cap list`;
+  if (unfit !== undefined)
+    out.prose`no person holds the key of ${firstFew(unfit)}, so it doesn’t become a device of an admin or owner`;
+  if (unreached !== undefined)
+    out.prose`nothing was fetched from ${firstFew(unreached.map(({ name }) => name))}, so devices may be missing`;
+  if (persons.filter(({ kind, devices }) => kind === 'person' && devices.length === 1).length > 1)
+    out.prose`if several devices belong to one person, ${howToGroup}`;
+  if (upgrades) out.prose('with members, every device and anchor needs this version of wn');
+  if (outdated !== undefined) out.prose`${outdatedText(outdated)}`;
+}
