@@ -3,10 +3,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import type { Context } from '../app/workspace/context.js';
-import { WnError } from '../core/errors.js';
+import { keyOf, syncedFileOf } from '../app/git/gitPrograms.js';
+import { notice, type Context } from '../app/workspace/context.js';
+import { orNull, WnError } from '../core/errors.js';
 import { isExitByKey, withTerminal } from '../core/terminal.js';
 import { decodeSettingsFile } from '../core/text/encodings.js';
+import { GitConfig } from '../node/storage/git/gitConfig.js';
 import { outlivingKeys, spawnShell } from '../node/system/childProcess.js';
 import type { UncommittedChange } from '../tree/scan/uncommitted.js';
 
@@ -32,14 +34,33 @@ export async function readMessageFile(context: Context, file: string): Promise<s
   }
 }
 
-/** Undefined if there is no editor. Throws `invalid` if the user cancels. */
+/** Git's order, after wn's own variable. Settings that Git can't read count as none. */
+async function chosenEditor(context: Context, root: string): Promise<string | undefined> {
+  const { env } = context;
+  const first = env['WN_EDITOR'] || env['GIT_EDITOR'];
+  if (first) return first;
+  const settings = orNull(() => GitConfig.read(root, '', env))?.settings ?? [];
+  for (const setting of settings.filter((each) => keyOf(each) === 'core.editor').reverse()) {
+    const file = syncedFileOf(setting, root);
+    if (file === null && setting.value !== '') return setting.value;
+    if (file !== null)
+      await notice(
+        context,
+        `wn ignores core.editor in ${file}, because others can change that file; set GIT_EDITOR instead`,
+      );
+  }
+  return (env['TERM'] !== 'dumb' && env['VISUAL']) || env['EDITOR'];
+}
+
+/** `root` is the workspace's folder. Undefined if there is no editor. Throws `invalid` if the user cancels. */
 export async function editMessage(
   context: Context,
+  root: string,
   changes: readonly UncommittedChange[],
   draft = '',
 ): Promise<string | undefined> {
   const { env } = context;
-  const chosen = env['WN_EDITOR'] || env['GIT_EDITOR'] || env['VISUAL'] || env['EDITOR'];
+  const chosen = await chosenEditor(context, root);
   if (!chosen && (env['TERM'] ?? 'dumb') === 'dumb') return undefined;
   const editor = chosen || 'vi';
   const folder = mkdtempSync(join(tmpdir(), 'wn-message-'));

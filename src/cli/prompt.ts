@@ -10,10 +10,14 @@ import { interruptedError } from '../app/workspace/failure.js';
 import { SYSTEM } from '../node/system/current.js';
 import { hasControllingTerminal, openTerminalFile } from '../node/tty.js';
 
-/** Throws `usage` without a terminal. An empty answer means no. */
+/** Throws `usage` without a terminal. An empty answer means no, unless `isYesUsual`. */
 export async function confirm(context: Context, question: ConfirmationQuestion): Promise<boolean> {
-  const answer = await ask(context, { ...question, text: `${question.text}? [y/N]` });
-  return /^y(es)?$/i.test(answer.trim());
+  const { text, isYesUsual = false } = question;
+  const answer = await ask(context, {
+    ...question,
+    text: `${text}? ${isYesUsual ? '[Y/n]' : '[y/N]'}`,
+  });
+  return /^y(es)?$/i.test(answer.trim() || (isYesUsual ? 'y' : 'n'));
 }
 
 /** Reads one line. Throws `usage` without a terminal, and `interrupted` at Ctrl-D. */

@@ -28,7 +28,7 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     'Commits all changes, or only those at the given paths. There is no staging area. If nothing ' +
     'changed, wn exits with 0, and commit is null in --json.\n\n' +
     'At a terminal, wn asks before it commits the deletion of most files, or a save that lacks ' +
-    'received changes. Without a message, it opens the editor that WN_EDITOR, GIT_EDITOR, VISUAL or EDITOR names, or vi.\n\n' +
+    'received changes. Without a message, it opens the editor that WN_EDITOR, GIT_EDITOR, Git’s core.editor, VISUAL or EDITOR names, or vi.\n\n' +
     'wn leaves out new files that are too large, look like a key, or have a colon in their name, ' +
     'and lists them. Name one with --force to commit it. The limit is 100 MB for photos, PDFs, audio, video ' +
     'and office files, and 1 MiB for others; wn config changes both. wn also leaves out changes ' +

@@ -36,6 +36,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<{ readonly default:
   'device retire': () => import('../commands/device/retire.js'),
   'device revoke': () => import('../commands/device/revoke.js'),
   diff: () => import('../commands/diff.js'),
+  difftool: () => import('../commands/difftool.js'),
   doctor: () => import('../commands/doctor.js'),
   down: () => import('../commands/down.js'),
   engine: () => import('../commands/engine.js'),

@@ -10,8 +10,6 @@ import { groupBy } from '../../core/collections.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import { pathAsShellArgument } from '../../core/text/shellQuote.js';
-import { FILE_MODE, writeFully } from '../../node/disk/durable.js';
-import { withOpenFile } from '../../node/disk/readFile.js';
 import type { CommitOutcome } from '../../tree/commit/commitTypes.js';
 import { conflictsOfFile, listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
 import { resolveConflicts } from '../../tree/conflicts/resolve.js';
@@ -31,7 +29,7 @@ import type { Committer } from '../strong/commitLevel.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
-import { MergeTool, type MergeToolFiles } from './runMergeTool.js';
+import { GitTool, nameForTool, writeForTool, type GitToolFiles } from './gitTool.js';
 import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
 
 export interface ToolOutcome {
@@ -46,7 +44,7 @@ interface Session {
   readonly context: Context;
   readonly repository: Repository;
   readonly committer: Committer;
-  readonly tool: MergeTool;
+  readonly tool: GitTool;
 }
 
 /** Why a file's conflicts stay. After an abort, the user doesn't want to see further files. */
@@ -70,7 +68,7 @@ export async function resolveWithTool(
     const what = all.length === 0 ? 'nothing to resolve' : 'no conflict within a file';
     throw new WnError('not_found', `${what} at ${path || '.'}`, { hint: 'see: wn conflicts' });
   }
-  const tool = MergeTool.find(context, location.root, toolName);
+  const tool = GitTool.find(context, location.root, { mode: 'merge', name: toolName });
   let [committed, resolved]: [CommitOutcome | null, number] = [null, 0];
   const unresolved: SkippedPath[] = [];
   for (const [file, { length }] of groupBy(inContent, (conflict) => conflict.path)) {
@@ -140,13 +138,8 @@ function hashOnDisk({ work }: Repository, path: string): string | null {
   return work.dir.stat(path)?.kind === 'file' ? hashOfFile(work.dir, path) : null;
 }
 
-const NAME_CHARS_MAX = 60;
-
-/** Keeps the ending, by which tools choose a syntax. A tool's command may not quote its variables. */
-function filesIn(folder: string, path: string): MergeToolFiles {
-  const name = baseName(path)
-    .slice(-NAME_CHARS_MAX)
-    .replace(/[^\p{L}\p{N}._-]|^-/gu, '_');
+function filesIn(folder: string, path: string): GitToolFiles {
+  const name = nameForTool(baseName(path));
   const ending = extname(name);
   const named = (side: string): string =>
     join(folder, `${name.slice(0, name.length - ending.length)}_${side}${ending}`);
@@ -163,27 +156,20 @@ const UNSAVED_MS = Date.UTC(2000, 0, 2);
 
 /** Returns the number of lines that look like conflict markers, but belong to the versions. */
 function writeVersions(
-  files: MergeToolFiles,
+  files: GitToolFiles,
   { base, mine, theirs }: WholeVersions,
   shown: RenderedFile,
 ): number {
-  write(files.BASE, base?.() ?? []);
-  write(files.LOCAL, mine());
-  write(files.REMOTE, theirs());
+  writeForTool(files.BASE, base?.() ?? []);
+  writeForTool(files.LOCAL, mine());
+  writeForTool(files.REMOTE, theirs());
   const [ours, others] = [files.LOCAL, files.REMOTE].map((file) =>
     fs.statSync(file).size > TEXT_BYTES_MAX ? null : fs.readFileSync(file),
   );
   const marked = ours && others ? withConflictMarkers(ours, others) : null;
-  write(files.MERGED, marked === null ? shown.pieces() : [marked]);
+  writeForTool(files.MERGED, marked === null ? shown.pieces() : [marked]);
   fs.utimesSync(files.MERGED, UNSAVED_MS / 1_000, UNSAVED_MS / 1_000);
   return Math.max(...[ours, others].map((bytes) => (bytes ? countConflictMarkers(bytes) : 0)));
-}
-
-function write(file: string, pieces: Iterable<Uint8Array>): void {
-  fs.writeFileSync(file, '', { mode: FILE_MODE });
-  withOpenFile(file, 'r+', (fd) => {
-    for (const piece of pieces) writeFully(fd, piece);
-  });
 }
 
 type ConflictTest = (conflict: Conflict) => boolean;

@@ -85,6 +85,8 @@ export interface ConfirmationQuestion {
   readonly text: string;
   /** The flag that answers in advance: `--yes`. */
   readonly flag: string;
+  /** True if an empty answer means yes. */
+  readonly isYesUsual?: boolean;
 }
 
 export interface Context extends World, TerminalAccess {

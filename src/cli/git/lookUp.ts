@@ -71,7 +71,7 @@ function filledText(template: string, captures: Captures): string {
 
 /** Commands of wn that Git has, too. Their unknown flags are likely to be Git's. */
 const SHARED =
-  /^(?:blame|clone|commit|config|diff|fsck|gc|init|log|mv|pull|push|remote .*|restore|rev-parse|rm|show|status|tag)$/;
+  /^(?:blame|clone|commit|config|diff|difftool|fsck|gc|init|log|mv|pull|push|remote .*|restore|rev-parse|rm|show|status|tag)$/;
 
 /** The hint for an unknown flag that is neither in the table nor a typing error. */
 export function hintForOtherFlag(command: string): string {

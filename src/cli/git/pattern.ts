@@ -3,6 +3,7 @@
  *
  *     list|show     one of these words; `alias.*` is any word with that beginning
  *     -b|-B         one of these flags, anywhere before `--`, also in a cluster such as `-fb`
+ *     -t|--tool=NAME  such a flag with a value, in the same word or the next
  *     REV           any word; FILE is a word that names something on disk
  *     PATH…         one or more such words
  *     [--]          an optional part
@@ -35,7 +36,18 @@ function flagNames(word: string): readonly string[] {
 }
 
 /** Null if the line doesn't match. The caller has compared the command. */
-export function matchPattern(pattern: string, { words, exists }: GitLine): Captures | null {
+export function matchPattern(pattern: string, line: GitLine): Captures | null {
+  const [part, flags, name] = / (-\S+)=([A-Z]+)\b/.exec(pattern) ?? [];
+  if (part === undefined) return matchWords(pattern, line);
+  const words = line.words.flatMap((word) => /^(--[a-z-]+)=(.*)$/s.exec(word)?.slice(1) ?? word);
+  const at = words.findIndex((word) => flags!.split('|').includes(word));
+  const value = at < 0 ? undefined : words[at + 1];
+  if (value === undefined) return null;
+  const rest = matchWords(pattern.replace(part, ''), { ...line, words: words.toSpliced(at, 2) });
+  return rest && new Map([[name!, [value]], ...rest]);
+}
+
+function matchWords(pattern: string, { words, exists }: GitLine): Captures | null {
   const parts = pattern.split(' ').slice(1);
   const end = words.includes('--') ? words.indexOf('--') : words.length;
   const flags = new Set(words.slice(0, end).filter(isFlag).flatMap(flagNames));

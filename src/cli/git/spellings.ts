@@ -43,12 +43,15 @@ const NO_BRANCHES = 'wn has no branches';
 const NO_REWRITING = 'wn never rewrites history';
 const TRY_IN_COPY = 'to try something in a second copy: wn clone . ../copy';
 const ONE_PARENT = 'HEAD~1|HEAD~|HEAD^|@~1|@~|@^';
+const BEFORE_PULL =
+  'ORIG_HEAD|ORIG_HEAD..|ORIG_HEAD..HEAD|HEAD@{1}|HEAD@{1}..|HEAD@{1}..HEAD|@{1}|@{1}..';
+const CHANGE_FLAGS = '[-p|--stat|--oneline|--name-only|--name-status]';
 const ANY_SCOPE = '[--global|--local]';
 
 const CHANGES: readonly GitSpelling[] = [
   {
-    git: ['status -s', 'status --porcelain', 'status --ignored'],
-    native: 'the same; nothing is ever staged',
+    git: ['status -sb', 'status --porcelain', 'status --ignored'],
+    native: 'the same, with UU for a conflict; nothing is ever staged',
   },
   {
     git: ['add -p|-i|-e|--patch|--interactive|--edit …', 'add -u|--update …'],
@@ -96,8 +99,32 @@ const GOING_BACK: readonly GitSpelling[] = [
     runs: 'restore --discard -- PATH… FILE…',
   },
   {
-    git: ['checkout REV -- PATH…', 'checkout REV FILE…'],
-    runs: 'restore --discard --at REV -- PATH… FILE…',
+    git: ['checkout REV -- PATH…'],
+    runs: 'restore --discard --at REV -- PATH…',
+  },
+  {
+    git: ['restore -s|--source=REV --staged|-S --worktree|-W [--] PATH…'],
+    runs: 'restore --source REV -- PATH…',
+  },
+  {
+    git: [
+      `log ${BEFORE_PULL} ${CHANGE_FLAGS}`,
+      `diff ${BEFORE_PULL} [HEAD] ${CHANGE_FLAGS}`,
+      `reset ${BEFORE_PULL} [--hard|--soft|--mixed|--merge]`,
+    ],
+    why: 'wn keeps no list of earlier places of HEAD',
+    hint: 'to see what the last sync brought: wn log -p --last-sync; to have an undone commit back: wn redo',
+  },
+  {
+    git: [
+      'merge --abort|--continue …',
+      'rebase --abort|--continue|--skip …',
+      'revert --abort|--continue …',
+      'cherry-pick --abort|--continue …',
+      'reset --merge',
+    ],
+    why: 'a merge of wn never stops halfway',
+    hint: 'to see what is left to choose: wn conflicts',
   },
   { git: ['reset --hard [HEAD|@]', 'checkout -f|--force'], runs: 'restore --discard :/' },
   {
@@ -112,12 +139,18 @@ const GOING_BACK: readonly GitSpelling[] = [
   },
   {
     git: [
-      'restore --staged|-S …',
+      'restore --staged|-S [--] PATH…',
+      'restore --staged|-S',
       'reset [HEAD|@]',
       'reset [HEAD|@] -- PATH…',
       'reset [HEAD|@] FILE…',
     ],
     says: `nothing to unstage: ${NO_STAGING}; to commit only some files: wn commit PATH`,
+  },
+  {
+    git: ['restore --staged|-S …'],
+    why: NO_STAGING,
+    hint: 'to write the files of a revision: wn restore --source REV PATH',
   },
   {
     git: ['reset …'],
@@ -143,8 +176,18 @@ const GOING_BACK: readonly GitSpelling[] = [
 ];
 
 const BRANCHES: readonly GitSpelling[] = [
+  { git: ['mergetool [-y|--no-prompt] [--] [PATH]'], runs: 'conflicts --mergetool -- PATH' },
   {
-    git: ['checkout --ours|--theirs …', 'mergetool …'],
+    git: ['mergetool -t|--tool=NAME [-y|--no-prompt] [--] [PATH]'],
+    runs: 'conflicts --tool NAME -- PATH',
+  },
+  {
+    git: ['mergetool …'],
+    why: 'wn opens the conflicts of one file or folder, in Git’s merge.tool',
+    hint: 'for all of them: wn conflicts --mergetool; for another tool: wn conflicts --tool NAME',
+  },
+  {
+    git: ['checkout --ours|--theirs …'],
     why: 'wn keeps conflicts outside of the files',
     hint: 'to see both versions and choose: wn conflicts',
   },
@@ -152,20 +195,11 @@ const BRANCHES: readonly GitSpelling[] = [
     git: ['checkout main|master', 'switch main|master'],
     says: `nothing to switch: ${NO_BRANCHES}, so you are always on the main one`,
   },
-  {
-    git: ['checkout NAME'],
-    why: `${NO_BRANCHES}, and no file is at NAME`,
-    hint: 'if that is a deleted file: wn restore NAME; if it is a revision: wn restore . --at NAME --to ../old',
-  },
+  { git: ['checkout WORD…'], runs: 'restore --discard --as-checkout -- WORD…' },
   {
     git: ['branch …', 'switch …', 'checkout …', 'worktree …'],
     why: NO_BRANCHES,
     hint: TRY_IN_COPY,
-  },
-  {
-    git: ['merge --abort|--continue …', 'rebase --abort|--continue|--skip …'],
-    why: 'a merge of wn never stops halfway',
-    hint: 'to see what is left to choose: wn conflicts',
   },
   {
     git: ['merge …', 'cherry-pick …'],
@@ -201,10 +235,11 @@ const HISTORY: readonly GitSpelling[] = [
     git: ['rev-parse --short REV', 'rev-parse --show-toplevel'],
     native: 'the same',
   },
+  { git: ['cherry …'], why: NO_BRANCHES, hint: 'to list what is unsent: wn log origin..HEAD' },
   {
     git: ['ls-files …', 'ls-tree …'],
     why: 'wn lists files with one command',
-    hint: 'committed files: wn list; changed and new files: wn status -s',
+    hint: 'committed files: wn list; changed and new files, and conflicts: wn status -s; files deleted earlier: wn list --deleted',
   },
   {
     git: ['grep WORD', 'grep …'],
@@ -222,8 +257,9 @@ const HISTORY: readonly GitSpelling[] = [
     why: 'wn writes a revision into a folder of its own',
     hint: 'wn restore . --at REV --to ../old',
   },
+  { git: ['difftool -y REV', 'difftool -d --tool NAME'], native: 'the same' },
   {
-    git: ['difftool …', 'format-patch …', 'apply …', 'am …'],
+    git: ['format-patch …', 'apply …', 'am …'],
     why: 'wn prints patches, and applies none',
     hint: 'to print one: wn diff; to apply one, use git apply or patch -p1, then: wn commit',
   },
@@ -292,9 +328,16 @@ const REMOTES_AND_SETTINGS: readonly GitSpelling[] = [
     hint: 'make one in your shell, such as: alias wst="wn status"',
   },
   {
-    git: ['config [get|set] core.editor|core.pager …'],
-    why: 'wn takes these programs from the environment',
-    hint: 'set EDITOR or PAGER in your shell',
+    git: [
+      'config [get|set] core.editor|diff.tool|diff.guitool|merge.tool|difftool.*|mergetool.* …',
+    ],
+    why: 'wn reads Git’s own settings for the editor and for tools',
+    hint: 'use git config with the same words; without Git, set EDITOR in your shell',
+  },
+  {
+    git: ['config [get|set] core.pager …'],
+    why: 'wn takes the pager from the environment',
+    hint: 'set PAGER in your shell',
   },
   {
     git: [
@@ -383,6 +426,11 @@ export const GIT_FLAGS: readonly GitFlags[] = [
     commands: 'status',
     flags: '--porcelain-v2',
     hint: 'for scripts: wn status --porcelain, or wn status --json',
+  },
+  {
+    commands: 'difftool',
+    flags: '--tool-help',
+    hint: 'to list the tools: git difftool --tool-help',
   },
   { commands: 'status', flags: '-v', hint: 'to see the changed lines: wn diff' },
   {

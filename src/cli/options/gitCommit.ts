@@ -70,5 +70,5 @@ export async function prepareCommit(
     );
   const opensEditor = interactive && stdout.isTty && (edit ?? (given === undefined && !quiet));
   if (!opensEditor || changes.length === 0) return given;
-  return (await editMessage(context, changes, given)) ?? given;
+  return (await editMessage(context, repository.location.root, changes, given)) ?? given;
 }

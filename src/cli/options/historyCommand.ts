@@ -31,7 +31,8 @@ export const changeFlags = {
   null: Flags.boolean({ char: 'z', description: 'End listed paths with a null byte.' }),
   'diff-filter': Flags.string({
     helpValue: 'AMDR',
-    description: 'Only added, modified, deleted or renamed files. A small letter leaves them out.',
+    description:
+      'Only added, modified, deleted or renamed files, or U for conflicts. A small letter leaves them out.',
   }),
   unified: Flags.integer({
     char: 'U',

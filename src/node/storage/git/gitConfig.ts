@@ -2,7 +2,7 @@
  * The user's Git settings, as `git ls-remote` would see them in the workspace's folder. Git itself
  * reads the files, so `include`, `includeIf` and `GIT_CONFIG_COUNT` all count.
  */
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { WnError } from '../../../core/errors.js';
 import type { Environment } from '../../../core/ports.js';
 import { spawnSync } from '../../system/childProcess.js';
@@ -25,6 +25,8 @@ export interface GitSetting {
   readonly name: string;
   /** A key without a value is `true`. */
   readonly value: string;
+  /** The absolute path of the file that has it. Null if it comes from the environment. */
+  readonly file: string | null;
 }
 
 export class GitConfig {
@@ -39,17 +41,21 @@ export class GitConfig {
   /** `url` is the remote's address. Throws `invalid` if Git can't read its own files. */
   static read(folder: string, url: string, env: Environment): GitConfig {
     const place = placeFor(folder, url, env);
-    const { status, stdout, stderr } = spawnSync('git', ['config', '--list', '-z'], {
-      ...place,
-      encoding: 'utf8',
-      maxBuffer: Infinity,
-    });
+    const { status, stdout, stderr } = spawnSync(
+      'git',
+      ['config', '--list', '--show-origin', '-z'],
+      {
+        ...place,
+        encoding: 'utf8',
+        maxBuffer: Infinity,
+      },
+    );
     if (status === FATAL_STATUS) {
       throw new WnError('invalid', `Git can’t read its settings: ${stderr.trim()}`, {
         hint: 'nothing was exchanged; correct them until git config --list works',
       });
     }
-    return new GitConfig(place, status === 0, status === 0 ? parseSettings(stdout) : []);
+    return new GitConfig(place, status === 0, status === 0 ? parseSettings(stdout, place.cwd) : []);
   }
 
   /** The last value of a key without a subsection. */
@@ -92,13 +98,18 @@ function placeFor(folder: string, url: string, userEnv: Environment): GitPlace {
   return { cwd: top ?? folder, env };
 }
 
-/** Each setting is a key, a newline and a value if it has one, and a zero byte. */
-function parseSettings(output: string): readonly GitSetting[] {
-  const entries = output.matchAll(/([^.\0]*)\.(?:([^\n\0]*)\.)?([^.\n\0]+)(?:\n([^\0]*))?\0/g);
-  return [...entries].map(([, section = '', subsection = null, name = '', value = 'true']) => ({
-    section,
-    subsection,
-    name,
-    value,
-  }));
+/** Each setting is its origin, a zero byte, a key, a newline and a value if it has one, and a zero byte. */
+function parseSettings(output: string, cwd: string): readonly GitSetting[] {
+  const entries = output.matchAll(
+    /(?:file:([^\0]*)|[^\0]*)\0([^.\0]*)\.(?:([^\n\0]*)\.)?([^.\n\0]+)(?:\n([^\0]*))?\0/g,
+  );
+  return [...entries].map(
+    ([, file, section = '', subsection = null, name = '', value = 'true']) => ({
+      section,
+      subsection,
+      name,
+      value,
+      file: file === undefined ? null : resolve(cwd, file),
+    }),
+  );
 }
