@@ -41,9 +41,7 @@ export async function catchUpWithAnchors<Result extends JoinResult>(
       commits: cloned.commits + received,
       ...nonEmpty({ unwritten: pulled.unwritten }),
       ...(received > 0 && {
-        note: withNote(
-          `the anchors had ${countWithNoun(received, 'newer commit')}, which this copy has, too`,
-        ),
+        note: withNote(`also fetched ${countWithNoun(received, 'newer commit')} from the anchors`),
       }),
     };
   });
