@@ -20,14 +20,17 @@ const DEVICE = /^\w+(?=\$ )/gm;
  * The page with the output that its commands have today. It stays if only ids, times and sizes differ.
  * Otherwise all output is replaced, so that an id is the same wherever the page shows it.
  */
-export function replay(page: string): string {
+export async function replay(page: string): Promise<string> {
   const terminal = new Terminal();
   try {
     // A server needs its home before the first line that is typed there.
     for (const device of new Set(page.match(DEVICE))) terminal.run(device, 'true');
     for (const command of page.match(PREPARATION) ?? []) terminal.run('desk', command);
     const tokens = new Map<string, string>();
-    const today = page.replace(BLOCK, (block) => replayBlock(terminal, block, tokens));
+    const blocks: string[] = [];
+    for (const block of page.match(BLOCK) ?? [])
+      blocks.push(await replayBlock(terminal, block, tokens));
+    const today = page.replace(BLOCK, () => blocks.shift()!);
     return comparable(today) === comparable(page) ? page : today;
   } finally {
     terminal.close();
@@ -35,25 +38,40 @@ export function replay(page: string): string {
 }
 
 /** `tokens`: those of the claims made today, by the ones that the page shows for them. */
-function replayBlock(terminal: Terminal, block: string, tokens: Map<string, string>): string {
-  const entries = block.split(/^(?=\w*\$ )/m);
-  return entries
-    .map((entry) => {
-      const [, device = '', command = '', written = ''] = COMMAND.exec(entry.trimEnd()) ?? [];
-      const typed = command.replace(/(?<=--token )\d+/g, (token) => tokens.get(token) ?? token);
-      const printed = stripVTControlCharacters(terminal.run(device || 'desk', typed)).replace(
-        / +$/gm,
-        '',
-      );
-      const made = printed.match(TOKEN) ?? [];
-      for (const [at, token] of (written.match(TOKEN) ?? []).entries()) {
-        tokens.set(token, made[at] ?? token);
-      }
-      const output = printed.trimEnd();
-      const gap = entry.endsWith('\n\n') ? '\n' : '';
-      return `${device}$ ${typed}\n${output === '' ? '' : `${output}\n`}${gap}`;
-    })
-    .join('');
+async function replayBlock(
+  terminal: Terminal,
+  block: string,
+  tokens: Map<string, string>,
+): Promise<string> {
+  let text = '';
+  for (const entry of block.split(/^(?=\w*\$ )/m)) {
+    const [, device = '', command = '', written = ''] = COMMAND.exec(entry.trimEnd()) ?? [];
+    const typed = command.replace(/(?<=--token )\d+/g, (token) => tokens.get(token) ?? token);
+    const screen = await type(terminal, device || 'desk', typed, written.includes('[y/N] y'));
+    const printed = stripVTControlCharacters(screen).replace(/ +$/gm, '');
+    const made = printed.match(TOKEN) ?? [];
+    for (const [at, token] of (written.match(TOKEN) ?? []).entries()) {
+      tokens.set(token, made[at] ?? token);
+    }
+    const output = printed.trimEnd();
+    const gap = entry.endsWith('\n\n') ? '\n' : '';
+    text += `${device}$ ${typed}\n${output === '' ? '' : `${output}\n`}${gap}`;
+  }
+  return text;
+}
+
+/** `saysYes`: the page shows a question that the reader answers with yes. */
+async function type(
+  terminal: Terminal,
+  device: string,
+  line: string,
+  saysYes: boolean,
+): Promise<string> {
+  if (!saysYes) return terminal.run(device, line);
+  const running = terminal.start(device, line);
+  await running.printed(/\[y\/N\] /);
+  running.type('y\n');
+  return running.ended;
 }
 
 /** Without what differs from run to run. */

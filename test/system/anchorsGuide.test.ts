@@ -29,7 +29,7 @@ const PLACES: readonly (readonly [RegExp, (line: string) => Command[]])[] = [
   [/on each host/, (line) => ANCHORS.map((name) => at(name, line.replace('a1', name)))],
   [/each printed address/, (line) => ANCHORS.map((name) => at('desk', line.replace('a1', name)))],
   [/then on your other devices/, (line) => DEVICES.map((name) => at(name, line))],
-  [/store the ticket/, (line) => [at('desk', `${line} > ~/ticket`)]],
+  [/store the printed secret/, (line) => [at('desk', `${line} > ~/ticket`)]],
   [/in the job/, (line) => [at('ci', line)]],
 ];
 
@@ -107,13 +107,18 @@ describe('the README, and the guide to SSH, anchors, cron and CI', function () {
       // A person is slower than the autosave, which takes the file before the strong commit does.
       if (line.includes('commit --strong'))
         await untilSynced(() => (textAt('server', 'notes/counters.md') ? [] : ['the autosave']));
-      const printed = await operator.type(host, line, host === 'ci' ? { WN_TICKET } : {});
+      const isAsked = line.startsWith('wn member invite');
+      const typed = isAsked
+        ? `echo y | script -qec '${line}' /dev/null; cp ~/lap.invitation '${fileAt('lap', '')}'`
+        : line;
+      const printed = await operator.type(host, typed, host === 'ci' ? { WN_TICKET } : {});
       assert.doesNotMatch(printed, /nothing to commit/, line);
     }
     const drawn = '---\nbuild: 1\n---\n';
     await untilSynced(() =>
       ['desk', 'server'].filter((name) => textAt(name, 'notes/counters.md') !== drawn),
     );
+    assert.doesNotMatch(await operator.type('desk', 'wn member list'), /other rights/);
     assert.match(textAt('pad', 'laptop/party.md')!, /cake[^]*lamps|lamps[^]*cake/);
   });
 

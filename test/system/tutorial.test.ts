@@ -19,10 +19,10 @@ const STEPS = [...PAGE.matchAll(/^(desk|lap|server|ci)\$ (.*)$/gm)].map(([, host
   host: host as HostName,
   line: line!,
 }));
-const CONNECTS = /^wn (clone|sync|anchors|set|commit --strong)/;
+const CONNECTS = /^wn (clone|sync|member|join|set|commit --strong)/;
 /** Longer than a progress bar stays on the screen. */
 const LONG_THINK_MS = 1_200;
-const LAPTOP_JOINS = 'wn clone server:notes --grant && cd notes';
+const LAPTOP_JOINS = 'wn join lap.invitation && cd notes';
 const SCREEN_LINES = 24;
 /** Commands that lose work or a remote, and talk of what only follows from the cause. */
 const BAD_ADVICE =
@@ -105,7 +105,7 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
   'a protected device key': {
     prepare: ({ desk, lap }) =>
       Promise.all([desk, lap].map((host) => host.run(`echo '${SECRET}' | wn id --passphrase`))),
-    asks: /^wn (init|commit|sync|invite)/,
+    asks: /^wn (init|commit|sync|member)/,
     scheduleWarning: /key\.passphraseCommand/,
   },
   'a colleague who commits between any two steps': { prepare: () => null, meanwhile: colleague },
@@ -132,12 +132,13 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
     mishap: {
       after: LAPTOP_JOINS,
       happen: ({ desk }) => desk.run('cd notes && wn sync && wn device revoke lap'),
-      diagnosis: /^(wn: )?This device was (probably )?removed from "notes"[^]*wn join TICKET/m,
+      diagnosis: /^(wn: )?This device was (probably )?removed from "notes"[^]*wn join INVITATION/m,
       async end({ desk, lap }) {
-        await desk.run('cd notes && wn invite --act write --out ~/lap.ticket && wn sync');
+        await desk.run('cd notes && wn member invite --out ~/lap.ticket && wn sync');
         await lap.run('scp desk:lap.ticket . && cd notes && wn join ~/lap.ticket');
-        // The sync exits with 3, and names the quarantine, which has the work without a right.
-        await lap.run('cd notes; wn sync || wn quarantine adopt --all');
+        // The quarantine has the work that was done without a right.
+        assert.match(await lap.run('wn -C notes sync 2>&1'), /wn quarantine adopt/);
+        await lap.run('wn -C notes quarantine adopt --all');
       },
     },
   },
@@ -169,7 +170,11 @@ describe('the tutorial at a terminal', function () {
       const variables = { XDG_RUNTIME_DIR: `/run/user/${at}` };
       const script = `mkdir ${variables.XDG_RUNTIME_DIR}; cd "$(cat ~/.folder 2>/dev/null)"; ${typed(line)} && pwd > ~/.folder`;
       const thinkMs = line === 'wn sync -m later' ? LONG_THINK_MS : 100;
-      const end = await typeLine(hosts[host], script, { variables, thinkMs });
+      const end = await typeLine(hosts[host], script, {
+        variables,
+        thinkMs,
+        keys: [['[y/N]', 'y\n']],
+      });
       const { exit, screen, questions } = end;
       const said = `${host}$ ${line}\n${screen}`;
       if (line.startsWith('wn schedule') && scheduleWarning) assert.match(screen, scheduleWarning);
@@ -213,6 +218,7 @@ describe('the tutorial at a terminal', function () {
       if (condition.mishap) return workThrough(hosts, condition.mishap);
       const party = fs.readFileSync(join(hosts.server.home, 'notes/party.md'), 'utf8');
       assert.equal(party, '# Party\n\nBudget: 350\n\nWe meet at six.\n');
+      assert.doesNotMatch(await hosts.server.run('wn -C notes member list'), /other rights/);
       const draws = ends.get(STEPS.at(-1)!.line)!;
       assert.deepEqual(
         draws.map(({ screen }) => screen.trim().split('\n').at(-1)),

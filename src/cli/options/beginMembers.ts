@@ -13,6 +13,7 @@ import { notice } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { showDevice } from '../../core/model/ids.js';
+import { isTerminal } from '../../node/tty.js';
 import type { CommandContext } from '../context.js';
 import { styleFor, TextOutput } from '../output.js';
 import { renderMemberTable } from '../render/members.js';
@@ -29,7 +30,10 @@ export async function offerToBeginMembers(
   options: DecisionOptions,
 ): Promise<void> {
   const isStarted = (): boolean => repository.replica.authority.roster.isStarted;
-  if (!context.interactive || isStarted()) return;
+  // People send an invitation into a pipe or a file, and can still answer on standard error.
+  const isAtTerminal =
+    context.canAsk && !context.json && !context.inBatch && context.stderr.isTty && isTerminal(0);
+  if (!(context.interactive || isAtTerminal) || isStarted()) return;
   await refreshRoster(context, repository, options);
   if (isStarted()) return;
   let remote = null as string | null;
@@ -51,7 +55,7 @@ export async function offerToBeginMembers(
       out.prose`others join through ${remote}, so it will decide on members, claims and strong commits`;
     await context.stderr.write(out.content());
     const question = { text: 'Begin with these members', flag: 'wn member init' };
-    if (await context.prompter.confirm(context, question)) return true;
+    if (await context.prompter.confirm({ ...context, interactive: true }, question)) return true;
     throw new WnError('interrupted', 'nothing was changed', {
       hint: 'to choose names and devices, see: wn member init --help',
     });

@@ -22,7 +22,7 @@ export abstract class InvitationCommand<Class extends DeclaredArgsAndFlags> exte
   protected render(result: InvitationResult, out: TextOutput): void {
     if (result.invitation !== null) return out.line(result.invitation);
     if (this.context.quiet && result.vote === undefined) return;
-    for (const line of invitationLines(result, out.style.time)) out.prose`${line}`;
+    for (const line of invitationLines(result, out.style)) out.prose`${line}`;
     renderNotDone(result, out);
   }
 }

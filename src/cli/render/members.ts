@@ -12,7 +12,7 @@ import { endingLines } from '../../app/rights/endingText.js';
 import { holderText } from '../../app/rights/holders.js';
 import type { OtherRight } from '../../app/rights/otherRights.js';
 import { visibleWidth } from '../../core/text/wrapMessage.js';
-import { TextOutput, type Style } from '../output.js';
+import { PLAIN_STYLE, TextOutput, type Style } from '../output.js';
 
 const DEVICES_NAMED_MAX = 3;
 const LET_IN_NAMED_MAX = 20;
@@ -126,14 +126,17 @@ export function renderLeftovers(
 }
 
 /** The lines beside an invitation. They go to standard error if the invitation is printed. */
-export function invitationLines(result: InvitationResult, time = shortTime): readonly string[] {
+export function invitationLines(
+  result: InvitationResult,
+  { time, folder }: Style = PLAIN_STYLE,
+): readonly string[] {
   const { member, file, expires, next, vote } = result;
   const { name, kind, invitations } = member;
   const terms = `${name}: ${termsText(member, time)}`;
   if (vote !== undefined) return [`once the owners agree, ${terms}`];
   if (next !== undefined) return [terms, `on that device, run: ${next}`];
   const until = expires === null ? '' : `, until ${time(expires)}`;
-  const where = file === null ? '' : ` in ${file}`;
+  const where = file === null ? '' : ` in ${folder(file)}`;
   if (kind !== 'ci')
     return [terms, `the invitation${where} works once${until}; on the new device: wn join FILE`];
   const old = `older secrets still work; once the jobs have this one: wn member set ${name} --end-old-secrets`;

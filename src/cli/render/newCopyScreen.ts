@@ -10,7 +10,7 @@ import { repositoryLocationAt } from '../../app/workspace/location.js';
 import { ResultWithExitCode, type Outcome } from '../../app/workspace/outcome.js';
 import { withRepositoryAt } from '../../app/workspace/repository.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
-import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import type { CommandContext } from '../context.js';
@@ -62,7 +62,7 @@ export function renderClonedScreen(
     out.line('That folder had files already. wn on that machine reports:');
   renderRemarks(result, out);
   if (remote === null) renderHowToSync(result, cwd, out);
-  else out.nextStep('On your next device', `wn clone ${shellQuoteIfNeeded(remote.url)} --grant`);
+  else out.nextStep('To add your next device', 'wn member invite --out FILE');
 }
 
 export function renderJoinedScreen(

@@ -56,9 +56,17 @@ describe('a protected key', function () {
     desk.write('a.md', 'one\n');
     try {
       for (const line of screen.split('\n').filter(Boolean)) {
-        const words = splitWords(line.replace(/\s+#.*/, '').replace('server:', 'localhost:')).slice(
-          1,
-        );
+        const typed = line
+          .replace(/\s+#.*/, '')
+          .replace('server:', 'localhost:')
+          .replace(/\S*lap\.invitation/, '../../lap.invitation')
+          .replace('join ../', 'join ');
+        const words = splitWords(typed).slice(1);
+        // At a terminal, one question stands for these two.
+        if (words[0] === 'member') {
+          await desk.json(['member', 'init', '--yes']);
+          await desk.json(['anchors', 'add', 'origin']);
+        }
         const device = line.includes('next device') ? lap.in(join(top, 'lap')) : desk;
         await device.json(words[0] === 'up' ? [...words, '--listen', '127.0.0.1:0'] : words);
       }
