@@ -1,10 +1,13 @@
 /** The commits that `wn log` lists for people. `HEAD` is the first of them, and `HEAD~N` counts them. */
 import { stampTime } from '../../core/model/hlc.js';
 import type { Op } from '../../core/model/op.js';
+import type { CommitRef } from '../../repo/history/api.js';
 import { momentOfCommit, strongIndexAt, type Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { isMemberDecision } from '../../repo/strong/api.js';
 import { isTagCommit } from '../../repo/tags/api.js';
+import { isAutosave } from '../../tree/history/autosaveRuns.js';
+import { messageOf } from './commit.js';
 import {
   frontierBeforeStamp,
   openTimeline,
@@ -33,10 +36,23 @@ export function unlistedKindOf(replica: Replica, commit: TimelineCommit): Unlist
   if (isTagCommit(replica, commit)) return 'tag';
   if (history.record({ log: commit.log, seq: commit.seq - 1 })?.part === true) return null;
   const groups = fold.groups.of(history.commit(commit));
-  const changesOnlyRights =
-    groups.some((group) => group?.ops.length !== 0) &&
-    groups.every((group) => group?.ops.every(({ op }) => RIGHTS_OPS.includes(op)) === true);
+  const changesOnlyRights = groups.every((group) => group?.ops.length === 0)
+    ? precedesDecision(replica, commit)
+    : groups.every((group) => group?.ops.every(({ op }) => RIGHTS_OPS.includes(op)) === true);
   return changesOnlyRights ? 'rights' : null;
+}
+
+/**
+ * For a commit without operations. One goes before each request that ends a member's right, and that
+ * request may be only a vote, or fail. The other kind is a user's message for an automatic commit.
+ */
+function precedesDecision(replica: Replica, commit: CommitRef): boolean {
+  const { authority, history, strong } = replica;
+  if (!authority.roster.isStarted) return false;
+  if (strong.decisions.isCut(commit)) return true;
+  const previous = { log: commit.log, seq: commit.seq - 1 };
+  if (history.record(previous) === null) return true;
+  return messageOf(replica, previous) !== null && !isAutosave(replica, previous);
 }
 
 /** Newest first. A change in several parts counts once. */
