@@ -9,7 +9,7 @@ import type { Repository } from '../app/workspace/repository.js';
 import { formatFlags } from '../cli/options/historyCommand.js';
 import { gitDatePrinter, type DatePrinter } from '../core/text/gitDate.js';
 import { readRevisionWord } from '../cli/options/historyWords.js';
-import { revisionArgument } from '../cli/options/revisionArgument.js';
+import { revisionUpTo } from '../cli/options/revisionArgument.js';
 import { commitCells, cutToWidth, roomAfter } from '../cli/render/logLine.js';
 
 export default class Blame extends WnCommand<typeof Blame, BlameResult> {
@@ -66,7 +66,7 @@ export default class Blame extends WnCommand<typeof Blame, BlameResult> {
     const { replica, work } = repository;
     const { file, at } = await this.fileAndRevision(repository);
     const path = repository.path(file);
-    const moment = await revisionArgument(this.context, replica, at ?? '@');
+    const moment = await revisionUpTo(this.context, replica, at ?? '@');
     const { view } = at === undefined ? replica : await stateAtMoment(replica, moment);
     // A file that was renamed since can go by either name.
     const today = replica.view.entry(path);

@@ -14,7 +14,7 @@ import {
   pastFileResult,
   type PastFile,
 } from '../app/history/pastFiles.js';
-import { revisionArgument } from '../cli/options/revisionArgument.js';
+import { revisionUpTo } from '../cli/options/revisionArgument.js';
 import { stateAtMoment } from '../repo/past/api.js';
 
 type ListResult = Page<ListItemResult>;
@@ -106,7 +106,7 @@ export default class List extends WnCommand<typeof List, ListResult> {
     const state =
       at === undefined
         ? replica
-        : await stateAtMoment(replica, await revisionArgument(this.context, replica, at));
+        : await stateAtMoment(replica, await revisionUpTo(this.context, replica, at));
     const top = words[0] === undefined ? '' : repository.printedPath(words[0]);
     const keyOfFile = ({ path, node, deletedAt }: PastFile): Key => [
       false,

@@ -37,7 +37,7 @@ import { STRONG_LOG_ID } from '../repo/fold/api.js';
 import type { Moment } from '../repo/past/api.js';
 import type { Replica } from '../repo/replica.js';
 import type { DiffWithVersions } from '../tree/versions/commitDiffs.js';
-import { revisionArgument } from '../cli/options/revisionArgument.js';
+import { revisionArgument, revisionUpTo } from '../cli/options/revisionArgument.js';
 
 interface LogResult extends Page<LogItem> {
   readonly graph?: readonly string[];
@@ -242,7 +242,8 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     const older = revisions.flatMap(({ from }) => from ?? []);
     const newer = revisions.flatMap(({ to, otherSide }) => [to ?? [], otherSide ?? []].flat());
     const since = [...(await resolved(flags.since)), ...(isAfterTime ? await resolved(after) : [])];
-    const [until] = await resolved(flags.until);
+    const until =
+      flags.until === undefined ? undefined : await revisionUpTo(context, replica, flags.until);
     return {
       path: selectPaths(repository, paths, wasPath),
       since: unionOf(replica, [...older, ...since]),

@@ -5,9 +5,11 @@ import { Args, Flags, WnError, type Outcome, type TextOutput } from '../cli/comm
 import { DeletedFiles, type RestoreTarget, matcherOf } from '../app/history/deletedFiles.js';
 import { filesOnDisk, otherRestores, type RestoreAdvice } from '../app/history/restoreAdvice.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
+import type { Revision } from '../app/results/revision.js';
 import { firstFew } from '../app/results/counted.js';
 import { committerOf, workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
 import { losersBeyondDiscard } from '../app/strong/loserChoices.js';
+import { pathAsShellArgument } from '../core/text/shellQuote.js';
 import { orNull } from '../core/errors.js';
 import { fetchBlobsOrThrow } from '../app/remotes/oldVersions.js';
 import {
@@ -21,7 +23,7 @@ import {
 import { sortCheckoutWords } from '../cli/options/checkoutWords.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 import { expandPatterns, filesMatching, isPattern } from '../cli/options/pathPatterns.js';
-import { revisionArgument } from '../cli/options/revisionArgument.js';
+import { revisionUpTo } from '../cli/options/revisionArgument.js';
 import { styleFor } from '../cli/output.js';
 import type { Repository } from '../app/workspace/repository.js';
 import type { WorkDir } from '../core/ports.js';
@@ -51,9 +53,10 @@ export default class Restore extends CommitCommand<typeof Restore> {
     'With --at, wn writes the files as they were at that revision, also deleted ones, and commits ' +
     'them. wn first commits your uncommitted edits and says so, so nothing is lost. To take the ' +
     'restore back, run wn undo. With --source, or --at and --discard, wn commits nothing.\n\n' +
-    'Deleted files and folders need no revision, even if the delete is committed. To find their names, ' +
-    'run wn list --deleted. A folder without edits gets back the files of its last delete, if it is empty ' +
-    'now, or if that delete is your last change there and a schedule or wn up has committed it.\n\n' +
+    'Deleted files and folders need no revision. If the delete is committed, wn brings them back in a ' +
+    'new commit, with their history. To find their names, run wn list --deleted. If you name a folder ' +
+    'without edits, its last deleted files come back in two cases: the folder is empty, or your last ' +
+    'change there is a delete that wn has committed by itself.\n\n' +
     'In a folder, files that were made later stay, unless you add --exact. If a file that wn commit leaves out is in the ' +
     'way, wn restores nothing.\n\n' +
     'If an old version of a large file isn’t in this copy, wn pulls from the remotes until it has it.\n\n' +
@@ -94,7 +97,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     discard: Flags.boolean({
       exclusive: ['saved', 'to', 'strong', 'message'],
       description:
-        'Drop uncommitted edits, and commit nothing. New files stay. --saved brings an edit back.',
+        'Drop uncommitted edits without committing them. New files stay. --saved brings an edit back.',
     }),
     to: Flags.string({
       helpValue: 'DIR',
@@ -179,11 +182,38 @@ export default class Restore extends CommitCommand<typeof Restore> {
       (path) => wanted.has(path) || statOf(own.dir, path) === null,
     );
     const outcomes = await this.bringBack(repository, found.flat(), deleted);
+    await this.reportBack(repository, targets, found);
     if (others.length > 0) {
       this.noteDiscarded(others, changes);
       for (const path of paths) outcomes.push(withoutCommit(await discardAt(repository, path)));
     }
     return combined(outcomes);
+  }
+
+  /** Names the files that are back, unless the result does, and those of a folder that stay deleted. */
+  private async reportBack(
+    repository: Repository,
+    targets: readonly RestoreTarget[],
+    found: readonly (readonly Deletion[])[],
+  ): Promise<void> {
+    const { context } = this;
+    const { replica } = repository;
+    const deleted = new DeletedFiles(replica);
+    const shown = (path: string): string => repository.pathFromCurrentFolder(path) || '.';
+    const filesOf = (deletions: readonly Deletion[]): readonly string[] =>
+      [...new Set(deletions)].flatMap((each) => (deleted.isFile(each) ? shown(each.path) : []));
+    const back = filesOf(found.flat().filter(({ path }) => replica.view.entry(path) !== null));
+    if (back.length === 0 || context.quiet || context.json) return;
+    if (!context.stdout.isTty) await this.notice(`brought back ${firstFew(back)}`);
+    for (const [at, target] of targets.entries()) {
+      const isFile = replica.view.entry(target.path)?.type === 'file';
+      const left = isFile || found[at]!.length === 0 ? [] : filesOf(deleted.lastIn(target));
+      if (left.length === 0) continue;
+      const command = `wn restore ${pathAsShellArgument(shown(target.path))} --deleted`;
+      await this.notice(
+        `an earlier commit has deleted ${firstFew(left)}; to undo that, too: ${command}`,
+      );
+    }
   }
 
   /** Empty if the target's uncommitted changes are meant. */
@@ -234,37 +264,34 @@ export default class Restore extends CommitCommand<typeof Restore> {
       changes
         .flatMap(({ path, from = path, change }) => (kinds.includes(change) ? from : []))
         .filter(isMeant);
-    const back = [...(this.#discarded?.back ?? []), ...pathsOf('deleted', 'moved')];
-    this.#discarded = { dropped: pathsOf('modified'), back };
+    this.#discarded = { dropped: pathsOf('modified'), back: pathsOf('deleted', 'moved') };
   }
 
-  /** Makes a commit for each commit that has deleted some of the files, except with `--discard`. */
+  /**
+   * Makes a commit for each commit that has deleted some of the files. So does `--discard`, because a
+   * file that is only written to disk would count as new, and lose its history.
+   */
   private async bringBack(
     repository: Repository,
     deletions: readonly Deletion[],
     deleted: DeletedFiles,
   ): Promise<CommitOutcome[]> {
-    const { discard, message = null } = this.flags;
+    const { message = null } = this.flags;
     const groups = await deleted.byCommit(deletions);
     if (groups.length > 0) repository.own.followed.refuseOtherVersions();
     for (const { paths, moment } of groups) await this.fetchOldVersions(repository, paths, moment);
     const outcomes: CommitOutcome[] = [];
     for (const [at, { paths, moment, moved }] of groups.entries()) {
-      if (discard) {
-        for (const path of paths)
-          outcomes.push(
-            withoutCommit(await writeUncommitted(repository.own, { path, exact: false }, moment)),
-          );
-        this.#discarded = { dropped: [], back: [...(this.#discarded?.back ?? []), ...paths] };
-      } else if (paths.length > 0) {
+      if (paths.length > 0) {
         const outcome = await this.commitOld(repository, paths, moment);
         outcomes.push(outcome);
-        // The result shows only the last commit.
-        if (hasCommitted(outcome) && (at + 1 < groups.length || moved.length > 0))
+        // A terminal shows the files of the last commit only.
+        const isLast = at + 1 === groups.length && moved.length === 0;
+        if (hasCommitted(outcome) && !isLast && this.context.stdout.isTty)
           await this.notice(`brought back ${firstFew(paths)} in a commit of its own`);
       }
       if (moved.length === 0) continue;
-      if (discard || this.flags.strong) {
+      if (this.flags.strong) {
         const why =
           'its folder was renamed since; to bring it back by an ordinary commit: wn restore PATH';
         outcomes.push(withoutCommit(moved.map(({ path }) => ({ path, why }))));
@@ -286,7 +313,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     repository: Repository,
     targets: readonly RestoreTarget[],
     changes: readonly UncommittedChange[],
-    old: Moment,
+    old: Omit<Revision, 'tag'>,
   ): Promise<CommitOutcome> {
     const { replica, own } = repository;
     const { source, discard, exact } = this.flags;
@@ -315,7 +342,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     // Also checks all paths, so that a misspelled one changes nothing.
     await this.fetchOldVersions(repository, paths, old);
     own.followed.refuseOtherVersions();
-    await confirmRestoreOverOthers(this.context, replica, old, paths, this.flags);
+    await confirmRestoreOverOthers(this.context, replica, old, { paths, isExact }, this.flags);
     if (commits) {
       if (isExact) await this.confirmExact(repository, paths, old);
       return this.commitOld(repository, paths, old);
@@ -391,8 +418,8 @@ export default class Restore extends CommitCommand<typeof Restore> {
   }
 
   /** For a tag, also checks that this copy computes the files that were tagged. */
-  private async revision({ replica }: Repository, text: string): Promise<Moment> {
-    const { tag, ...moment } = await revisionArgument(this.context, replica, text);
+  private async revision({ replica }: Repository, text: string): Promise<Omit<Revision, 'tag'>> {
+    const { tag, ...moment } = await revisionUpTo(this.context, replica, text);
     if (tag !== undefined) await replica.progress.interruptible(() => openTag(replica, tag));
     return moment;
   }

@@ -45,7 +45,7 @@ import {
 } from '../app/history/shownCommit.js';
 import { fetchBlobsOrThrow } from '../app/remotes/oldVersions.js';
 import type { BlobRef } from '../repo/blobs/api.js';
-import { revisionArgument } from '../cli/options/revisionArgument.js';
+import { revisionUpTo } from '../cli/options/revisionArgument.js';
 import { tagDetails, type TagDetails } from '../app/history/tagStates.js';
 import { renderTagDetails } from '../cli/render/tag.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
@@ -164,6 +164,14 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     if (commit !== null) return this.showCommit(repository, commit);
     const hidden = await this.otherNode(repository, what, this.flags.at === undefined);
     if (hidden !== null) return worknodeResult(replica, folded, hidden, work.schemaInForce());
+    const { at } = this.flags;
+    if (at !== undefined) {
+      throw new WnError('not_found', `nothing was at ${what} at ${at}`, {
+        hint: wasEverPath(replica, repository.printedPath(what))
+          ? `to see when it was there: wn log -- ${shellQuoteIfNeeded(what)}`
+          : `to see what was there: wn list --at ${shellQuoteIfNeeded(at)}`,
+      });
+    }
     throw new WnError('not_found', `nothing at ${what}, and no id here begins with it`, {
       hint: 'see wn list and wn log; a new file is known once it is committed',
     });
@@ -384,7 +392,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     await repository.flush();
     return stateAtMoment(
       repository.replica,
-      await revisionArgument(this.context, repository.replica, at),
+      await revisionUpTo(this.context, repository.replica, at),
     );
   }
 

@@ -18,22 +18,30 @@ import type { CommitRef } from '../repo/history/api.js';
 import { undo, undoRun } from '../tree/history/undo.js';
 import { renderUndoResult } from '../cli/render/committed.js';
 import { undoAuthor, type UndoAuthorResult } from '../app/history/undoAuthor.js';
-import { revisionArgument } from '../cli/options/revisionArgument.js';
+import { revisionArgument, revisionUpTo } from '../cli/options/revisionArgument.js';
 import { renderUndoneAuthor } from '../cli/render/undoneAuthor.js';
 import { fetchRevivedBlobs } from '../app/remotes/oldVersions.js';
 import { undoConfirmation } from '../app/history/confirmUndo.js';
 import { confirmDeletion } from '../app/workspace/confirmDeletion.js';
 import { yesToUndoFlag } from '../cli/options/deletionFlags.js';
 import {
+  commitLabel,
   confirmUndoOfOthers,
+  labelText,
   ownChangeAtHead,
   reportUndone,
+  warningAfterUndo,
   type CommitLabel,
 } from '../app/history/othersCommits.js';
+import { unlistedKindOf } from '../app/results/listedCommits.js';
 import { commitOfRevision } from '../app/results/revision.js';
 
 const STAYS_IN_HISTORY =
   'the undone commit stays in the history, and still goes out with the next sync; to erase a secret, see: wn purge --help';
+
+const NO_UNDO_OF_RIGHTS = 'is a change of rights, which wn undo can’t take back';
+const CHANGE_RIGHTS_BACK =
+  'to see the rights: wn member list; to change a role back: wn member set NAME --role ROLE; to let a removed member in again: wn member add NAME';
 
 type UndoResult = UndoCommandResult | UndoAuthorResult;
 
@@ -45,7 +53,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     'commit, even one of another device. wn makes a new commit for this, so the history stays. ' +
     'Your uncommitted edits stay, too.\n\n' +
     'If HEAD or HEAD~N is somebody else’s commit, wn asks at a terminal, and offers your own last ' +
-    'commit. Elsewhere it names the author on standard error, and goes on.\n\n' +
+    'commit. Elsewhere it takes the commit back, and names the author on standard error.\n\n' +
     'With --keep, your files stay as they are, and the undone changes count as uncommitted again. ' +
     'Other devices get the undo as usual. At a terminal, wn asks before it deletes most files.\n\n' +
     'In a text, wn keeps what others have typed since, and merges as a sync does. Fields, files and moves change back only ' +
@@ -102,6 +110,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     '{commit, hlc, ops, level, undone, undoneCommit: {device, deviceName, member?, msg}, notUndone: [{path, field?, why}]}; with --author, in place of undone and undoneCommit: dryRun, commits, devices, changes: [{path, change, from?, parts}]';
 
   #label: CommitLabel | undefined;
+  #warning: string | null = null;
 
   protected async execute(): Promise<Outcome<UndoResult>> {
     const { author, since, until, 'dry-run': dryRun } = this.flags;
@@ -121,7 +130,10 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
       keepsFiles: this.flags.keep,
       ...undoConfirmation(this.context, repository.replica, this.flags, 'wn redo'),
     });
-    this.#label = await reportUndone(this.context, repository.replica, undone);
+    this.#label = await reportUndone(this.context, repository.replica, undone, this.#warning);
+    const isSilent = undone.commit === null && undone.notUndone.length === 0;
+    if (isSilent && unlistedKindOf(repository.replica, undone.ref) === 'rights')
+      await this.notice(`this commit ${NO_UNDO_OF_RIGHTS}; ${CHANGE_RIGHTS_BACK}`);
     await this.notices(await fetchRevivedBlobs(this.context, repository));
     if (this.flags.keep && undone.commit !== null) await this.notice(STAYS_IN_HISTORY);
     return undoCommandResult(repository.replica, undone, named !== null);
@@ -137,10 +149,10 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
       });
     }
     const repository = await this.flushedRepository();
-    const revision = (text: string) => revisionArgument(context, repository.replica, text);
     const period = {
-      since: await revision(since),
-      until: until === undefined ? undefined : await revision(until),
+      since: await revisionArgument(context, repository.replica, since),
+      until:
+        until === undefined ? undefined : await revisionUpTo(context, repository.replica, until),
     };
     const work = await workCopyAfterClaimCheck(context, repository, flags);
     if (context.interactive && !dryRun && !flags.yes) {
@@ -162,10 +174,19 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
 
   private async named(repository: Repository, word: string): Promise<CommitRef> {
     const { context, flags } = this;
-    const revision = await revisionArgument(context, repository.replica, word);
-    const own = await confirmUndoOfOthers(context, repository.replica, word, revision, flags);
-    const { commit, strong } = revision;
-    if (own !== null) return own;
+    const { replica } = repository;
+    const revision = await revisionArgument(context, replica, word);
+    const { commit, strong, decision } = revision;
+    if (decision !== undefined) {
+      const label = labelText(commitLabel(replica, decision));
+      throw new WnError('usage', `${label} ${NO_UNDO_OF_RIGHTS}`, {
+        hint: `nothing was changed; ${CHANGE_RIGHTS_BACK}`,
+      });
+    }
+    if (context.interactive && !flags.yes) {
+      const own = await confirmUndoOfOthers(context, replica, word, revision, flags.keep);
+      if (own !== null) return own;
+    } else this.#warning = warningAfterUndo(replica, word, revision, flags.keep);
     if (commit !== null) return commit;
     if (strong !== null) return refuseUndoOfStrongCommit(repository, strong);
     throw new WnError('usage', `${word} names no commit`, {

@@ -3,23 +3,30 @@
  * commit on top. Here the list is sorted by time, so after a sync `HEAD` is often somebody else's.
  */
 import { orNull, WnError } from '../../core/errors.js';
-import { commitKey, type CommitRef } from '../../repo/history/api.js';
-import type { Moment } from '../../repo/past/api.js';
+import { stampTime, type Stamp } from '../../core/model/hlc.js';
+import { commitKey, frontierNow, type CommitRef } from '../../repo/history/api.js';
+import { stateAtMoment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { newestUndoableChange, type UndoOutcome } from '../../tree/history/undo.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
 import { authorText } from '../results/authorship.js';
 import { commitSummary } from '../results/commit.js';
-import { countWithNoun } from '../results/counted.js';
+import { countWithNoun, firstFew } from '../results/counted.js';
 import { listedCommits } from '../results/listedCommits.js';
 import { memberBehind } from '../results/memberNames.js';
 import { commitOfRevision, type Revision } from '../results/revision.js';
 import { strongCommitSummary } from '../results/strongCommit.js';
-import type { TimelineCommit } from '../results/timeline.js';
+import {
+  frontierBeforeStamp,
+  type TimelineCommit,
+  type TimelineOptions,
+} from '../results/timeline.js';
 import { newerOwnStrongCommit } from '../strong/undoHint.js';
 import { messageLine, notice, warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import { touchedText } from './changes.js';
 
 const SUBJECT_CHARS_MAX = 60;
+const COMMITS_NAMED_MAX = 3;
 
 export interface CommitLabel {
   readonly id: string;
@@ -46,17 +53,21 @@ export function labelText({ id, author, subject }: CommitLabel): string {
 
 /**
  * Says whose commit an undo has taken back. Scripts read the text that goes to a pipe, so there this
- * prints a notice. For a terminal, it returns the label for the result's own line.
+ * prints a notice. For a terminal, it returns the label for the result's own line. A `warning` from
+ * `warningAfterUndo` takes the place of the notice.
  */
 export async function reportUndone(
   context: Context & { readonly stdout: { readonly isTty: boolean }; readonly json: boolean },
   replica: Replica,
   { commit, ref }: UndoOutcome,
+  warning: string | null = null,
 ): Promise<CommitLabel | undefined> {
+  if (commit !== null && warning !== null) await warnEvenIfQuiet(context, warning);
   if (commit === null || context.json) return undefined;
   const label = commitLabel(replica, ref);
   if (context.stdout.isTty) return label;
-  await notice(context, `took back a commit by ${label.author}: ${label.subject}`);
+  if (warning === null)
+    await notice(context, `took back a commit by ${label.author}: ${label.subject}`);
   return undefined;
 }
 
@@ -97,8 +108,29 @@ async function offerOwnCommit(context: Context, replica: Replica): Promise<Commi
   return (await ask(context, 'Take back your own commit instead')) ? own : null;
 }
 
+/** The colleague's commit, if the revision names one by its position in the log. */
+function othersCommitAt(replica: Replica, revision: Revision): TimelineCommit | null {
+  const commit = revision.isByPosition === true ? commitOfRevision(revision) : null;
+  return commit !== null && isByOther(replica, commit) ? commit : null;
+}
+
+/** What to print after an undo for which nobody was asked. Call this before, while the own commit is last. */
+export function warningAfterUndo(
+  replica: Replica,
+  word: string,
+  revision: Revision,
+  keep: boolean,
+): string | null {
+  const commit = othersCommitAt(replica, revision);
+  if (commit === null) return null;
+  const done = `took back ${word}, which was somebody else’s commit: ${labelText(commitLabel(replica, commit))}`;
+  return keep
+    ? `${done}; to have it back: wn commit${undoOwnHint(replica, 'wn undo --keep')}`
+    : `${done}; to have it back: wn redo${undoOwnHint(replica, 'wn undo')}`;
+}
+
 /**
- * Call this before undoing the commit that `word` names. Returns the user's own last commit if the user
+ * At a terminal, call this before undoing the commit that `word` names. Returns the user's own last commit if the user
  * chooses that instead, and otherwise null. Throws `conflict` if the user wants neither.
  */
 export async function confirmUndoOfOthers(
@@ -106,18 +138,13 @@ export async function confirmUndoOfOthers(
   replica: Replica,
   word: string,
   revision: Revision,
-  { yes, keep }: { readonly yes: boolean; readonly keep: boolean },
+  keep: boolean,
 ): Promise<CommitRef | null> {
-  const commit = commitOfRevision(revision);
-  if (revision.isByPosition !== true || commit === null || !isByOther(replica, commit)) return null;
+  const commit = othersCommitAt(replica, revision);
+  if (commit === null) return null;
   const label = commitLabel(replica, commit);
   const command = keep ? 'wn undo --keep' : 'wn undo';
-  const whose = `${word} isn’t your commit, but ${labelText(label)}`;
-  if (yes || !context.interactive) {
-    await warnEvenIfQuiet(context, whose + undoOwnHint(replica, command));
-    return null;
-  }
-  await say(context, whose);
+  await say(context, `${word} isn’t your commit, but ${labelText(label)}`);
   // This offer comes first, so that a yes without reading harms nobody else's work.
   const own = await offerOwnCommit(context, replica);
   if (own !== null || 'at' in commit) return own;
@@ -151,36 +178,90 @@ export async function ownChangeAtHead(
   });
 }
 
+type PastRevision = Omit<Revision, 'tag'>;
+
+interface RestoredPaths {
+  readonly paths: readonly string[];
+  /** False if files that the revision lacks stay. */
+  readonly isExact: boolean;
+}
+
 /**
- * Call this before files go back to a revision such as `HEAD~1`, which drops the later commits from
- * them. Throws `conflict` if one of those is somebody else's, and the user says no.
+ * Call this before files go back to a revision. Says so if they lose commits that a Git user wouldn't
+ * expect to go. Throws `conflict` if the user then says no.
  */
 export async function confirmRestoreOverOthers(
   context: Context,
   replica: Replica,
-  revision: Moment & Pick<Revision, 'isByPosition'>,
-  paths: readonly string[],
+  revision: PastRevision,
+  restored: RestoredPaths,
   { yes }: { readonly yes: boolean },
 ): Promise<void> {
-  if (revision.isByPosition !== true) return;
-  const dropped = new Map<string, TimelineCommit>();
-  for (const path of paths.includes('') ? [undefined] : paths) {
-    // The restore itself reports a path that never existed.
-    const later = orNull(() => [
-      ...listedCommits(replica, { since: revision, path, foldsRuns: true }),
-    ]);
-    for (const commit of later?.filter((each) => isByOther(replica, each)) ?? [])
-      dropped.set('at' in commit ? commit.at : replica.history.stampOf(commit), commit);
-  }
-  const [newest] = [...dropped].sort(([a], [b]) => (a > b ? -1 : 1));
-  if (newest === undefined) return;
-  const labels = [...dropped.values()].map((commit) => commitLabel(replica, commit));
+  const warn = revision.isByPosition === true ? othersWorkWarning : concurrentWorkWarning;
+  const warning = await warn(replica, revision, restored);
+  if (warning === null) return;
+  if (yes || !context.interactive) return warnEvenIfQuiet(context, warning);
+  await say(context, warning);
+  if (!(await ask(context, 'Go on'))) throw new WnError('conflict', 'nothing was changed');
+}
+
+/** For a revision such as `HEAD~1`: the later commits of other people. */
+async function othersWorkWarning(
+  replica: Replica,
+  revision: PastRevision,
+  restored: RestoredPaths,
+): Promise<string | null> {
+  const dropped = await droppedCommits(replica, revision, restored);
+  const labels = dropped
+    .filter((commit) => isByOther(replica, commit))
+    .map((commit) => commitLabel(replica, commit));
+  if (labels[0] === undefined) return null;
   const authors = [...new Set(labels.map(({ author }) => author))].join(', ');
   const more =
-    dropped.size > 1 ? ` (${countWithNoun(dropped.size, 'commit')} in all, by ${authors})` : '';
-  const warning = `this takes back work that isn’t yours: ${labelText(commitLabel(replica, newest[1]))}${more}`;
-  const hint = undoOwnHint(replica, 'wn undo');
-  if (yes || !context.interactive) return warnEvenIfQuiet(context, warning + hint);
-  await say(context, warning + hint);
-  if (!(await ask(context, 'Go on'))) throw new WnError('conflict', 'nothing was changed');
+    labels.length > 1 ? ` (${countWithNoun(labels.length, 'commit')} in all, by ${authors})` : '';
+  return `this takes back work that isn’t yours: ${labelText(labels[0])}${more}${undoOwnHint(replica, 'wn undo')}`;
+}
+
+/** For an id: the commits that the log shows below it, although its author didn't have them. */
+async function concurrentWorkWarning(
+  replica: Replica,
+  revision: PastRevision,
+  restored: RestoredPaths,
+): Promise<string | null> {
+  const { history } = replica;
+  const named = commitOfRevision(revision);
+  if (named === null) return null;
+  const at = stampOf(replica, named);
+  const frontier = frontierBeforeStamp(history, frontierNow(history), at);
+  const until = { frontier, time: stampTime(at), strong: null };
+  const below = (await droppedCommits(replica, revision, restored, until))
+    .filter((commit) => stampOf(replica, commit) < at)
+    .map((commit) => labelText(commitLabel(replica, commit)));
+  if (below.length === 0) return null;
+  const { id, author } = commitLabel(replica, named);
+  return `this takes back work that wn log shows below ${id}, because ${author} didn’t have it then: ${firstFew(below, COMMITS_NAMED_MAX)}; HEAD and HEAD~N, unlike an id, keep all work below them`;
+}
+
+/** The commits that the revision lacks, and that have changed the restored files. Newest first. */
+async function droppedCommits(
+  replica: Replica,
+  since: PastRevision,
+  { paths, isExact }: RestoredPaths,
+  until?: TimelineOptions['until'],
+): Promise<readonly TimelineCommit[]> {
+  // The restore itself reports a path that never existed.
+  const at = (path: TimelineOptions['path']): readonly TimelineCommit[] =>
+    orNull(() => [...listedCommits(replica, { since, until, path, foldsRuns: true })]) ?? [];
+  let commits = (paths.includes('') ? [undefined] : paths).flatMap(at);
+  if (commits.length > 0 && !isExact) {
+    const { view } = await stateAtMoment(replica, since);
+    if (paths.some((path) => path === '' || view.entry(path)?.type === 'folder'))
+      commits = [...at((path) => matchesPathFilter(path, paths) && view.entry(path) !== null)];
+  }
+  const byStamp = new Map(commits.map((commit) => [stampOf(replica, commit), commit]));
+  return [...byStamp].sort(([a], [b]) => (a > b ? -1 : 1)).map(([, commit]) => commit);
+}
+
+function stampOf({ history }: Replica, commit: TimelineCommit): Stamp {
+  return 'at' in commit ? commit.at : history.stampOf(commit);
 }

@@ -82,6 +82,8 @@ const STAMP = /^(\d{1,15})\.(\d{1,5})$/;
 const TIME = /^\d{4}-\d\d-\d\d/;
 /** The form that Git accepts: `2 days ago`. */
 const WORDS_AGO = /^(\d{1,9}) (second|minute|hour|day|week)s? ago$/;
+/** A time of day, but not the offset of a zone. */
+const CLOCK = /(?<![\d+-])\d\d?:\d\d(:\d\d([.,]\d)?)?/;
 const COUNTER_MAX = 0xffff;
 const HLC_MAX = 2n ** 64n - 1n;
 const HINT =
@@ -130,6 +132,19 @@ export async function resolveRevision(
     details: { reason: 'unknown_commit' },
     hint: 'see wn log; to fetch commits made elsewhere, run: wn sync',
   });
+}
+
+/** Like `resolveRevision`, but a time includes the whole second or minute that it names. */
+export async function resolveRevisionUpTo(
+  replica: Replica,
+  text: string,
+  nowMs: number,
+): Promise<Revision> {
+  const [clock, seconds, fraction] = CLOCK.exec(text) ?? [];
+  const isRounded = clock !== undefined && fraction === undefined;
+  const ms = isRounded ? (parseDate(text) ?? parseLocalTime(text, nowMs)) : null;
+  if (ms === null) return resolveRevision(replica, text, nowMs);
+  return atTime(replica.history, endOf(ms + (seconds === undefined ? 59_999 : 999)));
 }
 
 async function resolveAncestor(replica: Replica, text: string, nowMs: number): Promise<Revision> {

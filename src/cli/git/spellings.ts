@@ -130,7 +130,7 @@ const GOING_BACK: readonly GitSpelling[] = [
   {
     git: ['reset --hard REV'],
     runs: 'restore --source REV :/',
-    differs: `${NO_REWRITING}, so only your files go back; a push or sync still sends the later commits, and others get their changes unless you first run: wn commit`,
+    differs: `${NO_REWRITING}, so only your files go back; the later commits stay, and a sync sends them; to take back their changes for everybody: wn commit`,
   },
   {
     git: [`reset [--soft|--mixed] ${ONE_PARENT}`],
@@ -232,9 +232,10 @@ const HISTORY: readonly GitSpelling[] = [
     hint: 'to read it: wn log; for scripts: wn log --json',
   },
   {
-    git: ['rev-parse --short REV', 'rev-parse --show-toplevel'],
-    native: 'the same',
+    git: ['rev-parse --short REV'],
+    native: 'an id lacks concurrent work; to bookmark all files: wn tag NAME',
   },
+  { git: ['rev-parse --show-toplevel'], native: 'the same' },
   { git: ['cherry …'], why: NO_BRANCHES, hint: 'to list what is unsent: wn log origin..HEAD' },
   {
     git: ['ls-files …', 'ls-tree …'],

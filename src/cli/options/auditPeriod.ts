@@ -6,7 +6,7 @@ import { hlcMs } from '../../core/model/hlc.js';
 import { parseLocalTime } from '../../core/text/localTime.js';
 import type { Replica } from '../../repo/replica.js';
 import type { CommandContext } from '../context.js';
-import { revisionArgument } from './revisionArgument.js';
+import { revisionArgument, revisionUpTo } from './revisionArgument.js';
 
 const DAY_MS = 86_400_000;
 
@@ -26,12 +26,10 @@ export async function auditPeriod(
   const stamps = replica.history.allLogs().map(({ stored }) => hlcMs(stored.lastTime));
   const wallMs = context.clock.wallMs();
   const nowMs = stamps.reduce((a, b) => (b > a && b < wallMs + CLOCK_AHEAD_MAX_MS ? b : a), wallMs);
-  const msOf = async (text: string): Promise<number> =>
-    text === '@' || text === 'HEAD'
-      ? nowMs
-      : hlcMs((await revisionArgument(context, replica, text)).time);
+  const msOf = async (text: string, resolve = revisionArgument): Promise<number> =>
+    text === '@' || text === 'HEAD' ? nowMs : hlcMs((await resolve(context, replica, text)).time);
   let fromMs = since !== undefined ? await msOf(since) : until === undefined ? nowMs : 0;
-  let toMs = until === undefined ? nowMs : await msOf(until);
+  let toMs = until === undefined ? nowMs : await msOf(until, revisionUpTo);
   if (at !== undefined) {
     const localDay =
       /^[a-z ]+$/i.test(at) && !/noon$/i.test(at) ? parseLocalTime(at, wallMs) : null;

@@ -1,5 +1,5 @@
 /** A REV on the command line. */
-import { resolveRevision, type Revision } from '../../app/results/revision.js';
+import { resolveRevision, resolveRevisionUpTo, type Revision } from '../../app/results/revision.js';
 import { localTimeText } from '../../core/text/localTime.js';
 import type { Replica } from '../../repo/replica.js';
 import { lacksZone, parseDate } from '../../tree/fields/dates.js';
@@ -12,6 +12,7 @@ export async function revisionArgument(
   context: CommandContext,
   replica: Replica,
   text: string,
+  resolve = resolveRevision,
 ): Promise<Revision> {
   const ms = lacksZone(text) ? parseDate(text) : null;
   if (ms !== null && new Date(ms).getTimezoneOffset() !== 0) {
@@ -21,7 +22,16 @@ export async function revisionArgument(
       `a date without a zone is UTC, so wn took ${localTimeText(ms)}; for your own clock, write "${meant}"`,
     );
   }
-  const revision = await resolveRevision(replica, text, context.clock.wallMs());
+  const revision = await resolve(replica, text, context.clock.wallMs());
   await explainRemoteRevision(context, revision);
   return revision;
+}
+
+/** For `--at`, `--until` and `--source`, where a commit's printed time must include that commit. */
+export function revisionUpTo(
+  context: CommandContext,
+  replica: Replica,
+  text: string,
+): Promise<Revision> {
+  return revisionArgument(context, replica, text, resolveRevisionUpTo);
 }

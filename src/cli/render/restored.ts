@@ -29,10 +29,6 @@ export function renderDiscarded(
 ): void {
   const { isTerminal, path: shown } = out.style;
   if (revision !== undefined) out.line`The files are as at ${revision}. To keep that:  wn commit`;
-  if (!isTerminal)
-    return out.line(
-      'discarded uncommitted edits; to get one back within 7 days: wn restore FILE --saved',
-    );
   const all = new Set(back);
   const tops = back.filter((path) => !isBelowAnyFolder(path, all)).map(shown);
   if (revision === undefined && tops.length > 0)
@@ -42,6 +38,10 @@ export function renderDiscarded(
     if (revision === undefined && tops.length === 0) out.line('The committed files are in place.');
     return;
   }
+  if (!isTerminal)
+    return out.line(
+      'discarded uncommitted edits; to get one back within 7 days: wn restore FILE --saved',
+    );
   const what = more.length === 0 ? first : `${more.length + 1} files`;
   const file = more.length === 0 ? pathAsShellArgument(first) : 'FILE';
   out.line`Dropped your edits of ${what}. Nobody else gets them.`;
