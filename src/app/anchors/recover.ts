@@ -181,7 +181,7 @@ function endOf({
   return { predecessor: showId(group.id), upTo: index, without: configuration.voters.length };
 }
 
-/** Throws `conflict` if a majority answers or this repository decides alone. */
+/** Throws `conflict` if a majority answers or this repository decides alone, and `denied` if anchors refuse. */
 async function checkGroupIsLost(group: ConsensusClient, timeoutMs: number): Promise<void> {
   const { replica } = group.repository;
   const ledger = await group.ledger();
@@ -193,8 +193,13 @@ async function checkGroupIsLost(group: ConsensusClient, timeoutMs: number): Prom
     // Asks the group even if its known voters are revoked, because it may have new voters by now.
     const fault = await group.refresh(timeoutMs).then(() => null, rethrowIfBug);
     if (await isMajorityRevoked(group)) return;
-    // An anchor that has lost the workspace, but kept its key, refuses everybody.
-    if (isUnanswered(fault) || (fault !== null && isDeviceRefused(fault))) return;
+    if (isUnanswered(fault)) return;
+    // An anchor that has lost the workspace gives the same refusal as one that decides without this device.
+    if (fault !== null && isDeviceRefused(fault)) {
+      throw new WnError('denied', 'the anchors refuse this device, and may still decide', {
+        hint: 'nothing was changed; if they have lost their data, stop them and run this again; if this device was removed: wn doctor',
+      });
+    }
     if (fault !== null) throw fault;
   }
   throw new WnError('conflict', 'the group still decides: there is nothing to recover', {

@@ -258,6 +258,21 @@ describe('a file with an old number', () => {
 });
 
 describe('a recovery', () => {
+  it('waits until an anchor that refuses this device is stopped, since it may still decide', () =>
+    inWorld(async (world) => {
+      const site = await Site.setUp(world);
+      await site.draw();
+      await site.desk.ok('sync');
+      await site.loseAnchors();
+      await site.start(site.anchors[0]!);
+      const { exit, failure } = await site.desk.run('anchors', 'recover', '--timeout', '2s');
+      assert.equal(exit, 12);
+      assert.match(failure!.hint!, /stop them and run this again/);
+      await site.stop(site.anchors[0]!);
+      await site.recover();
+      assert.equal(await site.draw(), 2);
+    }));
+
   it('is followed by no advice about the anchors that it has given up', () =>
     inWorld(async (world) => {
       const site = await Site.setUp(world, 2);

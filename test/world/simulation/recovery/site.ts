@@ -14,6 +14,7 @@ export class Site {
   readonly job: SimMachine;
   readonly anchors: readonly SimMachine[];
   readonly #running = new Map<SimMachine, { address: string; command: SimCommand }>();
+  readonly #emptied = new Set<SimMachine>();
 
   private constructor(
     readonly world: SimWorld,
@@ -63,7 +64,7 @@ export class Site {
     await this.#running.get(anchor)!.command.kill();
   }
 
-  /** The anchors come back with their keys, and nothing else. */
+  /** The anchors keep their keys, and nothing else. They stay off until they are added again. */
   async loseAnchors(lost = this.anchors): Promise<void> {
     for (const anchor of lost) {
       await this.stop(anchor);
@@ -71,12 +72,13 @@ export class Site {
       const root = join(anchor.folder, 'root');
       for (const name of readdirSync(root).filter((one) => one.length > 40 || one === 'owner'))
         rmSync(join(root, name), { recursive: true });
+      this.#emptied.add(anchor);
     }
-    for (const anchor of lost) await this.start(anchor);
   }
 
   async addAnchors(on = this.desk, anchors = this.anchors): Promise<void> {
     if (this.anchors.length === 0) await on.ok('sync').then(() => on.ok('anchors', 'add', 'store'));
+    for (const anchor of anchors) if (this.#emptied.delete(anchor)) await this.start(anchor);
     for (const anchor of anchors) await on.ok('anchors', 'add', this.#running.get(anchor)!.address);
   }
 
