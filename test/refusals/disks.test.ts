@@ -248,12 +248,7 @@ describe('a hint on a disk', function () {
         [`remote add served ${server.address}`],
         ['set a.md k=1'],
         failing('openSync', 'ENOSPC', '/desk/.wn/logs', writes),
-        [
-          'sync served',
-          'unreachable',
-          /fix this on the other side, then run the command again/,
-          heal,
-        ],
+        ['sync served', 'unreachable', /free space there and sync again/, heal],
       ]);
       assert.match(desk.read('a.md'), /^k: 1$/m);
     } finally {

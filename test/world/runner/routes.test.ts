@@ -114,7 +114,9 @@ for (const route of ROUTES) {
         for (const [at, line] of LINES.entries()) {
           const given = await run(...argv(line, 'job'));
           assert.equal(shape(given, 'job', line), expected[at], line);
-          if (route === 'anchors') assert.doesNotMatch(given.notices, /temporary copy/, line);
+          // Only a copy can warn that a counter goes back.
+          if (line.includes('votes-=3')) assert.match(given.notices, /goes back from 1 to -2/);
+          else if (route === 'anchors') assert.doesNotMatch(given.notices, /temporary copy/, line);
         }
         await desk.ok('sync');
         for (const end of ['.md', '-2.md'])
