@@ -16,7 +16,7 @@ import { exchange } from './channels.js';
 import { workspaceOf } from './workspace.js';
 
 const hashOf = (n: number): string => n.toString(16).padStart(64, '0');
-const nothing = { blobsWanted: () => [] };
+const nothing = { blobsWanted: () => [], headsAt: () => [] };
 
 function sent(effects: readonly SyncEffect[]): readonly SyncMessage[] {
   return effects.flatMap((effect) => {
@@ -68,7 +68,7 @@ describe('the receiving half', () => {
 
   it('grants more, once, with the first chunks that it asks for', () => {
     let wanted = [hashOf(1)];
-    const store = { blobsWanted: () => wanted };
+    const store = { ...nothing, blobsWanted: () => wanted };
     const incoming = new IncomingStream({ ...config, store, creditMax: SYNC_CHUNK_CREDIT_BYTES });
     const digest = digestWithGreetings([], INITIAL_DIGEST);
     incoming.takeEnd({ type: 'end', commits: 0, satisfied: true, digest }, []);
@@ -124,6 +124,7 @@ describe('the receiving half', () => {
 
   it('gives up on chunks that the peer lacks too, after so many', () => {
     const store = {
+      ...nothing,
       blobsWanted: (limit: number) => Array.from({ length: limit }, (_, n) => hashOf(n)),
     };
     const incoming = new IncomingStream({ ...config, store });

@@ -369,9 +369,7 @@ describe('the limits of commits', () => {
       inWorld(async (world) => {
         const { desk, job, invite } = await setUp(world, decider);
         await invite('--act', 'write,strong,execute');
-        for (const limit of limits.filter(
-          (each) => ALL_ROUNDS || /MESSAGE|REGISTER/.test(each),
-        )) {
+        for (const limit of limits.filter((each) => ALL_ROUNDS || /MESSAGE|REGISTER/.test(each))) {
           await desk.ok('sync');
           await crossAll({ author: job, desk, reader: desk }, limit, TICKET_WAYS);
         }
