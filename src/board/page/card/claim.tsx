@@ -2,7 +2,8 @@
 import type { Card } from '../../api.js';
 import { postAndReport, refuseOffline } from '../data/actions.js';
 import { showAuthor } from '../data/format.js';
-import { showTimeLeft, useNow } from '../parts/time.js';
+import { showTimeLeft } from '../parts/time.js';
+import { useNow } from '../parts/useNow.js';
 
 function askGroup({ id }: Card, action: 'claim' | 'release', result: string): void {
   if (!refuseOffline('A claim needs the group'))

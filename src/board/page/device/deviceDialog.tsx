@@ -9,7 +9,8 @@ import { chooseOfflineCopy, signOut } from '../data/signOut.js';
 import { isDeviceDialogOpen } from '../data/storageWarnings.js';
 import { useStore } from '../data/store.js';
 import { IconButton } from '../parts/icons.js';
-import { showTimeAgo, useNow } from '../parts/time.js';
+import { showTimeAgo } from '../parts/time.js';
+import { useNow } from '../parts/useNow.js';
 import { useStorageWarning } from './storageBar.js';
 import { UnsentList, useUnsentTexts } from './unsentList.js';
 

@@ -9,7 +9,8 @@ import { isDeviceDialogOpen } from '../data/storageWarnings.js';
 import { useStore } from '../data/store.js';
 import { unstoredNames } from '../data/typedStorage.js';
 import { IconButton } from '../parts/icons.js';
-import { showTimeAgo, useNow } from '../parts/time.js';
+import { showTimeAgo } from '../parts/time.js';
+import { useNow } from '../parts/useNow.js';
 
 export function DeviceStatus() {
   const isOffline = useStore(connectionStateStore) === 'offline';

@@ -5,7 +5,8 @@ import type { HistoryPage } from '../../api.js';
 import { fetchApi } from '../data/connection.js';
 import { notifyError } from '../data/notices.js';
 import { useQuery } from '../data/query.js';
-import { showDay, useNow } from '../parts/time.js';
+import { showDay } from '../parts/time.js';
+import { useNow } from '../parts/useNow.js';
 import { HistoryLine } from './historyLine.js';
 import { DeletedFiles } from './deletedFiles.js';
 

@@ -5,7 +5,8 @@ import type { DeletedFileList } from '../../api.js';
 import { fetchApi } from '../data/connection.js';
 import { notify, notifyError } from '../data/notices.js';
 import { concernsFiles, useQuery } from '../data/query.js';
-import { showTimeAgo, useNow } from '../parts/time.js';
+import { showTimeAgo } from '../parts/time.js';
+import { useNow } from '../parts/useNow.js';
 
 export function DeletedFiles({ mayRestore }: { mayRestore: boolean }) {
   const [isOpen, setOpen] = useState(false);

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 
 import type { Card } from '../../api.js';
-import { useNow } from '../parts/time.js';
+import { useNow } from '../parts/useNow.js';
 import { Authors } from './authors.js';
 import { HistoryLine } from './historyLine.js';
 

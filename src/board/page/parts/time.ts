@@ -1,6 +1,4 @@
 /** Formats times for people, such as `3 minutes ago`. */
-import { useEffect, useState } from 'preact/hooks';
-
 import { pluralWithCount } from '../data/format.js';
 
 /** Each unit with its length in minutes. */
@@ -45,16 +43,6 @@ export function showTimeLeft(until: string, nowMs: number): string {
   if (days > 0) return `${days} d${hours === 0 ? '' : ` ${hours} h`} left`;
   const rest = minutes % 60 === 0 ? '' : ` ${minutes % 60} min`;
   return hours > 0 ? `${hours} h${rest} left` : `${minutes} min left`;
-}
-
-/** Returns the current time, and renders the component again twice a minute. */
-export function useNow(): number {
-  const [nowMs, setNow] = useState(Date.now);
-  useEffect(() => {
-    const timer = setInterval(() => setNow(Date.now()), 30_000);
-    return () => clearInterval(timer);
-  }, []);
-  return nowMs;
 }
 
 /** The days from today to a date, by this browser's calendar. NaN for other text than a date. */

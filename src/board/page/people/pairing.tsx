@@ -4,7 +4,8 @@ import { useState } from 'preact/hooks';
 import type { PairingRights, PairingStatus } from '../../api.js';
 import { postAndRefresh } from '../data/actions.js';
 import { asSentence } from '../data/format.js';
-import { showTimeLeft, useNow } from '../parts/time.js';
+import { showTimeLeft } from '../parts/time.js';
+import { useNow } from '../parts/useNow.js';
 
 const RIGHTS: Readonly<Record<PairingRights, string>> = {
   own: 'My own device',

@@ -6,7 +6,8 @@ import { postAndReport } from '../data/actions.js';
 import { linkTo } from '../data/address.js';
 import { useQuery } from '../data/query.js';
 import { Avatar } from '../parts/person.js';
-import { showTimeLeft, useNow } from '../parts/time.js';
+import { showTimeLeft } from '../parts/time.js';
+import { useNow } from '../parts/useNow.js';
 import { showAuthor } from '../data/format.js';
 import { JobRow } from './jobLine.js';
 
