@@ -90,6 +90,8 @@ describe('anchors that vote', function () {
   });
 
   it('settle what was asked before they died, however often nobody was there to say', async () => {
+    // A request that rests on a commit which no majority has is refused at once, with no_quorum.
+    await claim();
     const [last, ...others] = [...group.anchors] as [AnchorProcess, ...AnchorProcess[]];
     for (const anchor of others) await anchor.stop('SIGKILL');
     await group.desk.refuses(['claim', 'tasks/199.md', '--timeout', '10s'], 13, 'unknown_outcome');
