@@ -79,8 +79,8 @@ function inWordsOfInvitation(error: unknown): unknown {
     });
   }
   if (!['no_quorum', 'unknown_outcome'].includes(error.code)) return error;
-  // Waiting doesn't help if the place of the invitation can't decide.
-  const lasting = [error, error.cause].find((one) => hasReason(one, 'no_decider'));
+  // Waiting doesn't help if the place of the invitation can't decide. The cause has the hint for that.
+  const lasting = [error.cause, error].find((one) => hasReason(one, 'no_decider'));
   const step = lasting instanceof WnError ? nextStepOf(lasting) : undefined;
   const next =
     step === undefined
