@@ -1,3 +1,4 @@
+/** Keeps times such as `3 minutes ago` current on the page. */
 import { useEffect, useState } from 'preact/hooks';
 
 /** Returns the current time, and renders the component again twice a minute. */
