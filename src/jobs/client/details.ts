@@ -61,10 +61,11 @@ export async function jobDetails(
   const { node, job, refusal } = found;
   const { env, after, retries, timeoutMs } = job;
   const { device, deviceName } = deviceIdAndName(replica, submitterOf(replica, node) ?? '');
-  const fields = RESULT_FIELDS.map((key) => [key, readJobField(replica, node, key)] as const);
   const { claim } = claimAndOwnedFields(replica, replica.view.record(node).strong);
   const attempts = Array.from({ length: job.attempt }, (_, before) => before + 1);
   const steps = await recordedSteps(group, found);
+  // The job may have ended meanwhile, so its result must be as new as its status.
+  const fields = RESULT_FIELDS.map((key) => [key, readJobField(replica, node, key)] as const);
   const waits = new WaitExplainer(replica, nowMs).all(found, waitsOfRunningScript(job, steps));
   const isDue = waits.length === 0 && !job.claimed && !isFinished(job);
   return {
