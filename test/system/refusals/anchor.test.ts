@@ -126,8 +126,10 @@ describe('an anchor in this process', () => {
     await restartAfter('cp -Rp . ../backup');
     for (const task of ['tasks/1.md', 'tasks/2.md']) await desk.ok('claim', task);
     // As when the whole disk is rolled back: files keep their inodes, and newer ones go away.
+    // Raft's counter is a new file here, and its stamp would give the restore away.
     await restartAfter(
-      'for f in $(find . -type f); do test -e ../backup/$f || rm $f; done; cp -R ../backup/. .',
+      'for f in $(find . -type f); do test -e ../backup/$f || rm $f; done; cp -R ../backup/. .; ' +
+        'for f in $(find . -path "*/reached/raft-*"); do : > $f; done',
     );
     await eventually('it leads', async () => (await desk.ok('anchors', 'status')).leader !== null);
     const { records } = Ledger.prototype;
