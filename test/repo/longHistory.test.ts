@@ -45,9 +45,9 @@ async function editTogether(world: World, rounds: number): Promise<void> {
   }
 }
 
-async function begin(): Promise<World> {
+async function begin(lineCount = LINES): Promise<World> {
   const world = await World.begin(1, 3);
-  const lines = Array.from({ length: LINES }, (_, at) => `Line ${at}.\n`);
+  const lines = Array.from({ length: lineCount }, (_, at) => `Line ${at}.\n`);
   world.first.files.save(PATH, Buffer.from(lines.join('')));
   await world.first.work.commit({ message: null });
   for (const device of world.devices.slice(1)) await world.sync(device, world.first);
@@ -94,6 +94,18 @@ describe('a file with a long history', function () {
     assertAsWholeHistory(ann);
     const stored = [...ann.replica.tables.prefix(key.table('checkpoint'))].length;
     assert.ok(stored <= 8, `${stored} checkpoints`);
+  });
+
+  it('repeats no earlier merge of a long text, from the first merge on', async () => {
+    const world = await begin(1_000);
+    const ann = world.device(0);
+    const counts = [];
+    for (let round = 0; round < 9; round += 1) {
+      await editTogether(world, 1);
+      counts.push(await commitsRead(ann, () => save(ann, 9)));
+      assertAsWholeHistory(ann);
+    }
+    assert.ok(Math.max(...counts) <= 8, `commits read: ${counts.join(', ')}`);
   });
 
   it('reads few commits for an undo, and finds the same bases as the whole history', async () => {
