@@ -14,7 +14,11 @@ import { isUntouched, type TreeEntry } from '../snapshot/entry.js';
 import type { WritePlanInput } from '../write/plan.js';
 import { nearestReplacedVersion, recordedOrCurrentBase } from '../text/editedBase.js';
 import { readForDecoding } from '../text/fileBytes.js';
-import { readReplacedVersions, type ReplacedVersion } from '../text/staleSave.js';
+import {
+  nodesWithReplacedVersions,
+  readReplacedVersions,
+  type ReplacedVersionsByNode,
+} from '../text/staleSave.js';
 import { isOldBuffer, lackedChanges, type LackedChanges } from '../text/staleSaveEvidence.js';
 
 /** Endings that notes share with settings, tables and the names of sites. */
@@ -51,7 +55,8 @@ export interface OldBufferSave extends LackedChanges {
 /** The uncommitted saves at or below `under` that look like old buffers. Takes no lock. */
 export function findOldBufferSaves(places: Places, under?: readonly string[]): OldBufferSave[] {
   const { storage, clock } = places.replica.ports;
-  return [...readReplacedVersions(storage, clock.wallMs())].flatMap(([node, replaced]) => {
+  const replaced = readReplacedVersions(storage, clock.wallMs());
+  return [...nodesWithReplacedVersions(storage)].flatMap((node) => {
     const entry = places.state.entryOf(node);
     if (!entry || !matchesPathFilter(entry.path, under)) return [];
     return unlessDamaged(() => oldBufferSave(places, entry, replaced)) ?? [];
@@ -61,15 +66,17 @@ export function findOldBufferSaves(places: Places, under?: readonly string[]): O
 function oldBufferSave(
   { replica, dir }: Places,
   entry: TreeEntry,
-  replaced: readonly ReplacedVersion[],
+  replaced: ReplacedVersionsByNode,
 ): OldBufferSave | null {
   const { path, node, base } = entry;
   const stat = orNull(() => dir.stat(path));
   if (base === null || stat?.kind !== 'file' || isUntouched(entry, stat)) return null;
+  const earlier = replaced.get(node);
+  if (earlier === undefined) return null;
   const bytes = orNull(() => readForDecoding(dir, path));
   const saved = bytes && decodeText(bytes);
   if (saved?.ok !== true) return null;
   const current = recordedOrCurrentBase(replica, node, base);
-  const nearest = nearestReplacedVersion(replica, replaced, entry, current, saved.text);
+  const nearest = nearestReplacedVersion(replica, earlier, entry, current, saved.text);
   return nearest !== undefined && isOldBuffer(nearest) ? { path, ...lackedChanges(nearest) } : null;
 }

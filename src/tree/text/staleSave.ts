@@ -4,19 +4,19 @@
  * `staleSaveEvidence.ts` decides whether a save is of that kind.
  */
 import { equalBytes, fromHex, toHex } from '../../core/bytes.js';
-import { pushTo } from '../../core/collections.js';
-import {
-  asArray,
-  asUint,
-  decodeCanonical,
-  encodeCanonical,
-} from '../../core/encoding/canonical.js';
-import { encodeRecord, readRecord } from '../../core/model/frame.js';
+import { getOrInsert, pushTo } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { REPLACED_VERSIONS_MAX, TREE_RECORD_BYTES_MAX } from '../../core/limits.js';
+import { REPLACED_VERSIONS_MAX } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
 import type { FileAppend } from '../../repo/log/api.js';
 import type { TreeEntry } from '../snapshot/entry.js';
+import {
+  encodeReplaced,
+  ReplacedFile,
+  SEARCHED_NODES_MAX,
+  type ReplacedRecord,
+  type ReplacedText,
+} from './replacedFile.js';
 
 /**
  * Replaced versions of text files are kept after a pull, because an editor may still show one and
@@ -36,7 +36,7 @@ const WHOLE_RECORDS_MAX = 500;
 
 const REPLACED = 'tree/replaced';
 const REPLACED_BYTES_MAX = REPLACED_VERSIONS_MAX * 32 * 1024;
-/** Each commit reads the whole file, so it is compacted whenever it has grown by this much. */
+/** Each commit searches the whole file, so it is compacted whenever it has grown by this much. */
 const COMPACT_EVERY_BYTES = 8 * 1024;
 
 /** A version that was on disk until changes arrived. */
@@ -49,11 +49,10 @@ export interface ReplacedVersion {
   readonly isUnread: boolean;
 }
 
-type ReplacedText = readonly [node: Uint8Array, base: Uint8Array];
-type ReplacedRecord = readonly [ms: number, texts: readonly ReplacedText[]];
-
-/** By worknode, the newest last. */
-export type ReplacedVersionsByNode = ReadonlyMap<NodeId, readonly ReplacedVersion[]>;
+export interface ReplacedVersionsByNode {
+  /** The newest last. */
+  get(node: NodeId): readonly ReplacedVersion[] | undefined;
+}
 
 /**
  * Records the versions of text files that arriving changes are about to replace. Begins a new
@@ -64,13 +63,16 @@ export async function noteReplacedVersions(
   entries: readonly TreeEntry[],
   nowMs: number,
 ): Promise<readonly FileAppend[]> {
-  const texts = entries.flatMap(({ node, base }) => (base === null ? [] : [[fromHex(node), base]]));
+  const texts = entries.flatMap(({ node, base }): ReplacedText[] =>
+    base === null ? [] : [[fromHex(node), base]],
+  );
   if (texts.length === 0) return [];
-  const bytes = encodeRecord(encodeCanonical([nowMs, texts]));
+  const bytes = Buffer.concat(encodeReplaced([nowMs, texts]));
   const size = (await storage.size(REPLACED)) ?? 0;
   if (size > REPLACED_BYTES_MAX) await storage.remove(REPLACED);
   else if (size > 0 && (size % COMPACT_EVERY_BYTES) + bytes.byteLength >= COMPACT_EVERY_BYTES) {
-    await writeRecords(storage, recordsInUse(readRecords(storage), nowMs));
+    const records = recordsInUse(new ReplacedFile(storage.readSync(REPLACED)).records(), nowMs);
+    await storage.replace(REPLACED, records.flatMap(encodeReplaced));
   }
   return [{ path: REPLACED, bytes }];
 }
@@ -94,41 +96,15 @@ function recordsInUse(records: readonly ReplacedRecord[], nowMs: number): Replac
     .toReversed();
 }
 
-function writeRecords(storage: Storage, records: readonly ReplacedRecord[]): Promise<void> {
-  const filled = records.filter(([, texts]) => texts.length > 0);
-  return storage.replace(
-    REPLACED,
-    filled.map((record) => encodeRecord(encodeCanonical(record))),
-  );
-}
-
-/** The records of the file, oldest first. Stops at anything unreadable. */
-function readRecords(storage: Storage): readonly ReplacedRecord[] {
-  const records: ReplacedRecord[] = [];
-  const bytes = storage.readSync(REPLACED) ?? new Uint8Array();
-  for (let at = 0; ;) {
-    const read = readRecord(bytes, at, TREE_RECORD_BYTES_MAX);
-    if (!read.ok) return records;
-    at = read.next;
-    const [ms, texts] = asArray(decodeCanonical(read.payload, TREE_RECORD_BYTES_MAX), 'record', 2);
-    const pairs = asArray(texts, 'texts').map((text) => asArray(text, 'text', 2) as ReplacedText);
-    records.push([asUint(ms, 'time'), pairs]);
-  }
-}
-
 /** Makes the next save of these files count as an edit of what is on disk now. */
 export async function forgetReplacedVersions(
   storage: Storage,
   nodes: ReadonlySet<NodeId>,
 ): Promise<void> {
   if (nodes.size === 0) return;
-  const isKept = ([id]: ReplacedText): boolean => !nodes.has(toHex(id));
-  const records = readRecords(storage);
-  if (records.every(([, texts]) => texts.every(isKept))) return;
-  await writeRecords(
-    storage,
-    records.map(([ms, texts]): ReplacedRecord => [ms, texts.filter(isKept)]),
-  );
+  const bytes = storage.readSync(REPLACED);
+  const kept = bytes && new ReplacedFile(bytes).without(nodes);
+  if (kept !== null) await storage.replace(REPLACED, kept);
 }
 
 /**
@@ -140,8 +116,36 @@ export function readReplacedVersions(
   nowMs: number,
   isJustSaved = false,
 ): ReplacedVersionsByNode {
+  const bytes = storage.readSync(REPLACED);
+  if (bytes === null) return new Map();
+  const file = new ReplacedFile(bytes);
+  const searched = new Map<NodeId, readonly ReplacedVersion[] | undefined>();
+  let all: ReplacedVersionsByNode | undefined;
+  const get = (node: NodeId): readonly ReplacedVersion[] | undefined => {
+    if (searched.size >= SEARCHED_NODES_MAX)
+      return (all ??= versionsIn(file.records(), nowMs, isJustSaved)).get(node);
+    const search = () => versionsIn(file.recordsOf(node), nowMs, isJustSaved).get(node);
+    return getOrInsert(searched, node, search);
+  };
+  return { get };
+}
+
+/** The worknodes that may have replaced versions. Decodes the whole file. */
+export function nodesWithReplacedVersions(storage: Storage): ReadonlySet<NodeId> {
+  const nodes = new Set<NodeId>();
+  const bytes = storage.readSync(REPLACED);
+  for (const [, texts] of bytes ? new ReplacedFile(bytes).records() : [])
+    for (const [id] of texts) nodes.add(toHex(id));
+  return nodes;
+}
+
+function versionsIn(
+  records: readonly ReplacedRecord[],
+  nowMs: number,
+  isJustSaved: boolean,
+): ReplacedVersionsByNode {
   const replaced = new Map<NodeId, ReplacedVersion[]>();
-  for (const [ms, texts] of recordsInUse(readRecords(storage), nowMs)) {
+  for (const [ms, texts] of recordsInUse(records, nowMs)) {
     const isRecent = nowMs - ms < REPLACED_RECENT_MS;
     const isUnread = isJustSaved && nowMs - ms < REPLACED_UNREAD_MS;
     for (const [id, base] of texts) pushTo(replaced, toHex(id), { base, isRecent, isUnread });

@@ -165,13 +165,14 @@ export async function noteStaleSaves(
     ? new Map()
     : readReplacedVersions(storage, clock.wallMs(), isJustSaved);
   const stored = readStaleSaveNotes(storage).filter((note) => isStored(replica, note));
-  if (stored.length + late.length + replaced.size === 0) return [];
+  const wasReplaced = ({ node }: TreeEntry): boolean => replaced.get(node) !== undefined;
+  if (stored.length + late.length === 0 && !put.some(wasReplaced)) return [];
   const notes = new Map<NodeId, readonly StaleSaveNote[]>(groupBy(stored, ({ node }) => node));
   const isLate = new Set(late);
   const dropping: StaleSave[] = [];
   for (const entry of put) {
     const { node, path, base } = entry;
-    if (base === null || !(notes.has(node) || isLate.has(path) || replaced.has(node))) continue;
+    if (base === null || !(notes.has(node) || isLate.has(path) || wasReplaced(entry))) continue;
     const before = state.entryOf(node);
     if (before?.base == null || before.hash === entry.hash) continue;
     const isAnswered = answers?.has(path) === true;
