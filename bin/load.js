@@ -4,8 +4,8 @@
  * module's first use together with its V8 code cache. So a command pays only for the modules that it
  * calls. A part may also hold other modules that are needed next (`scripts/writeProgram.ts`).
  *
- * The build's cache fits only the build's version of Node.js. For another version, commands fill a
- * cache in the user's cache folder. This file is CommonJS (see package.json beside it), because
+ * The build's cache fits only the build's version of Node.js, without flags for V8. Otherwise,
+ * commands fill a cache of the user's own. This file is CommonJS (see package.json beside it), because
  * Node's loader for ES modules takes ten milliseconds by itself.
  */
 const fs = require('node:fs');
@@ -14,10 +14,14 @@ const vm = require('node:vm');
 
 const DIST = path.join(__dirname, '..', 'dist');
 const BUNDLE = path.join(DIST, 'wn.cjs');
-/** Named after the engine, because finding out that a cache doesn't fit costs a compilation. */
 const CACHE_NAME = `wn-${process.versions.v8}-${process.arch}.cache`;
 /** Hex digits of an offset in a packed file. */
 const OFFSET_DIGITS = 7;
+/** V8 begins a code cache with hashes of its version, its flags and its snapshot. */
+const ENGINE_ID_BYTES = 20;
+/** Each installation, Node.js and set of flags has its own cache, of a few megabytes. */
+const USER_CACHES_MAX = 8;
+const USER_CACHE_KEPT_MS = 30 * 24 * 3_600_000;
 
 /**
  * V8's flags for a large commit, clone or join, each with its default. V8 would collect a small heap
@@ -51,20 +55,18 @@ function withDefaultFlags(work) {
 
 /** Runs the command of this process. Never rejects: each failure becomes an exit code. */
 async function run() {
-  const builtCache = path.join(DIST, CACHE_NAME);
-  const isBuilt = fs.existsSync(builtCache);
-  const cacheFile = isBuilt ? builtCache : (unpackedCacheFile() ?? userCacheFile());
-  const bundle = new Bundle(BUNDLE, cacheFile);
+  const bundle = new Bundle(BUNDLE, path.join(DIST, CACHE_NAME));
+  const userCache = bundle.hasCache ? undefined : attempt(() => userCacheFile(bundle));
+  if (userCache !== undefined) bundle.openCache(userCache);
   process.once('wn:long-work', () => setTuned(true));
   await bundle.load(0).main(process.argv.slice(2));
   setTuned(false);
-  if (bundle.cacheMisses > 0 && !isBuilt && cacheFile !== undefined)
-    replaceCache(cacheFile, bundle);
+  if (bundle.cacheMisses > 0 && userCache !== undefined) replaceCache(userCache, bundle);
 }
 
 /**
  * The bundle and its cache have one format. The first line is a comment with the offset of each part,
- * and of the file's end. The parts follow.
+ * and of the file's end. The parts follow. A cache has the id of its engine as one more part.
  */
 function pack(parts) {
   let end = '//\n'.length + OFFSET_DIGITS * (parts.length + 1);
@@ -79,29 +81,39 @@ let buffer = Buffer.allocUnsafeSlow(2 * 1024 * 1024);
 /** Reads a file that `pack` made. It stays open, so an upgrade can't change a running program. */
 class PackedFile {
   #fd;
+  /** The digits of all offsets. */
+  #offsets;
 
   constructor(file) {
     this.#fd = fs.openSync(file);
+    const firstOffset = Number(`0x${this.#readRange('//'.length, OFFSET_DIGITS).latin1Slice()}`);
+    this.#offsets = this.#readRange('//'.length, firstOffset - '//\n'.length).latin1Slice();
   }
 
   close() {
     fs.closeSync(this.#fd);
   }
 
+  stat() {
+    return fs.fstatSync(this.#fd);
+  }
+
   get length() {
-    return (this.#offset(0) - '//\n'.length) / OFFSET_DIGITS - 1;
+    return this.#offsets.length / OFFSET_DIGITS - 1;
   }
 
   /** NaN if the file is damaged there. */
   #offset(index) {
-    const read = fs.readSync(this.#fd, buffer, 0, OFFSET_DIGITS, 2 + index * OFFSET_DIGITS);
-    return Number(`0x${buffer.latin1Slice(0, read)}`);
+    return Number(`0x${this.#offsets.slice(index * OFFSET_DIGITS, (index + 1) * OFFSET_DIGITS)}`);
   }
 
   /** The result is valid until the next read of any file. It is empty if the file lacks the part. */
   read(index) {
     const start = this.#offset(index);
-    const length = this.#offset(index + 1) - start;
+    return this.#readRange(start, this.#offset(index + 1) - start);
+  }
+
+  #readRange(start, length) {
     if (!(length > 0)) return Buffer.alloc(0);
     if (length > buffer.length) buffer = Buffer.allocUnsafeSlow(length);
     const read = fs.readSync(this.#fd, buffer, 0, length, start);
@@ -114,6 +126,8 @@ class Bundle {
   cacheMisses = 0;
   /** The arguments of `load`, in the order of their first use. */
   usedModules = [];
+  /** Equal in all processes that can share a code cache. Finding that out by trying costs a compilation. */
+  engineId = new vm.Script('').createCachedData().toString('hex', 0, ENGINE_ID_BYTES);
   #file;
   #folder;
   #sources;
@@ -127,11 +141,25 @@ class Bundle {
     this.#file = file;
     this.#folder = path.dirname(file);
     this.#sources = new PackedFile(file);
-    try {
-      this.#cache = new PackedFile(cacheFile);
-    } catch {
-      // A missing cache only costs time.
-    }
+    if (cacheFile !== undefined) this.openCache(cacheFile);
+  }
+
+  /** Ignores a file that is missing, or that another engine made. That only costs time. */
+  openCache(file) {
+    const cache = attempt(() => new PackedFile(file));
+    const madeBy = cache && attempt(() => cache.read(this.#sources.length).latin1Slice());
+    if (madeBy === this.engineId) this.#cache = cache;
+    else cache?.close();
+  }
+
+  get hasCache() {
+    return this.#cache !== undefined;
+  }
+
+  /** Differs for each installed build. V8 itself compares only the length of a source. */
+  get buildId() {
+    const { size, mtimeMs, ino } = this.#sources.stat();
+    return [size, Math.round(mtimeMs), ino].map((part) => part.toString(36)).join('-');
   }
 
   /** Returns the exports of the module with this index, or of one of Node's modules by name. */
@@ -181,62 +209,73 @@ class Bundle {
   createCache() {
     const part = (_, index) =>
       this.#scripts[index]?.createCachedData() ?? Buffer.from(this.#cache?.read(index) ?? []);
-    return pack(Array.from({ length: this.#sources.length }, part));
+    const parts = Array.from({ length: this.#sources.length }, part);
+    return pack([...parts, Buffer.from(this.engineId)]);
   }
 }
 
-/** The standalone file has no cache. Its unpacked folder is private, and may be the only writable one. */
-function unpackedCacheFile() {
-  const folder = path.join(DIST, 'standalone');
-  return fs.existsSync(path.join(folder, 'unpacked.txt'))
-    ? path.join(folder, CACHE_NAME)
-    : undefined;
+/**
+ * The path of the user's cache, in the first folder that only this user can change, because whoever
+ * writes the cache runs code as this user. Undefined if there is no such folder. Version 0.4.0 removes
+ * all caches whose names don't begin with `wn-`.
+ */
+function userCacheFile(bundle) {
+  const name = (build) => `wn-${build}-${bundle.engineId}-${CACHE_NAME.slice('wn-'.length)}`;
+  // The standalone file has unpacked this build into such a folder, and removes it when it is unused.
+  const standalone = path.join(DIST, 'standalone');
+  if (fs.existsSync(path.join(standalone, 'unpacked.txt')))
+    return path.join(standalone, name('unpacked'));
+  const { makePrivateFolder, unpackPlaces } = require(path.join(DIST, 'privatefolder.cjs'));
+  // The user of a container often has no home folder, but a temporary one.
+  for (const place of unpackPlaces(process.env)) {
+    const folder = attempt(() => makePrivateFolder(place));
+    if (folder === undefined) continue;
+    const file = path.join(folder, name(bundle.buildId));
+    // A read-only image may come with a filled cache.
+    if (fs.existsSync(file) || attempt(() => fs.accessSync(folder, fs.constants.W_OK) ?? true))
+      return file;
+  }
+  return undefined;
 }
 
-/**
- * The path of the user's cache. Undefined if others can write to its folder, because they could then
- * run code as this user. The name identifies the build, since V8 compares only the source's length.
- */
-function userCacheFile() {
-  const { env } = process;
-  const roots = [env.XDG_CACHE_HOME, env.LOCALAPPDATA, env.HOME && path.join(env.HOME, '.cache')];
-  const root = roots.find((each) => each && path.isAbsolute(each));
-  if (root === undefined) return undefined;
-  const folder = path.join(root, 'wn');
+/** Returns undefined if `work` throws. No trouble with a cache may stop a command. */
+function attempt(work) {
   try {
-    fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
-    if (!isPrivate(fs.lstatSync(folder))) return undefined;
-    return path.join(folder, `${buildId()}-${CACHE_NAME}`);
+    return work();
   } catch {
     return undefined;
   }
 }
 
-function buildId() {
-  const { size, mtimeMs, ino } = fs.statSync(BUNDLE);
-  return [size, Math.round(mtimeMs), ino].map((part) => part.toString(36)).join('-');
-}
-
-/** Windows has no modes. There, access lists protect the folders of a user's profile. */
-function isPrivate({ uid, mode }) {
-  return process.getuid === undefined || (uid === process.getuid() && (mode & 0o022) === 0);
-}
-
-/** Also removes the user's caches of other builds. Ignores failures, which only slow the next start. */
+/** Ignores failures, which only slow the next start. */
 function replaceCache(file, bundle) {
-  const folder = path.dirname(file);
   const temporary = `${file}.${process.pid}`;
   try {
-    fs.writeFileSync(temporary, bundle.createCache(), { flag: 'wx', mode: 0o600 });
-    bundle.close();
-    for (const name of fs.readdirSync(folder)) {
-      if (name.endsWith('.cache') && !name.startsWith('wn-') && !name.startsWith(buildId()))
-        fs.rmSync(path.join(folder, name));
+    // Opened first, so that a read-only folder doesn't cost the making of a cache.
+    const fd = fs.openSync(temporary, 'wx', 0o600);
+    try {
+      fs.writeFileSync(fd, bundle.createCache());
+    } finally {
+      fs.closeSync(fd);
     }
+    bundle.close();
     fs.renameSync(temporary, file);
+    removeOldCaches(path.dirname(file));
   } catch {
-    fs.rmSync(temporary, { force: true });
+    attempt(() => fs.rmSync(temporary));
   }
+}
+
+/** Also removes what killed processes left. A cache that is still in use is then made once more. */
+function removeOldCaches(folder) {
+  const caches = fs
+    .readdirSync(folder)
+    .filter((name) => /\.cache(\.\d+)?$/.test(name))
+    .map((name) => path.join(folder, name))
+    .map((file) => ({ file, ageMs: Date.now() - fs.lstatSync(file).mtimeMs }))
+    .sort((a, b) => a.ageMs - b.ageMs);
+  for (const [index, { file, ageMs }] of caches.entries())
+    if (index >= USER_CACHES_MAX || ageMs > USER_CACHE_KEPT_MS) fs.rmSync(file);
 }
 
 module.exports = { CACHE_NAME, Bundle, pack, run };

@@ -230,17 +230,21 @@ const built = mkdtempSync(join(ROOT, 'node_modules/.wn-build-'));
 writeTable();
 copyAddons(ROOT, built);
 copyFileSync(join(ROOT, 'node_modules/quickjs-wasi/quickjs.wasm'), join(built, 'quickjs.wasm'));
-const [program, library, page, lookThread] = await Promise.all([
+const [program, library, page, ownFiles] = await Promise.all([
   compileProgram(),
   bundleLibrary(built),
   bundlePage(join(built, 'board')),
   build({
     ...BUNDLE_OPTIONS,
-    entryPoints: ['src/node/workDir/lookThread.ts'],
-    outfile: join(built, 'lookthread.cjs'),
+    entryPoints: {
+      lookthread: 'src/node/workDir/lookThread.ts',
+      privatefolder: 'src/standalone/privateFolder.ts',
+    },
+    outdir: built,
+    outExtension: { '.js': '.cjs' },
   }),
 ]);
-const metafiles = [program.metafile, library, page, lookThread.metafile];
+const metafiles = [program.metafile, library, page, ownFiles.metafile];
 writeFileSync(join(built, 'THIRD-PARTY-LICENSES.txt'), licensesText(ROOT, metafiles));
 writeBesideLibrary(built, program.modules);
 await writeProgram(built, program.modules, async () => {

@@ -41,9 +41,9 @@ const OTHER_EVERYDAY_LINES = [
 ];
 /**
  * The builder's own variables must not steer the commands, or send them through a proxy.
- * Certificates only slow them down.
+ * Certificates only slow them down, and with flags for V8 the cache would fit no usual start.
  */
-const IGNORED_VARIABLES = /^WN_|_PROXY$|^NODE_EXTRA_CA_CERTS$/i;
+const IGNORED_VARIABLES = /^WN_|_PROXY$|^NODE_(EXTRA_CA_CERTS|OPTIONS)$/i;
 /** With fewer files, commands skip code that real workspaces need, such as the packed snapshot. */
 const TASKS = 400;
 const TASK_FOLDERS = 8;

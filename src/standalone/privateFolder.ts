@@ -1,6 +1,7 @@
 /**
- * Finds folders for the unpacked program. Whoever can write to such a folder, or rename a folder
- * above it, could run code as this user. So only this user and root may be able to.
+ * Finds folders for the unpacked program, and for the code cache of `bin/load.js`. Whoever can write
+ * to such a folder, or rename a folder above it, could run code as this user. So only this user and
+ * root may be able to.
  */
 import * as fs from 'node:fs';
 import { basename, dirname, isAbsolute, join } from 'node:path';

@@ -8,12 +8,13 @@ import {
   readdirSync,
   rmSync,
   statSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { spawnSync } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 
 import { ROOT } from '../support/program.js';
 import { has, needs } from '../support/needs.js';
@@ -34,9 +35,9 @@ describe('the code cache', () => {
   });
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-  function version(argv = ['--version']): string {
-    const { stdout, stderr } = spawnSync(process.execPath, [join(folder, 'bin/wn.js'), ...argv], {
-      env: { PATH: process.env['PATH'], XDG_CACHE_HOME: cacheHome },
+  function version(argv = ['--version'], env = {}, program = 'bin/wn.js'): string {
+    const { stdout, stderr } = spawnSync(process.execPath, [join(folder, program), ...argv], {
+      env: { PATH: process.env['PATH'], XDG_CACHE_HOME: cacheHome, TMPDIR: folder, ...env },
       encoding: 'utf8',
     });
     assert.equal(stderr, '');
@@ -84,8 +85,6 @@ describe('the code cache', () => {
     it(`that is ${title} is passed over, and the user's replaced`, () => {
       writeFileSync(builtCache(), content);
       assert.match(version(), /^wn \d/);
-      rmSync(builtCache());
-      version();
       const [own = ''] = ownCaches();
       writeFileSync(own, content);
       assert.match(version(), /^wn \d/);
@@ -105,28 +104,53 @@ describe('the code cache', () => {
     assert.equal(statSync(own).mtimeMs, grown.mtimeMs, 'not written a third time');
   });
 
-  it('of another build is removed when a new one is kept', () => {
-    rmSync(builtCache());
-    mkdirSync(join(cacheHome, 'wn'), { mode: 0o700 });
-    writeFileSync(join(cacheHome, 'wn/old.cache'), 'old');
-    version();
-    assert.equal(ownCaches().length, 1);
-    assert.ok(!ownCaches().includes(join(cacheHome, 'wn/old.cache')));
+  it('of the user is made once for each set of flags and each installation', () => {
+    for (const part of ['bin', 'dist', 'package.json', 'oclif.manifest.json'])
+      cpSync(join(folder, part), join(folder, 'other', part), { recursive: true });
+    const [some, others] = ['--stack-trace-limit=11', '--stack-trace-limit=12'];
+    const startAll = (): number[] => {
+      version(undefined, { NODE_OPTIONS: some });
+      version(undefined, { NODE_OPTIONS: others });
+      version(undefined, { NODE_OPTIONS: some }, 'other/bin/wn.js');
+      return ownCaches().map((file) => statSync(file).mtimeMs);
+    };
+    const madeMs = startAll();
+    assert.equal(madeMs.length, 3);
+    assert.deepEqual(startAll(), madeMs, 'none is written a second time');
   });
 
-  it('is neither read from nor written to a folder that others can write to', function () {
+  it('of the user is removed after a month, or once there are eight newer ones', () => {
+    rmSync(builtCache());
+    mkdirSync(join(cacheHome, 'wn'), { mode: 0o700 });
+    const leftOf = (...agesInDays: number[]): number[] => {
+      for (const file of ownCaches()) rmSync(file);
+      for (const days of agesInDays) {
+        const [file, seconds] = [join(cacheHome, `wn/${days}.cache`), Date.now() / 1000];
+        writeFileSync(file, '');
+        utimesSync(file, seconds, seconds - days * 86_400);
+      }
+      version();
+      return ownCaches().flatMap((file) => parseInt(basename(file)) || []);
+    };
+    assert.deepEqual(leftOf(29, 31), [29]);
+    assert.deepEqual(leftOf(1, 2, 3, 4, 5, 6, 7, 8), [1, 2, 3, 4, 5, 6, 7]);
+  });
+
+  it('is kept in a private temporary folder if others can write to the cache folder', function () {
     needs(this, 'file modes');
     rmSync(builtCache());
     mkdirSync(join(cacheHome, 'wn'));
     chmodSync(join(cacheHome, 'wn'), 0o777);
     assert.match(version(), /^wn \d/);
     assert.deepEqual(ownCaches(), []);
+    const temporary = join(folder, `wn-${process.geteuid!()}`);
+    assert.equal(statSync(temporary).mode & 0o777, 0o700);
+    assert.ok(accepts(join(temporary, readdirSync(temporary)[0]!)));
   });
 
   it('is done without where no folder can be made', () => {
     rmSync(builtCache());
-    rmSync(cacheHome, { recursive: true });
-    writeFileSync(cacheHome, 'a file');
-    assert.match(version(), /^wn \d/);
+    assert.match(version(undefined, { WN_UNPACK_DIR: join(folder, 'package.json') }), /^wn \d/);
+    assert.deepEqual(readdirSync(cacheHome), []);
   });
 });
