@@ -107,7 +107,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     const { replica } = repository;
     const under =
       repository.existing(this.args.path ?? []) ?? (this.flags.ignored ? [''] : undefined);
-    const files = await readFilesStatus(repository, under);
+    const files = await readFilesStatus(repository, under, this.flags.check);
     this.#short = shortStatusOptions(repository, files, this.flags, under);
     const stored = await readStoredStatus(repository);
     const listed = findingsIn(repository, files, stored, {

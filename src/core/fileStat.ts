@@ -1,5 +1,6 @@
 /** Detects whether a file changed since the last `stat`, or is in use. */
 import type { FileStat } from './ports.js';
+import { mayBeDatabaseSize } from './sqliteFiles.js';
 
 /**
  * Checks that the same file, or nothing, is still at a path and that nobody wrote to it. Ignores
@@ -14,6 +15,15 @@ export function isFileUnchanged(was: FileStat | null, is: FileStat | null): bool
     was.mtimeMs === is.mtimeMs &&
     was.executable === is.executable
   );
+}
+
+/**
+ * Whether the file is likely to change without a notification to its folder's watch: by a write under
+ * another of its names, or through `mmap`, which databases use.
+ */
+export function mayChangeUnnoticed(stat: FileStat, isText: boolean): boolean {
+  if (stat.hasOtherNames === true) return true;
+  return stat.size > 0 && mayBeDatabaseSize(stat.size) && !isText;
 }
 
 /** The start of each reason that ends when another program is done with the file. */

@@ -6,7 +6,7 @@ export function mappedStorage(storage: Storage, at: (path: Path) => Path): Stora
   return {
     read: (path, from, to) => storage.read(at(path), from, to),
     readSync: (path, from, to) => storage.readSync(at(path), from, to),
-    crc32: (bytes) => storage.crc32(bytes),
+    crc32: (bytes, ofBytesBefore) => storage.crc32(bytes, ofBytesBefore),
     size: (path) => storage.size(at(path)),
     list: (prefix) => storage.list(at(prefix)),
     append: (path, bytes) => storage.append(at(path), bytes),

@@ -53,13 +53,15 @@ export interface Storage {
   /** Like `read` of a whole file, into memory that threads can share. */
   readShared?(path: Path): Promise<Uint8Array | null>;
   /** zlib's CRC-32. For a whole file, it is several times as fast as `crc32c` in JavaScript. */
-  crc32(bytes: Uint8Array): number;
+  crc32(bytes: Uint8Array, ofBytesBefore?: number): number;
   /** Like `read`, but synchronous: the fold reads history without yielding. */
   readSync(path: Path, from?: number, to?: number): Uint8Array | null;
   /** Length in bytes; null if there is no file. */
   size(path: Path): Promise<number | null>;
   /** When a file was last written, by the file system's clock. Null if there is no file. */
   modifiedMs?(path: Path): number | null;
+  /** Changes when a file is written or replaced, unless within one tick of the disk's clock. */
+  stampOf?(path: Path): string;
   /** Lists every file below `prefix` (a folder, or '' for all), sorted by code unit. */
   list(prefix: Path): Promise<readonly Path[]>;
   /**
@@ -196,6 +198,8 @@ export interface FileStat {
    * neither, as 640 does, or means nothing, as for a link or on FAT.
    */
   readonly isPrivate?: boolean | undefined;
+  /** Set for a file with several hard links. */
+  readonly hasOtherNames?: true | undefined;
 }
 
 /**
@@ -206,6 +210,13 @@ export interface FileStat {
 export interface PackedFileStats {
   readonly bytes: Buffer;
   readonly offsets: Uint32Array;
+}
+
+export interface LookAheadOptions {
+  /** Also counts a file as touched if `mayChangeUnnoticed` is true of it. */
+  readonly reportsUnwatched?: boolean;
+  /** For a check that may take its time. It starts no thread, and needn't be stopped. */
+  readonly isInBackground?: boolean;
 }
 
 /** Checks many files in threads while the caller continues. */
@@ -352,7 +363,7 @@ export interface WorkDir {
    * check the folders on the way: use a result only after `stat` or `list` confirmed the file's
    * folder.
    */
-  lookAhead(files: PackedFileStats): ParallelStatCheck | null;
+  lookAhead(files: PackedFileStats, options?: LookAheadOptions): ParallelStatCheck | null;
   /** Announces a `lookAhead` of about this many files, so that its threads can start meanwhile. */
   prepareLookAhead?(files: number): void;
   /**

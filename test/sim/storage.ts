@@ -28,8 +28,8 @@ export class SimStorage implements Storage {
     return this.#whileAlive(async () => this.readSync(path, from, to));
   }
 
-  crc32(bytes: Uint8Array): number {
-    return crc32(bytes);
+  crc32(bytes: Uint8Array, ofBytesBefore = 0): number {
+    return crc32(bytes, ofBytesBefore);
   }
 
   readSync(path: Path, from = 0, to = Infinity): Uint8Array | null {

@@ -39,14 +39,15 @@ export interface FilesStatus extends Omit<WorkDirStatus, 'files' | 'bytes'> {
   readonly needStrong?: readonly SkippedPath[];
 }
 
-/** Scans the paths `under`, or all. */
+/** Scans the paths `under`, or all. With `isFull`, the scan doesn't rely on file notifications. */
 export async function readFilesStatus(
   repository: Repository,
   under?: readonly string[],
+  isFull = false,
 ): Promise<FilesStatus> {
   const { replica, work } = repository;
   const state = await work.treeStateForScan(under);
-  const { files: _files, bytes: _bytes, ...tree } = await work.status(under, state);
+  const { files: _files, bytes: _bytes, ...tree } = await work.status(under, state, isFull);
   const shown = work.followed.shown();
   const findUnwritten = (): readonly string[] =>
     shown ? unwrittenPaths(shown, state, work.dir) : [];

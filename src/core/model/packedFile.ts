@@ -79,6 +79,11 @@ export function packedNodePrefix(view: DataView, at: number): number {
   return view.getUint32(at + 1) >>> 8;
 }
 
+/** Only text documents have a base. */
+export function hasPackedBase(view: DataView, at: number): boolean {
+  return view.getUint32(at + BASE_LENGTH_OFFSET) !== 0;
+}
+
 export function packedType(bytes: Buffer, at: number): NodeType {
   return PACKED_NODE_TYPES[bytes[at]! & TYPE_BITS] ?? 'file';
 }

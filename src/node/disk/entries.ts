@@ -14,7 +14,7 @@ export const GROUP_AND_OTHERS = 0o077;
 export type NodeStatFields = Pick<
   fs.Stats,
   'mode' | 'size' | 'mtimeMs' | 'ctimeMs' | 'birthtimeMs' | 'ino'
->;
+> & { readonly nlink?: number };
 
 export function toFileStat(stat: NodeStatFields): FileStat {
   return {
@@ -26,7 +26,13 @@ export function toFileStat(stat: NodeStatFields): FileStat {
     ino: stat.ino,
     executable: isExecutableMode(stat.mode),
     isPrivate: isPrivateMode(stat.mode),
+    ...(hasOtherNames(stat.mode, stat.nlink) && { hasOtherNames: true }),
   };
+}
+
+/** A folder's count of links is that of its subfolders. */
+export function hasOtherNames(mode: number, links = 1): boolean {
+  return links > 1 && (mode & S_IFMT) !== S_IFDIR;
 }
 
 /** FAT rounds birth times to 10 ms, and exFAT all times. Other disks rarely give such a time. */

@@ -67,8 +67,8 @@ class DiskStorage implements NodeStorage {
     return this.readSync(path, from, to);
   }
 
-  crc32(bytes: Uint8Array): number {
-    return crc32(bytes);
+  crc32(bytes: Uint8Array, ofBytesBefore = 0): number {
+    return crc32(bytes, ofBytesBefore);
   }
 
   async readShared(path: Path): Promise<Uint8Array | null> {
@@ -97,6 +97,12 @@ class DiskStorage implements NodeStorage {
   modifiedMs(path: Path): number | null {
     this.#folders.locate(path);
     return this.#folders.stat(path)?.mtimeMs ?? null;
+  }
+
+  stampOf(path: Path): string {
+    this.#folders.locate(path);
+    const stat = this.#folders.stat(path);
+    return stat ? [stat.dev, stat.ino, stat.size, stat.mtimeMs, stat.ctimeMs].join() : '';
   }
 
   async list(prefix: Path): Promise<readonly Path[]> {

@@ -21,6 +21,7 @@ export const LINUX: OperatingSystem = {
     givesCtimeAsBirthTime: lacksStatx,
     networkFileSystem: (path) => networkFileSystemName(path, fs.statfsSync(path).type),
     keepsModes,
+    reportsChanges,
     mountPointsBelow,
     blockBytes,
     errorNames: { 116: 'ESTALE', 117: 'EUCLEAN', 122: 'EDQUOT', 123: 'ENOMEDIUM', 126: 'ENOKEY' },
@@ -64,6 +65,21 @@ function keepsModes(folder: string): ReturnType<FileRules['keepsModes']> {
   const type = fs.statfsSync(folder).type >>> 0;
   if (WITHOUT_MODES.has(type)) return 'never';
   return DEPENDS_ON_MOUNT.has(type) ? 'maybe' : 'likely';
+}
+
+/**
+ * `f_type` of ext2 to ext4, XFS, Btrfs, F2FS, ZFS, bcachefs, tmpfs and overlayfs. Behind FUSE or a
+ * network, files change without a call to this kernel.
+ */
+const WITH_NOTIFICATIONS: ReadonlySet<number> = new Set([
+  0xef53, 0x5846_5342, 0x9123_683e, 0xf2f5_2010, 0x2fc1_2fc1, 0xca45_1a4e, 0x0102_1994, 0x794c_7630,
+]);
+/** The default length of inotify's queue. `folderWatch.ts` wouldn't notice that a shorter one overflows. */
+const QUEUED_EVENTS = 16_384;
+
+function reportsChanges(folder: string): boolean {
+  const queued = Number(readFirstLine('/proc/sys/fs/inotify/max_queued_events'));
+  return queued >= QUEUED_EVENTS && WITH_NOTIFICATIONS.has(fs.statfsSync(folder).type >>> 0);
 }
 
 const USUAL_BLOCK_BYTES = 4096;

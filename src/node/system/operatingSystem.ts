@@ -43,6 +43,8 @@ export interface FileRules {
   givesCtimeAsBirthTime(): boolean;
   /** Whether the system can watch a whole tree. If not, each folder needs a watch of its own. */
   readonly watchesTrees: boolean;
+  /** Whether watches on this folder's disk report each call that changes a file, in order. */
+  reportsChanges(folder: string): boolean;
   /** The kind of network file system that holds `realPath`. Null for a disk of this machine. */
   networkFileSystem(realPath: string): string | null;
   /** Whether the kind of file system at `folder` keeps modes. `likely` and `maybe` need a probe. */

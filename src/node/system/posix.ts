@@ -40,6 +40,7 @@ export const POSIX: OperatingSystem = {
     renumbersFatFiles: false,
     inventsInodes: () => false,
     watchesTrees: false,
+    reportsChanges: () => false,
     givesCtimeAsBirthTime: () => false,
     networkFileSystem: () => null,
     keepsModes: () => 'likely',

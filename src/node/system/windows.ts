@@ -36,6 +36,7 @@ export const WINDOWS: OperatingSystem = {
     renumbersFatFiles: false,
     inventsInodes: () => false,
     watchesTrees: true,
+    reportsChanges: () => false,
     givesCtimeAsBirthTime: () => false,
     // The real path of a mapped drive is that of its share, too.
     networkFileSystem: (path) => (/^[\\/]{2}(?![?.][\\/])/.test(path) ? 'network share' : null),

@@ -6,7 +6,13 @@
 import { lstatSync } from 'node:fs';
 import { tryOr } from '../../core/errors.js';
 import type { FileStat } from '../../core/ports.js';
-import { isExecutableMode, isPrivateMode, kindOfMode, toFileStat } from '../disk/entries.js';
+import {
+  hasOtherNames,
+  isExecutableMode,
+  isPrivateMode,
+  kindOfMode,
+  toFileStat,
+} from '../disk/entries.js';
 
 /** Undefined after any error. The result is valid until the next call. */
 export type Lstat = (path: Uint8Array) => FileStat | undefined;
@@ -50,6 +56,7 @@ function internalLstat(stat: { -readonly [Name in keyof FileStat]: FileStat[Name
       stat.kind = kindOfMode(values[1]!);
       stat.executable = isExecutableMode(values[1]!);
       stat.isPrivate = isPrivateMode(values[1]!);
+      stat.hasOtherNames = hasOtherNames(values[1]!, values[2]) || undefined;
       stat.ino = values[7]!;
       stat.size = values[8]!;
       stat.mtimeMs = values[12]! * 1e3 + values[13]! / 1e6;

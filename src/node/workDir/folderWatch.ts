@@ -29,6 +29,32 @@ export function watchFolders(root: string, changed: FolderListener): FolderWatch
     : new EachFolderWatch(root, changed);
 }
 
+/**
+ * All watches of a process share one queue in the kernel, which drops events once it has 16,384.
+ * libuv hides that, but reads the whole queue in one turn of the event loop. So this many events in
+ * one turn mean that any watch may have lost some.
+ */
+const FLOOD_EVENTS = 4_096;
+const openWatches = new Set<EachFolderWatch>();
+const thisTurn = { events: 0, closedWatches: 0 };
+
+function countInTurn(what: keyof typeof thisTurn): void {
+  if (thisTurn.events + thisTurn.closedWatches === 0) setImmediate(endTurn);
+  thisTurn[what] += 1;
+  if (what === 'events' && thisTurn.events % FLOOD_EVENTS === 0) reportFlood();
+}
+
+function endTurn(): void {
+  // Each closed watch adds an event to the queue, which no listener gets.
+  const isFlood = thisTurn.closedWatches >= FLOOD_EVENTS;
+  thisTurn.events = thisTurn.closedWatches = 0;
+  if (isFlood) reportFlood();
+}
+
+function reportFlood(): void {
+  for (const each of openWatches) each.assumeLostEvents();
+}
+
 /** One watch for each folder, as Linux needs it. */
 export class EachFolderWatch implements FolderWatch {
   private readonly watchers = new Map<Path, FSWatcher>();
@@ -43,14 +69,27 @@ export class EachFolderWatch implements FolderWatch {
 
   follow(folders: ReadonlySet<Path>): void {
     this.isWhole = true;
-    for (const folder of [...this.watchers.keys()])
-      if (!folders.has(folder) || this.hasMoved(folder)) this.leave(folder);
+    openWatches.add(this);
+    for (const folder of [...this.watchers.keys()]) if (!folders.has(folder)) this.leave(folder);
+    for (const folder of folders) {
+      const old = this.watchers.get(folder);
+      if (old !== undefined && !this.hasMoved(folder)) continue;
+      this.watchers.delete(folder);
+      this.enter(folder);
+      // If it is still the same folder, the kernel keeps its watch, and adds no event to the queue.
+      old?.close();
+    }
     this.moved.clear();
-    for (const folder of folders) if (!this.watchers.has(folder)) this.enter(folder);
   }
 
   close(): void {
+    openWatches.delete(this);
     for (const folder of [...this.watchers.keys()]) this.leave(folder);
+  }
+
+  assumeLostEvents(): void {
+    for (const folder of this.watchers.keys()) this.moved.add(folder);
+    this.changed('');
   }
 
   private hasMoved(folder: Path): boolean {
@@ -61,6 +100,7 @@ export class EachFolderWatch implements FolderWatch {
   private enter(folder: Path): void {
     try {
       const watcher = watch(join(this.root, folder), { persistent: false }, (event, name) => {
+        countInTurn('events');
         const path = name === null ? folder : folder === '' ? name : `${folder}/${name}`;
         if (event === 'rename' && this.watchers.has(path)) this.moved.add(path);
         this.changed(path);
@@ -73,13 +113,13 @@ export class EachFolderWatch implements FolderWatch {
       // Files may have changed before the watch began.
       this.changed(folder);
     } catch (error) {
-      // The watch of the parent reports when a folder comes back or becomes readable.
-      const isParentWatched = folder !== '' && this.watchers.has(parentOf(folder));
-      if (!isParentWatched || !UNREADABLE.has(errnoOf(error) ?? '')) this.isWhole = false;
+      // A watch further up reports when a folder comes back or becomes readable.
+      if (!this.watchers.has('') || !UNREADABLE.has(errnoOf(error) ?? '')) this.isWhole = false;
     }
   }
 
   private leave(folder: Path): void {
+    countInTurn('closedWatches');
     this.watchers.get(folder)?.close();
     this.watchers.delete(folder);
   }

@@ -8,7 +8,7 @@
 import { availableParallelism } from 'node:os';
 import { SHARE_ENV, Worker } from 'node:worker_threads';
 import { PARALLEL_STAT_FILES_MIN, PARALLEL_STAT_THREADS_MAX } from '../../core/limits.js';
-import type { ParallelStatCheck, PackedFileStats } from '../../core/ports.js';
+import type { LookAheadOptions, ParallelStatCheck, PackedFileStats } from '../../core/ports.js';
 import { builtFile } from '../builtFile.js';
 import { UnchangedFileChecker, type SharedScanBuffers } from './lookShared.js';
 import { hasSameInode, lstatIfExists } from './workFile.js';
@@ -36,10 +36,17 @@ export function prepareStatThreads(files: number): void {
 }
 
 /** Null for a few files. Even without threads, the check is several times as fast as `stat`. */
-export function lookAhead(root: string, files: PackedFileStats): ParallelStatCheck | null {
+export function lookAhead(
+  root: string,
+  files: PackedFileStats,
+  options: LookAheadOptions = {},
+): ParallelStatCheck | null {
   const count = files.offsets.length;
   if (count < PACKED_CHECK_FILES_MIN) return null;
-  return startStatThreads(root, files, Math.max(statThreadCount(count), spareThreads.length));
+  const threads = options.isInBackground
+    ? 0
+    : Math.max(statThreadCount(count), spareThreads.length);
+  return startStatThreads(root, files, threads, THREAD, options);
 }
 
 /** Checks `files` below the folder `root` on so many threads. */
@@ -48,12 +55,14 @@ export function startStatThreads(
   files: PackedFileStats,
   threads: number,
   program = THREAD,
+  { reportsUnwatched = false, isInBackground = false }: LookAheadOptions = {},
 ): ThreadedStatChecker {
   const count = files.offsets.length;
   const shared: SharedScanBuffers = {
-    // The system resolves a short path faster.
-    root: hasSameInode(lstatIfExists('.'), lstatIfExists(root)) ? '.' : root,
+    // The system resolves a short path faster. But the current folder may change during a long check.
+    root: !isInBackground && hasSameInode(lstatIfExists('.'), lstatIfExists(root)) ? '.' : root,
     files,
+    reportsUnwatched,
     states: new Uint8Array(new SharedArrayBuffer(count)),
     rest: new Int32Array(new SharedArrayBuffer(4)),
   };

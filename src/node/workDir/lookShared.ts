@@ -2,7 +2,9 @@
  * The memory and code that the threads of `lookAhead.ts` share with their caller. The check reads
  * the packed records in place, since it runs for up to 100,000 files.
  */
+import { mayChangeUnnoticed } from '../../core/fileStat.js';
 import {
+  hasPackedBase,
   matchesPackedStat,
   packedPathEnd,
   packedPathStart,
@@ -19,6 +21,8 @@ const PATH_BYTES_MAX = 256;
 export interface SharedScanBuffers {
   readonly root: string;
   readonly files: PackedFileStats;
+  /** See `LookAheadOptions`. */
+  readonly reportsUnwatched: boolean;
   /** OPEN, UNTOUCHED or TOUCHED for each file. Needs no `Atomics`: after a race, two threads check the same file. */
   readonly states: Uint8Array;
   /** One counter: the number of files at the start of the list that no thread has taken yet. */
@@ -31,13 +35,15 @@ export class UnchangedFileChecker {
   private readonly offsets: Uint32Array;
   private readonly states: Uint8Array;
   private readonly lstat: Lstat;
+  private readonly reportsUnwatched: boolean;
   /** The root, then the path of the file to check. A string for each file would cost a sixth more. */
   private readonly path: Uint8Array;
   private readonly rootBytes: number;
   /** The beginnings of `path`, by their length. */
   private readonly paths: readonly Uint8Array[];
 
-  constructor({ root, files, states }: SharedScanBuffers) {
+  constructor({ root, files, states, reportsUnwatched }: SharedScanBuffers) {
+    this.reportsUnwatched = reportsUnwatched;
     this.lstat = fastestLstat(Buffer.from(root));
     const prefix = Buffer.from(`${root}/`);
     this.rootBytes = prefix.length;
@@ -73,6 +79,7 @@ export class UnchangedFileChecker {
     for (let from = packedPathStart(at); from < end; from++) path[length++] = bytes[from]!;
     const whole = this.paths[length];
     const stat = whole && this.lstat(whole);
-    return stat !== undefined && matchesPackedStat(this.view, at, stat);
+    if (stat === undefined || !matchesPackedStat(this.view, at, stat)) return false;
+    return !this.reportsUnwatched || !mayChangeUnnoticed(stat, hasPackedBase(this.view, at));
   }
 }

@@ -15,6 +15,7 @@ import type {
   FileWrite,
   FolderOptions,
   GitCheckout,
+  LookAheadOptions,
   ParallelStatCheck,
   OuterIgnoreFile,
   PackedFileStats,
@@ -212,8 +213,8 @@ class DiskWorkDir implements WorkDir {
     return this.#inspect(path, whyInconsistent);
   }
 
-  lookAhead(files: PackedFileStats): ParallelStatCheck | null {
-    return lookAhead(this.#root, files);
+  lookAhead(files: PackedFileStats, options?: LookAheadOptions): ParallelStatCheck | null {
+    return lookAhead(this.#root, files, options);
   }
 
   prepareLookAhead(files: number): void {

@@ -15,6 +15,7 @@ import { scanWithoutPrivate } from '../private/privateScan.js';
 import { exposedByMoves } from '../private/movedFolders.js';
 import type { KeptPath, PrivateRecord } from '../private/record.js';
 import type { ScanResult } from '../scan/scan.js';
+import type { ScanMemory } from '../scan/scanMemory.js';
 import { unsyncedTest, withoutUnsynced } from '../scan/unsynced.js';
 import { withoutOmitted } from '../scan/omitted.js';
 import { namedPathTest, type ChangeSelection } from '../scan/selection.js';
@@ -33,6 +34,7 @@ interface FindOptions extends ChangeSelection {
   readonly restored?: RestoredFiles;
   /** If set, files are left out that other devices couldn't read. It says which keys are fields. */
   readonly schema?: Schema;
+  readonly memory?: ScanMemory | undefined;
 }
 
 export function findChanges(
@@ -42,10 +44,11 @@ export function findChanges(
   exposed: readonly KeptPath[] = [],
 ): Findings & { readonly unsynced: readonly string[]; readonly privateRecord: PrivateRecord } {
   const { replica, dir, state } = places;
-  const { under, force = false, allowed, schema } = selection;
+  const { under, force = false, allowed, schema, memory } = selection;
   const options = {
     nowMs: replica.ports.clock.wallMs(),
     ...(under && { under }),
+    memory,
     ...(isForCommit && { leavesNewUnread: true, outline: outlineReader(places) }),
     progress: (files: number) => replica.progress.show('looking', files),
   };

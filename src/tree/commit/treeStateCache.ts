@@ -2,6 +2,8 @@
 import type { CommitId } from '../../core/model/ids.js';
 import { isFormerId } from '../../repo/forks/movesFile.js';
 import { MountedDisks } from '../disks/mountedDisks.js';
+import type { ScanMemory } from '../scan/scanMemory.js';
+import type { TreeEntries } from '../snapshot/entries.js';
 import { TreeState } from '../snapshot/state.js';
 import {
   catchUpOutdatedIndex,
@@ -11,9 +13,22 @@ import {
 } from './repairTreeState.js';
 import type { WorkCopy } from './workCopy.js';
 
+/** Gives a work copy what earlier ones of this process have learnt about the same folder. */
+export interface ScanKeeper {
+  /** The tree state that was loaded last. */
+  readonly kept: { state: TreeState | null };
+  /**
+   * The memory for a scan that follows at once, or nothing if the scan is to do without. With `isFull`,
+   * the memory is empty, so that the scan relies on no notification.
+   */
+  recall(entries: TreeEntries, isFull: boolean): Promise<ScanMemory | undefined>;
+}
+
 export class TreeStateCache {
   /** Null until the state is needed. */
   loaded: TreeState | null = null;
+
+  private hasLoaded = false;
 
   /** Null before the state is loaded, and for a working directory that can have no mounts. */
   private disks: MountedDisks | null = null;
@@ -38,6 +53,14 @@ export class TreeStateCache {
     }, lockTimeoutMs);
   }
 
+  /** Like `current`. The threads of a scan can start while the state is read. */
+  async forFullScan(): Promise<TreeState> {
+    const { replica, dir, keeper } = this.work;
+    if (this.loaded === null && !keeper?.kept.state)
+      dir.prepareLookAhead?.(await TreeState.estimateSize(replica.ports.storage));
+    return this.current();
+  }
+
   /** Like `current`, for the holder of the lock, who goes on to add records. */
   async forWriting(): Promise<TreeState> {
     if (await catchUpOutdatedIndex(this.work.replica, await this.current())) this.loaded = null;
@@ -60,9 +83,15 @@ export class TreeStateCache {
   }
 
   private async load(): Promise<TreeState> {
+    const { replica, dir, keeper } = this.work;
+    const { storage } = replica.ports;
+    // Only the first time, so that a state which this cache has dropped doesn't come back.
+    const kept = this.hasLoaded ? null : keeper?.kept.state;
+    this.hasLoaded = true;
+    if (kept && (await kept.resume(storage, this.holds))) this.loaded = kept;
     if (this.loaded === null || !(await this.loaded.catchUp(this.holds)))
-      this.loaded = await TreeState.load(this.work.replica.ports.storage, this.holds);
-    const { replica, dir } = this.work;
+      this.loaded = await TreeState.load(storage, this.holds);
+    if (keeper !== null) keeper.kept.state = this.loaded;
     if (dir.mounts !== undefined) {
       this.disks ??= new MountedDisks(replica, dir, dir.mounts);
       this.disks.entries = this.loaded.entries;

@@ -63,7 +63,7 @@ import { writeView } from './writeView.js';
 import { noteUnrecordedModes } from '../write/applyPrivacy.js';
 import { recoverInterruptedWrites } from '../write/recover.js';
 import { checkAfterNewIndex } from './repairTreeState.js';
-import { TreeStateCache } from './treeStateCache.js';
+import { TreeStateCache, type ScanKeeper } from './treeStateCache.js';
 import { reviveInDraft } from './revival.js';
 import type { ScanResult } from '../scan/scan.js';
 import type { Schema } from '../fields/schema.js';
@@ -72,7 +72,7 @@ import { noteStrongSentFiles } from '../text/strongSentFiles.js';
 import { reconcileExistingFiles } from './adoptFiles.js';
 import { rulesCheckFor } from './brokenRules.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { TreeState } from '../snapshot/state.js';
+import type { TreeState } from '../snapshot/state.js';
 import { type SkippedPath } from '../paths/names.js';
 import { explainIgnored } from '../scan/whyIgnored.js';
 import { noteStaleSaves } from '../text/staleSaveNotes.js';
@@ -86,6 +86,7 @@ import { followMovedCommits } from './movedBases.js';
 export type { CommitOptions, CommitOutcome, StrongCommitInfo } from './commitTypes.js';
 
 export type Update = () => Promise<MaterialiseResult>;
+type Paths = readonly string[];
 type Fill = (draft: Draft) => void;
 
 const NONE: ReadonlySet<string> = new Set();
@@ -118,6 +119,7 @@ export class WorkCopy {
    * editor may save again before it reloads, and only a committed version can be that save's base.
    */
   commitsEachSave = false;
+  keeper: ScanKeeper | null = null;
   readonly hooks: WorkCopyHooks | null;
   readonly followed: FollowedTag;
   /** Counts the updates of the files, each of which may follow a new state. */
@@ -162,10 +164,8 @@ export class WorkCopy {
   }
 
   /** Like `treeState`, for a caller that goes on to scan the paths `under`, or all. */
-  async treeStateForScan(under?: readonly string[]): Promise<TreeState> {
-    if (this.states.loaded === null && under === undefined)
-      this.dir.prepareLookAhead?.(await TreeState.estimateSize(this.replica.ports.storage));
-    return this.treeState();
+  treeStateForScan(under?: Paths): Promise<TreeState> {
+    return under ? this.treeState() : this.states.forFullScan();
   }
 
   /** The files that had invalid fields when they were last committed or written. */
@@ -295,12 +295,13 @@ export class WorkCopy {
   }
 
   /** Lists the differences from the last commit. Takes no lock, writes nothing. */
-  async status(under?: readonly string[], known?: TreeState): Promise<WorkDirStatus> {
+  async status(under?: Paths, known?: TreeState, isFull = false): Promise<WorkDirStatus> {
     const state = known ?? (await this.treeStateForScan(under));
     const { replica, dir } = this;
     const [{ progress }, schema] = [replica, this.schemaInForce()];
+    const memory = under ? undefined : await this.keeper?.recall(state.entries, isFull);
     const { unsynced, found, moves, privateRecord } = await progress.interruptible(() =>
-      findChanges({ replica, dir, state }, { ...(under && { under }) }),
+      findChanges({ replica, dir, state }, { ...(under && { under }), memory }),
     );
     const limited = this.options.guard?.(state, found, moves) ?? found;
     const isLong = limited.added.length + limited.modified.length > ITEMS_PER_STEP;
@@ -427,10 +428,13 @@ export class WorkCopy {
   ): Promise<ScanToDraftResult & Pick<CommitOutcome, 'heldBack'>> {
     const { replica, dir } = this;
     const { force = false, restored, undeleted = NONE } = options;
+    const memory = options.under
+      ? undefined
+      : await this.keeper?.recall(state.entries, draft.whole);
     const { found, moves, unsynced, privateRecord } = await replica.progress.interruptible(() =>
       findChanges(
         { replica, dir, state, commitsEachSave: this.commitsEachSave },
-        { ...options, keepsPaths: draft.whole, schema: this.schemaInForce() },
+        { ...options, keepsPaths: draft.whole, schema: this.schemaInForce(), memory },
         true,
       ),
     );

@@ -190,7 +190,7 @@ function findUnderIgnoredNames(
   const byInode = groupBy(gone, ({ stamp }) => stamp?.ino);
   const samples = sampleFiles(gone);
   const whereabouts: Whereabouts = new Map();
-  for (const path of [...ignored, ...linked]) {
+  for (const path of [...ignored.toSorted(), ...linked]) {
     if (isInTrash(path) || DELETED_BUT_OPEN.test(baseName(path))) continue;
     const stat = orNull(() => dir.stat(path));
     const entry = byInode.get(stat?.ino)?.find((each) => isSameFile(each, stat));

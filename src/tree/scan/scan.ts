@@ -2,8 +2,7 @@
  * Finds the differences between the working directory and its recorded entries. Reads only files
  * whose stamp has changed. `findMoves.ts` and `record.ts` interpret the differences.
  *
- * `wn status` scans even while `wn up` watches the folder, because Linux reports no event for a write
- * through `mmap`, or through a hard link in another folder.
+ * With a `ScanMemory`, it visits only the paths that may have changed since the last scan.
  */
 import { hashHex } from '../../core/model/crypto.js';
 import { orNull, pathFaultOrThrow, type Advice } from '../../core/errors.js';
@@ -35,12 +34,15 @@ import {
   type SkippedPath,
   skippedPath,
 } from '../paths/names.js';
-import { isOnlyInICloud, nameBehindPlaceholder, ONLY_IN_ICLOUD } from './placeholders.js';
+import { nameBehindPlaceholder, ONLY_IN_ICLOUD } from './placeholders.js';
 import { isSideFile, isVimProbe } from './temporaryNames.js';
 import type { TreeState } from '../snapshot/state.js';
 import { hashOfFile } from '../text/fileBytes.js';
 import { newBytesBudget, LazilyHashedFile } from './lazilyHashedFile.js';
+import { RememberingScan } from './rememberingScan.js';
 import { IGNORE_FILES, RulesSeen } from './ruleFiles.js';
+import type { ScanMemory } from './scanMemory.js';
+import { vanished } from './vanished.js';
 
 /** Something on disk that is new, or differs from its entry. */
 export interface ScannedItem {
@@ -99,6 +101,8 @@ export interface ScanOptions {
   readonly isKept?: (path: string) => boolean;
   /** Paths whose mode counts even if it is this copy's own. */
   readonly forced?: ReadonlySet<string>;
+  /** Must have got the notifications of all changes so far. Not used with `under`. */
+  readonly memory?: ScanMemory | undefined;
 }
 
 /** For more paths than this, a listing of their folders is faster than a look at each. */
@@ -109,14 +113,20 @@ export type TrackedPaths = Pick<TreeState, 'entries' | 'leftovers'>;
 type Walk = ReturnType<typeof begin>;
 
 function begin(dir: WorkDir, state: TrackedPaths, options: ScanOptions) {
+  const { entries } = state;
+  const { under, memory, nowMs } = options;
+  const remembers = under === undefined && memory?.prepare(dir, entries) === true;
+  const guide = remembers ? new RememberingScan(memory, dir, entries, nowMs) : null;
+  // Looking ahead helps only with many files, and the size of a part of the tree is unknown.
+  const isFull = under === undefined && guide?.isPartial !== true;
   return {
     dir,
     state,
     options,
+    guide,
     /** By entry number: 1 if the entry must not be reported as vanished. */
-    seen: new Uint8Array(state.entries.bound),
-    // Looking ahead helps only with many files, and the size of a part of the tree is unknown.
-    ahead: options.under === undefined ? dir.lookAhead(state.entries.shared()) : null,
+    seen: guide?.knownPresent() ?? new Uint8Array(entries.bound),
+    ahead: isFull ? dir.lookAhead(entries.shared(), { reportsUnwatched: remembers }) : null,
     added: [] as ScannedItem[],
     modified: [] as ScannedItem[],
     restamped: [] as TreeEntry[],
@@ -156,32 +166,9 @@ export function scan(dir: WorkDir, state: TrackedPaths, options: ScanOptions): S
     rules,
     outerRules,
   };
-  return withoutHeldDisks(dir, walk.held, found, options.under);
-}
-
-function vanished({ dir, state, options, seen, inICloud }: Walk): readonly TreeEntry[] {
-  const gone: TreeEntry[] = [];
-  for (const number of namedFiles(state, options.under) ?? state.entries.unmarked(seen)) {
-    if (seen[number] === 1) continue;
-    const path = state.entries.pathAt(number);
-    if (state.leftovers.has(path) || !matchesPathFilter(path, options.under)) continue;
-    if (inICloud.has(baseName(path)) || isOnlyInICloud(dir, path)) continue;
-    gone.push(state.entries.at(number));
-  }
-  // An earlier wn on another device would carry out the delete of a side file.
-  const paths = new Set(gone.map(({ path }) => path));
-  return gone.filter(({ path }) => !isSideFile(dir, path) || paths.has(databasePathOf(path) ?? ''));
-}
-
-/** The numbers of the entries that `under` names. Null if it names a tracked folder, or everything. */
-function namedFiles(
-  { entries }: TrackedPaths,
-  under?: readonly string[],
-): readonly number[] | null {
-  if (under === undefined || under.includes('')) return null;
-  const numbers = [...new Set(under)].map((path) => entries.find(path)).filter((each) => each >= 0);
-  if (numbers.some((number) => entries.typeAt(number) === 'folder')) return null;
-  return numbers.sort((a, b) => a - b);
+  const whole = walk.guide ? walk.guide.finish(found, state.entries.unmarked(walk.seen)) : found;
+  if (whole === null) return scan(dir, state, options);
+  return withoutHeldDisks(dir, walk.held, whole, options.under);
 }
 
 function ignoreRules({ dir, skippedPatterns, outerRules }: Walk): IgnoreRules {
@@ -199,6 +186,7 @@ function leadsTo(path: string, under: readonly string[] | undefined): boolean {
 
 /** Returns the state of an untracked folder. A folder with a repository of its own is left out. */
 function enter(walk: Walk, folder: string, above: IgnoreRules, depth: number): NameState {
+  walk.guide?.enter(folder);
   try {
     return listFolder(walk, folder, above, depth);
   } catch (error) {
@@ -216,7 +204,7 @@ function listFolder(walk: Walk, folder: string, above: IgnoreRules, depth: numbe
   if (folder !== '' && matchesPathFilter(folder, walk.options.under))
     visitFolderMode(walk, folder, stat ?? walk.dir.stat(folder));
   if (stat !== null && checkTrackedOnly(walk, folder, stat, above, depth)) return 'new';
-  const entries = namedEntries(walk, folder) ?? walk.dir.list(folder);
+  const entries = namedEntries(walk, folder) ?? (walk.guide ?? walk.dir).list(folder);
   if (entries === null) return 'new';
   const dotted = entries.filter(({ name }) => name.startsWith('.'));
   const holds = (name: string): boolean => dotted.some((entry) => entry.name === name);
@@ -229,6 +217,7 @@ function listFolder(walk: Walk, folder: string, above: IgnoreRules, depth: numbe
   const rules = rulesIn(walk, folder, above, holds);
   const place = { folder, rules, depth, taken: new Map<string, string>() };
   const met = entries.map((entry) => visitName(walk, place, entry));
+  if (stat !== null) walk.guide?.noteListed(folder, stat, rules.digest, entries, met);
   if (stat !== null && !met.includes('open') && !met.includes('idle')) {
     const stamp = statSignatureOf(stat, walk.options.nowMs);
     const added = met.filter((each) => each === 'new').length;
@@ -294,7 +283,10 @@ function checkTrackedOnly(
   if (at < 0 || entries.hashAt(at) === '' || !entries.isUntouched(at, stat)) return false;
   const rules = rulesIn(walk, folder, above, (name) => entries.has(joinPath(folder, name)));
   if (entries.hashAt(at) !== rules.digest) return false;
-  for (const known of entries.within(folder, (from, end) => skipUntouched(walk, from, end))) {
+  const numbers =
+    walk.guide?.trackedIn(folder) ??
+    entries.within(folder, (from, end) => skipUntouched(walk, from, end));
+  for (const known of numbers) {
     if (entries.typeAt(known) === 'folder') {
       markSeen(walk, known);
       enter(walk, entries.pathAt(known), rules, depth + 1);
@@ -302,6 +294,7 @@ function checkTrackedOnly(
       visitFile(walk, entries.pathAt(known), known);
     }
   }
+  walk.guide?.noteUnlisted(folder, stat, rules.digest);
   return true;
 }
 
@@ -318,7 +311,7 @@ interface FolderScan {
  * must check it again. `idle`: a folder with only ignored content, such as the remains of a moved
  * folder, an ignored ignore file, or a kept path. It isn't new, but is checked again, too.
  */
-type NameState = 'tracked' | 'ignored' | 'new' | 'open' | 'idle';
+export type NameState = 'tracked' | 'ignored' | 'new' | 'open' | 'idle';
 
 function visitName(
   walk: Walk,
@@ -388,9 +381,7 @@ function visitPlaceholder(walk: Walk, path: string, rules: IgnoreRules): NameSta
  * delete them.
  */
 function keepKnown({ state: { entries }, seen }: Walk, folder: string): void {
-  for (const number of entries.numbers()) {
-    if (matchesPathFilter(entries.pathAt(number), [folder])) seen[number] = 1;
-  }
+  entries.markAtOrBelow(seen, new Set([folder]), 1);
 }
 
 /** Another spelling of `.git` or `.wn`. Those two themselves are left out silently. */
@@ -475,6 +466,7 @@ function visitFile(walk: Walk, path: string, known: number): void {
     return;
   }
   countFiles(walk, 1);
+  walk.guide?.noteFile(path, known, stat);
   const isUntouched = known >= 0 && walk.state.entries.isUntouched(known, stat);
   if (isUntouched && walk.options.forced?.has(path) !== true) markSeen(walk, known);
   else visitTouched(walk, path, known, stat);
@@ -482,6 +474,7 @@ function visitFile(walk: Walk, path: string, known: number): void {
 
 function visitSideFile(walk: Walk, path: string, known: number): void {
   markSeen(walk, known);
+  walk.guide?.visitAgain(path);
   if (walk.options.under?.includes(path) === true)
     refuse(walk, path, 'is a side file of SQLite, which never syncs; commit its database instead');
   // New rows leave the database's own file untouched at first.

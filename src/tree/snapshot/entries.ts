@@ -9,7 +9,7 @@ import { groupBy } from '../../core/collections.js';
 import type { NodeType } from '../../core/model/op.js';
 import type { FileStat, PackedFileStats } from '../../core/ports.js';
 import { isUntouched, packEntry, type TreeEntry } from './entry.js';
-import { joinPath, parentPath } from '../paths/names.js';
+import { isBelowAnyFolder, joinPath, parentPath } from '../paths/names.js';
 import { compareInTreeOrder, PackedEntries, type SkipFiles } from './packedEntries.js';
 
 export class TreeEntries {
@@ -24,6 +24,8 @@ export class TreeEntries {
   /** Built when first needed; null again after each new path. */
   private laterByFolder: ReadonlyMap<string, readonly string[]> | null = null;
   private readonly invalid = new Set<string>();
+  /** Called for each path that is set or deleted. */
+  onChange: ((path: string) => void) | null = null;
 
   get size(): number {
     return this.snapshot.count - this.replacedCount + this.laterCount;
@@ -92,6 +94,26 @@ export class TreeEntries {
     return numbers;
   }
 
+  /** Sets the marks of the entries at or below these paths. */
+  markAtOrBelow(marks: Uint8Array, paths: ReadonlySet<string>, mark: 0 | 1): void {
+    for (const path of paths) marks.fill(mark, ...this.snapshot.rangeOf(path));
+    for (const [path, number] of this.laterByPath)
+      if (paths.has(path) || isBelowAnyFolder(path, paths)) marks[number] = mark;
+  }
+
+  folderPaths(): string[] {
+    const paths: string[] = [];
+    for (let number = 0; number < this.snapshot.count; number++)
+      if (this.replaced[number] === 0 && this.snapshot.type(number) === 'folder')
+        paths.push(this.snapshot.path(number));
+    return paths.concat(this.later.flatMap((each) => (each?.type === 'folder' ? each.path : [])));
+  }
+
+  /** The paths whose entries `shared` lacks, or has in an outdated form. */
+  pathsSinceSnapshot(): readonly string[] {
+    return [...this.laterByPath.keys()];
+  }
+
   /** `number`: from `find` or `numbers`. */
   at(number: number): TreeEntry {
     return this.putAt(number) ?? this.snapshot.entry(number);
@@ -107,6 +129,11 @@ export class TreeEntries {
 
   typeAt(number: number): NodeType {
     return this.putAt(number)?.type ?? this.snapshot.type(number);
+  }
+
+  isTextAt(number: number): boolean {
+    const put = this.putAt(number);
+    return put === undefined ? this.snapshot.hasBase(number) : put.base !== null;
   }
 
   /** Whether a file or link is unchanged since its entry was recorded. */
@@ -188,6 +215,7 @@ export class TreeEntries {
   }
 
   delete(path: string): void {
+    this.onChange?.(path);
     this.invalid.delete(path);
     const number = this.find(path);
     if (number < 0) return;

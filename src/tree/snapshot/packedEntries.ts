@@ -9,6 +9,7 @@ import { assert } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { NodeType } from '../../core/model/op.js';
 import {
+  hasPackedBase,
   matchesPackedStat,
   packedEntryEnd,
   packedNodePrefix,
@@ -143,6 +144,12 @@ export class PackedEntries {
     return numbers;
   }
 
+  /** The numbers of the entries at or below a path, which itself needn't have an entry. */
+  rangeOf(path: string): readonly [from: number, end: number] {
+    const at = this.search(path);
+    return [at < 0 ? ~at : at, this.endOf(path)];
+  }
+
   /** The number after the last entry at or below a path. A slash sorts before everything else. */
   private endOf(path: string): number {
     return ~this.search(`${path}\0`);
@@ -252,6 +259,10 @@ export class PackedEntries {
 
   hash(number: number): string {
     return packedEntryHash(this.bytes, this.offset(number));
+  }
+
+  hasBase(number: number): boolean {
+    return hasPackedBase(this.view, this.offset(number));
   }
 
   isUntouched(number: number, now: FileStat): boolean {

@@ -89,6 +89,12 @@ export class TreeState {
   /** The end of the journal's last whole record. */
   private goodBytes = 0;
   private lastRecord: Uint8Array = NOTHING;
+  /** The CRC-32 of the journal's first `goodBytes`. */
+  private journalChecksum = 0;
+  /** The last commit that the journal names. */
+  private lastCommit: CommitId | null = null;
+  /** See `stampOfSnapshot`. */
+  private snapshotStamp: string | null = null;
   /**
    * True if the journal names commits that the repository lacks, or lacks entries given to
    * `expect`.
@@ -102,11 +108,12 @@ export class TreeState {
   /** The file that is damaged, or doesn't fit the other. The entries are then only those before it. */
   damagedFile: string | null = null;
 
-  private constructor(private readonly storage: Storage) {}
+  private constructor(private storage: Storage) {}
 
   /** Loads the tree state. `holds` checks whether the repository has a commit. */
   static async load(storage: Storage, holds: (commit: CommitId) => boolean): Promise<TreeState> {
     const state = new TreeState(storage);
+    state.snapshotStamp = stampOfSnapshot(storage);
     const snapshot = await (storage.readShared?.(SNAPSHOT) ?? storage.read(SNAPSHOT));
     if (snapshot !== null) state.readSnapshot(bufferOf(snapshot), await readLabel(storage));
     const journal = state.damagedFile === null ? await storage.read(JOURNAL) : null;
@@ -164,10 +171,27 @@ export class TreeState {
     const isSame =
       lastRecord.length > 0
         ? equalBytes(rest.subarray(0, lastRecord.length), lastRecord)
-        : equalBytes((await storage.read(SNAPSHOT)) ?? NOTHING, snapshot);
+        : this.hasSameSnapshot() || equalBytes((await storage.read(SNAPSHOT)) ?? NOTHING, snapshot);
     if (!isSame || lastRecord !== this.lastRecord) return false;
     this.readJournal(rest.subarray(lastRecord.length), holds);
     return true;
+  }
+
+  /**
+   * Goes on with the storage of a newly opened repository. Returns false unless this state is what
+   * `load` would give, apart from new records: anything may have happened to the files meanwhile,
+   * and a command that failed may have changed this state in memory only.
+   */
+  async resume(storage: Storage, holds: (commit: CommitId) => boolean): Promise<boolean> {
+    this.storage = storage;
+    if (!this.hasSameSnapshot() || (this.lastCommit !== null && !holds(this.lastCommit)))
+      return false;
+    const journal = (await storage.read(JOURNAL, 0, this.goodBytes)) ?? NOTHING;
+    return journal.length === this.goodBytes && storage.crc32(journal) === this.journalChecksum;
+  }
+
+  private hasSameSnapshot(): boolean {
+    return this.snapshotStamp !== null && this.snapshotStamp === stampOfSnapshot(this.storage);
   }
 
   /** Cuts off the torn end that a killed process left, so that new records can be appended. */
@@ -226,6 +250,7 @@ export class TreeState {
    */
   record(changes: TreeStateChanges, commit: CommitId | null): FileAppend {
     this.apply(changes);
+    this.lastCommit = commit ?? this.lastCommit;
     const id = commit === null ? null : fromHex(commit);
     return this.journaled([0, id, changes.removed, changes.put.map(packEntry)]);
   }
@@ -287,6 +312,7 @@ export class TreeState {
     this.journalBytes += bytes.byteLength;
     this.goodBytes = this.journalBytes;
     this.lastRecord = bytes;
+    this.journalChecksum = this.storage.crc32(bytes, this.journalChecksum);
     return { path: JOURNAL, bytes };
   }
 
@@ -313,6 +339,7 @@ export class TreeState {
 
   /** Replaces a damaged or outdated state. */
   async replaceAll(entries: readonly TreeEntry[]): Promise<void> {
+    this.needsCompaction = true;
     this.apply({ put: [], removed: [...this.entries.keys()] });
     this.apply({ put: entries, removed: [] });
     this.journalNumber = Math.max(this.lastNumber, this.snapshotNumber ?? 0) + 1;
@@ -329,7 +356,9 @@ export class TreeState {
     await storage.replace(SNAPSHOT, snapshot);
     assert(this.adopt(snapshot), 'a snapshot that was just written must be readable');
     await storage.remove(JOURNAL);
-    this.journalBytes = this.goodBytes = 0;
+    this.journalBytes = this.goodBytes = this.journalChecksum = 0;
+    this.snapshotStamp = stampOfSnapshot(storage);
+    this.lastCommit = null;
     this.lastRecord = NOTHING;
     this.snapshotNumber = lastNumber;
     this.journalNumber = null;
@@ -368,6 +397,8 @@ export class TreeState {
       this.goodBytes = start + at;
     }
     this.journalBytes = start + bytes.byteLength;
+    const whole = bytes.subarray(0, this.goodBytes - start);
+    if (whole.length > 0) this.journalChecksum = this.storage.crc32(whole, this.journalChecksum);
   }
 
   /** False if records before this one are missing. A crash can leave a journal that the snapshot includes. */
@@ -390,6 +421,7 @@ export class TreeState {
       this.needsCompaction = true;
       return;
     }
+    if (commit instanceof Uint8Array) this.lastCommit = toHex(commit);
     this.apply({
       removed: asArray(removed, 'removed') as readonly string[],
       put: asArray(put, 'entries').map(decodeEntry),
@@ -413,6 +445,15 @@ export class TreeState {
     this.whereabouts = new NodePaths(packed);
     return packed;
   }
+}
+
+/**
+ * Tells snapshots apart without reading them. The label has the checksum of each new snapshot, and
+ * the file's own stamp shows other writes. Null if the storage has no stamps.
+ */
+function stampOfSnapshot(storage: Storage): string | null {
+  if (storage.stampOf === undefined) return null;
+  return `${storage.stampOf(SNAPSHOT)} ${toHex(storage.readSync(LABEL_PATH) ?? NOTHING)}`;
 }
 
 function encodeSnapshot(entries: TreeEntries, added: readonly Buffer[] = []): Buffer {

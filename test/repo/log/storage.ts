@@ -35,8 +35,8 @@ export class MemoryStorage implements Storage {
     return Buffer.from(found);
   }
 
-  crc32(bytes: Uint8Array): number {
-    return crc32(bytes);
+  crc32(bytes: Uint8Array, ofBytesBefore = 0): number {
+    return crc32(bytes, ofBytesBefore);
   }
 
   readSync(path: Path, from = 0, to = Infinity): Uint8Array | null {

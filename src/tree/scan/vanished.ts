@@ -1,0 +1,47 @@
+/** Finds the entries that a scan hasn't met, and whose files the user has removed. */
+import type { WorkDir } from '../../core/ports.js';
+import { databasePathOf } from '../../core/sqliteFiles.js';
+import { baseName, matchesPathFilter } from '../paths/names.js';
+import type { TreeEntry } from '../snapshot/entry.js';
+import { isOnlyInICloud } from './placeholders.js';
+import type { ScanOptions, TrackedPaths } from './scan.js';
+import { isSideFile } from './temporaryNames.js';
+
+interface FinishedWalk {
+  readonly dir: WorkDir;
+  readonly state: TrackedPaths;
+  readonly options: ScanOptions;
+  readonly seen: Uint8Array;
+  readonly inICloud: ReadonlySet<string>;
+}
+
+export function vanished({
+  dir,
+  state,
+  options,
+  seen,
+  inICloud,
+}: FinishedWalk): readonly TreeEntry[] {
+  const gone: TreeEntry[] = [];
+  for (const number of namedFiles(state, options.under) ?? state.entries.unmarked(seen)) {
+    if (seen[number] === 1) continue;
+    const path = state.entries.pathAt(number);
+    if (state.leftovers.has(path) || !matchesPathFilter(path, options.under)) continue;
+    if (inICloud.has(baseName(path)) || isOnlyInICloud(dir, path)) continue;
+    gone.push(state.entries.at(number));
+  }
+  // An earlier wn on another device would carry out the delete of a side file.
+  const paths = new Set(gone.map(({ path }) => path));
+  return gone.filter(({ path }) => !isSideFile(dir, path) || paths.has(databasePathOf(path) ?? ''));
+}
+
+/** The numbers of the entries that `under` names. Null if it names a tracked folder, or everything. */
+function namedFiles(
+  { entries }: TrackedPaths,
+  under?: readonly string[],
+): readonly number[] | null {
+  if (under === undefined || under.includes('')) return null;
+  const numbers = [...new Set(under)].map((path) => entries.find(path)).filter((each) => each >= 0);
+  if (numbers.some((number) => entries.typeAt(number) === 'folder')) return null;
+  return numbers.sort((a, b) => a - b);
+}
