@@ -14,6 +14,8 @@ const vm = require('node:vm');
 
 const DIST = path.join(__dirname, '..', 'dist');
 const BUNDLE = path.join(DIST, 'wn.cjs');
+/** Lets a warm process run the command, so that the program needn't be loaded (`src/client`). */
+const CLIENT = path.join(DIST, 'client.cjs');
 const CACHE_NAME = `wn-${process.versions.v8}-${process.arch}.cache`;
 /** Hex digits of an offset in a packed file. */
 const OFFSET_DIGITS = 7;
@@ -55,11 +57,27 @@ function withDefaultFlags(work) {
 
 /** Runs the command of this process. Never rejects: each failure becomes an exit code. */
 async function run() {
+  const argv = process.argv.slice(2);
+  const address = process.env.WN_KEEP_WARM === '0' ? undefined : attempt(warmAddressFile);
+  const page = (chunks) => withProgram((program) => program.page(argv, chunks));
+  const start = address === undefined ? {} : await require(CLIENT).runWarm(address, argv, page);
+  if (start !== null) await withProgram((program) => program.main(argv, start));
+}
+
+/** The file that a warm process leaves in the device's home (`src/node/home.ts`), if there is one. */
+function warmAddressFile() {
+  const { WN_HOME: own, XDG_CONFIG_HOME: settings, HOME: user } = process.env;
+  const usual = () => settings || path.join(user || require('node:os').homedir(), '.config');
+  const file = path.join(own || path.join(usual(), 'wn'), 'up', 'commands.json');
+  return fs.existsSync(file) ? file : undefined;
+}
+
+async function withProgram(use) {
   const bundle = new Bundle(BUNDLE, path.join(DIST, CACHE_NAME));
   const userCache = bundle.hasCache ? undefined : attempt(() => userCacheFile(bundle));
   if (userCache !== undefined) bundle.openCache(userCache);
   process.once('wn:long-work', () => setTuned(true));
-  await bundle.load(0).main(process.argv.slice(2));
+  await use(bundle.load(0));
   setTuned(false);
   if (bundle.cacheMisses > 0 && userCache !== undefined) replaceCache(userCache, bundle);
 }

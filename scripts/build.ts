@@ -192,6 +192,26 @@ async function bundleLibrary(outdir: string): Promise<Metafile> {
   return metafile;
 }
 
+/** Each command loads it. So it gets only the functions that it calls, without their modules' imports. */
+async function bundleClient(outdir: string): Promise<void> {
+  const onlyUsedCode: Plugin = {
+    name: 'only-used-code',
+    setup(builder) {
+      builder.onResolve({ filter: /./ }, ({ path, importer, kind }) => {
+        if (kind === 'entry-point') return undefined;
+        const found = path.startsWith('.') ? { path: fileOf(importer, path) } : { external: true };
+        return { path, ...found, sideEffects: false };
+      });
+    },
+  };
+  await build({
+    ...BUNDLE_OPTIONS,
+    entryPoints: ['src/client/client.ts'],
+    outfile: join(outdir, 'client.cjs'),
+    plugins: [onlyUsedCode],
+  });
+}
+
 /** The library takes these packages as the program has bundled them. */
 function writeBesideLibrary(outdir: string, modules: readonly Module[]): void {
   for (const { name, code } of modules.filter(({ name }) => BESIDE_LIBRARY.includes(name))) {
@@ -243,6 +263,7 @@ const [program, library, page, ownFiles] = await Promise.all([
     outdir: built,
     outExtension: { '.js': '.cjs' },
   }),
+  bundleClient(built),
 ]);
 const metafiles = [program.metafile, library, page, ownFiles.metafile];
 writeFileSync(join(built, 'THIRD-PARTY-LICENSES.txt'), licensesText(ROOT, metafiles));

@@ -90,6 +90,10 @@ export const ENVIRONMENT: readonly (readonly [name: string, meaning: string])[] 
     'Program or pipeline that shows long text on a terminal. Default: less -FRX.',
   ],
   [
+    'WN_KEEP_WARM',
+    'Overrides the setting core.keepWarm. With 0, the command neither uses nor starts the warm process.',
+  ],
+  [
     'WN_LOG',
     'With debug, wn prints each connection, exchange, decision and retry, and the stack of an internal error.',
   ],

@@ -45,6 +45,8 @@ const LAYERS = {
   cli: [...BELOW_APP, 'app', 'jobs'],
   commands: [...BELOW_APP, 'app', ...JOBS, 'board', 'mcp', 'cli'],
   main: ['node', 'cli', 'commands'],
+  /** Runs before the program is loaded. */
+  client: ['core', 'node'],
   /** Runs before the rest is unpacked. */
   standalone: [],
 } as const satisfies Record<string, readonly string[]>;
@@ -113,6 +115,7 @@ const IMPURE: readonly Layer[] = [
   'board',
   'cli',
   'main',
+  'client',
   'standalone',
 ];
 

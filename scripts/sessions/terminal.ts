@@ -139,6 +139,7 @@ export class Terminal {
       TZ: 'UTC',
       TERM: 'xterm-256color',
       PAGER: 'cat',
+      WN_KEEP_WARM: '0',
       WN_SSH_COMMAND: 'login',
       ...this.options.env,
     };

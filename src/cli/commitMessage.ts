@@ -22,6 +22,8 @@ function cleaned(text: string): string {
 
 /** `-` is standard input. Throws `usage`. */
 export async function readMessageFile(context: Context, file: string): Promise<string> {
+  // The file may be one of the caller's descriptors, as with `<(…)`.
+  context.warm?.handBack('it reads a file that the user has named');
   const hint = 'nothing was committed; give the text with -m';
   if (file === '-' && context.inBatch)
     throw new WnError('usage', 'standard input has the lines of the batch', { hint });

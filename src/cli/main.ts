@@ -3,28 +3,20 @@
  * could cut off output that is still on its way to a pipe. Instead it releases everything that
  * keeps the process alive.
  */
-import { EXIT } from '../core/errors.js';
 import { startEarlySshLogin } from '../app/remotes/connect/earlyLogin.js';
-import { closeRepositorySession } from '../app/workspace/context.js';
+import { startWarmProcess } from '../app/warm/keepWarm.js';
+import { Repository } from '../app/workspace/repository.js';
+import { WnError } from '../core/errors.js';
+import { hasFlag } from '../core/text/shellWords.js';
 import { prepareExit, untilDiskAnswers } from '../node/beforeExit.js';
-import { deliverPendingSigint } from '../node/breakOnSigint.js';
+import type { ColdStart } from '../node/warm/protocol.js';
 import type { CommandContext } from './context.js';
-import { interruptedError, toWnError } from '../app/workspace/failure.js';
-import type { ProcessInterruption } from './interrupt.js';
-import { endingOfError, type CommandEnding } from '../app/workspace/outcome.js';
 import type { CommandTable } from './table.js';
-import { refusesPager } from './locate.js';
-import { TextOutput } from './output.js';
 import { showInPager } from './pager.js';
-import { printCommandOutcome, printFailure } from './present.js';
 import { processContext, type ProcessContext } from './processContext.js';
 import { isEndless, prepareCommand, rerouteHelp, type PreparedCommand } from './run.js';
+import { printEnding, runToEnding, type EndedLine } from './runLine.js';
 import { SignalListener } from './signals.js';
-import {
-  hasUnprintedTickets,
-  printOrRevokeTickets,
-  revokeUnprintedTickets,
-} from './unprintedTickets.js';
 
 /** Finds the command of a line. Throws `usage`. */
 type Find = (
@@ -32,49 +24,43 @@ type Find = (
   context: CommandContext,
 ) => PreparedCommand | Promise<PreparedCommand>;
 
-/** Never rejects. Only tests pass another `find`. */
+/** Never rejects. Only tests pass another `find`. Without `start`, nothing is ever warm. */
 export async function main(
   table: CommandTable,
   argv: readonly string[],
   find: Find = prepareCommand,
+  start?: ColdStart,
 ): Promise<void> {
-  const earlyLogin = isExchange(argv, table) ? startEarlySshLogin(argv) : null;
-  const context = await processContext(table, argv, earlyLogin);
-  let prepared: PreparedCommand | undefined;
+  const mayHaveRun = start?.mayHaveRun === true;
+  const earlyLogin = !mayHaveRun && isExchange(argv, table) ? startEarlySshLogin(argv) : null;
+  const context = await processContext(table, argv, earlyLogin, start);
   const signals = new SignalListener(context);
-  let ending: CommandEnding;
-  try {
-    prepared = await find(argv, context);
-    context.interruption.commandGraceMs = prepared.class.graceMs;
+  const line = await runToEnding(context, async () => {
+    if (mayHaveRun) throw warmProcessDiedError(argv);
+    const prepared = await find(argv, context);
     context.progress.stopsSynchronousWork = !isEndless(prepared.class, argv);
     context.progress.makesCopy = prepared.id === 'clone' || prepared.id === 'join';
     if (prepared.id === 'claim') signals.listenAsClaim();
-    ending = await untilInterrupted(prepared.command.run(), context.interruption);
-  } catch (error) {
-    ending = endingOfError(toWnError(error));
-  }
-  earlyLogin?.letGo();
-  ending = await settle(ending, context);
-  if (ending.result === undefined && hasUnprintedTickets(context)) {
-    ending = endingOfError(
-      await revokeUnprintedTickets(context, ending.failure ?? interruptedError()),
-    );
-  }
-  context.progress.clear();
-  process.exitCode = ending.exit;
-  try {
-    // If no command was found, there is no result to render.
-    const text = (): TextOutput => prepared?.command.text(ending) ?? new TextOutput();
-    const show = prepared?.class.paged === true && !refusesPager(argv) ? showInPager : undefined;
-    await printOrRevokeTickets(context, () => printCommandOutcome(context, ending, text, show));
-  } catch (error) {
-    const failure = toWnError(error);
-    process.exitCode = failure.exit;
-    await printFailure(context, failure).catch(() => undefined);
-  }
+    return prepared;
+  });
+  process.exitCode = line.ending.exit;
+  const failed = await printEnding(context, argv, line);
+  if (failed !== null) process.exitCode = failed;
+  if (start !== undefined) await keepWarmAfter(context, line);
   await prepareExit();
   // If the disk hangs, the signal's default action ends this wait.
   if (context.interruption.reason !== undefined) await untilDiskAnswers();
+}
+
+/** Runs the pager for the client of a warm command. */
+export async function page(
+  table: CommandTable,
+  argv: readonly string[],
+  chunks: AsyncIterable<Uint8Array>,
+): Promise<void> {
+  const context = await processContext(table, argv, null);
+  new SignalListener(context);
+  await showInPager(context, chunks);
 }
 
 /** Whether the line runs a command that may have to wait for an SSH login. */
@@ -87,38 +73,26 @@ function isExchange(argv: readonly string[], table: CommandTable): boolean {
   }
 }
 
-/** Makes recorded changes durable before the result is printed. */
-async function settle(ending: CommandEnding, context: ProcessContext): Promise<CommandEnding> {
-  const { interruption } = context;
-  // Ctrl-C also reaches child processes such as ssh, whose end may have ended the command.
-  deliverPendingSigint();
-  if (interruption.reason !== undefined) await interruption.cleanUp();
-  try {
-    await closeRepositorySession(context);
-  } catch (error) {
-    if (ending.failure === undefined) return endingOfError(toWnError(error));
+/** Running the command again could commit twice, or repeat output. */
+function warmProcessDiedError(argv: readonly string[]): WnError {
+  const message = 'the background process has ended in the middle of this command';
+  if (hasFlag(argv, '--strong') && !argv.includes('show')) {
+    return new WnError('unknown_outcome', message, {
+      hint: 'nothing is lost, but the outcome is unknown; to find it: wn commit --resume',
+    });
   }
-  if (interruption.reason === 'SIGINT') {
-    const hint = ending.failure?.code === 'interrupted' ? ending.failure.hint : undefined;
-    return { ...ending, failure: interruptedError(hint), exit: EXIT.interrupted };
-  }
-  if (interruption.reason !== 'EPIPE') return ending;
-  return { exit: ending.failure?.code === 'interrupted' ? EXIT.done : ending.exit };
+  return new WnError('failed', message, {
+    hint: 'nothing is lost, but the command may have taken effect; before you run it again, see: wn log -n 1',
+  });
 }
 
-/**
- * Returns the command's ending. If it is interrupted and doesn't end in time, returns
- * `interrupted`.
- */
-async function untilInterrupted(
-  running: Promise<CommandEnding>,
-  interruption: ProcessInterruption,
-): Promise<CommandEnding> {
-  const expired = interruption.happened.then(
-    () =>
-      new Promise<CommandEnding>((resolve) => {
-        setTimeout(() => resolve(endingOfError(interruptedError())), interruption.graceMs).unref();
-      }),
-  );
-  return Promise.race([running, expired]);
+/** Most commands of scripts end here without loading any code for it. */
+async function keepWarmAfter(context: ProcessContext, { session }: EndedLine): Promise<void> {
+  const { env, interactive, interruption, progress } = context;
+  if (session === undefined || env['WN_KEEP_WARM'] === '0' || interruption.reason !== undefined)
+    return;
+  if (!progress.stopsSynchronousWork || !(session instanceof Repository)) return;
+  const isSet =
+    env['WN_KEEP_WARM'] !== undefined || 'core.keepWarm' in session.replica.config.settings;
+  if (interactive || isSet) await startWarmProcess(context, session);
 }

@@ -26,8 +26,10 @@ export async function showInPager(
     const pager = startPager(context);
     return pager !== null && feedPager(pager, chunks);
   };
-  if (context.stdout.isTty && context.interactive && (await withTerminal(context, 'program', page)))
-    return;
+  if (context.stdout.isTty && context.interactive) {
+    if (context.warm !== undefined) return context.warm.page(chunks);
+    if (await withTerminal(context, 'program', page)) return;
+  }
   for await (const chunk of chunks) await context.stdout.write(chunk);
 }
 

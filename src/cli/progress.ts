@@ -68,11 +68,10 @@ export class CommandProgress implements ProgressPort {
 
   async step(label: string, done: number, total?: number): Promise<void> {
     this.show(label, done, total);
-    if (await this.#isInterrupted()) throw interruptedError();
-    const isImport =
-      label === 'reading' && this.stopsSynchronousWork && (total ?? 0) >= IMPORT_FILES_MIN;
+    if (await this.isInterrupted()) throw interruptedError();
     // `bin/load.js` then tunes V8.
-    if (isImport || (this.makesCopy && label === 'receiving'))
+    const isLong = this.stopsSynchronousWork && isImport(label, total);
+    if (isLong || (this.makesCopy && label === 'receiving'))
       (process as NodeJS.EventEmitter).emit('wn:long-work');
     await trimCommandMemory(this.makesCopy ? NEW_COPY_GARBAGE_BYTES : undefined);
   }
@@ -80,7 +79,7 @@ export class CommandProgress implements ProgressPort {
   async interruptible<T>(work: () => T): Promise<T> {
     if (!this.stopsSynchronousWork || this.interruption.hasLongGrace) return work();
     startSigintWatchdog();
-    const timeoutMs = (await this.#isInterrupted()) ? LAST_WORK_MS : undefined;
+    const timeoutMs = (await this.isInterrupted()) ? LAST_WORK_MS : undefined;
     const ended = this.#wasStopped ? null : runUntilSigint(work, timeoutMs);
     if (ended !== null) return ended.result;
     this.#wasStopped = true;
@@ -115,13 +114,17 @@ export class CommandProgress implements ProgressPort {
     this.terminal?.write(CLEAR_LINE + line).catch(() => undefined);
   }
 
-  async #isInterrupted(): Promise<boolean> {
+  protected async isInterrupted(): Promise<boolean> {
     // Twice, because the first turn may come before the event loop has looked for signals.
     for (let turn = 0; turn < 2; turn++) await new Promise(setImmediate);
     deliverPendingSigint();
     const { reason, hasLongGrace } = this.interruption;
     return reason !== undefined && reason !== 'EPIPE' && !hasLongGrace;
   }
+}
+
+export function isImport(label: string, total = 0): boolean {
+  return label === 'reading' && total >= IMPORT_FILES_MIN;
 }
 
 /** `[=======>                ] 31% 31/100`, or `31`. */

@@ -7,7 +7,9 @@ export default class Down extends WnCommand<typeof Down, DownResult> {
   static override readonly purpose = 'sync';
   static override readonly description =
     'Undoes wn up. Your files and their history stay, and this device stays a member. After the ' +
-    'last workspace, the process ends and wn removes its service.';
+    'last workspace, the process ends and wn removes its service.\n\n' +
+    'It also makes the process let go of a workspace that it only keeps warm, until your next ' +
+    'command there. To turn that off for good: wn config core.keepWarm 0';
   static override readonly args = {
     dir: Args.string({
       description:
@@ -19,7 +21,7 @@ export default class Down extends WnCommand<typeof Down, DownResult> {
   };
   static override readonly examples = ['wn down', 'wn down ~/old-notes', 'wn down --all'];
   static override readonly reports = true;
-  static override readonly result = '{paths, left}';
+  static override readonly result = '{paths, left, wereWarm?}';
 
   protected execute(): Promise<DownResult> {
     const [{ dir: folder }, { all }] = [this.args, this.flags];
@@ -30,8 +32,10 @@ export default class Down extends WnCommand<typeof Down, DownResult> {
     return takeDown(this.context, { folder, all });
   }
 
-  protected render({ paths, left }: DownResult, out: TextOutput): void {
-    if (paths.length === 0) out.line('nothing to stop: wn up doesn’t run here');
+  protected render({ paths, left, wereWarm = [] }: DownResult, out: TextOutput): void {
+    if (paths.length + wereWarm.length === 0) out.line('nothing to stop: wn up doesn’t run here');
+    for (const path of wereWarm)
+      out.prose`${out.style.folder(path)} is no longer kept warm; wn up didn’t sync it`;
     for (const path of paths)
       out.prose`${out.style.folder(path)} no longer syncs in the background`;
     if (left.length > 0) out.prose`still up: ${left.map(out.style.folder).join(', ')}`;

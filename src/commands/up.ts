@@ -1,5 +1,6 @@
 /** `wn up`: keeps a workspace in sync, by one background process for all workspaces. */
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
+import { runWarmProcess, whileAnsweringCommands } from '../cli/warm/commandServer.js';
 import { askAboutInternet } from '../app/remotes/connect/discovery.js';
 import { runUpProcess, runUpService } from '../app/up/process.js';
 import { UpRegistry, type OpeningResult } from '../app/up/registry.js';
@@ -37,6 +38,8 @@ export default class Up extends WnCommand<typeof Up, UpResult> {
       exclusive: ['foreground', 'listen'],
       description: 'Run the workspaces that are up already. The installed service does this.',
     }),
+    /** Commands start the process with it, for the workspace in this folder. */
+    warm: Flags.string({ hidden: true, exclusive: ['foreground', 'listen', 'service'] }),
   };
   static override readonly endless = 'foreground';
   static override readonly graceMs = 5_000;
@@ -47,22 +50,26 @@ export default class Up extends WnCommand<typeof Up, UpResult> {
 
   protected async execute(): Promise<UpResult | undefined> {
     const { context } = this;
-    const { foreground, service, listen } = this.flags;
+    const { foreground, service, listen, warm } = this.flags;
     const find = (): ReturnType<typeof findOrOfferWorkspace> =>
       findOrOfferWorkspace(context, this.notice);
-    if (service && !context.inBatch) await runUpService(context);
+    if (warm !== undefined) await runWarmProcess(context, warm);
+    else if (service && !context.inBatch)
+      await whileAnsweringCommands(context, (begin) => runUpService(context, begin));
     else if (!foreground) return bringUp(context, await find(), listen);
     else {
       const isOutside = findRepositoryOrNull(context.cwd, context.env) === null;
       const runsOthers = isOutside && (await new UpRegistry(context).list()).length > 0;
       const here = runsOthers ? null : await find();
       await askAboutInternet(context);
-      await runUpProcess(context, {
-        here,
-        isService: false,
-        listen: listen ?? null,
-        ready: (workspaces) => this.sayReady(workspaces),
-      });
+      await whileAnsweringCommands(context, (begin) =>
+        runUpProcess(context, {
+          here,
+          isService: false,
+          listen: listen ?? null,
+          ready: (workspaces) => (begin(), this.sayReady(workspaces)),
+        }),
+      );
     }
     return undefined;
   }

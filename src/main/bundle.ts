@@ -1,13 +1,18 @@
 /** The program `wn`: its commands and the command line that runs them. Also describes them to the build. */
 import { describeAll as describeTable } from '../cli/help/describe.js';
-import { main as runLine } from '../cli/main.js';
+import { main as runLine, page as runPager } from '../cli/main.js';
 import { CommandTable, VERSION } from '../cli/table.js';
+import type { ColdStart } from '../node/warm/protocol.js';
 import { COMMANDS } from './commandTable.js';
 
 export { toManifest } from '../cli/help/manifest.js';
 
 export const TABLE = new CommandTable(VERSION, COMMANDS);
 
-export const main = (argv: readonly string[]): Promise<void> => runLine(TABLE, argv);
+export const main = (argv: readonly string[], start?: ColdStart): Promise<void> =>
+  runLine(TABLE, argv, undefined, start);
+
+export const page = (argv: readonly string[], chunks: AsyncIterable<Uint8Array>): Promise<void> =>
+  runPager(TABLE, argv, chunks);
 
 export const describeAll = () => describeTable(TABLE);

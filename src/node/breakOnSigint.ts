@@ -7,6 +7,8 @@
  */
 import type { EventEmitter } from 'node:events';
 import { Script } from 'node:vm';
+import { tryOr } from '../core/errors.js';
+import { internalBinding } from './internalBinding.js';
 
 /** Node.js stops only a script, which sees nothing but globals. */
 const WORK = 'wn.interruptibleWork';
@@ -34,19 +36,9 @@ let watchdog: SigintWatchdog | null | undefined;
  */
 export function startSigintWatchdog(): void {
   if (watchdog !== undefined || process.listenerCount('SIGINT') === 0) return;
-  // With --pending-deprecation, `binding` would print a warning.
-  const { noDeprecation } = process;
-  Reflect.set(process, 'noDeprecation', true);
-  try {
-    const internal = process as unknown as { binding(name: 'contextify'): SigintWatchdog };
-    const binding = internal.binding('contextify');
-    watchdog = binding.startSigintWatchdog() ? binding : null;
-    setInterval(deliverPendingSigint, POLL_MS).unref();
-  } catch {
-    watchdog = null;
-  } finally {
-    Reflect.set(process, 'noDeprecation', noDeprecation);
-  }
+  const binding = internalBinding<SigintWatchdog>('contextify');
+  watchdog = tryOr(false, () => binding?.startSigintWatchdog()) === true ? binding : null;
+  if (watchdog !== null) setInterval(deliverPendingSigint, POLL_MS).unref();
 }
 
 /** Calls the process's listeners now if the watchdog has noted a signal. */

@@ -1,5 +1,6 @@
 /** Checks whether this process has a terminal, and so whether a user can be prompted. */
 import { closeSync, fstatSync, openSync, statSync } from 'node:fs';
+import type { Environment } from '../core/ports.js';
 import { hasFlag } from '../core/text/shellWords.js';
 import { SYSTEM } from './system/current.js';
 
@@ -36,8 +37,12 @@ export function openTerminalFile(side: 'input' | 'output'): number | null {
   }
 }
 
+export function isCi(env: Environment): boolean {
+  return !['', '0', 'false'].includes(env['CI']?.toLowerCase() ?? '');
+}
+
 /** Whether a secret may be asked for. A background job that read the terminal would be stopped. */
 export function canAsk(argv: readonly string[], env: NodeJS.ProcessEnv): boolean {
-  if (!['', '0', 'false'].includes(env['CI']?.toLowerCase() ?? '')) return false;
+  if (isCi(env)) return false;
   return hasControllingTerminal() ? !SYSTEM.programs.isBackgroundJob() : isInteractive(argv, env);
 }

@@ -32,8 +32,9 @@ export interface RunOptions {
 
 /** Leaves out variables of the person who runs the tests. */
 export function environment(extra: Readonly<Record<string, string>> = {}): NodeJS.ProcessEnv {
-  const { PATH, HOME, TMPDIR, NODE_OPTIONS } = process.env;
-  return { PATH, HOME, TMPDIR, NODE_OPTIONS, ...extra };
+  // At a terminal, each command would leave a warm process behind.
+  const { PATH, HOME, TMPDIR, NODE_OPTIONS, WN_KEEP_WARM = '0' } = process.env;
+  return { PATH, HOME, TMPDIR, NODE_OPTIONS, WN_KEEP_WARM, ...extra };
 }
 
 export function startWn(args: readonly string[], options: RunOptions = {}) {

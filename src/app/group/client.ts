@@ -40,6 +40,7 @@ export class ConsensusClient {
     readonly repository: Repository,
     options: RouteOptions = {},
   ) {
+    context.warm?.beforeRequests();
     this.route = routeOf(context, repository, options);
     this.decider = this.route.decider;
     this.mayAskUser = context.interactive && options.write === undefined;

@@ -56,6 +56,8 @@ export interface Endpoint {
   readonly device: DeviceId | null;
   /** True if the address names the device and its host, so that dialling needs no search. */
   readonly isDirect: boolean;
+  /** True if dialling begins with a search, in the DHT or in the local network. */
+  readonly isSearched: boolean;
   /** Null unless the address names a workspace. */
   readonly workspace: WorkspaceId | null;
   /** Set for a copy on this machine, which this process opens itself. */
@@ -96,6 +98,7 @@ const DEFAULTS = {
   needsHistory: false,
   device: null,
   isDirect: false,
+  isSearched: false,
   workspace: null,
   folder: null,
   ssh: null,
@@ -139,6 +142,7 @@ const KINDS: {
   dht: (address, remote) =>
     streamRecord(remote, {
       description: 'a device that is found in the DHT',
+      isSearched: true,
       device: address.device,
       workspace: address.workspace,
       open: async (context, _config, options) => dialThroughDht(context, address, options),
@@ -162,6 +166,7 @@ const KINDS: {
   mdns: ({ device }, remote) => ({
     description: 'found in the local network each time',
     needsHistory: true,
+    isSearched: true,
     lan: { device },
     openSession: (context, replica) =>
       device === null ? refuseCall() : new LanDiscovery(context, replica).connect(device),
@@ -180,7 +185,7 @@ const KINDS: {
 };
 
 type StreamKind = Pick<Endpoint, 'description' | 'open'> &
-  Partial<Pick<Endpoint, 'device' | 'isDirect' | 'workspace' | 'ssh' | 'mailbox'>>;
+  Partial<Pick<Endpoint, 'device' | 'isDirect' | 'isSearched' | 'workspace' | 'ssh' | 'mailbox'>>;
 
 /** The record of a kind whose `open` leads to a `wn` on another machine. */
 function streamRecord(remote: Remote, kind: StreamKind): KindRecord {

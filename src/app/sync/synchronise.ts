@@ -19,6 +19,7 @@ export async function synchronise(
   options: SynchroniseOptions,
 ): Promise<Outcome<SyncResult>> {
   const repository = await openRepositoryToHeal(context);
+  await context.warm?.beforeExchange(options.remotes);
   const budget = new UpkeepBudget(options.isScheduled === true ? 'schedule' : 'command');
   await checkBeforeSync(context, repository, { budget });
   const loop = new SyncLoop(context, repository, options, budget);

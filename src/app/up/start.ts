@@ -10,6 +10,7 @@ import { prepareForNotesPrograms } from '../copies/notesPrograms.js';
 import { askAboutInternet } from '../remotes/connect/discovery.js';
 import { checkKeyOpensInBackground } from '../schedule/protectedKey.js';
 import { parseListenAddress } from '../servers/listen.js';
+import { letGoOfWorkspaces } from '../../node/warm/letGo.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import {
@@ -56,6 +57,8 @@ export interface DownResult {
   readonly paths: readonly string[];
   /** The folders that are still up. */
   readonly left: readonly string[];
+  /** The folders that were only kept warm. Absent if there are none. */
+  readonly wereWarm?: readonly string[];
 }
 
 /** The workspace around the current folder. At a terminal, offers to make one if there is none. */
@@ -169,14 +172,21 @@ export async function takeDown(
     which.folder === undefined ? findRepository(cwd, env).root : resolve(cwd, which.folder);
   const root = which.all ? null : registry.registrationOf(folderOf()).root;
   const chosen = registered.filter((each) => root === null || each.root === root);
-  if (root !== null && chosen.length === 0 && repositoryLocationAt(root) === null) {
+  const isUp = (folder: string): boolean => chosen.some((each) => each.root === folder);
+  const wereWarm = (await letGoOfWorkspaces(context.env, root)).filter((folder) => !isUp(folder));
+  const wasKnown = chosen.length + wereWarm.length > 0;
+  if (root !== null && !wasKnown && repositoryLocationAt(root) === null) {
     const roots = registered.map((each) => shellQuoteIfNeeded(each.root)).join(', ');
     throw new WnError('not_found', `${root} is neither up nor a workspace`, {
       hint: roots === '' ? 'no workspace is up' : `these are up: ${roots}`,
     });
   }
   const left = await unregister(context, registry, chosen);
-  return { paths: chosen.map((each) => each.root), left: left.map((each) => each.root) };
+  return {
+    paths: chosen.map((each) => each.root),
+    left: left.map((each) => each.root),
+    ...(wereWarm.length > 0 && { wereWarm }),
+  };
 }
 
 /** Returns the workspaces that are left. Without any, also removes the service. */

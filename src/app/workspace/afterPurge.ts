@@ -29,6 +29,7 @@ import { checkSignerOwnsCopy } from '../../repo/rights/api.js';
 import { editsOfPurgedFiles, eraseTraces } from '../../repo/upkeep/api.js';
 import type { PurgedFiles } from '../../tree/commit/purgedFiles.js';
 import type { PurgeStep } from '../../tree/commit/purgeStep.js';
+import { letGoOfWorkspaces } from '../../node/warm/letGo.js';
 import type { Context } from './context.js';
 import { purgeLeftovers, type CopyWithPurges } from './purgeLeftovers.js';
 
@@ -46,6 +47,8 @@ export type ErasureReport = Exclude<ErasureState, 'erasing'>;
 export async function afterPurge(context: Context, copy: PurgedCopy, at: PurgeStep): Promise<void> {
   if (at.step === 'erasing') {
     removePurgedLogLines(context, at.names);
+    // Only its end clears the memory of a warm process.
+    await letGoOfWorkspaces(context.env, null);
     await copy.arrivals.notePurge(at.names);
   } else if (at.step === 'releasing') await noteReleasedFiles(copy, at.files);
   else {

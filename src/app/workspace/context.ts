@@ -7,11 +7,13 @@ import type { Environment } from '../../core/ports.js';
 import type { WriteWatcher } from '../../node/disk/storage.js';
 import type { DeviceKeyPair } from '../../node/opensshKey.js';
 import type { PrestartedSsh } from '../../node/ssh/sshProcess.js';
+import type { SshLogins } from '../../node/ssh/sshLogin.js';
 import type { GitLogin } from '../../node/storage/git/gitCredentials.js';
 import type { World } from '../../node/world/world.js';
 import type { ProgressPort } from '../../core/progress.js';
 import type { TerminalAccess } from '../../core/terminal.js';
 import type { Bandwidth } from '../../sync/tokenBucket.js';
+import type { WarmRun } from './warmRun.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import { wrapMessage } from '../../core/text/wrapMessage.js';
 
@@ -129,6 +131,10 @@ export interface Context extends World, TerminalAccess {
   readonly sshLogin?: { readonly keyFile?: string; readonly isFresh?: boolean };
   /** The time after which an unused connection is closed, if not the usual half minute. */
   readonly linkIdleMs?: number;
+  /** Set for a command that the warm process runs for a client. */
+  readonly warm?: WarmRun;
+  /** What such a command knows of its SSH logins. Absent: what the whole process knows. */
+  readonly sshLogins?: SshLogins;
   /** Set in the process of `wn up`. */
   readonly bandwidth?: Bandwidth;
   readonly shared: ProcessState;

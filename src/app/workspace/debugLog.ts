@@ -9,7 +9,7 @@
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import type { Context } from './context.js';
 
-export type DebugTopic = 'connection' | 'exchange' | 'decision' | 'retry';
+export type DebugTopic = 'connection' | 'exchange' | 'decision' | 'retry' | 'warm';
 
 /** The part of a context that the debug log needs. */
 export type DebugContext = Pick<Context, 'env' | 'clock' | 'stderr'>;

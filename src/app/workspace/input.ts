@@ -93,6 +93,7 @@ export async function readStdin(
 
 /** Standard input as it arrives. An interruption ends it. */
 export async function* stdinChunks(context: Context): AsyncGenerator<Uint8Array> {
+  context.warm?.handBack('it reads standard input');
   forbidRepeating(context);
   const { signal } = context.interruption;
   signal.addEventListener('abort', () => process.stdin.destroy(), { once: true });

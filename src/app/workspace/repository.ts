@@ -292,6 +292,7 @@ async function openHere(context: Context, heals: boolean): Promise<Repository> {
     throw cutHistoryError();
   }
   context.shared.session = repository;
+  context.warm?.noteOpened();
   const { purges, strong } = repository.replica;
   if (!purges.isEmpty || strong.unreadOrders.length > 0) await resumePurges(repository);
   return repository;
@@ -475,7 +476,11 @@ export function deviceSigner(
   let signer: Promise<Signer> | undefined;
   const load = async (): Promise<Signer> => {
     const key = signerFromSeed((await deviceKey(context, location)).seed);
-    const sign: Signer['sign'] = (tagged) => (forbidRepeating(context), key.sign(tagged));
+    const sign: Signer['sign'] = (tagged) => {
+      context.warm?.noteSigning();
+      forbidRepeating(context);
+      return key.sign(tagged);
+    };
     return { publicKey: key.publicKey, sign };
   };
   return () => (signer ??= load());

@@ -27,6 +27,8 @@ export function unlockKey(context: Context, locked: LockedKey): Promise<DeviceKe
 }
 
 async function unlock(context: Context, locked: LockedKey): Promise<DeviceKeyPair> {
+  // The file of the passphrase may be one of the caller's descriptors.
+  if (passphraseCommandOf(context.env) === '') context.warm?.handBack('the key has a passphrase');
   const stored = await unlockByCommandOrFile(context, locked).catch(rethrowIfBug);
   if (stored !== null && !(stored instanceof WnError)) return stored;
   if (context.interruption.signal.aborted) throw interruptedError();

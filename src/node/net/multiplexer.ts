@@ -27,6 +27,7 @@ const MEASURE_MS = 60_000;
 /** Counts pings instead of time, so that a pause of this process doesn't look like the peer's. */
 const UNANSWERED_PINGS_MAX = 3;
 const PROBE_MS = 4_000;
+const READ_MS = 5;
 const NO_BYTES = new Uint8Array();
 
 export class Multiplexer {
@@ -35,6 +36,7 @@ export class Multiplexer {
   /** The number that the peer has last given to `sendFlags`. */
   peerFlags: number | null = null;
   onPeerFlags = (): void => undefined;
+  private onPong = (): void => undefined;
   private sentFlags: number | null = null;
   private readonly streams = new Map<number, Duplex>();
   private nextId: number;
@@ -103,6 +105,18 @@ export class Multiplexer {
     });
   }
 
+  /** Resolves to true if the peer answers a new ping in time. */
+  answersPing(timeoutMs: number): Promise<boolean> {
+    return new Promise((resolve) => {
+      // If this process was busy meanwhile, the timer runs before the answer is read.
+      let cancel = this.clock.after(timeoutMs, () => {
+        cancel = this.clock.after(READ_MS, () => resolve(false));
+      });
+      this.onPong = () => (cancel(), resolve(true));
+      this.ping();
+    });
+  }
+
   close(): void {
     this.isClosed = true;
     for (const stream of [...this.streams.values()]) stream.destroy();
@@ -155,8 +169,10 @@ export class Multiplexer {
     else if (kind === CLOSE) this.streams.get(id)?.push(null);
     else if (kind === PING) this.answerPing(id);
     else if (kind === FLAGS) this.takeFlags(id);
-    else if (kind === PONG && id === this.lastPing.id)
+    else if (kind === PONG && id === this.lastPing.id) {
       this.rttMs = this.clock.monotonicMs() - this.lastPing.sentMs;
+      this.onPong();
+    }
   }
 
   private takeFlags(flags: number): void {

@@ -63,6 +63,11 @@ export class OpenLogins {
     return true;
   }
 
+  release(): void {
+    this.held?.connection.destroy();
+    this.held = null;
+  }
+
   /** Data that arrives in any session shows that the host can be reached. */
   addSession(process: SshProcess): void {
     this.sessions.add(process);
@@ -88,8 +93,7 @@ export class OpenLogins {
     if (before.some(([each, bytes]) => each.receivedBytes > bytes)) return false;
     // Another session or command has replaced it meanwhile.
     if (loginId(shared) !== id) return true;
-    this.held?.connection.destroy();
-    this.held = null;
+    this.release();
     // The user's login stays, because their shells may be waiting for the network to come back.
     if (shared.owner === 'user') this.deadLogin = id;
     else await closeLogin(route);

@@ -3,6 +3,7 @@
  * hardware keys and `known_hosts` all count. No shell runs here; the shell over there gets words in
  * single quotes. `sshLocation.ts` checks the host's name.
  */
+import type { SshLogins } from './sshLogin.js';
 import type { Environment } from '../../core/ports.js';
 import type { TerminalAccess } from '../../core/terminal.js';
 
@@ -29,6 +30,8 @@ export interface LoginUser extends TerminalAccess {
     write(text: string): Promise<void>;
   };
   readonly interruption?: { readonly signal: AbortSignal };
+  /** Absent: those of the whole process. */
+  readonly sshLogins?: SshLogins;
 }
 
 export interface SystemSshSettings {

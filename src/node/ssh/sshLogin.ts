@@ -82,12 +82,30 @@ export function prestartSshSession(
   return loginAt(settings, target).prestart(settings, call, forMs);
 }
 
-const logins = new Map<string, HostLogin>();
+/** Whether a session would start in a login that is open, and so couldn't ask the user. */
+export function hasOpenLogin(settings: SystemSshSettings, target: SshTarget): Promise<boolean> {
+  return loginAt(settings, target).isOpen(settings);
+}
 
-function loginAt({ words, env, cwd }: SystemSshSettings, target: SshTarget): HostLogin {
-  const { user, host, port } = target;
-  const key = JSON.stringify([words, cwd, env['HOME'], env['SSH_AUTH_SOCK'], user, host, port]);
-  return getOrInsert(logins, key, () => new HostLogin({ user, host, port }));
+/** What is known of the logins at all hosts. Each warm command has its own, as a cold one has. */
+export class SshLogins {
+  private readonly byHost = new Map<string, HostLogin>();
+
+  at({ words, env, cwd }: SystemSshSettings, { user, host, port }: SshTarget): HostLogin {
+    const key = JSON.stringify([words, cwd, env['HOME'], env['SSH_AUTH_SOCK'], user, host, port]);
+    return getOrInsert(this.byHost, key, () => new HostLogin({ user, host, port }));
+  }
+
+  /** Lets the shared logins end after their last session. */
+  close(): void {
+    for (const login of this.byHost.values()) login.release();
+  }
+}
+
+let ofProcess: SshLogins | undefined;
+
+function loginAt(settings: SystemSshSettings, target: SshTarget): HostLogin {
+  return (settings.user.sshLogins ?? (ofProcess ??= new SshLogins())).at(settings, target);
 }
 
 interface RefusalsInARow {
@@ -115,6 +133,16 @@ class HostLogin {
     if (open === undefined && (settings.user.canAsk || host?.isProxied === true)) return null;
     const route = open ?? { ...direct, shared: this.open.toOpen(direct, false) };
     return new PrestartedSsh(spawnOptionsOf(route, call), forMs);
+  }
+
+  async isOpen(settings: SystemSshSettings): Promise<boolean> {
+    for (const route of this.open.candidates(await this.routeFor(settings)))
+      if (await this.open.attach(route)) return true;
+    return false;
+  }
+
+  release(): void {
+    this.open.release();
   }
 
   /** Attempts take turns, so that one refusal, or one answer of the user, serves them all. */

@@ -3,12 +3,8 @@
  * takes longer than most exchanges, and may need a passphrase or the touch of a hardware key.
  */
 import { createHash, randomBytes } from 'node:crypto';
-import { isAbsolute, join } from 'node:path';
-import { WnError } from '../../core/errors.js';
-import type { Environment } from '../../core/ports.js';
-import { ensureFolder } from '../disk/durable.js';
-import { keepsPermissions } from '../disk/probes.js';
-import { checkOwner, checkPrivateFolder } from '../disk/trustedRoot.js';
+import { join } from 'node:path';
+import { socketFolder } from '../disk/socketFolder.js';
 import { SYSTEM } from '../system/current.js';
 import type { HostSettings } from './hostSettings.js';
 import { sshOptions, type SshTarget, type SystemSshSettings } from './sshArguments.js';
@@ -48,7 +44,7 @@ export function ownSharedLogin(
 ): SharedLogin | null {
   const given = words.join(' ');
   const isSettled = / -[SM]/.test(given) || /Control(Path|Master|Persist)/i.test(given);
-  const folder = SYSTEM.programs.sharesSshLogins && !isSettled ? ownFolder(env) : null;
+  const folder = SYSTEM.programs.sharesSshLogins && !isSettled ? socketFolder(env) : null;
   if (folder === null || folder.length + 1 + NAME_CHARS > PATH_CHARS_MAX) return null;
   // Two names in ssh_config often mean two keys for one user and host, so the name counts, too.
   const route = ['hostname', 'port', 'user', 'proxyjump'].map((name) => host.get(name));
@@ -61,24 +57,4 @@ export function ownSharedLogin(
     ControlPersist: keepSeconds || PRIVATE_SECONDS,
   });
   return { owner: keepSeconds > 0 ? 'wn' : 'process', socket, options, persists: true };
-}
-
-/**
- * A folder for sockets, on a disk of this machine. Null if there is none that only this user can
- * write to: `ssh` would trust a socket that somebody else put there.
- */
-function ownFolder({ XDG_RUNTIME_DIR: runtime }: Environment): string | null {
-  const isGiven = runtime !== undefined && isAbsolute(runtime);
-  const folder = isGiven ? join(runtime, 'wn') : `/tmp/wn-${process.geteuid?.() ?? 0}`;
-  try {
-    if (isGiven) checkOwner(runtime);
-    ensureFolder(folder);
-    checkPrivateFolder(folder);
-    checkOwner(folder);
-    return keepsPermissions(folder) ? folder : null;
-  } catch (error) {
-    if (error instanceof WnError || (error as NodeJS.ErrnoException).code !== undefined)
-      return null;
-    throw error;
-  }
 }

@@ -34,6 +34,7 @@ export const LINUX: OperatingSystem = {
   machine: { ...POSIX.machine, plugId: removableDiskSequence },
   programs: {
     ...POSIX.programs,
+    showsRights: true,
     groupMembersWith,
     isBackgroundJob,
     hasLiveProcess,

@@ -96,6 +96,10 @@ export interface ProgramRules {
   readonly hasProcessGroups: boolean;
   /** Whether the system's OpenSSH can share a login (ssh_config(5), ControlMaster). */
   readonly sharesSshLogins: boolean;
+  /** Whether `/proc` shows what another process of the user may do. */
+  readonly showsRights: boolean;
+  /** Where local sockets have their names. Null if they are files. */
+  readonly pipeFolder: string | null;
   /** Whether the user must allow each program to use the local network and folders like Documents. */
   readonly needsConsent: boolean;
   /** The variables without which no program starts. */

@@ -60,6 +60,8 @@ export const POSIX: OperatingSystem = {
   programs: {
     hasProcessGroups: true,
     sharesSshLogins: true,
+    showsRights: false,
+    pipeFolder: null,
     needsConsent: false,
     neededVariables: [],
     homeVariable: 'HOME',

@@ -57,6 +57,8 @@ export const WINDOWS: OperatingSystem = {
   programs: {
     hasProcessGroups: false,
     sharesSshLogins: false,
+    showsRights: false,
+    pipeFolder: '\\\\.\\pipe\\',
     needsConsent: false,
     neededVariables: ['SystemRoot'],
     homeVariable: 'USERPROFILE',

@@ -15,6 +15,8 @@ import { isTagName } from '../../core/text/tagName.js';
 import { folderListText, parseFolderList } from './folderList.js';
 
 /** An SSH login stays open for this long after its last exchange by default. At most a day. */
+const KEEP_WARM_SECONDS = 600;
+const KEEP_WARM_SECONDS_MAX = 86_400;
 const SSH_PERSIST_SECONDS = 30;
 const SSH_PERSIST_SECONDS_MAX = 86_400;
 
@@ -114,6 +116,11 @@ export const SETTINGS = {
     'ssh',
     'Program that reaches ssh:// remotes, split into words. WN_SSH_COMMAND overrides it.',
     text,
+  ),
+  'core.keepWarm': spec(
+    KEEP_WARM_SECONDS,
+    'Idle seconds for which a background process speeds up commands; 0 turns it off. If set, scripts start it, too.',
+    upTo(KEEP_WARM_SECONDS_MAX, 'a whole number of seconds'),
   ),
   'core.sshPersist': spec(
     SSH_PERSIST_SECONDS,

@@ -41,6 +41,16 @@ export interface LinkSessionOptions extends DialOptions {
   readonly isSingle?: boolean;
 }
 
+/** Keeps links after their pool has closed, for the next command of a warm process. */
+export interface LinkKeeper {
+  readonly idleMs: number;
+  wants(url: string): boolean;
+  has(url: string): boolean;
+  /** Null unless a link is there and answers. */
+  take(url: string): Promise<OutgoingLink | null>;
+  keep(url: string, link: OutgoingLink): void;
+}
+
 interface PooledLink {
   readonly dialled: Promise<OutgoingLink>;
   readonly unwanted: AbortController;
@@ -59,6 +69,7 @@ export function linkPoolOf(replica: Replica): LinkPool {
 export class LinkPool {
   /** Set in the process of `wn up`. Opens a channel in its link to a device, if it has one. */
   openInPeerLink: ((device: DeviceId) => Connection | null) | null = null;
+  keeper: LinkKeeper | null = null;
   private readonly byUrl = new Map<string, PooledLink>();
   private readonly links = new Set<OutgoingLink>();
   private readonly silentSinceMs = new Map<string, number>();
@@ -66,13 +77,19 @@ export class LinkPool {
 
   constructor(private readonly replica: Replica) {
     void replica.closed.then(() => {
-      for (const { link, unwanted } of this.byUrl.values()) if (link === null) unwanted.abort();
+      for (const [url, { link, unwanted }] of this.byUrl) {
+        if (link === null) unwanted.abort();
+        else if (link.isIdle && this.keeper?.wants(url) === true) {
+          this.links.delete(link);
+          this.keeper.keep(url, link);
+        }
+      }
       for (const link of this.links) link.close();
     });
   }
 
   isLinked(url: string): boolean {
-    return this.byUrl.get(url)?.link?.takesSessions === true;
+    return this.byUrl.get(url)?.link?.takesSessions === true || this.keeper?.has(url) === true;
   }
 
   /** True if this process has just waited for that address in vain. */
@@ -147,7 +164,8 @@ export class LinkPool {
     options: LinkSessionOptions,
   ): Promise<Connection> {
     const { url } = target;
-    if (options.isSingle === true && !this.isLinked(url)) return target.dial(options);
+    const isSingle = options.isSingle === true && this.keeper?.wants(url) !== true;
+    if (isSingle && !this.isLinked(url)) return target.dial(options);
     const refusedMs = (await this.loadRefusals())[url] ?? -Infinity;
     if (Math.abs(context.clock.wallMs() - refusedMs) < REFUSAL_LASTS_MS)
       return target.dial(options);
@@ -161,23 +179,38 @@ export class LinkPool {
 
   private dial(context: Context, target: LinkTarget, options: DialOptions): PooledLink {
     const { url } = target;
-    const { clock, rng, linkIdleMs = IDLE_MS } = context;
-    const hello = greetingFrame('sessions', new ReplicaStore(this.replica), rng);
     const unwanted = new AbortController();
     const forget = (): void => void (this.byUrl.get(url) === pooled && this.byUrl.delete(url));
-    const dialled = target.dial({ ...options, signal: unwanted.signal }).then((connection) => {
-      const link = (pooled.link = new OutgoingLink(connection, hello, clock, linkIdleMs));
-      this.links.add(link);
-      void link.ended.then(forget).then(() => this.links.delete(link));
-      void link.answer.then((answer) => (answer === 'unsupported' ? this.noteRefusal(url) : null));
-      if (!unwanted.signal.aborted) return link;
-      link.close();
-      throw givenUpError();
-    });
+    const dialled = this.link(context, target, { ...options, signal: unwanted.signal }).then(
+      (link) => {
+        pooled.link = link;
+        this.links.add(link);
+        const forgetEnded = link.onEnd(() => (forget(), this.links.delete(link)));
+        void this.replica.closed.then(forgetEnded);
+        void link.answer.then((answer) =>
+          answer === 'unsupported' ? this.noteRefusal(url) : null,
+        );
+        if (!unwanted.signal.aborted) return link;
+        link.close();
+        throw givenUpError();
+      },
+    );
     dialled.catch(forget);
     const pooled: PooledLink = { dialled, unwanted, link: null, waiters: 0 };
     this.byUrl.set(url, pooled);
     return pooled;
+  }
+
+  private async link(
+    { clock, rng, linkIdleMs = IDLE_MS }: Context,
+    target: LinkTarget,
+    options: DialOptions,
+  ): Promise<OutgoingLink> {
+    const keeper = this.keeper?.wants(target.url) === true ? this.keeper : null;
+    const kept = keeper && (await keeper.take(target.url));
+    if (kept !== null) return kept;
+    const hello = greetingFrame('sessions', new ReplicaStore(this.replica), rng);
+    return new OutgoingLink(await target.dial(options), hello, clock, keeper?.idleMs ?? linkIdleMs);
   }
 
   private loadRefusals(): Promise<Record<string, number>> {

@@ -6,6 +6,7 @@
 import { overrideChannel, prependFrames } from '../../../core/channels.js';
 import { orNull, rethrowIfBug } from '../../../core/errors.js';
 import { CHANNEL_LINGER_MS, SYNC_UNPROVEN_FRAME_BYTES } from '../../../core/limits.js';
+import { Listeners } from '../../../core/listeners.js';
 import type { Clock, SecureChannel } from '../../../core/ports.js';
 import { waitAtMost } from '../../../core/retry.js';
 import type { Connection } from '../../../node/net/connection.js';
@@ -18,10 +19,15 @@ type LinkAnswer = 'accepted' | 'unsupported' | 'none' | Uint8Array;
 /** Leaves room for closed channels whose end the device hasn't confirmed yet. */
 const SESSIONS_MAX = (MULTIPLEXED_CHANNELS_MAX * 3) / 4;
 
+const PING_SLACK_MS = 80;
+/** The first ping of a link also waits for the login. */
+const PING_MS_MAX = 1_000;
+
 export class OutgoingLink {
   readonly answer: Promise<LinkAnswer>;
-  /** Resolves when the connection is closed. */
-  readonly ended: Promise<unknown>;
+  private readonly endListeners = new Listeners();
+  /** Calls a listener when the connection is closed. A promise would keep each earlier user in memory. */
+  readonly onEnd = this.endListeners.add;
   private readonly multiplexer: Multiplexer;
   private sessions = 0;
   private state: 'open' | 'retired' | 'closed' = 'open';
@@ -57,11 +63,23 @@ export class OutgoingLink {
     });
     this.cancelIdle = clock.after(idleMs, () => this.close());
     this.multiplexer = new Multiplexer(afterGreetings, true, clock, () => this.close());
-    this.ended = this.multiplexer.run();
+    void this.multiplexer.run().then(() => this.endListeners.notify());
   }
 
   get takesSessions(): boolean {
     return this.state === 'open' && this.sessions < SESSIONS_MAX;
+  }
+
+  /** True if the device has accepted the link, and no session uses it. */
+  get isIdle(): boolean {
+    return this.state === 'open' && this.sessions === 0 && this.multiplexer.rttMs !== null;
+  }
+
+  /** False if the connection is dead, or so much slower than before that a new one may be better. */
+  async answersPing(): Promise<boolean> {
+    const { multiplexer } = this;
+    const timeoutMs = Math.min(2 * (multiplexer.rttMs ?? 0) + PING_SLACK_MS, PING_MS_MAX);
+    return this.state === 'open' && multiplexer.answersPing(timeoutMs);
   }
 
   /** `dialAlone` connects again, if the device takes no links. Throws `unreachable`. */

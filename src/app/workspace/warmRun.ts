@@ -1,0 +1,19 @@
+/** What the layers below the command line know of a command that runs in the warm process. */
+
+export interface WarmRun {
+  /** Ends the command as Ctrl-C would, so that its client runs it cold. Call it before any change. */
+  handBack(why: string): never;
+  /** Call this when the command has opened its repository as `shared.session`. May hand it back. */
+  noteOpened(): void;
+  /** Call this before each signature. Throws `interrupted` if the client is gone. */
+  noteSigning(): void;
+  /**
+   * Call this before the commit of an exchange with these remotes, or with all. Hands the command
+   * back if a login might ask the user.
+   */
+  beforeExchange(names: readonly string[] | null): Promise<void>;
+  /** The same for a command that is going to ask the consensus group. */
+  beforeRequests(): void;
+  /** Gives text to the client's pager. */
+  page(chunks: Iterable<string | Uint8Array> | AsyncIterable<string | Uint8Array>): Promise<void>;
+}

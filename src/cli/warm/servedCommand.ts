@@ -1,0 +1,198 @@
+/**
+ * Runs one client's command in the warm process, by the same code as a cold one. It opens its own
+ * repository, and borrows only the workspace's last scan and its connections.
+ */
+import { warmSeconds } from '../../app/warm/keepWarm.js';
+import {
+  whyExchangeNeedsClient,
+  whyRequestsNeedClient,
+  whyWritingNeedsClient,
+} from '../../app/warm/needsClient.js';
+import type { WarmRun } from '../../app/workspace/warmRun.js';
+import type { WarmWorkspace } from '../../app/warm/warmWorkspaces.js';
+import { interruptedError } from '../../app/workspace/failure.js';
+import { Repository } from '../../app/workspace/repository.js';
+import { WnError } from '../../core/errors.js';
+import type { TerminalPort } from '../../core/terminal.js';
+import { SshLogins } from '../../node/ssh/sshLogin.js';
+import { SYSTEM } from '../../node/system/current.js';
+import { isCi } from '../../node/tty.js';
+import type { RunRequest } from '../../node/warm/protocol.js';
+import { hasFlag } from '../../core/text/shellWords.js';
+import { callerContext, type ProcessContext } from '../processContext.js';
+import { CommandProgress, isImport } from '../progress.js';
+import { prepareCommand, type PreparedCommand } from '../run.js';
+import { printEnding, runToEnding } from '../runLine.js';
+import type { CommandTable } from '../table.js';
+import type { RemoteClient } from './remoteClient.js';
+
+const READING = ['status', 'log', 'diff', 'show'];
+
+export type ServedEnding = {
+  /** True if the command didn't end when it was interrupted. Only the end of the process stops it. */
+  readonly isAbandoned?: boolean;
+} & ({ readonly exit: number } | { readonly whyCold: string });
+
+export class ServedCommand implements WarmRun {
+  private context!: ProcessContext;
+  private prepared: PreparedCommand | undefined;
+  private whyCold: string | null = null;
+  private hasCheckedRemotes = false;
+  private hasSigned = false;
+
+  constructor(
+    private readonly client: RemoteClient,
+    private readonly request: RunRequest,
+    private readonly workspace: WarmWorkspace,
+  ) {}
+
+  async run(table: CommandTable): Promise<ServedEnding> {
+    const { client, request, workspace } = this;
+    const sshLogins = new SshLogins();
+    const context = (this.context = { ...(await this.callerContext(table)), sshLogins });
+    const find = async (): Promise<PreparedCommand> =>
+      (this.prepared = await prepareCommand(request.argv, context));
+    try {
+      const ran = await workspace.scans.during(() => runToEnding(context, find));
+      const { isAbandoned, ending } = ran;
+      // The command may have left the scan's results half changed.
+      if (isAbandoned || ending.failure?.code === 'failed' || this.wasStopped)
+        workspace.scans.close();
+      if (this.whyCold !== null) return { whyCold: this.whyCold, isAbandoned };
+      return { exit: (await printEnding(context, request.argv, ran)) ?? ending.exit, isAbandoned };
+    } finally {
+      // Ends what a cold command would leave to its exit.
+      client.leave();
+      await client.interruption.cleanUp();
+      sshLogins.close();
+    }
+  }
+
+  private get wasStopped(): boolean {
+    const { reason } = this.client.interruption;
+    return this.whyCold === null && reason !== undefined && reason !== 'EPIPE';
+  }
+
+  handBack(why: string): never {
+    if (!this.client.isRepeatable) {
+      throw new WnError('failed', `the background process can’t finish this command: ${why}`, {
+        hint: 'nothing is lost; see wn status, and put WN_KEEP_WARM=0 before the command',
+      });
+    }
+    this.whyCold ??= why;
+    this.client.leave();
+    throw interruptedError();
+  }
+
+  private handBackFor(why: string | null): void {
+    if (why !== null) this.handBack(why);
+  }
+
+  private get repository(): Repository {
+    const { session } = this.context.shared;
+    if (session instanceof Repository) return session;
+    return this.handBack('it has no repository of its own');
+  }
+
+  noteOpened(): void {
+    const { context, workspace, repository } = this;
+    const { root, data } = repository.location;
+    if (root !== workspace.location.root || data !== workspace.location.data)
+      this.handBack('it works in another folder than expected');
+    const keptMs = 1_000 * warmSeconds(context, repository, workspace.keptMs > 0);
+    workspace.keptMs = keptMs;
+    if (keptMs === 0) this.handBack('this workspace isn’t kept warm');
+    if (!READING.includes(this.prepared?.id ?? ''))
+      this.handBackFor(whyWritingNeedsClient(context, repository));
+    workspace.scans.attach(repository);
+    workspace.links.attach(repository, context.env, keptMs);
+  }
+
+  noteSigning(): void {
+    if (this.client.isGone && !this.hasSigned) throw interruptedError();
+    this.hasSigned = true;
+    if (this.prepared?.class.idempotent !== true) this.client.forbidRepeating();
+  }
+
+  async beforeExchange(names: readonly string[] | null): Promise<void> {
+    if (this.hasCheckedRemotes) return;
+    this.hasCheckedRemotes = true;
+    const { context, workspace, repository } = this;
+    this.handBackFor(await whyExchangeNeedsClient(context, repository, names, workspace.links));
+  }
+
+  beforeRequests(): void {
+    if (this.hasCheckedRemotes || !this.client.isRepeatable) return;
+    this.hasCheckedRemotes = true;
+    this.handBackFor(whyRequestsNeedClient(this.context, this.repository, this.workspace.links));
+  }
+
+  page(chunks: Parameters<WarmRun['page']>[0]): Promise<void> {
+    return this.client.page(chunks);
+  }
+
+  private async callerContext(table: CommandTable): Promise<ProcessContext> {
+    const { client } = this;
+    const { argv, env, cwd, columns, hasControllingTerminal } = this.request;
+    const [input, output, error] = columns;
+    const interactive =
+      !hasFlag(argv, '--json') && env['CI'] !== 'true' && input !== null && output !== null;
+    // A wrong yes only hands the command back. Windows has no file that the client could try.
+    const mayHaveTerminal = hasControllingTerminal || !SYSTEM.programs.hasProcessGroups;
+    const ask = async (): Promise<never> => this.handBack('it asks a question');
+    const context = await callerContext(table, argv, {
+      ...{ cwd, env, interactive, interruption: client.interruption },
+      canAsk: !isCi(env) && (mayHaveTerminal || interactive),
+      stdout: client.stream('stdout', output),
+      stderr: client.stream('stderr', error),
+      progress: (sink, ...rest) =>
+        new WarmProgress(
+          this,
+          sink && { ...sink, write: (text) => client.drawProgress(text) },
+          ...rest,
+        ),
+      terminal: () => this.terminal(),
+      prompter: { secret: ask, confirm: ask },
+    });
+    return { ...context, warm: this };
+  }
+
+  /** Only the client has the terminal. If it is too late to hand back, a login tries without asking. */
+  private terminal(): TerminalPort {
+    const { client } = this;
+    return {
+      get borrower() {
+        return client.isRepeatable ? null : 'program';
+      },
+      questionMs: 0,
+      lend: async () => this.handBack('it needs the terminal'),
+    };
+  }
+
+  /** A cold process is tuned for it, can be stopped at any step, and frees its memory afterwards. */
+  noteImport(): void {
+    if (!this.hasSigned && this.client.isRepeatable) this.handBack('it reads thousands of files');
+  }
+}
+
+class WarmProgress extends CommandProgress {
+  constructor(
+    private readonly command: ServedCommand,
+    ...rest: ConstructorParameters<typeof CommandProgress>
+  ) {
+    super(...rest);
+    this.stopsSynchronousWork = false;
+  }
+
+  override async step(label: string, done: number, total?: number): Promise<void> {
+    if (isImport(label, total)) this.command.noteImport();
+    await super.step(label, done, total);
+  }
+
+  /** A client's signal can't stop running code here, so it counts right afterwards. */
+  override async interruptible<T>(work: () => T): Promise<T> {
+    const result = work();
+    if (await this.isInterrupted()) throw interruptedError();
+    return result;
+  }
+}
