@@ -84,7 +84,11 @@ export function formatOpenSshKey(
 }
 
 /** Encrypts one key as `ssh-keygen` does. */
-export async function encryptionWith(passphrase: string, rng: Rng): Promise<KeyEncryption> {
+export async function encryptionWith(
+  passphrase: string,
+  rng: Rng,
+  rounds = BCRYPT_ROUNDS,
+): Promise<KeyEncryption> {
   const { default: bcrypt } = await import('bcrypt-pbkdf');
   const [typed, salt, derived] = [utf8(passphrase), rng.bytes(16), new Uint8Array(32 + 16)];
   const status = bcrypt.pbkdf(
@@ -94,16 +98,12 @@ export async function encryptionWith(passphrase: string, rng: Rng): Promise<KeyE
     salt.length,
     derived,
     derived.length,
-    BCRYPT_ROUNDS,
+    rounds,
   );
   assert(status === 0, 'a passphrase must not be empty');
   const cipher = createCipheriv('aes-256-ctr', derived.subarray(0, 32), derived.subarray(32));
   return {
-    header: [
-      'aes256-ctr',
-      'bcrypt',
-      concat([encodeSshString(salt), encodeSshUint32(BCRYPT_ROUNDS)]),
-    ],
+    header: ['aes256-ctr', 'bcrypt', concat([encodeSshString(salt), encodeSshUint32(rounds)])],
     blockBytes: 16,
     encrypt: (plain) => concat([cipher.update(plain), cipher.final()]),
   };

@@ -7,6 +7,7 @@ import { contextAsDeviceOf, deviceKey } from '../../src/app/workspace/repository
 import { findRepository } from '../../src/app/workspace/location.js';
 import { prepareCommand } from '../../src/cli/run.js';
 import { memoryContext } from '../cli/memory.js';
+import { lockKey } from '../support/lockKey.js';
 import { type Machine, workspaceOfOne } from './machine.js';
 
 describe('a key with a passphrase', () => {
@@ -42,22 +43,23 @@ describe('a key with a passphrase', () => {
   beforeEach(async () => {
     ({ desk, dispose } = await workspaceOfOne({ 'a.md': 'one\n' }));
     ({ device } = await desk.ok('id'));
-    const { result } = await typing(['sésame 1', 'sésame 1'], 'id', '--passphrase');
-    assert.equal(result['passphrase'], 'set');
-    assert.match(
-      String(result['warning']),
-      /schedules can’t open the key yet.*key.passphraseCommand/,
-    );
+    await lockKey(desk.home, 'sésame 1');
   });
   afterEach(() => dispose());
 
-  it('stays the same key through a change and a removal', async () => {
+  it('stays the same key through a change, a removal and a new passphrase', async () => {
     const changed = await typing(['sésame 1', 'two', 'two'], 'id', '--passphrase');
     assert.equal(changed.result['passphrase'], 'changed');
     const removed = await typing(['sésame 1', 'two'], 'id', '--no-passphrase');
     assert.equal(removed.result['passphrase'], 'removed');
     assert.equal((await desk.ok('id', '--no-passphrase')).passphrase, 'none');
     assert.equal((await desk.ok('id')).device, device);
+    const { result } = await typing(['sésame 2', 'sésame 2'], 'id', '--passphrase');
+    assert.deepEqual([result['passphrase'], result['device']], ['set', device]);
+    assert.match(
+      String(result['warning']),
+      /schedules can’t open the key yet.*key.passphraseCommand/,
+    );
   });
 
   it('is unchanged after wrong, empty or unequal answers', async () => {

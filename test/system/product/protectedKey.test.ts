@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { splitWords } from '../../../src/core/text/shellWords.js';
 import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { lockKey } from '../../support/lockKey.js';
 import { ROOT } from '../../support/program.js';
 
 describe('a protected key', function () {
@@ -25,7 +26,13 @@ describe('a protected key', function () {
       WN_SSH_COMMAND: `${top}/bin/login`,
     };
     const device = new Device(join(HOME, 'notes'), name, top, env);
-    assert.equal((await device.run(['id', '--passphrase'], `${name}’s secret\n`)).status, 0);
+    // Only the laptop gets the usual rounds of bcrypt, since each command pays for them.
+    if (name === 'lap') {
+      assert.equal((await device.run(['id', '--passphrase'], `${name}’s secret\n`)).status, 0);
+    } else {
+      await device.json(['id']);
+      await lockKey(device.home, `${name}’s secret`);
+    }
     await device.refuses(['id'], 12, 'denied');
     await device.json(['config', 'key.passphraseCommand', `key-store ${name}`]);
     return device;
@@ -100,8 +107,8 @@ describe('a protected key', function () {
     it(`survives a kill at each step while its passphrase is ${what}`, async () => {
       const desk = new Device(top, 'desk', top);
       const file = join(desk.home, 'device_ed25519');
-      if (before === null) await desk.json(['id']);
-      else await desk.run(['id', '--passphrase'], before);
+      await desk.json(['id']);
+      if (before !== null) await lockKey(desk.home, before);
       // OpenSSH reads the file, so a fault of our own reader can't hide one of our writer.
       const opened = (passphrase: string | null): string =>
         spawnSync('ssh-keygen', ['-y', '-P', passphrase ?? '', '-f', file], { encoding: 'utf8' })

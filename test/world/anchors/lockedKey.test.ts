@@ -1,7 +1,6 @@
 /** A key that can't be opened is the one cause. The anchor is neither blamed nor called unreachable. */
 import assert from 'node:assert/strict';
-import { deviceKey } from '../../../src/app/workspace/repository.js';
-import { setDevicePassphrase } from '../../../src/node/home.js';
+import { lockKey } from '../../support/lockKey.js';
 import { inWorld } from '../load.js';
 
 describe('a locked key', () => {
@@ -10,8 +9,7 @@ describe('a locked key', () => {
       const ann = world.machine('ann');
       await ann.ok('init');
       await ann.ok('anchors', 'add', (await world.machine('a1').serveAnchor()).address);
-      const context = ann.context();
-      await setDevicePassphrase(ann.home, await deviceKey(context), 'sesame', context.rng);
+      await lockKey(ann.home, 'sesame');
       const { exit, failure } = await ann.run('anchors', 'status', '--check');
       assert.equal(exit, 4);
       assert.match(failure!.message, /key is encrypted/);
