@@ -73,6 +73,14 @@ export class SimWorld {
     return this.clock.advance(ms);
   }
 
+  /**
+   * Sets all wall clocks forward. Timers and leases don't notice, so a running anchor costs nothing,
+   * whereas `advance` would simulate each of its seconds.
+   */
+  jump(ms: number): void {
+    for (const { clock } of [this, ...this.#machines.values()]) clock.jump(ms);
+  }
+
   /** Lets time pass until `done` returns true. Throws after `limitMs`, by default an hour. */
   until(done: () => boolean, limitMs?: number): Promise<void> {
     return this.clock.runUntil(done, limitMs);

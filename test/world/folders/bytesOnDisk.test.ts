@@ -1,6 +1,7 @@
 /** With nothing concurrent and no old buffer, a commit changes no byte on disk. Checked from the files alone. */
 import assert from 'node:assert/strict';
 import type { Seeded } from '../../sim/random.js';
+import { rounds } from '../../support/seed.js';
 import { inWorld } from '../load.js';
 import type { SimMachine, SimWorld } from '../world.js';
 import { shareFolder } from './devices.js';
@@ -53,6 +54,7 @@ const CHANGES: Readonly<Record<string, (lines: Lines, fresh: Lines, random: Seed
 
 const SEEDS = [1];
 const PAUSES_MS = [0, 0, 6_000, 6 * 60_000];
+const WAIT_MS_MAX = rounds(6 * 60_000, 6_000);
 
 class RandomFile {
   private head: Lines;
@@ -122,7 +124,10 @@ async function checkRounds(
   };
   for (const pauseMs of PAUSES_MS) {
     await save(desk, 'grow');
-    await world.advance(pauseMs);
+    // The rules for old buffers go by the wall clock.
+    const waitedMs = Math.min(pauseMs, WAIT_MS_MAX);
+    await world.advance(waitedMs);
+    world.jump(pauseMs - waitedMs);
     await save(lap, 'change');
   }
 }

@@ -187,7 +187,7 @@ describe('the hints after a right has ended', () => {
       const ben = await hire(team, 'ben', '--role', 'admin');
       ben.write('honest.md', 'Honest.\n');
       await ben.ok('sync', '-m', 'honest');
-      await team.world.advance(2 * 3_600_000);
+      team.world.jump(2 * 3_600_000);
       ben.write('stolen.md', 'Damage.\n');
       await ben.ok('sync', '-m', 'damage');
       await ben.ok('member', 'add', 'malci', '--ci', '--out', team.newFile());
@@ -252,7 +252,7 @@ describe('a copy on a server', () => {
       const [nas, den] = [team.host('nas'), team.host('den')];
       await ben.ok('clone', '.', 'nas:nas');
       await ben.ok('sync');
-      await team.world.advance(2 * 3_600_000);
+      team.world.jump(2 * 3_600_000);
       await ben.ok('clone', '.', 'den:den');
       await ann.ok('device', 'revoke', 'ben', '--since', '1h ago');
       assert.deepEqual([await accessOf(team, nas), await accessOf(team, den)], ['write', 'none']);

@@ -21,7 +21,7 @@ describe('a member’s stolen device', () => {
       await ann.ok('member', 'add', 'ben', '--out', file('ben'));
       await ben.ok('join', file('ben'), '.');
       await ann.ok('sync');
-      await world.advance(2 * HOUR_MS);
+      world.jump(2 * HOUR_MS);
       for (const machine of [ben, other]) machine.clock.jump(-1.5 * HOUR_MS);
       ben.write('stolen.md', 'Damage.\n');
       await ben.ok('sync', '-m', 'stolen');

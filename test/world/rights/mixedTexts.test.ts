@@ -34,7 +34,7 @@ async function team(world: SimWorld, files: Files, hasMembers = false) {
     await machine.ok('join', ticket, '.');
   }
   await desk.ok('sync');
-  await world.advance(2 * HOUR_MS);
+  world.jump(2 * HOUR_MS);
   return { desk, lap, eve };
 }
 
