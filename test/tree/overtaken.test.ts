@@ -4,28 +4,36 @@ import { WnError } from '../../src/core/errors.js';
 import type { SimWorkDir } from '../sim/workdir.js';
 import type { Device } from '../simulation/device.js';
 import { World } from '../simulation/world.js';
+import { ALL_ROUNDS } from '../support/seed.js';
 
 const PATHS = ['a.md', 'b.md', 'c.md', 'd/e.md'];
+const ALL_PATHS = [...PATHS, 'new.md', 'link'];
 const OLD = 'one\ntwo\nthree\n';
 const ARRIVED = 'zero, from ann\n';
 const TYPED = 'four, from bea\n';
 
 /**
- * Runs the edit once, before the step with that number; false if there were fewer steps. Not right
- * before a removal: between that and the last check there is only a system call.
+ * Runs the edit of `edited` once, at the moment with that number; false if there were fewer. A moment
+ * lies before each step, but not before a removal: between that and the last check there is only a
+ * system call. A step on another file can't notice the edit, so usual runs count the moments before
+ * and after such a step as one.
  */
 async function during(
   { work }: Device,
   number: number,
+  edited: string,
   act: () => void,
   run: () => Promise<unknown>,
 ): Promise<boolean> {
   const dir = work.dir as SimWorkDir;
   const { before } = dir;
-  let step = 0;
+  let [step, isNewMoment] = [0, true];
   dir.before = (what, path) => {
-    if (what !== 'remove') step += 1;
-    if (what !== 'remove' && step === number) act();
+    if (what !== 'remove' && isNewMoment) {
+      isNewMoment = false;
+      if (++step === number) act();
+    }
+    isNewMoment ||= ALL_ROUNDS || path === edited || !ALL_PATHS.includes(path);
     before(what, path);
   };
   await run();
@@ -100,7 +108,7 @@ describe('tree, while the user writes', () => {
         const type = (): void => {
           bea.files.overwrite(edited, `${bea.files.all()[edited] ?? ''}${TYPED}`);
         };
-        happened = await during(bea, number, type, () => world.sync(bea, ann));
+        happened = await during(bea, number, edited, type, () => world.sync(bea, ann));
         await agree(world);
         const all = Object.values(bea.files.all()).join('\n');
         const count = (line: string): number => all.split(line).length - 1;
@@ -127,7 +135,7 @@ describe('tree, while the user writes', () => {
         const remove = (): void => {
           if (gone in bea.files.all()) bea.files.rm(gone);
         };
-        happened = await during(bea, number, remove, () => world.sync(bea, ann));
+        happened = await during(bea, number, gone, remove, () => world.sync(bea, ann));
         await agree(world);
       }
       assert.ok(number > PATHS.length);
@@ -150,7 +158,9 @@ describe('tree, while the user writes', () => {
         throw new WnError('disk_full', 'the disk is full');
       };
       const type = (): void => bea.files.save('new.md', `${OLD}${TYPED}`);
-      happened = await during(bea, number, type, () => world.sync(bea, ann).catch(() => undefined));
+      happened = await during(bea, number, 'new.md', type, () =>
+        world.sync(bea, ann).catch(() => undefined),
+      );
       dir.before = before;
       await agree(world);
       const all = Object.values(bea.files.all()).join('\n');
