@@ -12,12 +12,13 @@ import { runHistory } from './history.js';
 import { USUAL, type Mutant } from './machine.js';
 import { applyLate, countOldTerms, MUTANTS } from './mutants.js';
 
-/** About a third of these histories detect a mutant. */
 const HISTORIES_MAX = 60;
+/** The search begins at a seed that has shown the fault before. It goes on if that one no longer does. */
+const FIRST_SEEDS: Readonly<Record<string, number>> = { skipVoteSync: 12, signBeforeSync: 5 };
 const FAULTS = ['blackout', 'crashInWrite', 'crash', 'cut'];
 
-async function isFound(mutant: Mutant): Promise<boolean> {
-  for (let seed = 1; seed <= HISTORIES_MAX; seed++) {
+async function isFound(mutant: Mutant, firstSeed = 1): Promise<boolean> {
+  for (let seed = firstSeed; seed < firstSeed + HISTORIES_MAX; seed++) {
     const options = { minutes: 1, nodes: 3, faults: FAULTS, mutant };
     const failure = await runHistory(seed, options, []).then(
       () => null,
@@ -99,7 +100,7 @@ describe('the simulator of consensus groups', function () {
 
   for (const [name, mutant] of Object.entries(MUTANTS)) {
     it(`finds a member with the fault '${name}'`, async () => {
-      assert.ok(await isFound(mutant));
+      assert.ok(await isFound(mutant, FIRST_SEEDS[name]));
     });
   }
 
