@@ -17,7 +17,28 @@ export function rounds(all: number, usual = Math.ceil(all / 3)): number {
   return ALL_ROUNDS ? all : usual;
 }
 
-/** The same for a list of seeds. */
+/**
+ * The rows of a table with one value of each list. Usual runs take only as many rows as the longest
+ * list has values, and those rows have each value.
+ */
+export function combinations<const Lists extends readonly (readonly unknown[])[]>(
+  ...lists: Lists
+): readonly Row<Lists>[] {
+  const length = Math.max(...lists.map((list) => list.length));
+  const rows = ALL_ROUNDS
+    ? lists.reduce<unknown[][]>(
+        (starts, list) => starts.flatMap((start) => list.map((value) => [...start, value])),
+        [[]],
+      )
+    : Array.from({ length }, (_, at) => lists.map((list) => list[at % list.length]));
+  return rows as Row<Lists>[];
+}
+
+type Row<Lists extends readonly (readonly unknown[])[]> = {
+  [At in keyof Lists]: Lists[At][number];
+};
+
+/** Like `rounds`, for a list of seeds. */
 export function firstSeeds(all: readonly number[]): readonly number[] {
   return all.slice(0, rounds(all.length));
 }

@@ -6,13 +6,13 @@
 import assert from 'node:assert/strict';
 import { renumberInodes } from '../../commands/renumber.js';
 import type { Seeded } from '../../sim/random.js';
-import { firstSeeds, SEED } from '../../support/seed.js';
+import { rounds, SEED } from '../../support/seed.js';
 import { inWorld } from '../load.js';
 import type { SimMachine, SimWorld } from '../world.js';
 import { shareFolder } from './devices.js';
 
 const PROJECTS = 16;
-const SEEDS = firstSeeds([SEED, SEED + 1, SEED + 2, SEED + 3, SEED + 4, SEED + 5]);
+const SEEDS = Array.from({ length: rounds(6, 1) }, (_, at) => SEED + at);
 
 interface Kind {
   readonly ending: string;

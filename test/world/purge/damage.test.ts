@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { filesBelow } from '../../support/findSecrets.js';
 import { noise } from '../../support/noise.js';
+import { combinations } from '../../support/seed.js';
 import { inWorld } from '../load.js';
 import type { SimMachine, SimWorld } from '../world.js';
 
@@ -21,7 +22,8 @@ function flip({ folder }: SimMachine, word: string, kind = /logs\//): void {
   fs.writeFileSync(file, bytes);
 }
 
-type Route = 'folder' | 'storage' | 'anchor';
+const ROUTES = ['folder', 'storage', 'anchor'] as const;
+type Route = (typeof ROUTES)[number];
 
 async function setUp(world: SimWorld, route: Route) {
   const [ann, ben, host] = [world.machine('ann'), world.machine('ben'), world.machine('host')];
@@ -55,23 +57,27 @@ async function assertWholeAndErased(machine: SimMachine): Promise<void> {
 }
 
 describe('damage and a purge', () => {
-  for (const route of ['folder', 'storage', 'anchor'] as const) {
-    for (const word of ['lanterns', 'candles']) {
-      for (const hasIndex of [true, false]) {
-        const where = `${word === 'candles' ? 'another' : 'the purged'} commit${hasIndex ? '' : ', without an index'}`;
-        it(`end with one sync through a ${route}: ${where}`, () =>
-          inWorld(async (world) => {
-            const { ann, ben } = await setUp(world, route);
-            if (route === 'folder') await ann.ok('remote', 'remove', 'ben');
-            flip(ben, word);
-            if (!hasIndex) fs.rmSync(join(ben.folder, '.wn/index'), { recursive: true });
-            await ann.ok('purge', 'keys.md', '--yes');
-            await ben.ok('sync');
-            await assertWholeAndErased(ben);
-          }));
-      }
-    }
+  const DAMAGES = [
+    ['lanterns', true],
+    ['lanterns', false],
+    ['candles', false],
+    ['candles', true],
+  ] as const;
+  for (const [route, [word, hasIndex]] of combinations(ROUTES, DAMAGES)) {
+    const where = `${word === 'candles' ? 'another' : 'the purged'} commit${hasIndex ? '' : ', without an index'}`;
+    it(`end with one sync through a ${route}: ${where}`, () =>
+      inWorld(async (world) => {
+        const { ann, ben } = await setUp(world, route);
+        if (route === 'folder') await ann.ok('remote', 'remove', 'ben');
+        flip(ben, word);
+        if (!hasIndex) fs.rmSync(join(ben.folder, '.wn/index'), { recursive: true });
+        await ann.ok('purge', 'keys.md', '--yes');
+        await ben.ok('sync');
+        await assertWholeAndErased(ben);
+      }));
+  }
 
+  for (const route of ROUTES) {
     it(`end with the purge if its own copy is damaged, and a ${route} has the commit`, () =>
       inWorld(async (world) => {
         const { ann } = await setUp(world, route);
@@ -180,7 +186,7 @@ describe('a purge that meets a damaged tree state', () => {
       fs.rmSync(join(folder, '.wn/tree', name), { force: true });
   };
 
-  for (const route of ['folder', 'storage', 'anchor'] as const) {
+  for (const route of ROUTES) {
     it(`removes the file in a pull through a ${route}`, () =>
       inWorld(async (world) => {
         const { ann, ben } = await setUp(world, route);
@@ -257,28 +263,26 @@ describe('a purge that meets a damaged tree state', () => {
     assert.match(machine.read('keys.md'), new RegExp(SECRET));
   }
 
-  for (const step of ['orders', 'logs']) {
-    for (const [what, damage] of Object.entries({
-      'is lost': loseTreeState,
-      'has a flipped bit': (machine: SimMachine) =>
-        flip(machine, 'keys.md', /tree\/(state|journal)/),
-      'is lost with the index': (machine: SimMachine) => {
-        loseTreeState(machine);
-        fs.rmSync(join(machine.folder, '.wn/index'), { recursive: true });
-      },
-    })) {
-      it(`removes the file if the state ${what} once the purge has written its ${step}`, () =>
-        inWorld(async (world) => {
-          const { ann, ben } = await setUp(world, 'anchor');
-          await ann.ok('purge', 'keys.md', '--yes');
-          await killPullAfter(ben, step);
-          damage(ben);
-          await ben.ok('sync', '-m', 'after');
-          await ann.ok('sync');
-          for (const machine of [ann, ben]) await assertWholeAndErased(machine);
-          assert.deepEqual(filesWith(ben.folder, 'keys.md'), []);
-        }));
-    }
+  const DAMAGES = Object.entries({
+    'is lost': loseTreeState,
+    'has a flipped bit': (machine: SimMachine) => flip(machine, 'keys.md', /tree\/(state|journal)/),
+    'is lost with the index': (machine: SimMachine) => {
+      loseTreeState(machine);
+      fs.rmSync(join(machine.folder, '.wn/index'), { recursive: true });
+    },
+  });
+  for (const [step, [what, damage]] of combinations(['orders', 'logs'], DAMAGES)) {
+    it(`removes the file if the state ${what} once the purge has written its ${step}`, () =>
+      inWorld(async (world) => {
+        const { ann, ben } = await setUp(world, 'anchor');
+        await ann.ok('purge', 'keys.md', '--yes');
+        await killPullAfter(ben, step);
+        damage(ben);
+        await ben.ok('sync', '-m', 'after');
+        await ann.ok('sync');
+        for (const machine of [ann, ben]) await assertWholeAndErased(machine);
+        assert.deepEqual(filesWith(ben.folder, 'keys.md'), []);
+      }));
   }
 
   it('sets an edit aside that was made after the order, and writes the kept file', () =>

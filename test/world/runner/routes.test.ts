@@ -4,6 +4,7 @@ import { cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Json } from '../../commands/machine.js';
 import { ROOT } from '../../support/program.js';
+import { ALL_ROUNDS } from '../../support/seed.js';
 import { inWorld } from '../load.js';
 import type { SimWorld } from '../world.js';
 import { setUp } from './places.js';
@@ -168,6 +169,8 @@ for (const route of ROUTES) {
       }));
 
     for (const flags of [[], ['--strong']]) {
+      // The flag changes only how the builder has moved the tag, so one route is enough for it.
+      if (flags.length > 0 && route !== 'summary' && !ALL_ROUNDS) continue;
       it(`rolls back by one release, as a stale desk does ${flags.join('')}`, () =>
         inWorld(async (world) => {
           const { desk, job, ok } = await onRoute(world, route);
