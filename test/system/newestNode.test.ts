@@ -14,7 +14,10 @@ const NODE = process.env['NEWEST_NODE'] ?? '';
 /** These depend most on Node.js: signals, the loader, the addons, WebAssembly and both kinds of modules. */
 const USUAL_TESTS = '@(ctrlC|library|standalone)';
 /** The simulated world must know when Node's thread pool is idle. Storages in a folder use it most. */
-const SIMULATED_TESTS = ['test/mainJob.test.ts', 'test/scenarios/remotes/remotes.test.ts'];
+const SIMULATED_TESTS = [
+  'test/scenarios/remotes/remotes.test.ts',
+  ...(ALL_ROUNDS ? ['test/mainJob.test.ts'] : []),
+];
 
 describe('the newest Node.js', function () {
   this.timeout(900_000);

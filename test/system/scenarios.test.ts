@@ -6,17 +6,8 @@ import { runWithBuiltProgram } from '../scenarios/runner/built.js';
 import { needsSimulation, scenariosIn } from '../scenarios/runner/run.js';
 import { ALL_ROUNDS } from '../support/seed.js';
 
-/** Short scenarios that have many different commands between them. */
-const USUAL = [
-  'claims/tokens.txt',
-  'copies/backups.txt',
-  'copies/recovery-key.txt',
-  'history/undo.txt',
-  'rights/requests.txt',
-  'rights/tags.txt',
-  'strong/fields.txt',
-  'typing/quoted-hints.txt',
-];
+/** Short scenarios with commands that few other tests of the built program run. */
+const USUAL = ['history/undo.txt', 'rights/requests.txt', 'typing/quoted-hints.txt'];
 
 describe('the built program in the scenario', () => {
   const paths = ALL_ROUNDS ? scenariosIn('.').filter((path) => !needsSimulation(path)) : USUAL;

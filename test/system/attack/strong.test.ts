@@ -10,6 +10,7 @@ import { PRODUCT_TEST_MS } from '../../support/device.js';
 import { Flood, requests, TERMS } from './flood.js';
 import { Stage } from './stage.js';
 import { assertMemoryBelow } from '../../support/measured.js';
+import { rounds } from '../../support/seed.js';
 
 /** Allows for the greatest number of waiting requests, each with its proof and log entry. */
 const MEMORY_MAX = 512 * 2 ** 20;
@@ -17,7 +18,8 @@ const MEMORY_MAX = 512 * 2 ** 20;
 /** Together these connections send twice as many requests as one device may have waiting. */
 const LINES = (2 * STRONG_OPEN_REQUESTS_PER_DEVICE_MAX) / STRONG_FORWARDED_TOGETHER_MAX;
 
-const COMMITS = 2;
+/** The flood lasts until these are decided, which takes up to a minute for each. */
+const COMMITS = rounds(2, 1);
 
 describe('an anchor that votes, flooded with strong requests', function () {
   this.timeout(4 * PRODUCT_TEST_MS);
@@ -73,6 +75,7 @@ describe('an anchor that votes, flooded with strong requests', function () {
       console.log(`      the flood: ${await flood.end()}`);
     }
     console.log(`      strong commits of another member: ${times.join(', ')} ms`);
+    assert.ok(indexes.every(Number.isInteger), `no entries: ${indexes.join(', ')}`);
     assert.deepEqual(
       indexes,
       [...indexes].sort((a, b) => a - b),

@@ -11,7 +11,7 @@ import { runKills } from './kill.js';
 import { runRelayKills, runTenRelayed } from './relay.js';
 import { runScriptKills } from './scripts.js';
 import { runStrongProcs } from './strongprocs.js';
-import { firstSeeds, rounds, SEED } from '../../support/seed.js';
+import { ALL_ROUNDS, firstSeeds, rounds, SEED } from '../../support/seed.js';
 
 /** With the usual seed, the first four kill a commit, a pull and a sync. */
 const KILLS = rounds(10);
@@ -31,6 +31,37 @@ describe('soak', function () {
     }
   });
 
+  it(`of twenty who race for a task one has it, also with some killed (seed ${SEED})`, async function () {
+    this.timeout(240_000);
+    const run = runClaims();
+    try {
+      for (let seed = SEED; seed < SEED + CLAIMS; seed++) await run(seed);
+    } finally {
+      await run.end();
+    }
+  });
+
+  for (const seed of firstSeeds([SEED, 1])) {
+    it(`damaged logs are named, shown to nobody and mended (seed ${seed})`, async () => {
+      await runDamageShare(seed, SHARE);
+    });
+  }
+
+  it(`what is decided while anchors die fits one order (seed ${SEED})`, async function () {
+    this.timeout(240_000);
+    const why = whyNoNamespaces();
+    if (why !== null) skip(this, why);
+    const run = runStrongProcs({ clients: 3, seconds: 8 });
+    try {
+      await run(SEED);
+    } finally {
+      await run.end();
+    }
+  });
+
+  // `../product` has a fixed case of each: `scripts`, `jobs`, `relay-mail` and `mailbox`.
+  if (!ALL_ROUNDS) return;
+
   it(`a script goes on where its workers are killed (seed ${SEED})`, async () => {
     const run = runScriptKills();
     try {
@@ -49,36 +80,8 @@ describe('soak', function () {
     }
   });
 
-  it(`of twenty who race for a task one has it, also with some killed (seed ${SEED})`, async function () {
-    this.timeout(240_000);
-    const run = runClaims();
-    try {
-      for (let seed = SEED; seed < SEED + CLAIMS; seed++) await run(seed);
-    } finally {
-      await run.end();
-    }
-  });
-
-  for (const seed of firstSeeds([SEED, 1])) {
-    it(`damaged logs are named, shown to nobody and mended (seed ${seed})`, async () => {
-      await runDamageShare(seed, SHARE);
-    });
-  }
-
   it(`a relay and its devices killed at a random moment lose nothing (seed ${SEED})`, async () => {
     await runRelayKills(SEED, RELAY_KILLS);
-  });
-
-  it(`what is decided while anchors die fits one order (seed ${SEED})`, async function () {
-    this.timeout(240_000);
-    const why = whyNoNamespaces();
-    if (why !== null) skip(this, why);
-    const run = runStrongProcs({ clients: 3, seconds: 8 });
-    try {
-      await run(SEED);
-    } finally {
-      await run.end();
-    }
   });
 
   it('nodes that follow through a relay keep in step', async () => {
