@@ -13,8 +13,9 @@ export type ConstantFinder = (specifier: string, name: string) => string | undef
 
 /** Finds `export const NAME = …` with a number, arithmetic on numbers, or a text. */
 export function plainConstantIn(source: string, name: string): string | undefined {
-  const plain = String.raw`[\d(][\d_ .*+()]*|0[xo][\da-f_]+|'[\w ./:-]*'`;
-  return new RegExp(`^export const ${name} = (${plain});$`, 'm').exec(source)?.[1];
+  const plain = String.raw`[\d(][\d_ .*+()]*(?: \* [KM]IB)?|0[xo][\da-f_]+|'[\w ./:-]*'`;
+  const found = new RegExp(`^export const ${name} = (${plain});$`, 'm').exec(source)?.[1];
+  return found?.replace(/KIB$/, '1024').replace(/MIB$/, '1024 * 1024');
 }
 
 export const OUTPUT_OPTIONS = {

@@ -9,6 +9,7 @@ type Exports = Record<string, unknown>;
 
 const CONSTANTS = `
 export const SUM = 2 + 1_000;
+export const BYTES = 3 * MIB;
 export const NAME = 'a.md';
 export const one = 1 * SUM;`;
 
@@ -48,9 +49,9 @@ describe('a lazy module', () => {
 
   it('loads no module for a plain constant', async () => {
     const { exports, loaded } = await evaluate(`
-      import { SUM, NAME } from './limits.js';
-      export const found = [2 * SUM, { NAME }];`);
-    assert.deepEqual([exports['found'], loaded], [[2_004, { NAME: 'a.md' }], []]);
+      import { BYTES, SUM, NAME } from './limits.js';
+      export const found = [2 * SUM, 1 / BYTES, { NAME }];`);
+    assert.deepEqual([exports['found'], loaded], [[2_004, 1 / (3 << 20), { NAME: 'a.md' }], []]);
   });
 
   it('leaves texts, properties and shadowing names alone', async () => {
