@@ -7,6 +7,7 @@ import {
   type TextOutput,
 } from '../cli/command.js';
 import type { CommitCommandResult } from '../app/results/committed.js';
+import { mayHaveLostAccess } from '../app/findings/accessEnd.js';
 import { accessDiagnosis } from '../app/findings/diagnosis.js';
 import { remoteStatuses } from '../app/remotes/remotes.js';
 import { noticesShape } from '../app/findings/noticeTable.js';
@@ -115,6 +116,7 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
         throw error;
       },
     );
+    if (!mayHaveLostAccess(repository.replica)) return outcome;
     const removed = accessDiagnosis(repository, await remoteStatuses(repository.replica));
     if (removed?.repair && !this.context.json) {
       const { purpose, command } = removed.repair;

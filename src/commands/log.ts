@@ -238,7 +238,8 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     // Git's --after takes a time, and ours a cursor.
     const nowMs = context.clock.wallMs();
     const { after = '' } = flags;
-    const isAfterTime = isTimeRevision(after, nowMs) || parseGitTime(after, nowMs) !== null;
+    const isAfterTime =
+      after !== '' && (isTimeRevision(after, nowMs) || parseGitTime(after, nowMs) !== null);
     const older = revisions.flatMap(({ from }) => from ?? []);
     const newer = revisions.flatMap(({ to, otherSide }) => [to ?? [], otherSide ?? []].flat());
     const since = [...(await resolved(flags.since)), ...(isAfterTime ? await resolved(after) : [])];

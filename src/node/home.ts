@@ -129,7 +129,7 @@ export async function loadOrCreateDeviceKey(
 ): Promise<NamedDeviceKey> {
   try {
     ensureFolderDurably(home);
-    const name = await loadOrCreateName(join(home, SETTINGS_FILE), options.name ?? hostname());
+    const name = await loadOrCreateName(join(home, SETTINGS_FILE), options.name);
     const secret = await loadOrCreateKey(join(home, KEY_FILE), name, options);
     return { ...secret, name };
   } catch (error) {
@@ -227,10 +227,10 @@ function readSecret(file: string): string | null {
   return readHomeFile(file, (stat) => checkPrivateMode(file, stat));
 }
 
-async function loadOrCreateName(file: string, wanted: string): Promise<string> {
+async function loadOrCreateName(file: string, wanted?: string): Promise<string> {
   const text = readHomeFile(file);
   if (text !== null) return parseName(text, file);
-  const name = cleanDeviceName(wanted);
+  const name = cleanDeviceName(wanted ?? hostname());
   try {
     await createFileIfAbsent(file, utf8(`${JSON.stringify({ name })}\n`));
   } catch (error) {

@@ -1,6 +1,7 @@
 /** How and when this device lost its last right. */
 import { showTime } from '../../core/model/hlc.js';
 import type { Replica } from '../../repo/replica.js';
+import { remoteStatePath } from '../../sync/remoteFiles.js';
 import { lastWrites } from '../results/authorship.js';
 import { showTimeOrNull, widestCapOf } from '../results/capabilities.js';
 
@@ -8,6 +9,13 @@ export interface AccessEnd {
   readonly how: 'left' | 'revoked' | 'expired';
   /** Null if it isn't known. */
   readonly at: string | null;
+}
+
+/** False if `accessDiagnosis` would find nothing. Spares a commit the statuses of all remotes. */
+export function mayHaveLostAccess({ author, config, ports }: Replica): boolean {
+  const hasRefused = ({ name }: { readonly name: string }): boolean =>
+    ports.storage.readSync(remoteStatePath(name, 'refused')) !== null;
+  return author.held.length === 0 || config.remotes.some(hasRefused);
 }
 
 /** Null if this device has a right, or never had one. */

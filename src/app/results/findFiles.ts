@@ -152,7 +152,11 @@ export function withPlainWordsQuoted(
   const start = leadingPath(repository, words) === null ? 0 : 1;
   const rest = words.slice(start);
   const isPlain = (word: string): boolean =>
-    /^[\p{L}\p{M}\p{N}_'’ -]+$/u.test(word) && !/^(?:and|or|not)$/i.test(word) && !isQuery(word);
+    // Spares most queries the next expression, which is slow to compile.
+    !/[=<>]/.test(word) &&
+    /^[\p{L}\p{M}\p{N}_'’ -]+$/u.test(word) &&
+    !/^(?:and|or|not)$/i.test(word) &&
+    !isQuery(word);
   if (rest.join('').trim() === '' || !rest.every(isPlain) || isQuery(rest.join(' '))) return words;
   return [...words.slice(0, start), rest.map((word) => `"${word}"`).join(' and ')];
 }

@@ -2,7 +2,6 @@
  * Schedules a workspace's sync by a scheduler of the system. Each workspace has at most one schedule.
  */
 import { existsSync, realpathSync, rmSync, statSync } from 'node:fs';
-import { dirname } from 'node:path';
 import { withHint, WnError } from '../../core/errors.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
@@ -31,6 +30,7 @@ import { checkKeyOpensInBackground } from './protectedKey.js';
 import { SYSTEMD_SCHEDULER } from './systemd.js';
 import {
   expiringVariables,
+  hasEverScheduled,
   readVariables,
   sshKeyFile,
   storeVariablesFor,
@@ -113,11 +113,6 @@ export function removeScheduleOf(context: Context, location: RepositoryLocation)
 /** Works even if the folder is gone. */
 export function removalCommand(folder: string): string {
   return `wn -C ${shellQuoteIfNeeded(folder)} schedule --remove`;
-}
-
-/** Spares other users the start of the schedulers' programs. */
-export function hasEverScheduled(env: Context['env']): boolean {
-  return existsSync(dirname(variablesFile(env, '')));
 }
 
 /**

@@ -12,7 +12,6 @@ import type { Repository } from '../workspace/repository.js';
 import { lastRunFailure } from './failedRun.js';
 import { scheduleId, type ScheduleObstacle } from './plan.js';
 import {
-  hasEverScheduled,
   hasScheduler,
   readSchedules,
   scheduleAgainCommand,
@@ -20,7 +19,7 @@ import {
   type ScheduleWithCommand,
 } from './schedule.js';
 import { lastRunStartMs } from './unattended.js';
-import { variablesFile } from './variables.js';
+import { hasEverScheduled, variablesFile } from './variables.js';
 
 /** One missed run is no trouble, and a run may start up to one interval late. */
 const OVERDUE_INTERVALS = 3;

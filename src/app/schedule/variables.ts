@@ -68,6 +68,11 @@ export function variablesFile(env: Env, id: string): string {
   return join(deviceHomeFolder(env), 'schedules', `${id}.json`);
 }
 
+/** Spares other users the loading of the schedulers, and the start of their programs. */
+export function hasEverScheduled(env: Env): boolean {
+  return existsSync(dirname(variablesFile(env, '')));
+}
+
 /** The SSH key that the user may make for a schedule, so that its runs need no agent. */
 export function sshKeyFile(variablesPath: string): string {
   return `${variablesPath.replace(/\.json$/, '')}.key`;

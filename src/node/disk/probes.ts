@@ -85,6 +85,6 @@ export function diskTimeMs(folder: string): number | null {
   } catch {
     return null; // the exchange reports what is wrong with the disk
   } finally {
-    fs.rmSync(file, { force: true });
+    ignoringSystemErrors(() => fs.unlinkSync(file));
   }
 }

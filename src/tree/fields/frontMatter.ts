@@ -103,6 +103,8 @@ const NAMED =
   /^---[ \t]*(json5?|toml|ya?ml|js|javascript|coffee)[ \t]*\r?\n(?:[^]*?\n)?---[ \t]*(?:\r?\n|$)/i;
 
 function foreignLanguage(text: string): string | undefined {
+  // Compiling the expressions would take longer than reading usual front matter.
+  if (text.startsWith('---\n')) return undefined;
   if (TOML.test(text)) return 'TOML';
   if (JSON_OBJECT.test(text) || FENCED_JSON.test(text)) return 'JSON';
   if (ORG.test(text)) return 'Org';

@@ -11,8 +11,6 @@ const SHARED_MIN = 0.5;
 /** A shorter text is a value, such as a number or a state. */
 const DOCUMENT_WORDS_MIN = 3;
 
-const WORD = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}]|[\p{L}\p{N}]+/gu;
-
 /** A note's first heading, or the title in its front matter. */
 export function titleOf(text: string): string | undefined {
   return /^(?:#|title:) .*/m.exec(text)?.[0];
@@ -69,7 +67,8 @@ export function hasSeveralLines(text: string): boolean {
 }
 
 function wordsOf(text: string): ReadonlySet<string> {
-  return new Set(text.match(WORD));
+  // No constant, because V8 takes two milliseconds to parse it, and most commits don't get here.
+  return new Set(text.match(/[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}]|[\p{L}\p{N}]+/gu));
 }
 
 function sharedWords(one: ReadonlySet<string>, other: ReadonlySet<string>): readonly string[] {
