@@ -35,7 +35,7 @@ const LONG_FILES = [
   'test/consensus/driver/faults.test.ts',
 
   // They go to a limit of size.
-  'test/tree/@(manyFiles|newFiles|largeFiles).test.ts',
+  'test/tree/@(manyFiles|newFiles|newCopy|largeFiles).test.ts',
   'test/repo/@(longHistory|floods|revocations).test.ts',
   'test/repo/log/store.test.ts',
   'test/sync/manysessions.test.ts',

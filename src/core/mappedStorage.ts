@@ -5,7 +5,7 @@ import type { Path, Storage } from './ports.js';
 export function mappedStorage(storage: Storage, at: (path: Path) => Path): Storage {
   return {
     read: (path, from, to) => storage.read(at(path), from, to),
-    readSync: (path, from, to) => storage.readSync(at(path), from, to),
+    readSync: (path, from, to, buffer) => storage.readSync(at(path), from, to, buffer),
     crc32: (bytes, ofBytesBefore) => storage.crc32(bytes, ofBytesBefore),
     size: (path) => storage.size(at(path)),
     list: (prefix) => storage.list(at(prefix)),

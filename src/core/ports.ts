@@ -54,8 +54,8 @@ export interface Storage {
   readShared?(path: Path): Promise<Uint8Array | null>;
   /** zlib's CRC-32. For a whole file, it is several times as fast as `crc32c` in JavaScript. */
   crc32(bytes: Uint8Array, ofBytesBefore?: number): number;
-  /** Like `read`, but synchronous: the fold reads history without yielding. */
-  readSync(path: Path, from?: number, to?: number): Uint8Array | null;
+  /** Like `read`, but synchronous, for the fold. It may return a view of `buffer` if the bytes fit. */
+  readSync(path: Path, from?: number, to?: number, buffer?: Uint8Array): Uint8Array | null;
   /** Length in bytes; null if there is no file. */
   size(path: Path): Promise<number | null>;
   /** When a file was last written, by the file system's clock. Null if there is no file. */
@@ -285,6 +285,19 @@ export interface FileWrite extends WriteOptions {
   readonly afterPiece?: ((bytes: number) => Promise<void>) | undefined;
 }
 
+/** A hidden folder whose files become durable together, and only then show in the working directory. */
+export interface StagingFolder {
+  /** Takes only new files and folders. They aren't durable on return, and a crash may tear them. */
+  readonly dir: WorkDir;
+  /** False if the files may not be durable. */
+  sync(): Promise<boolean>;
+  /**
+   * Moves each top file and folder to the working directory, durably, and removes the staging folder.
+   * Returns the names that were taken there, whose staged files are dropped.
+   */
+  publish(): readonly string[];
+}
+
 /** An ignore file outside of the working directory that applies to it. */
 export interface OuterIgnoreFile {
   /** The ignore file's folder, for messages. */
@@ -384,6 +397,10 @@ export interface WorkDir {
    * once resolved, even if others failed.
    */
   writeAll(files: readonly FileWrite[]): Promise<WriteAllResult>;
+  /** Null if this disk can't make many files durable at once, or an earlier staging folder is left. */
+  openStaging?(): StagingFolder | null;
+  /** Removes the staging folder with its files, if there is one. */
+  removeStaging?(): void;
   /** Removes temporary files that a killed process left in a folder. */
   clearLeftovers(folder: Path): void;
   /** Changes a file's executable bit. Throws `not_found` if there is no file. */

@@ -369,9 +369,9 @@ export class View {
     return this.blobs.load(ref);
   }
 
-  /** The bytes of a blob in pieces. Throws `damage`, possibly only after the last piece. */
-  blobPieces(ref: BlobRef): Iterable<Uint8Array> {
-    return this.blobs.pieces(ref);
+  /** See `Blobs.pieces`. Throws `damage`, possibly only after the last piece. */
+  blobPieces(ref: BlobRef, buffer?: Uint8Array): Iterable<Uint8Array> {
+    return this.blobs.pieces(ref, buffer);
   }
 }
 

@@ -101,6 +101,17 @@ describe('a power cut', () => {
     });
   }
 
+  it('loses no name that has left a staging folder', async function () {
+    needs(this, 'Linux');
+    const staging = openWorkDir(root).openStaging!();
+    if (staging === null) this.skip();
+    await writeAll(staging.dir, 'b/new', 'new');
+    // The model knows no sync of a whole disk, and takes all that is there now as durable.
+    assert.equal(await staging.sync(), true);
+    await losesNothing(() => staging.publish());
+    assert.deepEqual(fs.readdirSync(root).sort(), ['a', 'b', 'new']);
+  });
+
   it('loses no saved file on a disk without hard links', async () => {
     const { linkSync } = fs;
     fs.linkSync = () => assert.fail(Object.assign(new Error('no links'), { code: 'EPERM' }));

@@ -10,7 +10,9 @@ export const DISK_SYNCS: ChecksByTest = {
   'repo/log/store': [
     ['repo/log/append.ts', 'each.firstSeq === earliest.get(each.log.dev)', 'true'],
   ],
+  'tree/newCopy': [['tree/write/newCopy.ts', 'await staging.sync()']],
   'node/diskSyncs': [
+    ['node/workDir/stagingFolder.ts', 'fsyncFolderSync(root)'],
     [DURABLE, 'fdatasync(fd).catch(failSync)', 'Promise.resolve()'],
     [DURABLE, /fsync\(fd\)(?=\s+.finally)/, 'Promise.resolve()'],
     [DURABLE, 'O_DIRECTORY, fs.fsyncSync', 'O_DIRECTORY, () => {}'],

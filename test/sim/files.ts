@@ -1,12 +1,13 @@
 /**
  * A file system in memory as seen by the user and other programs. It has inodes, birth times, hard
  * links, symlinks and executable bits. Names can ignore case or Unicode normalization. Tests edit
- * it between the program's calls; the program uses it through `SimWorkDir`. Permissions, owners and
- * crashes aren't simulated.
+ * it between the program's calls; the program uses it through `SimWorkDir`. Permissions and owners
+ * aren't simulated. A power cut damages only the files that came through `staging`.
  */
 import type { Clock, FileKind } from '../../src/core/ports.js';
 import { parentOf } from '../../src/node/disk/paths.js';
 import type { Content } from './disk.js';
+import type { Seeded } from './random.js';
 
 export interface Traits {
   readonly caseInsensitive: boolean;
@@ -41,7 +42,11 @@ export class SimFiles {
   readonly #clock: Clock;
   readonly #granularityMs: number;
   readonly #root: Node;
-  #inodes = 1;
+  #inodes = { next: 1 };
+  /** The hidden folder of `WorkDir.openStaging`. */
+  staging: SimFiles | null = null;
+  /** The files and folders that were made in a staging folder since its last sync. */
+  unsynced: Node[] = [];
 
   constructor(options: SimFilesOptions) {
     this.traits = { caseInsensitive: false, normalises: false, ...options.traits };
@@ -144,7 +149,29 @@ export class SimFiles {
     return Object.fromEntries(Object.entries(found).sort(([a], [b]) => (a < b ? -1 : 1)));
   }
 
+  /** Files that weren't synced come back empty, cut or as zeros, and such folders may lose names. */
+  cutPower(random: Seeded): void {
+    for (const { content, children } of this.unsynced.splice(0)) {
+      const bytes = content.bytes.slice(0, random.int(0, content.bytes.length));
+      content.bytes = random.bool() ? bytes : bytes.fill(0);
+      for (const name of [...children.keys()]) if (random.chance(0.3)) children.delete(name);
+    }
+  }
+
   // Used by `SimWorkDir`. Symlinks are never followed.
+
+  makeStaging(): SimFiles {
+    const { traits } = this;
+    const staging = new SimFiles({
+      clock: this.#clock,
+      granularityMs: this.#granularityMs,
+      traits,
+    });
+    staging.#inodes = this.#inodes;
+    const put = staging.put.bind(staging);
+    staging.put = (path, node) => (this.unsynced.push(node), put(path, node));
+    return (this.staging = staging);
+  }
 
   find(path: string): Node | null {
     let node: Node | undefined = this.#root;
@@ -181,7 +208,7 @@ export class SimFiles {
   create(kind: FileKind, what: { bytes?: Uint8Array; target?: string } = {}): Node {
     const nowMs = this.now();
     return {
-      ino: this.#inodes++,
+      ino: this.#inodes.next++,
       kind,
       birthtimeMs: nowMs,
       mtimeMs: nowMs,

@@ -13,6 +13,7 @@ import type {
   ParallelStatCheck,
   PackedFileStats,
   Path,
+  StagingFolder,
   WorkDir,
   WriteOptions,
   WriteAllResult,
@@ -29,7 +30,8 @@ import type { SimDisk } from './disk.js';
 import type { Node, SimFiles, Traits } from './files.js';
 
 /** `replace` is the moment after the old file was saved and before the new one takes its name. */
-export type Step = 'list' | 'stat' | 'read' | 'write' | 'replace' | 'remove' | 'rename' | 'folder';
+export type Step =
+  'list' | 'stat' | 'read' | 'write' | 'replace' | 'remove' | 'rename' | 'folder' | 'sync';
 
 const PIECE_BYTES = 100_000;
 
@@ -158,6 +160,41 @@ export class SimWorkDir implements WorkDir {
       made.push(result);
     }
     return { made, failure };
+  }
+
+  openStaging(): StagingFolder | null {
+    const files = this.#files;
+    if (files.staging !== null) return null;
+    this.before('folder', '');
+    const staged = files.makeStaging();
+    const dir = new SimWorkDir(staged, this.#saved);
+    dir.before = (step, path) => this.before(step, path);
+    return {
+      dir,
+      sync: async () => {
+        this.before('sync', '');
+        files.unsynced = [];
+        return true;
+      },
+      publish: () => {
+        const taken = (dir.list('') ?? []).filter(({ name }) => {
+          this.before('rename', name);
+          if (files.find(name) !== null) return true;
+          const node = staged.take(name);
+          node.ctimeMs = files.now();
+          files.put(name, node);
+          return false;
+        });
+        this.removeStaging();
+        return taken.map(({ name }) => name);
+      },
+    };
+  }
+
+  removeStaging(): void {
+    if (this.#files.staging === null) return;
+    this.before('remove', '');
+    this.#files.staging = null;
   }
 
   clearLeftovers(): void {

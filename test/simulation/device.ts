@@ -222,6 +222,7 @@ export class Device {
     this.clashes();
     this.fuse.end();
     this.disk.crash();
+    this.files.cutPower(this.random);
     this.boots += 1;
     if (olderIndex !== null) this.index = olderIndex;
     else if (this.random.bool()) this.index.wipe();

@@ -112,6 +112,10 @@ describe('tree, with a change of many files', () => {
   it('leaves a file alone that the user saves into a new folder between two batches', async () => {
     const world = await World.begin(1, 2);
     const [ann, bea] = [world.device(0), world.device(1)];
+    // An empty copy would get its files through a staging folder.
+    ann.files.save('first.md', 'first\n');
+    await ann.work.commit({ message: null });
+    await world.sync(bea, ann);
     saveTasks(world, ann, FILES_PER_BATCH + 10, 1);
     await ann.work.commit({ message: null });
     const { dir } = bea.work;

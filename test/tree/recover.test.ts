@@ -192,6 +192,20 @@ describe('recovery of the working directory', () => {
     });
   }
 
+  it('deletes none of several unwritten files that equal a new file of the user', async () => {
+    const world = await World.begin(1, 2);
+    const [ann, bea] = [world.device(0), world.device(1)];
+    for (const path of ['a.md', 'b.md', 'c.md']) ann.files.save(path, 'same\n');
+    await ann.work.commit({ message: null });
+    bea.work.dir.writeAll = () => Promise.reject(new Error('killed'));
+    await assert.rejects(world.sync(bea, ann), /killed/);
+    bea.kill();
+    bea.restart();
+    bea.files.save('mine.md', 'same\n');
+    await nextCommit(bea);
+    assert.ok(Object.keys(bea.files.all()).length >= 3);
+  });
+
   it('looks through the folder once, however many files were not written', async () => {
     const world = await World.begin(1, 2);
     const [ann, bea] = [world.device(0), world.device(1)];

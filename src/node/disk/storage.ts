@@ -75,8 +75,9 @@ class DiskStorage implements NodeStorage {
     return this.#read(path, 0, Infinity, (length) => new SharedArrayBuffer(length));
   }
 
-  readSync(path: Path, from = 0, to = Infinity): Uint8Array | null {
-    return this.#read(path, from, to);
+  readSync(path: Path, from = 0, to = Infinity, buffer?: Uint8Array): Uint8Array | null {
+    const fits = buffer?.byteOffset === 0 && to - from <= buffer.byteLength;
+    return this.#read(path, from, to, fits ? () => buffer.buffer : undefined);
   }
 
   #read(path: Path, from: number, to: number, allocate?: Allocate): Uint8Array | null {

@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import { getOrInsert } from '../../core/collections.js';
 import { orNull, tryOr } from '../../core/errors.js';
 import { isBackgroundJob, isUnderNohup, watchCallers } from './linuxCallers.js';
+import { canSyncDisk, shareBlocks, syncDisk } from './linuxDisks.js';
 import { usersOfGroup } from './linuxGroups.js';
 import { groupMembersWith } from './linuxJob.js';
 import { inventsInodes, mountPointsBelow, networkFileSystemName } from './linuxMounts.js';
@@ -16,6 +17,9 @@ export const LINUX: OperatingSystem = {
   files: {
     ...POSIX.files,
     usersOfGroup,
+    canSyncDisk,
+    syncDisk,
+    shareBlocks,
     renumbersFatFiles: true,
     inventsInodes,
     givesCtimeAsBirthTime: lacksStatx,

@@ -21,6 +21,12 @@ export interface FileRules {
   readonly hasDriveLetters: boolean;
   /** Whether a folder can be fsynced, which a new name needs to survive a power cut. */
   readonly syncsFolders: boolean;
+  /** Whether `syncDisk` is reliable for this folder's disk. */
+  canSyncDisk(folder: string): boolean;
+  /** Makes all writes to the folder's disk durable, also those of other programs. False on failure. */
+  syncDisk(folder: string): Promise<boolean>;
+  /** Gives an open file the content and mode of another without copying. False if the disk can't. */
+  shareBlocks(fromFd: number, toFd: number): boolean;
   /** Whether a file can be renamed over one that some process has open. */
   readonly replacesOpenFiles: boolean;
   /** Whether a process has the file open. False if the system doesn't say. */

@@ -20,6 +20,7 @@ import type {
   OuterIgnoreFile,
   PackedFileStats,
   Path,
+  StagingFolder,
   WorkDir,
   WriteOptions,
   WriteAllResult,
@@ -39,6 +40,8 @@ import { removeStaleSideFiles } from './databaseState.js';
 import { whyInconsistent, whyInUse } from './filesInUse.js';
 import { gitCheckoutAt } from './gitMoves.js';
 import { copyFolderAttributes } from './localAttributes.js';
+import { writeLargeContent } from './largeFile.js';
+import { openStagingFolder, removeStagingFolder } from './stagingFolder.js';
 import { DiskMountPoints } from './mountPoints.js';
 import { finishSwap, removeUnlessSaved, swapInto, undoSwapIfSaved } from './lateSaves.js';
 import {
@@ -80,13 +83,12 @@ export function openWorkDir(root: string, options: WorkDirOptions = {}): WorkDir
 
 class DiskWorkDir implements WorkDir {
   readonly #root: string;
+  readonly #options: WorkDirOptions;
   readonly #savedRoot: string | null;
   readonly outerRules: () => readonly OuterIgnoreFile[];
   readonly rulesIgnoreCase: () => boolean;
   readonly checkout: GitCheckout;
   readonly mounts: DiskMountPoints;
-  readonly #wasExecutable: ((path: Path) => boolean) | null;
-  readonly #readsPrivacy: () => boolean;
   readonly #checked = new Set<Path>();
   /** New folders whose names aren't durable yet. */
   readonly #unsynced: Path[] = [];
@@ -94,15 +96,14 @@ class DiskWorkDir implements WorkDir {
   #hasModes: boolean | null = null;
 
   constructor(root: string, options: WorkDirOptions) {
-    const { savedRoot, outerRules, rulesIgnoreCase = (onDisk) => onDisk, wasExecutable } = options;
+    const { savedRoot, outerRules, rulesIgnoreCase = (onDisk) => onDisk } = options;
     this.#root = root;
+    this.#options = options;
     this.checkout = gitCheckoutAt(root);
     this.mounts = new DiskMountPoints(root);
     this.#savedRoot = savedRoot ?? null;
     this.outerRules = outerRules ?? (() => []);
     this.rulesIgnoreCase = () => rulesIgnoreCase(this.traits.caseInsensitive);
-    this.#wasExecutable = wasExecutable ?? null;
-    this.#readsPrivacy = options.readsPrivacy ?? (() => true);
   }
 
   get traits(): Traits {
@@ -123,10 +124,11 @@ class DiskWorkDir implements WorkDir {
   #toFileStat(path: Path, stat: fs.Stats): FileStat {
     const found = withoutUnreliableTimes(toFileStat(stat));
     if (found.kind === 'folder') this.mounts.noteFolder(path, stat);
-    if (this.#wasExecutable === null) return found;
+    const { wasExecutable, readsPrivacy } = this.#options;
+    if (wasExecutable === undefined) return found;
     if (this.#keepsModes())
-      return this.#readsPrivacy() ? found : { ...found, isPrivate: undefined };
-    const executable = found.kind === 'file' ? this.#wasExecutable(path) : found.executable;
+      return readsPrivacy?.() === false ? { ...found, isPrivate: undefined } : found;
+    const executable = found.kind === 'file' ? wasExecutable(path) : found.executable;
     return { ...found, executable, isPrivate: undefined };
   }
 
@@ -252,6 +254,14 @@ class DiskWorkDir implements WorkDir {
       },
       files,
     );
+  }
+
+  openStaging(): StagingFolder | null {
+    return openStagingFolder(this.#root, (folder) => new DiskWorkDir(folder, this.#options));
+  }
+
+  removeStaging(): void {
+    removeStagingFolder(this.#root);
   }
 
   clearLeftovers(folder: Path): void {
@@ -425,10 +435,7 @@ class DiskWorkDir implements WorkDir {
     if (begun === null) return null;
     const { temp, old } = begun;
     try {
-      for (const piece of file.content()) {
-        workfile.appendToTemp(temp, piece);
-        await file.afterPiece?.(temp.bytes);
-      }
+      await writeLargeContent(temp, file, this.#absolute(file.movedFrom ?? file.path));
       if (modifiedMs !== undefined)
         workfile.setModifiedTime(temp, modifiedMs, file.isSameContent === true ? null : old);
       return begun;

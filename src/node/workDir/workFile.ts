@@ -76,6 +76,8 @@ export interface OpenTempFile {
   readonly path: string;
   readonly fd: number;
   bytes: number;
+  /** The fsyncs that run in the background. */
+  syncsAhead?: number;
 }
 
 /**
@@ -95,7 +97,7 @@ export function writeTemp(
   const { executable = old !== null && (old.mode & RUN_BITS) !== 0, isPrivate = false } = options;
   const path = `${dirname(target)}/${TEMP_PREFIX}write-${slot}`;
   // Others must not be able to open the file before it has the old one's permissions.
-  const fd = openNew(path, withRunBits(isPrivate || old !== null ? FILE_MODE : 0o666, executable));
+  const fd = openNew(path, newFileMode(isPrivate || old !== null, executable));
   const temp = { path, fd, bytes: 0 };
   try {
     for (const piece of pieces) appendToTemp(temp, piece);
@@ -111,13 +113,19 @@ export function writeTemp(
   }
 }
 
+export function newFileMode(isPrivate: boolean, executable: boolean): number {
+  return withRunBits(isPrivate ? FILE_MODE : 0o666, executable);
+}
+
 export function appendToTemp(temp: OpenTempFile, piece: Uint8Array): void {
-  // Syncs ahead each time the file has doubled.
-  const doublingsOf = (bytes: number): number => 32 - Math.clz32(bytes / SYNC_AHEAD_BYTES);
-  const before = doublingsOf(temp.bytes);
-  writeFully(temp.fd, piece);
+  const stretchesOf = (bytes: number): number => Math.floor(bytes / SYNC_AHEAD_BYTES);
+  const before = stretchesOf(temp.bytes);
+  writeFully(temp.fd, piece, temp.bytes);
   temp.bytes += piece.byteLength;
-  if (doublingsOf(temp.bytes) !== before) syncAhead(temp.path);
+  const now = stretchesOf(temp.bytes);
+  // A synchronous caller never sees an fsync end. So each doubling of the file starts one anyway.
+  if (now !== before && (!temp.syncsAhead || Math.clz32(now) !== Math.clz32(before)))
+    syncAhead(temp);
 }
 
 export function discardTemp({ path, fd }: OpenTempFile): void {
@@ -183,17 +191,21 @@ function closed(fd: number): Error | null {
   }
 }
 
-/** From this size on, and at each doubling, a large file is synced while the rest is written. */
+/** A large file is synced in stretches of this size, while the rest is written. */
 const SYNC_AHEAD_BYTES = 16 * 1024 * 1024;
 
 /**
  * Starts an fsync in the background, so that the final fsync has less to do. It uses its own
  * descriptor: the system reports a failure once per descriptor, and the final fsync must see it.
  */
-function syncAhead(path: string): void {
+function syncAhead(temp: OpenTempFile): void {
   try {
-    const fd = fs.openSync(path, 'r');
-    fs.fdatasync(fd, () => fs.close(fd, () => undefined));
+    const fd = fs.openSync(temp.path, 'r');
+    temp.syncsAhead = (temp.syncsAhead ?? 0) + 1;
+    fs.fdatasync(fd, () => {
+      temp.syncsAhead = (temp.syncsAhead ?? 1) - 1;
+      fs.close(fd, () => undefined);
+    });
   } catch {
     // Too many files are open: the last sync takes longer.
   }
@@ -201,12 +213,12 @@ function syncAhead(path: string): void {
 
 function openNew(path: string, mode: number): number {
   try {
-    return fs.openSync(path, 'wx', mode);
+    return fs.openSync(path, 'wx+', mode);
   } catch (error) {
     if (errnoOf(error) !== 'EEXIST') throw error;
   }
   fs.unlinkSync(path);
-  return fs.openSync(path, 'wx', mode);
+  return fs.openSync(path, 'wx+', mode);
 }
 
 /** Removes half-written files that a killed process left in a folder. */

@@ -428,12 +428,13 @@ export class Blobs {
 
   /**
    * Yields the content in pieces, with at most one pack in memory. Throws `damage` if a chunk is
-   * missing, and after the last piece if the whole doesn't match its hash.
+   * missing, and after the last piece if the whole doesn't match its hash. With `buffer`, each
+   * piece is valid only until the next. Fresh memory takes four times as long to read into.
    */
-  *pieces(ref: BlobRef): Generator<Uint8Array> {
+  *pieces(ref: BlobRef, buffer?: Uint8Array): Generator<Uint8Array> {
     const state = hasher('wn/file/1');
     const chunks = this.chunksOf(ref);
-    for (const bytes of chunks === null ? [null] : this.runs(chunks)) {
+    for (const bytes of chunks === null ? [null] : this.runs(chunks, buffer)) {
       if (bytes === null) throw damaged('a part of a stored file is missing');
       state.update(bytes);
       yield bytes;
@@ -445,9 +446,9 @@ export class Blobs {
   }
 
   /** Reads the chunks, adjacent ones in one read. Yields null for a missing one. */
-  private *runs(chunks: readonly string[]): Generator<Uint8Array | null> {
-    for (const { place, hashes } of groupAdjacentChunks(this.tables, chunks)) {
-      const bytes = place && unlessBadSector(() => readPackRange(this.storage, place));
+  private *runs(chunks: readonly string[], buffer?: Uint8Array): Generator<Uint8Array | null> {
+    for (const { place, hashes } of groupAdjacentChunks(this.tables, chunks, buffer?.byteLength)) {
+      const bytes = place && unlessBadSector(() => readPackRange(this.storage, place, buffer));
       if (bytes !== null) yield bytes;
       else for (const hash of hashes) yield this.read(hash);
     }

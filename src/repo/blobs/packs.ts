@@ -82,8 +82,9 @@ function parsePackTable(file: Path, table: Uint8Array): readonly PackedChunk[] {
 export function readPackRange(
   storage: Storage,
   { file, offset, length }: PackRange,
+  buffer?: Uint8Array,
 ): Uint8Array | null {
-  const bytes = storage.readSync(file, offset, offset + length);
+  const bytes = storage.readSync(file, offset, offset + length, buffer);
   return bytes?.byteLength === length ? bytes : null;
 }
 
@@ -165,12 +166,17 @@ interface Run {
   readonly place: PackRange | null;
 }
 
-/** Groups chunks that are adjacent in a pack. Keeps their order. */
-export function* groupAdjacentChunks(tables: Tables, hashes: readonly string[]): Generator<Run> {
+/** Groups chunks that are adjacent in a pack, up to `bytesMax`. Keeps their order. */
+export function* groupAdjacentChunks(
+  tables: Tables,
+  hashes: readonly string[],
+  bytesMax = Infinity,
+): Generator<Run> {
   let run: Run = { hashes: [], place: null };
   for (const hash of hashes) {
     const packed = findPackedChunk(tables, hash);
-    const place = run.place && packed && joined(run.place, packed);
+    const longer = run.place && packed && joined(run.place, packed);
+    const place = longer !== null && longer.length <= bytesMax ? longer : null;
     if (place === null && run.hashes.length > 0) yield run;
     run =
       place === null ? { hashes: [hash], place: packed } : { hashes: [...run.hashes, hash], place };

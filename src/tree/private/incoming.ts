@@ -12,6 +12,11 @@ import type { TreeEntry } from '../snapshot/entry.js';
 import { readPrivateRecord } from './record.js';
 import type { ReviewInput } from './review.js';
 
+/** True for a copy that has no file, and no record of one. */
+export function isEmptyCopy({ state, dir }: Pick<ReviewInput, 'state' | 'dir'>): boolean {
+  return state.entries.size === 0 && dir.list('')?.every(({ name }) => name === '.wn') === true;
+}
+
 /** A review lists all folders, so the arrival of an ordinary edit must not start one. */
 export function mayChangeRules(
   { replica, dir, state }: ReviewInput & { readonly replica: Replica },
@@ -21,8 +26,7 @@ export function mayChangeRules(
   if (state.leftovers.size > 0) return true;
   if (nodes.length === 0) return false;
   // The empty folder of a new clone has nothing to keep. For many worknodes, that is quicker to see.
-  const isEmpty = (): boolean =>
-    state.entries.size === 0 && dir.list('')?.every(({ name }) => name === '.wn') === true;
+  const isEmpty = (): boolean => isEmptyCopy({ dir, state });
   if (nodes.length > ITEMS_PER_STEP && isEmpty()) return false;
   const { rules } = readPrivateRecord(replica.ports.storage);
   // The user may have added an include or a link since the last review.

@@ -44,7 +44,7 @@ const FAT_STEP_MS = 2_000;
  * The stat signature to record. If a file changed so recently that another change could leave the
  * same signature ("racy Git"), `mtimeMs` becomes -1, so the next scan reads the file again.
  */
-export function statSignatureOf(stat: FileStat, nowMs: number): StatSignature {
+export function statSignatureOf(stat: StatSignature, nowMs: number): StatSignature {
   const { size, ctimeMs, birthtimeMs, ino, executable } = stat;
   const isRecent = (ms: number): boolean =>
     ms >= nowMs - RACY_MS - (ms % 1_000 === 0 ? FAT_STEP_MS : 0);

@@ -108,7 +108,7 @@ export class TreeState {
   /** The file that is damaged, or doesn't fit the other. The entries are then only those before it. */
   damagedFile: string | null = null;
 
-  private constructor(private storage: Storage) {}
+  protected constructor(private storage: Storage) {}
 
   /** Loads the tree state. `holds` checks whether the repository has a commit. */
   static async load(storage: Storage, holds: (commit: CommitId) => boolean): Promise<TreeState> {
@@ -219,7 +219,7 @@ export class TreeState {
     return this.whereabouts.leftovers;
   }
 
-  private apply({ put, removed }: TreeStateChanges): void {
+  protected apply({ put, removed }: TreeStateChanges): void {
     this.entries.unlist([
       ...removed,
       ...put.map(({ path }) => path).filter((path) => !this.entries.has(path)),
@@ -283,12 +283,24 @@ export class TreeState {
     records.push(this.record({ put: others, removed: [] }, commit));
     // Packed entries can't have two paths for one worknode.
     if (this.leftovers.size > 0) this.apply({ put: added, removed: [] });
-    else
-      assert(
-        this.adoptEntries(encodeSnapshot(this.entries, packed)) !== null,
-        'entries that were just packed must be readable',
-      );
+    else this.pack(this.entries, packed);
     return records;
+  }
+
+  /** Replaces the entries in memory by these, packed. */
+  protected pack(entries: TreeEntries, added: readonly Buffer[] = []): void {
+    assert(
+      this.adoptEntries(encodeSnapshot(entries, added)) !== null,
+      'entries that were just packed must be readable',
+    );
+  }
+
+  /** Records the entries of a new copy in one step, which also ends the intents for them. */
+  async takeAll({ entries }: TreeState): Promise<void> {
+    assert(this.entries.size === 0, 'only an empty tree state can take all entries of another');
+    this.expect([]);
+    this.pack(entries);
+    await this.compact();
   }
 
   /**

@@ -33,8 +33,8 @@ export interface RenderedFile {
   readonly size: number;
   /** Reads all bytes. Null for a blob that is too large for a text. Throws `damage`. */
   readonly read: () => Uint8Array | null;
-  /** Reads the bytes piece by piece, for writing. Each piece is valid until the next. */
-  readonly pieces: () => Iterable<Uint8Array>;
+  /** Reads the bytes piece by piece, maybe into `buffer`. Each piece is valid until the next. */
+  readonly pieces: (buffer?: Uint8Array) => Iterable<Uint8Array>;
   readonly executable: boolean;
   readonly isPrivate: boolean;
   readonly hash: string;
@@ -76,7 +76,7 @@ export function renderNode(replica: FoldedState, node: NodeId, path: string): Re
         );
         return bytes;
       };
-      const pieces = (): Iterable<Uint8Array> => view.blobPieces(ref);
+      const pieces = (buffer?: Uint8Array): Iterable<Uint8Array> => view.blobPieces(ref, buffer);
       return view.holdsBlob(ref) ? file(replica, node, { size, hash, read, pieces }, null) : null;
     }
   }

@@ -9,7 +9,8 @@
  * 2. Remove old files.
  * 3. Write the files that those were blocking.
  *
- * `plan.ts` decides what to do; `recover.ts` cleans up after a crash.
+ * `plan.ts` decides what to do; `recover.ts` cleans up after a crash. `newCopy.ts` runs these steps
+ * in a staging folder.
  */
 import { assert, orNull, WnError } from '../../core/errors.js';
 import { isFileUnchanged } from '../../core/fileStat.js';
@@ -51,6 +52,8 @@ import { settingOf } from '../../repo/config/api.js';
 import { stepsThatFit } from './room.js';
 import { onePerHeldDisk } from '../scan/heldDisks.js';
 import type { HeldFiles } from './held.js';
+import { writeNewCopy, type WriteNodes } from './newCopy.js';
+import { addPass, emptyOutcome, type PassTotals } from './passTotals.js';
 
 export interface MaterialiseResult {
   readonly written: number;
@@ -105,42 +108,6 @@ function begin(
   };
 }
 
-/** What the passes over all batches did, and what they left. */
-type Outcome = ReturnType<typeof emptyOutcome>;
-
-function emptyOutcome() {
-  return {
-    written: 0,
-    removed: 0,
-    faults: new Map<string, string>(),
-    /** By path, because a folder is a part of several batches. */
-    crossings: new Map<string, BlockedIncomingChange>(),
-    merged: new Set<string>(),
-    unsynced: new Set<string>(),
-    overtaken: new Set<string>(),
-    waiting: new Set<string>(),
-    incomplete: new Set<string>(),
-    withheld: new Set<string>(),
-  };
-}
-
-const PATH_LISTS = [
-  'merged',
-  'unsynced',
-  'overtaken',
-  'waiting',
-  'incomplete',
-  'withheld',
-] as const;
-
-function addPass(outcome: Outcome, pass: Pass): void {
-  outcome.written += pass.written;
-  outcome.removed += pass.removed;
-  for (const [path, why] of pass.faults) outcome.faults.set(path, why);
-  for (const crossing of pass.crossings) outcome.crossings.set(crossing.path, crossing);
-  for (const list of PATH_LISTS) for (const path of pass[list]) outcome[list].add(path);
-}
-
 /** A file that changes while it is being replaced is merged again, with its new content. */
 const ATTEMPTS = 3;
 
@@ -152,7 +119,7 @@ export async function materialise(
   input: WritePlanInput,
   held?: HeldFiles,
 ): Promise<MaterialiseResult> {
-  const attempts: Outcome[] = [];
+  const attempts: PassTotals[] = [];
   do attempts.push(await materialiseOnce(input, held));
   while (attempts.length < ATTEMPTS && attempts.at(-1)!.overtaken.size > 0);
   for (const { path, why } of held?.reasons ?? []) attempts.at(-1)!.faults.set(path, why);
@@ -162,7 +129,7 @@ export async function materialise(
 }
 
 /** What all attempts did, and what the last one left. */
-function resultOf(input: WritePlanInput, attempts: readonly Outcome[]): MaterialiseResult {
+function resultOf(input: WritePlanInput, attempts: readonly PassTotals[]): MaterialiseResult {
   const last = attempts.at(-1)!;
   const { faults } = last;
   const waiting = [...last.waiting, ...last.overtaken].filter((path) => {
@@ -210,11 +177,14 @@ export function withoutEarlierFailures(
   };
 }
 
-async function materialiseOnce(input: WritePlanInput, held?: HeldFiles): Promise<Outcome> {
+async function materialiseOnce(input: WritePlanInput, held?: HeldFiles): Promise<PassTotals> {
   const { replica, state } = input;
   const dirty = replica.dirtyNodes();
   if (dirty.length === 0 && state.leftovers.size === 0) return emptyOutcome();
-  const write = (): Promise<Outcome> => writeNodes(input, dirty, held?.nodes);
+  const writeTo: WriteNodes = (to, onUpToDate) => writeNodes(to, dirty, onUpToDate, held?.nodes);
+  const write = async (): Promise<PassTotals> =>
+    (await writeNewCopy(input, dirty.length, writeTo)) ??
+    writeTo(input, (nodes) => unmark(replica, nodes));
   const changesRules = mayChangeRules(input, dirty, (entry) => isUpToDate(replica, entry));
   return changesRules ? keepingPrivate(input, write) : write();
 }
@@ -222,8 +192,9 @@ async function materialiseOnce(input: WritePlanInput, held?: HeldFiles): Promise
 async function writeNodes(
   input: WritePlanInput,
   dirty: readonly NodeId[],
+  onUpToDate: Parameters<WriteNodes>[1],
   held?: ReadonlySet<NodeId>,
-): Promise<Outcome> {
+): Promise<PassTotals> {
   const { replica, state } = input;
   const sent = await readStrongSentFiles(replica.ports.storage);
   const put = sentSuccessors(replica, state, sent).filter(
@@ -267,12 +238,12 @@ async function writeNodes(
       const node = state.entries.get(path)?.node;
       if (node !== undefined && targets.has(node)) replica.markOutdated(node);
     }
-    if (upToDate.length >= MARKS_PER_WRITE) await unmark(replica, upToDate.splice(0));
+    if (upToDate.length >= MARKS_PER_WRITE) await onUpToDate(upToDate.splice(0));
     addPass(outcome, pass);
     // Packs the entries of the files that were written so far.
     if (dirty.length > FILES_PER_BATCH) await state.compactIfDoubled();
   }
-  await unmark(replica, upToDate);
+  await onUpToDate(upToDate);
   return outcome;
 }
 
@@ -334,7 +305,8 @@ async function writeRound(pass: Pass, steps: readonly WriteStep[]): Promise<read
     const replaced = writes.flatMap(({ from }) => from ?? []);
     await pass.beforeChange?.(filePathsOf([...writes.map(({ entry }) => entry), ...replaced]));
     const noted = await noteReplacedVersions(replica.ports.storage, replaced, nowMs());
-    await replica.flush(null, [...noted, state.intentRecord(writes.map(intentOf), [])]);
+    if (!pass.isStaged)
+      await replica.flush(null, [...noted, state.intentRecord(writes.map(intentOf), [])]);
   }
   const { made, failure } = await write(pass, writes);
   const done = steps.filter((step) => made.get(step) !== null);
@@ -379,7 +351,7 @@ function intentOf({ entry, shown, mine }: WriteStep): FileWriteIntent {
  * worknode's.
  */
 function stampAfter(
-  { dir, nowMs }: WritePlanInput,
+  { dir, nowMs, isStaged }: WritePlanInput,
   { entry, shown, mine, from, writes }: WriteStep,
   then: FileStat | null,
 ): StatSignature | null {
@@ -387,7 +359,8 @@ function stampAfter(
   // If the file has vanished since it was written, the user removed it.
   const stat = now ?? then;
   if (stat === null || (stat.kind === 'folder') !== (shown.type === 'folder')) return null;
-  const stamp = statSignatureOf(stat, nowMs());
+  // Nobody can edit a staged file, so its age counts only when it leaves the staging folder.
+  const stamp = statSignatureOf(stat, isStaged ? Infinity : nowMs());
   // A folder's inode shows where a rename has taken it.
   if (shown.type === 'folder') return { ...stamp, mtimeMs: -1 };
   const isOurs = mine === null && isFileUnchanged(then, now);
@@ -465,6 +438,9 @@ function link(dir: WorkDir, path: string, target: string): FileStat | null {
   return orNull(() => dir.symlink(path, target), 'exists');
 }
 
+/** All pieces of a large file are read into one buffer of this size, which fits the CPU's cache. */
+const PIECE_BYTES = 512 * 1024;
+
 function fileOf(input: Pass, step: WriteStep): FileWrite {
   const { replica, nowMs } = input;
   const { entry, shown, over, mine, merged, executable, from, edited } = step;
@@ -472,7 +448,7 @@ function fileOf(input: Pass, step: WriteStep): FileWrite {
   const content = (): Iterable<Uint8Array> => {
     if (mine !== null) return mine.pieces();
     assert(shown.type === 'file', () => `only a file has content to write, got a ${shown.type}`);
-    return shown.pieces();
+    return shown.pieces(shown.size > PIECE_BYTES ? Buffer.allocUnsafe(PIECE_BYTES) : undefined);
   };
   const isSameContent = (edited ?? from?.hash) === intentOf(step).hash;
   const modifiedMs = modifiedMsOf(input, step, isSameContent);

@@ -59,6 +59,8 @@ export interface WritePlanInput {
   readonly beforeChange?: ((paths: readonly string[]) => Promise<void>) | undefined;
   /** If set, no edit is merged into a file, since a version may be older than the edit's base. */
   readonly isExact?: boolean;
+  /** Set if `dir` is the staging folder of `newCopy.ts`. */
+  readonly isStaged?: boolean;
   /** True for a path at which the caller expects nothing, so that the plan needn't look. */
   readonly isFree?: (path: string) => boolean;
   /** Makes the test of `commit/replacement.ts`, which holds for one plan. */
@@ -394,7 +396,7 @@ function withLazyBytes(
     );
     return now;
   };
-  return { ...shown, read: () => again().read(), pieces: () => again().pieces() };
+  return { ...shown, read: () => again().read(), pieces: (buffer) => again().pieces(buffer) };
 }
 
 /** The result of `stepTo` for a file that isn't on disk. Object spreads would cost as much as the rest. */

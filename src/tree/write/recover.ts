@@ -13,6 +13,7 @@ import { bytesPerDistinctLine } from '../../crdt/diff/diff.js';
 import { withFinalNewline } from '../../crdt/diff/lines.js';
 import { statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
 import { decodeText } from '../../core/text/textForm.js';
+import { FILES_PER_BATCH } from './batches.js';
 import { compareWithDisk, statOf, unlessPathFault } from './onDisk.js';
 import { hasLinesOf } from '../identity/likeness.js';
 import { isWrittenInPlace } from '../identity/inodes.js';
@@ -34,6 +35,7 @@ interface Recovery extends WritePlanInput {
 /** Records the finished part of a killed materialise. */
 export async function recoverInterruptedWrites(input: WritePlanInput): Promise<void> {
   const { replica, dir, state } = input;
+  dir.removeStaging?.();
   if (state.intents.size + state.removals.size === 0) return;
   for (const folder of new Set([...state.intents.keys(), ...state.removals].map(parentPath))) {
     // Leftovers that can't be removed stay, hidden.
@@ -97,13 +99,17 @@ function leftFrom(dir: WorkDir, from: TreeEntry): TreeEntry {
  * with the one version that is recorded, and here the question is which of two versions that is.
  */
 function movedAway(recovery: Recovery, intent: FileWriteIntent): readonly TreeEntry[] {
-  const { dir, nowMs } = recovery;
+  const { dir, state, nowMs } = recovery;
   const { entry } = intent;
+  // A new copy announces all its files at once, so any new file of the user's may resemble one.
+  if (state.intents.size > FILES_PER_BATCH) return [];
   if (entry.type !== 'file' || statOf(dir, entry.path) !== null) return [];
   recovery.strays ??= otherNewFiles(recovery);
   const found = recovery.strays.filter((stray) => isWrittenFile(recovery, intent, stray));
   const [only] = found;
   if (only === undefined || found.length > 1) return [];
+  // Several unwritten files may have this content. Each further entry would be committed as a delete.
+  recovery.strays = recovery.strays.filter((stray) => stray !== only);
   return [{ ...entry, stamp: { ...statSignatureOf(only.stat, nowMs()), mtimeMs: -1 } }];
 }
 

@@ -10,6 +10,8 @@ export const SYSTEM = {
     ...real.SYSTEM.files,
     // No real program has a simulated machine's files open, and asking would start one.
     openForWriting: () => [],
+    syncDisk: () =>
+      new Promise<boolean>((done) => currentProcess().afterDiskSync(() => done(true))),
     mountPointsBelow: (folder: string) =>
       [...currentProcess().kernel.disks.mountPoints]
         .filter((point) => point.startsWith(folder + sep))

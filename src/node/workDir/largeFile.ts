@@ -1,0 +1,50 @@
+/**
+ * Writes a large file piece by piece. On a disk that can share blocks, such as Btrfs or XFS, the new
+ * file starts as a clone of the one that it replaces, and only the pieces that differ are written.
+ * Elsewhere a copy by the kernel would take as long as writing the pieces, which are in memory anyway
+ * for the check of their hash.
+ */
+import * as fs from 'node:fs';
+import type { FileWrite } from '../../core/ports.js';
+import { ignoringSystemErrors } from '../disk/faults.js';
+import { readBytes } from '../disk/readFile.js';
+import { SYSTEM } from '../system/current.js';
+import { appendToTemp, openRegularFile, type OpenTempFile } from './workFile.js';
+
+/** Fills the empty `temp`. `former` is the path of the earlier version, if there is one. */
+export async function writeLargeContent(
+  temp: OpenTempFile,
+  { content, afterPiece }: Pick<FileWrite, 'content' | 'afterPiece'>,
+  former: string,
+): Promise<void> {
+  const isClone = cloneInto(temp, former);
+  let buffer = new ArrayBuffer(0);
+  const reuse = (length: number): ArrayBuffer =>
+    length <= buffer.byteLength ? buffer : (buffer = new ArrayBuffer(2 * length));
+  // Reads the clone itself, since the earlier version may differ from all that was recorded of it.
+  const isThere = (piece: Uint8Array): boolean =>
+    Buffer.compare(piece, readBytes(temp.fd, temp.bytes, piece.byteLength, reuse)) === 0;
+  for (const piece of content()) {
+    if (isClone && isThere(piece)) temp.bytes += piece.byteLength;
+    else appendToTemp(temp, piece);
+    await afterPiece?.(temp.bytes);
+  }
+  // A clone that has failed halfway may have left bytes, too.
+  fs.ftruncateSync(temp.fd, temp.bytes);
+}
+
+function cloneInto(temp: OpenTempFile, former: string): boolean {
+  let isClone = false;
+  ignoringSystemErrors(() => {
+    const fd = openRegularFile(former)?.fd;
+    if (fd === undefined) return;
+    try {
+      // The clone gets the mode of its source, which would open a file that has become private.
+      const hasSameMode = fs.fstatSync(fd).mode === fs.fstatSync(temp.fd).mode;
+      isClone = hasSameMode && SYSTEM.files.shareBlocks(fd, temp.fd);
+    } finally {
+      fs.closeSync(fd);
+    }
+  });
+  return isClone;
+}
