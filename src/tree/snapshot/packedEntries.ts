@@ -38,6 +38,8 @@ const SNAPSHOT_BYTES_MAX = 2 ** 32 - 1;
 const UTF8_BYTES_PER_UNIT_MAX = 3;
 /** Searching the bytes for this many worknodes is faster than sorting all of them. */
 const NODE_SEARCHES_MAX = 8;
+/** This many native searches of a typed array take as long as one pass in JavaScript. */
+const HASH_SEARCHES_MAX = 16;
 
 /** Passes over files from the number `from` on. Returns the first number that it leaves, or `end`. */
 export type SkipFiles = (from: number, end: number) => number;
@@ -52,6 +54,8 @@ export class PackedEntries {
   /** For each entry, the start of its worknode's id times `count`, plus its number. Sorted. */
   private byNode: Float64Array | null = null;
   private nodeSearches = 0;
+  /** The first four bytes of each entry's hash, because every commit of an edit searches them. */
+  private hashStarts: Int32Array | null = null;
 
   private constructor(
     private readonly bytes: Buffer,
@@ -250,11 +254,22 @@ export class PackedEntries {
 
   /** Numbers of the entries whose hash begins with one of these values of four bytes. */
   withHashStarts(starts: ReadonlySet<number>): readonly number[] {
-    const { view, offsets } = this;
+    const all = (this.hashStarts ??= this.readHashStarts());
     const numbers: number[] = [];
-    for (let number = 0; number < offsets.length; number++)
-      if (starts.has(view.getInt32(offsets[number]! + HASH_OFFSET))) numbers.push(number);
-    return numbers;
+    if (starts.size > HASH_SEARCHES_MAX) {
+      for (let at = 0; at < all.length; at++) if (starts.has(all[at]!)) numbers.push(at);
+      return numbers;
+    }
+    for (const start of starts)
+      for (let at = all.indexOf(start); at >= 0; at = all.indexOf(start, at + 1)) numbers.push(at);
+    return numbers.sort((a, b) => a - b);
+  }
+
+  private readHashStarts(): Int32Array {
+    const { view, offsets } = this;
+    const all = new Int32Array(offsets.length);
+    for (let at = 0; at < all.length; at++) all[at] = view.getInt32(offsets[at]! + HASH_OFFSET);
+    return all;
   }
 
   hash(number: number): string {
