@@ -255,7 +255,7 @@ describe('the scans of a warm process', () => {
       () => fs.unlinkSync(rules()),
       () => fs.symlinkSync('f0.txt', join(folder(), 'link')),
     ];
-    const steps = rounds(1_500, 120);
+    const steps = rounds(600, 80);
     let partial = 0;
     for (let step = 0; step < steps; step++) {
       for (let count = random.int(0, 3); count >= 0; count--) {

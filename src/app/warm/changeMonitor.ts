@@ -105,7 +105,9 @@ export class ChangeMonitor {
     let settle: (hasArrived: boolean) => void;
     const arrival = new Promise<boolean>((resolve) => (settle = resolve));
     const watch = watchFolders(this.cookieFolder, (path) => path === name && settle(true));
-    const cancelTimer = clock.after(COOKIE_TIMEOUT_MS, () => settle(false));
+    // A busy machine may run the timer before the event loop has read any notification.
+    const giveUp = (): void => void (cancelTimer = clock.after(0, () => settle(false)));
+    let cancelTimer = clock.after(COOKIE_TIMEOUT_MS, giveUp);
     try {
       watch.follow(new Set(['']));
       writeFileSync(file, '');

@@ -88,13 +88,13 @@ export class EachFolderWatch implements FolderWatch {
   }
 
   assumeLostEvents(): void {
-    for (const folder of this.watchers.keys()) this.moved.add(folder);
+    this.moved.add('');
     this.changed('');
   }
 
   private hasMoved(folder: Path): boolean {
-    if (this.moved.size === 0 || folder === '') return false;
-    return this.moved.has(folder) || this.hasMoved(parentOf(folder));
+    if (this.moved.size === 0) return false;
+    return this.moved.has(folder) || (folder !== '' && this.hasMoved(parentOf(folder)));
   }
 
   private enter(folder: Path): void {

@@ -428,9 +428,9 @@ export class WorkCopy {
   ): Promise<ScanToDraftResult & Pick<CommitOutcome, 'heldBack'>> {
     const { replica, dir } = this;
     const { force = false, restored, undeleted = NONE } = options;
-    const memory = options.under
-      ? undefined
-      : await this.keeper?.recall(state.entries, draft.whole);
+    // Others rely on a strong commit, and nobody looks at the result of an automatic one.
+    const isFull = draft.whole || options.save === 'automatic';
+    const memory = options.under ? undefined : await this.keeper?.recall(state.entries, isFull);
     const { found, moves, unsynced, privateRecord } = await replica.progress.interruptible(() =>
       findChanges(
         { replica, dir, state, commitsEachSave: this.commitsEachSave },

@@ -58,8 +58,7 @@ function formerFolderPaths(
   }
   if (unpaired.size === 0) return origins;
   // A folder that lost most of its files isn't among the moves. Nor is one whose old path wasn't scanned.
-  for (const number of entries.numbers()) {
-    if (entries.typeAt(number) !== 'folder') continue;
+  for (const number of entries.folderNumbers()) {
     const { path, stamp } = entries.at(number);
     const to = stamp === null ? undefined : unpaired.get(`${stamp.ino} ${stamp.birthtimeMs}`);
     if (to !== undefined) origins.set(to, path);

@@ -83,9 +83,11 @@ export class ScanMemory {
     }
     const mayLackWatch = (path: string): boolean =>
       !this.folders.has(path) && entries.get(path)?.type === 'folder';
-    // Parents come first, so that their watches report a folder that is replaced meanwhile.
-    if (!this.isOff && (this.folders.size === 0 || [...this.pending].some(mayLackWatch)))
-      this.isOff = !this.watch(new Set(['', ...entries.folderPaths().sort()]));
+    if (!this.isOff && (this.folders.size === 0 || [...this.pending].some(mayLackWatch))) {
+      // Parents come first, so that their watches report a folder that is replaced meanwhile.
+      const paths = entries.folderNumbers().map((number) => entries.pathAt(number));
+      this.isOff = !this.watch(new Set(['', ...paths.sort()]));
+    }
     if (this.isOff) this.clear();
     return !this.isOff;
   }

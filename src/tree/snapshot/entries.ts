@@ -101,12 +101,11 @@ export class TreeEntries {
       if (paths.has(path) || isBelowAnyFolder(path, paths)) marks[number] = mark;
   }
 
-  folderPaths(): string[] {
-    const paths: string[] = [];
-    for (let number = 0; number < this.snapshot.count; number++)
-      if (this.replaced[number] === 0 && this.snapshot.type(number) === 'folder')
-        paths.push(this.snapshot.path(number));
-    return paths.concat(this.later.flatMap((each) => (each?.type === 'folder' ? each.path : [])));
+  folderNumbers(): readonly number[] {
+    const { snapshot } = this;
+    const kept = snapshot.folderNumbers().filter((number) => this.replaced[number] === 0);
+    const later = [...this.laterByPath.values()].filter((at) => this.putAt(at)?.type === 'folder');
+    return kept.concat(later);
   }
 
   /** The paths whose entries `shared` lacks, or has in an outdated form. */

@@ -56,6 +56,7 @@ export class PackedEntries {
   private nodeSearches = 0;
   /** The first four bytes of each entry's hash, because every commit of an edit searches them. */
   private hashStarts: Int32Array | null = null;
+  private folders: readonly number[] | null = null;
 
   private constructor(
     private readonly bytes: Buffer,
@@ -250,6 +251,13 @@ export class PackedEntries {
 
   type(number: number): NodeType {
     return packedType(this.bytes, this.offset(number));
+  }
+
+  folderNumbers(): readonly number[] {
+    if (this.folders !== null) return this.folders;
+    const numbers: number[] = [];
+    for (let at = 0; at < this.count; at++) if (this.type(at) === 'folder') numbers.push(at);
+    return (this.folders = numbers);
   }
 
   /** Numbers of the entries whose hash begins with one of these values of four bytes. */
