@@ -62,6 +62,8 @@ export interface Storage {
   modifiedMs?(path: Path): number | null;
   /** Changes when a file is written or replaced, unless within one tick of the disk's clock. */
   stampOf?(path: Path): string;
+  /** Closes the files kept open for appending. A later append opens its file again. */
+  close?(): void;
   /** Lists every file below `prefix` (a folder, or '' for all), sorted by code unit. */
   list(prefix: Path): Promise<readonly Path[]>;
   /**

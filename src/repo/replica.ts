@@ -171,6 +171,7 @@ export class Replica extends ReplicaState {
     if (this.indexCopy.isDue && !this.lock.isHeld) await this.indexCopy.saveAtEnd();
     this.noteClosed();
     this.lock.release();
+    this.ports.storage.close?.();
     await this.tables.close();
   }
 

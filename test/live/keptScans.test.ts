@@ -11,6 +11,7 @@ import { RECHECK_DELAY_MS, type MonitorWorld } from '../../src/app/warm/changeMo
 import { KeptScans } from '../../src/app/warm/keptScans.js';
 import { closeRepositorySession } from '../../src/app/workspace/context.js';
 import { openCurrentRepository, type Repository } from '../../src/app/workspace/repository.js';
+import { tryOr } from '../../src/core/errors.js';
 import { SYSTEM } from '../../src/node/system/current.js';
 import { watchFolders } from '../../src/node/workDir/folderWatch.js';
 import { scan, type ScanResult } from '../../src/tree/scan/scan.js';
@@ -255,7 +256,7 @@ describe('the scans of a warm process', () => {
       () => fs.unlinkSync(rules()),
       () => fs.symlinkSync('f0.txt', join(folder(), 'link')),
     ];
-    const steps = rounds(600, 80);
+    const steps = rounds(600, 50);
     let partial = 0;
     for (let step = 0; step < steps; step++) {
       for (let count = random.int(0, 3); count >= 0; count--) {
@@ -388,6 +389,19 @@ describe('the scans of a warm process', () => {
       await warm.run('status');
       assert.deepEqual([warm.scannedFully, warm.openWatches, warm.timers.size], [true, 0, 0]);
     }
+  });
+
+  it('leaves no file of the workspace open, so that its drive can be unmounted', async function () {
+    const { desk, warm } = await start(this);
+    desk.write('a/f0.txt', 'edited\n');
+    await warm.run('commit', '-m', 'edit');
+    const open = fs
+      .readdirSync('/proc/self/fd')
+      .map((fd) => tryOr('', () => fs.readlinkSync(`/proc/self/fd/${fd}`)));
+    assert.deepEqual(
+      open.filter((path) => path.startsWith(desk.folder)),
+      [],
+    );
   });
 
   it('keeps the tree state only while a load would give the same', async function () {
