@@ -108,7 +108,7 @@ class Warm {
 
   recheck(): void {
     assert.deepEqual([...this.timers.values()], [RECHECK_DELAY_MS]);
-    for (const run of this.timers.keys()) (this.timers.delete(run), run());
+    for (const run of this.timers.keys()) if (this.timers.delete(run)) run();
   }
 
   /** Commits, and leaves a memory in which nothing is pending. */
@@ -369,7 +369,10 @@ describe('the scans of a warm process', () => {
     desk.write('b/later.txt', 'not in the snapshot\n');
     await warm.settle();
     const unnoticed = ['b/later.txt', 'c/new.txt', 'many/f7.txt'];
-    for (const path of unnoticed) (warm.silent.add(path), desk.write(path, 'unnoticed\n'));
+    for (const path of unnoticed) {
+      warm.silent.add(path);
+      desk.write(path, 'unnoticed\n');
+    }
     sh('ln a/f0.txt ../link');
     assert.deepEqual(await warm.changes(), []);
     warm.recheck();

@@ -48,6 +48,19 @@ describe('node/lookahead', () => {
     );
   });
 
+  it('reports hard links and databases on request, which can change unnoticed', async () => {
+    for (const path of ['linked', 'plain']) save(path);
+    save('db', 'x'.repeat(1_024));
+    fs.linkSync(join(folder, 'linked'), join(folder, 'twin'));
+    const files = packed('db', 'linked', 'plain');
+    for (const reportsUnwatched of [false, true]) {
+      const ahead = startStatThreads(folder, files, 1, undefined, { reportsUnwatched });
+      await ahead.ended();
+      const untouched = [0, 1, 2].map((number) => isUntouched(ahead, number));
+      assert.deepEqual(untouched, [!reportsUnwatched, !reportsUnwatched, true]);
+    }
+  });
+
   it('shares the files among its threads', async () => {
     const paths = Array.from({ length: 500 }, (_, at) => `${at}`).sort();
     for (const path of paths) save(path);
