@@ -1,6 +1,7 @@
 /** A large file that replaces an earlier version, on disks with and without shared blocks. */
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { SYSTEM } from '../../src/node/system/current.js';
 import { openWorkDir } from '../../src/node/workDir/workDir.js';
@@ -26,9 +27,14 @@ describe('a large file', () => {
   };
 
   /** Returns the new content. */
-  async function replace(text: string, isPrivate = false, afterPiece = async () => {}) {
+  async function replace(text: string, isPrivate = false) {
+    const afterPiece = async () => {};
     const dir = openWorkDir(root);
-    const content = () => text.match(/.{1,4}/g)!.map((piece) => Buffer.from(piece));
+    function* content() {
+      const buffer = Buffer.alloc(4);
+      for (const piece of text.match(/.{1,4}/g)!) yield buffer.subarray(0, buffer.write(piece));
+      buffer.fill(0);
+    }
     await dir.writeAll([{ path: 'film', over: dir.stat('film'), content, afterPiece, isPrivate }]);
     return fs.readFileSync(join(root, 'film'), 'utf8');
   }
@@ -48,13 +54,16 @@ describe('a large file', () => {
 
   it('gets no write for the pieces that its clone has', async () => {
     cloneWith(OLD);
-    const temp = join(root, '.wn-tmp-write-0');
-    const isWritten: boolean[] = [];
-    await replace('aaaabbbbcXccdddd', false, async () => {
-      isWritten.push(fs.statSync(temp).mtimeMs !== 1e12);
-      fs.utimesSync(temp, 1e9, 1e9);
+    const { write } = fs;
+    const positions: unknown[] = [];
+    const spy = (...args: unknown[]) => (positions.push(args[4]), Reflect.apply(write, fs, args));
+    Object.assign(fs, { write: spy });
+    syncBuiltinESMExports();
+    await replace('aaaabbbbcXccdddd').finally(() => {
+      Object.assign(fs, { write });
+      syncBuiltinESMExports();
     });
-    assert.deepEqual(isWritten.slice(1), [false, true, true]);
+    assert.deepEqual(positions, [8, 12]);
   });
 
   it('is no clone of an open file once it is private', async function () {

@@ -107,11 +107,10 @@ export function fsyncFolderSync(folder: string): void {
   }
 }
 
-/** Writes all of `bytes` at `position`, or the file's own: a write may take less than it was given. */
-export function writeFully(fd: number, bytes: Uint8Array, position?: number): void {
+/** Writes all of `bytes` at the file's position: a write may take less than it was given. */
+export function writeFully(fd: number, bytes: Uint8Array): void {
   for (let done = 0; done < bytes.byteLength;) {
-    const at = position === undefined ? null : position + done;
-    done += fs.writeSync(fd, bytes, done, bytes.byteLength - done, at);
+    done += fs.writeSync(fd, bytes, done, bytes.byteLength - done);
   }
 }
 

@@ -117,11 +117,15 @@ export function newFileMode(isPrivate: boolean, executable: boolean): number {
   return withRunBits(isPrivate ? FILE_MODE : 0o666, executable);
 }
 
-export function appendToTemp(temp: OpenTempFile, piece: Uint8Array): void {
+function appendToTemp(temp: OpenTempFile, piece: Uint8Array): void {
+  writeFully(temp.fd, piece);
+  noteAppended(temp, piece.byteLength);
+}
+
+export function noteAppended(temp: OpenTempFile, length: number): void {
   const stretchesOf = (bytes: number): number => Math.floor(bytes / SYNC_AHEAD_BYTES);
   const before = stretchesOf(temp.bytes);
-  writeFully(temp.fd, piece, temp.bytes);
-  temp.bytes += piece.byteLength;
+  temp.bytes += length;
   const now = stretchesOf(temp.bytes);
   // A synchronous caller never sees an fsync end. So each doubling of the file starts one anyway.
   if (now !== before && (!temp.syncsAhead || Math.clz32(now) !== Math.clz32(before)))

@@ -447,7 +447,9 @@ export class Blobs {
 
   /** Reads the chunks, adjacent ones in one read. Yields null for a missing one. */
   private *runs(chunks: readonly string[], buffer?: Uint8Array): Generator<Uint8Array | null> {
-    for (const { place, hashes } of groupAdjacentChunks(this.tables, chunks, buffer?.byteLength)) {
+    // All at once, since the index checks its file again after each turn of the event loop.
+    const runs = [...groupAdjacentChunks(this.tables, chunks, buffer?.byteLength)];
+    for (const { place, hashes } of runs) {
       const bytes = place && unlessBadSector(() => readPackRange(this.storage, place, buffer));
       if (bytes !== null) yield bytes;
       else for (const hash of hashes) yield this.read(hash);

@@ -48,6 +48,23 @@ export function writeSync(...args: Parameters<typeof fs.writeSync>): number {
   return fs.writeSync(...args);
 }
 
+export function write(
+  ...[fd, bytes, offset, length, position, done]: [
+    number,
+    Uint8Array,
+    number,
+    number,
+    number,
+    Callback<number>,
+  ]
+): void {
+  try {
+    done(null, (writeSync as typeof fs.writeSync)(fd, bytes, offset, length, position));
+  } catch (error) {
+    done(error);
+  }
+}
+
 export function statfsSync(path: string) {
   return { ...fs.statfsSync(path), ...currentProcess().kernel.disks.statsAt(path) };
 }
