@@ -321,6 +321,8 @@ export async function openRepositoryAt(
       return openForReading(ports, error as WnError);
     throw withSandboxHint(location, error);
   });
+  // A process that lives on would run out of descriptors, and keep the drive from being ejected.
+  void replica.closed.then(() => ports.storage.close());
   return repositoryFromReplica(context, location, replica);
 }
 
