@@ -3,8 +3,6 @@
  * `json` and `refuses` run their command in the test's process, which costs about an eighth as much.
  * Disk, clock and sockets are real. `run` still starts the built program, and so does every command
  * of a device with its own environment or launcher. `npm run soak -- processes` starts it for all.
- * Tests of mailboxes need `ConnectingDevice`: a process remembers which mail it has read, for all
- * its devices.
  */
 import { setImmediate } from 'node:timers/promises';
 import { closeRepositorySession } from '../../src/app/workspace/context.js';

@@ -4,6 +4,7 @@
  * mailboxes.
  */
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
+import { getOrInsert } from '../../core/collections.js';
 import { hasCode, type WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
@@ -57,10 +58,10 @@ export const NO_MAIL: CollectedMail = { added: 0, rejected: [] };
 type MailContext = Pick<ExchangeContext, 'context' | 'here' | 'shared'>;
 
 /**
- * Messages that this process needn't read again, by mailbox. `--follow` looks into the same
- * mailboxes repeatedly.
+ * Messages that an open copy needn't read again, by mailbox. `--follow` looks into the same
+ * mailboxes repeatedly. The next command reads them again, and reports what it refuses.
  */
-const uselessIn = new Map<string, MailboxSession['useless']>();
+const uselessIn = new WeakMap<Replica, Map<string, MailboxSession['useless']>>();
 
 /**
  * Makes sure that the remote's mailbox has everything that it lacks. False if the device has no
@@ -100,7 +101,7 @@ async function leaveMail(
     ...(await readJsonCache<DepositedItems>(storage, stateFile)),
   };
   const ends = { from: replica.device, to: address.device };
-  const deposited = await withMailbox(context, replica.ws, address, ends, (end) =>
+  const deposited = await withMailbox(context, replica, address, ends, (end) =>
     depositMail(end, { known, left }, sending),
   );
   return deposited !== null;
@@ -116,12 +117,13 @@ export async function collectMail(
   relay: RelayLocation,
   named: readonly DeviceId[] = [],
 ): Promise<CollectedMail> {
-  const { device, ws, ports } = shared.replica;
+  const { replica } = shared;
+  const { device, ports } = replica;
   const store = shared.store();
   let added = 0;
   const rejected: RejectedRun[] = [];
   for (const from of await sendersTo(shared, named)) {
-    const took = await withMailbox(context, ws, relay, { from, to: device }, (end) =>
+    const took = await withMailbox(context, replica, relay, { from, to: device }, (end) =>
       importMailDeposits(store, end, ports.rng, rejected),
     );
     added += took ?? 0;
@@ -162,17 +164,17 @@ async function sendersTo(
 /** Null if the device's id isn't a valid key. */
 async function withMailbox<T>(
   context: Context,
-  workspace: string,
+  replica: Replica,
   relay: RelayLocation,
   { from, to }: Pick<MailboxKeys, 'from' | 'to'>,
   use: (end: MailboxSession) => Promise<T>,
 ): Promise<T | null> {
   const { seed } = await deviceKey(context);
-  const mailbox = deriveMailboxKeys(seed, from, to, workspace);
+  const mailbox = deriveMailboxKeys(seed, from, to, replica.ws);
   if (mailbox === null) return null;
   const name = `${showRelayLocation(relay)}/${mailbox.key.publicKey}`;
-  const useless = uselessIn.get(name) ?? new Map<string, string>();
-  uselessIn.set(name, useless);
+  const byMailbox = getOrInsert(uselessIn, replica, () => new Map());
+  const useless = getOrInsert(byMailbox, name, () => new Map<string, string>());
   const greeted = await greetRelay(context.network, relay);
   try {
     return await use({ mailbox, seed, open: await openMailbox(greeted, mailbox.key), useless });
