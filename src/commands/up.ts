@@ -54,16 +54,15 @@ export default class Up extends WnCommand<typeof Up, UpResult> {
     const find = (): ReturnType<typeof findOrOfferWorkspace> =>
       findOrOfferWorkspace(context, this.notice);
     if (warm !== undefined) await runWarmProcess(context, warm);
-    else if (service && !context.inBatch)
-      await whileAnsweringCommands(context, (begin) => runUpService(context, begin));
+    else if (service && !context.inBatch) await whileAnsweringCommands(context, runUpService);
     else if (!foreground) return bringUp(context, await find(), listen);
     else {
       const isOutside = findRepositoryOrNull(context.cwd, context.env) === null;
       const runsOthers = isOutside && (await new UpRegistry(context).list()).length > 0;
       const here = runsOthers ? null : await find();
       await askAboutInternet(context);
-      await whileAnsweringCommands(context, (begin) =>
-        runUpProcess(context, {
+      await whileAnsweringCommands(context, (own, begin) =>
+        runUpProcess(own, {
           here,
           isService: false,
           listen: listen ?? null,

@@ -52,7 +52,7 @@ export async function runWarmProcess(context: CommandContext, root: string): Pro
 /** Answers commands during the `syncing` of `wn up`, in place of a process that only did that. */
 export async function whileAnsweringCommands<T>(
   context: CommandContext,
-  syncing: (begin: () => void) => Promise<T>,
+  syncing: (context: CommandContext, begin: () => void) => Promise<T>,
 ): Promise<T> {
   const ending = new AbortController();
   const answer = async (): Promise<void> => {
@@ -64,9 +64,12 @@ export async function whileAnsweringCommands<T>(
   };
   const isWanted = context.isInstalled === true && context.env['WN_KEEP_WARM'] !== '0';
   let answering = Promise.resolve();
+  // Commands can do without it, so its failure must not end the syncing.
+  const begin = (): void => void (isWanted && (answering = answer().catch(() => undefined)));
+  // During a command, `process.env` has the caller's variables.
+  const env = { ...context.env };
   try {
-    // Commands can do without it, so its failure must not end the syncing.
-    return await syncing(() => void (isWanted && (answering = answer().catch(() => undefined))));
+    return await syncing({ ...context, env, userEnv: env }, begin);
   } finally {
     ending.abort();
     await answering;
