@@ -1,4 +1,5 @@
 /** Shows and changes the settings of this copy. */
+import { stopKeepingWarm } from '../app/warm/keepWarm.js';
 import {
   Args,
   Flags,
@@ -156,6 +157,7 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
         ? checkedLinkPath(this.context, String(value), repository.location.root)
         : value,
     });
+    if (name === 'core.keepWarm' && value === 0) await stopKeepingWarm(this.context, repository);
     if (name === 'hooks.arrived' && value === null) await repository.arrivals.forget();
     if (name === 'receive.without') await this.notices(await updateOmittedFiles(repository));
   }

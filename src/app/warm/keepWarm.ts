@@ -2,10 +2,12 @@
 import { dirname, join } from 'node:path';
 import { tryOr } from '../../core/errors.js';
 import type { Environment } from '../../core/ports.js';
+import { realPathOrNull } from '../../node/disk/nativePaths.js';
 import { deviceHomeFolder, isHomeTemporary } from '../../node/home.js';
 import { spawn } from '../../node/system/childProcess.js';
 import { SYSTEM } from '../../node/system/current.js';
 import { mayHaveEqualCallers, processWideVariables } from '../../node/warm/equalCaller.js';
+import { letGoOfWorkspaces } from '../../node/warm/letGo.js';
 import { ADDRESS_FILE } from '../../node/warm/protocol.js';
 import { SETTINGS, settingOf, type Config } from '../../repo/config/api.js';
 import { wnProgram } from '../schedule/systemJob.js';
@@ -40,6 +42,11 @@ export function warmSeconds(
   if (chosen !== null) return chosen;
   const isWanted = isWarm || (interactive && SYSTEM.programs.showsRights && isLocal(location.root));
   return isWanted ? SETTINGS[SETTING].default : 0;
+}
+
+/** Otherwise the process would keep its connections until the next command. */
+export async function stopKeepingWarm({ env }: Context, { location }: Repository): Promise<void> {
+  await letGoOfWorkspaces(env, realPathOrNull(location.root) ?? location.root);
 }
 
 /** Starts the process unless one runs. Doesn't wait for it, and ignores failures, which only cost time. */
