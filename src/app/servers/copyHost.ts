@@ -5,6 +5,7 @@
 import type { Decider } from '../../consensus/driver/decider.js';
 import { WnError } from '../../core/errors.js';
 import type { SecureChannel } from '../../core/ports.js';
+import { inodeIdentity } from '../../node/disk/copyIdentity.js';
 import type { RelayLocation } from '../../node/relay/relaySocket.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { notAdmittedError } from '../../sync/session/hello.js';
@@ -41,6 +42,8 @@ interface OpenCopy {
 export class WorkingCopyHost implements SessionHost<AcquiredWorkspace<OpenCopy>> {
   private readonly pool: WorkspacePool<OpenCopy>;
   private readonly server: SessionServer<AcquiredWorkspace<OpenCopy>>;
+  /** Differs after the user has put another copy in the folder's place. */
+  private openedFolder: string | null = null;
 
   constructor(
     private readonly context: Context,
@@ -70,6 +73,9 @@ export class WorkingCopyHost implements SessionHost<AcquiredWorkspace<OpenCopy>>
   }
 
   async answerInLink(channel: SecureChannel, { from }: Caller): Promise<void> {
+    // The link keeps the copy open, for minutes if a warm process has made it.
+    if (inodeIdentity(this.location.data) !== this.openedFolder)
+      void this.pool.evict(this.location);
     const error = await this.answer(channel, from, true);
     // A caller that closes its link cuts the session that follows.
     if (error !== null && error.details['reason'] !== 'cut_short')
@@ -111,6 +117,7 @@ export class WorkingCopyHost implements SessionHost<AcquiredWorkspace<OpenCopy>>
 
   private async open(): Promise<OpenCopy> {
     const { context, onError } = this;
+    this.openedFolder = inodeIdentity(this.location.data);
     const repository = await openRepositoryAt(context, this.location);
     const updateFiles = (): Promise<void> => updateFilesAfterReceive(repository);
     const live = new LiveWorkspace(context, repository, { updateFiles, onError });

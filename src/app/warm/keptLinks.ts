@@ -3,17 +3,30 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { getOrInsert } from '../../core/collections.js';
 import { tryOr } from '../../core/errors.js';
-import type { Environment } from '../../core/ports.js';
 import { userHomeFolder } from '../../node/home.js';
+import { needsCurrentFolder } from '../../node/ssh/sshRoute.js';
 import { SYSTEM } from '../../node/system/current.js';
-import { settingOf } from '../../repo/config/api.js';
+import { settingOf, type Config } from '../../repo/config/api.js';
 import { linkPoolOf, type LinkKeeper } from '../remotes/connect/linkPool.js';
 import type { OutgoingLink } from '../remotes/connect/outgoingLink.js';
+import { sshCommand } from '../remotes/connect/sshCall.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
+import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 
 /** Shells change these from one command to the next. */
 const PASSING = /^(_|PWD|OLDPWD|SHLVL|COLUMNS|LINES)$/;
+
+/** A drive can't be ejected while ssh runs in a folder there. Nobody ejects that of `/` or the home. */
+function wouldSshHoldDrive(context: Context, config: Config): boolean {
+  return tryOr(true, () => {
+    if (!needsCurrentFolder(sshCommand(context, config).words)) return false;
+    const [here, ...fixed] = [context.cwd, '/', userHomeFolder(context.env)].map(
+      (folder) => statSync(folder, { throwIfNoEntry: false })?.dev,
+    );
+    return !fixed.includes(here);
+  });
+}
 
 export class KeptLinks implements LinkKeeper {
   idleMs = 0;
@@ -26,8 +39,8 @@ export class KeptLinks implements LinkKeeper {
   private isClosed = false;
 
   /** Offers the links to a command, unless it would make other ones. Gets them back when it ends. */
-  attach({ replica, location }: Repository, env: Environment, idleMs: number): void {
-    const { config } = replica;
+  attach({ replica, location }: Repository, context: Context, idleMs: number): void {
+    const [{ config }, { env }] = [replica, context];
     const variables = Object.entries(env).filter(([name]) => !PASSING.test(name));
     const sshConfig = join(userHomeFolder(env), '.ssh/config');
     const changedMs = tryOr(null, () => statSync(sshConfig, { throwIfNoEntry: false })?.ctimeMs);
@@ -38,7 +51,8 @@ export class KeptLinks implements LinkKeeper {
     // A user who has limited how long a login stays open means these, too.
     const isLimited =
       'core.sshPersist' in config.settings && settingOf(config, 'core.sshPersist') * 1_000 < idleMs;
-    this.keepsSsh = SYSTEM.programs.sharesSshLogins && !isLimited;
+    this.keepsSsh =
+      SYSTEM.programs.sharesSshLogins && !isLimited && !wouldSshHoldDrive(context, config);
     linkPoolOf(replica).keeper = this;
   }
 
@@ -78,7 +92,7 @@ export class KeptLinks implements LinkKeeper {
     this.closeLinks();
   }
 
-  private closeLinks(): void {
+  closeLinks(): void {
     for (const link of this.byUrl.values()) link.close();
     this.byUrl.clear();
   }

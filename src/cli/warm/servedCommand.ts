@@ -58,6 +58,9 @@ export class ServedCommand implements WarmRun {
       // The command may have left the scan's results half changed.
       if (isAbandoned || ending.failure?.code === 'failed' || this.wasStopped)
         workspace.scans.close();
+      // The far end may answer pings and yet fail each session, as after its folder was replaced.
+      if (this.hasCheckedRemotes && this.whyCold === null && ending.failure !== undefined)
+        workspace.links.closeLinks();
       if (this.whyCold !== null) return { whyCold: this.whyCold, isAbandoned };
       return { exit: (await printEnding(context, request.argv, ran)) ?? ending.exit, isAbandoned };
     } finally {
@@ -105,7 +108,7 @@ export class ServedCommand implements WarmRun {
     if (!READING.includes(this.prepared?.id ?? ''))
       this.handBackFor(whyWritingNeedsClient(context, repository));
     workspace.scans.attach(repository);
-    workspace.links.attach(repository, context.env, keptMs);
+    workspace.links.attach(repository, context, keptMs);
   }
 
   noteSigning(): void {

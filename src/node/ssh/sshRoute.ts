@@ -42,8 +42,8 @@ export function spawnOptionsOf(
   const { words, env } = settings;
   const options = [...flags, ...(isOpenSsh(settings) ? openSshOptions(route, mayPrompt) : [])];
   // A shared login outlives this process, and would keep its working directory's disk from being
-  // unmounted. So it starts in `/`, unless the user's command may contain relative paths.
-  const mayLeave = shared !== null && words.length === 1 && !words[0]!.includes('/');
+  // unmounted. So it starts in `/`.
+  const mayLeave = shared !== null && !needsCurrentFolder(words);
   return {
     words: [
       ...sshWords(settings, target, options, mayPrompt),
@@ -54,6 +54,11 @@ export function spawnOptionsOf(
     mayPrompt,
     proxyLog: route.proxy?.log,
   };
+}
+
+/** True if the user's command for ssh may contain relative paths. */
+export function needsCurrentFolder(words: readonly string[]): boolean {
+  return words.length !== 1 || words[0]!.includes('/');
 }
 
 /** The user's askpass program can answer without a terminal. */
