@@ -59,7 +59,7 @@ function withDefaultFlags(work) {
 async function run() {
   const argv = process.argv.slice(2);
   const address = process.env.WN_KEEP_WARM === '0' ? undefined : attempt(warmAddressFile);
-  const page = (chunks) => withProgram((program) => program.page(argv, chunks));
+  const page = (text) => withProgram((program) => program.page(argv, text));
   const start = address === undefined ? {} : await require(CLIENT).runWarm(address, argv, page);
   if (start !== null) await withProgram((program) => program.main(argv, start));
 }

@@ -9,7 +9,7 @@ import { Repository } from '../app/workspace/repository.js';
 import { WnError } from '../core/errors.js';
 import { hasFlag } from '../core/text/shellWords.js';
 import { prepareExit, untilDiskAnswers } from '../node/beforeExit.js';
-import type { ColdStart } from '../node/warm/protocol.js';
+import type { ColdStart, PagedText } from '../node/warm/protocol.js';
 import type { CommandContext } from './context.js';
 import type { CommandTable } from './table.js';
 import { showInPager } from './pager.js';
@@ -56,10 +56,15 @@ export async function main(
 export async function page(
   table: CommandTable,
   argv: readonly string[],
-  chunks: AsyncIterable<Uint8Array>,
+  { chunks, interrupt }: PagedText,
 ): Promise<void> {
   const context = await processContext(table, argv, null);
+  const { interruption } = context;
   new SignalListener(context);
+  void interruption.happened.then(() => {
+    const { reason } = interruption;
+    if (reason !== undefined && reason !== 'EPIPE') interrupt(reason);
+  });
   await showInPager(context, chunks);
 }
 

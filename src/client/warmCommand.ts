@@ -6,11 +6,12 @@ import {
   type Call,
   type ColdStart,
   type Frame,
+  type PagedText,
   type WriteFailure,
 } from '../node/warm/protocol.js';
 
 /** Loads the program's code for the pager. Resolves when the user has left the pager. */
-export type ShowInPager = (chunks: AsyncIterable<Uint8Array>) => Promise<void>;
+export type ShowInPager = (text: PagedText) => Promise<void>;
 
 interface Terminal {
   readonly stdout: StandardStream;
@@ -28,6 +29,8 @@ const LEFT_PAGER: WriteFailure = { code: 'EPIPE', message: 'the pager was closed
 export class WarmCommand {
   private readonly written: Buffer[] = [];
   private isRepeatable = true;
+  /** Until then, the process may be working for another client. */
+  private isHeard = false;
   private signalled: { readonly signal: NodeJS.Signals; readonly atMs: number } | null = null;
 
   constructor(
@@ -40,6 +43,7 @@ export class WarmCommand {
     const { frames } = this.call;
     for (const signal of SIGNALS) process.on(signal, this.passOn);
     let frame = await frames.next();
+    this.isHeard = true;
     this.terminal.onHeard();
     while (frame !== null && frame.kind !== FRAME.exit && frame.kind !== FRAME.cold) {
       await this.take(frame);
@@ -108,7 +112,9 @@ export class WarmCommand {
     }
     // The program's own listeners leave Ctrl-C to the pager.
     this.stopListening();
-    await this.terminal.showInPager(chunks()).catch(() => undefined);
+    await this.terminal
+      .showInPager({ chunks: chunks(), interrupt: this.passOn })
+      .catch(() => undefined);
     if ((await next) !== null) this.answer(LEFT_PAGER);
   }
 
@@ -127,7 +133,7 @@ export class WarmCommand {
     setTimeout(() => {
       if (frames.received > received) return;
       try {
-        if (welcome.pid !== null) process.kill(welcome.pid, 'SIGKILL');
+        if (this.isHeard && welcome.pid !== null) process.kill(welcome.pid, 'SIGKILL');
       } finally {
         void this.die(signal);
       }

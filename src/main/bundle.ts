@@ -2,7 +2,7 @@
 import { describeAll as describeTable } from '../cli/help/describe.js';
 import { main as runLine, page as runPager } from '../cli/main.js';
 import { CommandTable, VERSION } from '../cli/table.js';
-import type { ColdStart } from '../node/warm/protocol.js';
+import type { ColdStart, PagedText } from '../node/warm/protocol.js';
 import { COMMANDS } from './commandTable.js';
 
 export { toManifest } from '../cli/help/manifest.js';
@@ -12,7 +12,7 @@ export const TABLE = new CommandTable(VERSION, COMMANDS);
 export const main = (argv: readonly string[], start?: ColdStart): Promise<void> =>
   runLine(TABLE, argv, undefined, start);
 
-export const page = (argv: readonly string[], chunks: AsyncIterable<Uint8Array>): Promise<void> =>
-  runPager(TABLE, argv, chunks);
+export const page = (argv: readonly string[], text: PagedText): Promise<void> =>
+  runPager(TABLE, argv, text);
 
 export const describeAll = () => describeTable(TABLE);

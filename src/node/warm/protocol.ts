@@ -83,6 +83,13 @@ export interface ColdStart {
   readonly mayHaveRun?: boolean;
 }
 
+/** What the client passes to the program's code for the pager. */
+export interface PagedText {
+  readonly chunks: AsyncIterable<Uint8Array>;
+  /** Stops the command, for a signal that isn't meant for the pager. */
+  readonly interrupt: (signal: NodeJS.Signals) => void;
+}
+
 export interface WriteFailure {
   readonly code: string | undefined;
   readonly message: string;
