@@ -1,3 +1,4 @@
+/** A key with a passphrase that is quick to open. */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
