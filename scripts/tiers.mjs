@@ -7,17 +7,19 @@
 const LONG_FILES = [
   // Several devices run whole commands.
   'test/world/**/*.test.ts',
-  'test/scenarios/@(up|claims|strong|members|files|jobs|history|rights|storage|doctor|conflicts)/*.test.ts',
+  'test/scenarios/@(up|claims|strong|members|files|jobs|history|rights|storage|doctor|conflicts|copies)/*.test.ts',
   'test/@(doors|workspace|jobs|refusals|live|board|history|findings|rights|strong|up)/**/*.test.ts',
   'test/commands/**/*.test.ts',
   'test/smoke/@(backup|library|sandbox|standalone|syncCost).test.ts',
   'test/tree/@(openconflict|latestDate|lateWork).test.ts',
   'test/repo/restamp.test.ts',
+  'test/tree/restored.test.ts',
+  'test/schedule/goneFolder.test.ts',
 
   // They try many random histories, or replay recorded ones.
   'test/@(model|simulation)/*.test.ts',
   'test/@(crdt|tree)/**/*.property.test.ts',
-  'test/crdt/@(text|merge)/@(traces|checkpoint|cautious).test.ts',
+  'test/crdt/@(text|merge)/@(traces|checkpoint|cautious|frozen).test.ts',
   'test/tree/@(overtaken|mergeForms|parseFile|crossed).test.ts',
   'test/repo/@(deps|deletes|past).test.ts',
   'test/consensus/@(driver|raft|strong)/@(mutants|history|evaluate.properties).test.ts',
