@@ -10,6 +10,7 @@ import { brotliCompress, constants } from 'node:zlib';
 
 import { build, type Plugin } from 'esbuild';
 
+import { toBase85 } from '../src/standalone/base85.js';
 import { FOLDER_PREFIX, OWN_COPY, type PackedBuild } from '../src/standalone/unpack.js';
 import { replaceOrFail } from './bundlePlugins.js';
 import { toAscii } from './writeProgram.js';
@@ -44,6 +45,7 @@ export async function writeStandalone(root: string, outdir: string): Promise<voi
   const program: PackedBuild = {
     folder: `${FOLDER_PREFIX}${version}-${buildId}`,
     sha256,
+    packedBytes: packed.length,
     files: [...contents].map(([path, { length }]) => [path, length]),
   };
   const licences = ['NOTICE', 'LICENSE', 'dist/THIRD-PARTY-LICENSES.txt'].map(text).join('\n');
@@ -61,7 +63,7 @@ return launcher.launch(file, ${JSON.stringify(program)});
   const file = join(outdir, relative('dist', OWN_COPY));
   mkdirSync(dirname(file));
   // One character beyond ASCII would double the memory and the time that Node.js takes to read it.
-  writeFileSync(file, `${toAscii(whole)}\n//${packed.toString('base64')}\n`, { mode: 0o755 });
+  writeFileSync(file, `${toAscii(whole)}\n//${toBase85(packed)}\n`, { mode: 0o755 });
 }
 
 function readContents(root: string, outdir: string): ReadonlyMap<string, Buffer> {

@@ -4,13 +4,15 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
 
+import { fromBase85 } from './base85.js';
 import { isPrivate, isPrivateFolder, makeFolder } from './privateFolder.js';
 
 export interface PackedBuild {
   /** The name of the folder to unpack into. It differs for each build. */
   readonly folder: string;
-  /** Of the compressed files. They are the standalone file's last line, as a comment in Base64. */
+  /** Of the compressed files. They are the standalone file's last line, as a comment in Base85. */
   readonly sha256: string;
+  readonly packedBytes: number;
   /** In the order of their bytes. */
   readonly files: readonly (readonly [path: string, size: number])[];
 }
@@ -26,11 +28,11 @@ const TEMPORARY_PREFIX = 'unpacking-';
 /** The content of each file by its path. Null if `file` is damaged, or is another build by now. */
 export function readPackedFiles(
   file: string,
-  { sha256, files }: PackedBuild,
+  { sha256, packedBytes, files }: PackedBuild,
 ): ReadonlyMap<string, Buffer> | null {
   const whole = fs.readFileSync(file);
-  const lastLine = whole.toString('latin1', whole.lastIndexOf('\n//') + '\n//'.length);
-  const packed = Buffer.from(lastLine, 'base64');
+  const lastLine = whole.subarray(whole.lastIndexOf('\n//') + '\n//'.length);
+  const packed = fromBase85(lastLine, packedBytes);
   if (createHash('sha256').update(packed).digest('hex') !== sha256) return null;
   const bytes = brotliDecompressSync(packed, { chunkSize: 1 << 20 });
   let end = 0;

@@ -5,6 +5,7 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { brotliCompressSync } from 'node:zlib';
 
+import { fromBase85, toBase85 } from '../../src/standalone/base85.js';
 import {
   findPrivateFolder,
   makePrivateFolder,
@@ -102,7 +103,7 @@ describe('unpacking', () => {
     [OWN_COPY, Buffer.from('itself')],
   ]);
   const files = [...contents].slice(0, -1).map(([path, { length }]) => [path, length] as const);
-  const build = { folder: 'program-new', sha256: '', files };
+  const build = { folder: 'program-new', sha256: '', packedBytes: 0, files };
   let [top, folder] = ['', ''];
   beforeEach(() => (folder = join((top = tempFolder()), build.folder)));
   afterEach(() => removeFolder(top));
@@ -113,12 +114,27 @@ describe('unpacking', () => {
     fs.utimesSync(join(top, path), then, then);
   }
 
+  it('reads back packed bytes of any length, whatever ends their line', () => {
+    for (let length = 0; length <= 9; length++) {
+      for (const bytes of ['00', 'ff', 'c3016e'].map((hex) => Buffer.alloc(length, hex, 'hex'))) {
+        assert.match(toBase85(bytes), /^[!-u]*$/);
+        assert.deepEqual(fromBase85(Buffer.from(`${toBase85(bytes)}\r\n`), length), bytes);
+      }
+    }
+    // The example of Ascii85, whose digits these are.
+    assert.equal(toBase85(Buffer.from('Man ')), '9jqo^');
+  });
+
   it('takes no packed files that differ from their hash', () => {
     const packed = brotliCompressSync('a');
     const file = join(dirname(folder), 'wn.js');
-    fs.writeFileSync(file, `code\n//${packed.toString('base64')}`);
+    fs.writeFileSync(file, `code\n//${toBase85(packed)}`);
     const read = (of: Buffer) =>
-      readPackedFiles(file, { ...build, sha256: createHash('sha256').update(of).digest('hex') });
+      readPackedFiles(file, {
+        ...build,
+        packedBytes: packed.length,
+        sha256: createHash('sha256').update(of).digest('hex'),
+      });
     assert.notEqual(read(packed), null);
     assert.equal(read(brotliCompressSync('b')), null);
   });
