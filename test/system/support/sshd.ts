@@ -23,7 +23,6 @@ export const KEY_EXCHANGE = 'KexAlgorithms=curve25519-sha256';
 /** The reason why there is no server for tests, or null if there is one. */
 export function whyNoSshd(): string | null {
   if (SSHD === undefined) return 'no sshd here: install openssh-server';
-  if (process.getuid?.() === 0) mkdirSync(EMPTY_FOLDER, { recursive: true });
   return whyNo('ssh', '-V', 'openssh-client');
 }
 
@@ -35,6 +34,7 @@ export class Sshd {
   ) {}
 
   static async start(folder: string, extra: readonly string[] = []): Promise<Sshd> {
+    if (process.getuid?.() === 0) mkdirSync(EMPTY_FOLDER, { recursive: true });
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     if (!existsSync(join(folder, 'host'))) {
       keygen(join(folder, 'host'), '');
