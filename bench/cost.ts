@@ -1,17 +1,16 @@
 /**
  * `npm run bench:cost` measures the everyday costs of `wn`, each beside its peer, in one run.
- * Arguments select rows: `npm run bench:cost -- start ssh`. Needs Git, sshd, `etcd`, and `npm ci` in
- * `bench/`. It runs without tsx, which would slow down the rows that call the product's code.
+ * Arguments select rows: `npm run bench:cost -- start strong`. It runs without tsx, which would
+ * slow down the rows that call the product's code.
  */
 import { anchorMemoryRows } from './anchorMemory.js';
 import { durableRow } from './inprocess.js';
 import { largeFileRows } from './largeFiles.js';
-import { manyFilesStatusRows, manyTasksRows } from './manyFiles.js';
+import { manyTasksRows } from './manyFiles.js';
 import { moduleMemoryRows } from './moduleMemory.js';
-import { measureSection } from './results.js';
-import { freshLoginRows } from './smallSyncs.js';
+import { measureSection, needing } from './results.js';
 import { startRows } from './start.js';
-import { strongCommitRows } from './strongCommit.js';
+import { ETCD_NEEDS, strongCommitRows } from './strongCommit.js';
 
 await measureSection(
   'bench:cost',
@@ -19,11 +18,9 @@ await measureSection(
   {
     large: largeFileRows,
     tasks: manyTasksRows,
-    status: manyFilesStatusRows,
     start: startRows,
-    ssh: freshLoginRows,
     durable: durableRow,
-    strong: strongCommitRows,
+    strong: needing(ETCD_NEEDS, strongCommitRows),
     anchor: anchorMemoryRows,
     module: moduleMemoryRows,
   },

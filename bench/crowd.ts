@@ -2,10 +2,11 @@
  * `npm run bench:crowd` measures the three deployments of docs/guide/deploy.md with default settings.
  * Arguments choose some: `lan`, `one`, `three`. The first needs root and iproute2.
  */
+import { whyNoNamespaces } from '../test/system/support/namespaces.js';
 import { measureLan } from './crowd/lan.js';
 import { measureOneAnchor } from './crowd/oneAnchor.js';
 import { measureThreeAnchors } from './crowd/threeAnchors.js';
-import { measureSection } from './results.js';
+import { measureSection, needing } from './results.js';
 
 const PREFACE = [
   'All settings are the defaults, and all programs share this machine.',
@@ -16,7 +17,7 @@ const PREFACE = [
 ].join(' ');
 
 await measureSection('bench:crowd', PREFACE, {
-  lan: measureLan,
+  lan: needing([whyNoNamespaces], measureLan),
   one: measureOneAnchor,
   three: measureThreeAnchors,
 });

@@ -1,8 +1,16 @@
 /** The earlier `wn` that a benchmark runs beside today's. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { buildRelease, PROMISED_RELEASES } from '../test/support/release.js';
+import { buildRelease, isInHistory, PROMISED_RELEASES } from '../test/support/release.js';
+
+export function whyNoEarlierProgram(): string | null {
+  const given = process.env['EARLIER_WN'];
+  if (given !== undefined) return existsSync(given) ? null : `no ${given} here: correct EARLIER_WN`;
+  return isInHistory(PROMISED_RELEASES[0])
+    ? null
+    : 'this clone lacks the last release: run git fetch --unshallow --tags';
+}
 
 /** The `bin/wn.js` that `EARLIER_WN` names. Without that variable, builds the last release. */
 export function earlierProgram(): string {

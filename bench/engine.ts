@@ -10,6 +10,7 @@ import { nodeClock } from '../src/node/clock.js';
 import { nodeRng } from '../src/node/rng.js';
 import { startEngineProcess, type EngineProcess } from '../src/jobs/node/engineProcess.js';
 import { median, type Row } from './measure.js';
+import { exitIfMissing } from './needs.js';
 import { writeSection } from './results.js';
 
 const ROUNDS = 5;
@@ -68,6 +69,7 @@ function row(measure: string, ours: string): Row {
   return { measure, ours, peer: '-', ratio: '-' };
 }
 
+exitIfMissing();
 const records = await live();
 const rows = [
   row(

@@ -2,10 +2,13 @@
  * An etcd cluster with three members on loopback (Debian's package), each with its own data folder,
  * and a client.
  */
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { PeerProcess } from './peerProcess.js';
+
+const FAIL_OVER_MS_MAX = 60_000;
 
 /** The parts of `etcd3` that are used here. Only the benchmarks install this package. */
 interface EtcdClient {
@@ -23,7 +26,7 @@ interface Comparison {
 interface Member {
   readonly client: string;
   readonly args: readonly string[];
-  process: ChildProcess;
+  process: PeerProcess;
 }
 
 export class Etcd {
@@ -48,7 +51,7 @@ export class Etcd {
         ...['--listen-client-urls', client, '--advertise-client-urls', client],
         ...['--initial-cluster', cluster, '--log-level', 'error'],
       ];
-      return { client, args, process: spawn('etcd', args) };
+      return { client, args, process: new PeerProcess(['etcd', ...args]) };
     });
     const require = createRequire(join(import.meta.dirname, 'package.json'));
     const { Etcd3 } = require('etcd3') as { Etcd3: new (options: object) => EtcdClient };
@@ -66,7 +69,7 @@ export class Etcd {
       if ((await this.put('ready', 0)) !== null || (await this.revision('ready')) > 0) return;
       await new Promise((resolve) => setTimeout(resolve, 100));
     }
-    throw new Error('etcd did not start in time');
+    throw new Error(`etcd did not start in time: ${this.members[0]!.process.log()}`);
   }
 
   async swap(): Promise<void> {
@@ -91,7 +94,7 @@ export class Etcd {
   async failOver(): Promise<number> {
     const leads = await this.leader();
     const startedMs = performance.now();
-    leads.process.kill('SIGKILL');
+    leads.process.child.kill('SIGKILL');
     let last = this.single;
     for (;;) {
       const next = await this.put('single', last);
@@ -99,11 +102,12 @@ export class Etcd {
         this.single = next;
         break;
       }
+      if (performance.now() - startedMs > FAIL_OVER_MS_MAX) throw new Error('etcd has no leader');
       // The write may have succeeded although its answer was lost.
       last = await this.revision('single').catch(() => last);
     }
     const tookMs = performance.now() - startedMs;
-    leads.process = spawn('etcd', leads.args);
+    leads.process = new PeerProcess(['etcd', ...leads.args]);
     await new Promise((resolve) => setTimeout(resolve, 2_000));
     return tookMs;
   }
@@ -143,7 +147,7 @@ export class Etcd {
 
   stop(): void {
     this.client.close();
-    for (const { process } of this.members) process.kill('SIGKILL');
+    for (const { process } of this.members) process.child.kill('SIGKILL');
   }
 }
 

@@ -12,12 +12,14 @@ import { promisify } from 'node:util';
 import { AnchorProcess, eventually } from '../test/support/anchor.js';
 import { Authority } from '../test/support/authority.js';
 import { Device } from '../test/support/device.js';
-import { environment, startWn } from '../test/support/program.js';
+import { environment } from '../test/support/program.js';
 import { freePort } from '../test/system/support/freePort.js';
+import { startServer } from '../test/system/support/privateDht.js';
 import { Sshd, whyNoSshd } from '../test/system/support/sshd.js';
 import { DelayProxy } from './delayProxy.js';
-import { median, row, type Row } from './measure.js';
-import { measureSection } from './results.js';
+import { COLD, median, row, type Row } from './measure.js';
+import { ETCD_PROGRAMS } from './needs.js';
+import { measureSection, needing } from './results.js';
 
 const ROUNDS = 5;
 const ROUND_TRIPS_MS = [50, 150];
@@ -41,8 +43,6 @@ class Site {
 
   /** Afterwards, Git and `eval $GIT_SSH_COMMAND` reach 127.0.0.1 through the proxy. */
   async startSshd(): Promise<void> {
-    const why = whyNoSshd();
-    if (why !== null) throw new Error(why);
     const sshd = await Sshd.start(join(this.folder, 'sshd'));
     this.stops.push(() => sshd.stop());
     const [port, known] = [await this.proxy.forward(sshd.port), join(this.folder, 'known_hosts')];
@@ -51,7 +51,9 @@ class Site {
   }
 
   async workspace(name: string, anchors: number): Promise<Device> {
-    const device = new Device(join(this.folder, name), name, this.folder, { HOME: this.folder });
+    // Otherwise `wn up` would answer `status`, whose time stands for the program's start.
+    const env = { HOME: this.folder, ...COLD };
+    const device = new Device(join(this.folder, name), name, this.folder, env);
     device.write('a.md', '# A\n');
     await device.json(['init', '--no-recovery-key']);
     await device.json(['commit']);
@@ -69,11 +71,8 @@ class Site {
     return device;
   }
 
-  async startUp({ root, home, env }: Device): Promise<void> {
-    const line = ['-C', root, '--json', 'up', '--foreground', '--listen', '127.0.0.1:0'];
-    const child = startWn(line, { env: { ...env, WN_HOME: home } });
-    this.own(child);
-    await once(child.stdout, 'data');
+  async startUp(device: Device): Promise<void> {
+    this.own((await startServer(device, ['up', '--foreground', '--listen', '127.0.0.1:0'])).child);
     await sleep(CONNECT_MS);
   }
 
@@ -91,7 +90,6 @@ class Site {
     for (const name of ['m0', 'm1', 'm2'])
       members.push({ name, peer: await urls(), client: await urls() });
     const cluster = members.map(({ name, peer }) => `${name}=${peer.far}`).join();
-    await this.shell('etcd --version');
     for (const { name, peer, client } of members) {
       const args = [
         ...['--name', name, '--initial-cluster', cluster],
@@ -212,5 +210,9 @@ function atSite(measure: (site: Site) => Promise<Row[]>): (folder: string) => Pr
 await measureSection(
   'bench:far',
   `A proxy on loopback adds the round trip between all parties, without loss or TCP's slow start. Times are medians of ${ROUNDS}, alternating with the peer; rates are single runs. Without \`wn up\`, each command logs in. etcd has three members and TLS. The strong commit is \`wn set --strong\`, and the start is the time of \`wn status\` or \`etcdctl version\`.`,
-  { sync: atSite(syncRows), strong: atSite(strongRows), large: atSite(largeRows) },
+  {
+    sync: needing([whyNoSshd], atSite(syncRows)),
+    strong: needing(ETCD_PROGRAMS, atSite(strongRows)),
+    large: needing([whyNoSshd], atSite(largeRows)),
+  },
 );

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { Authority } from '../test/support/authority.js';
 import { GIT_LOGIN, gitServer, gitUser, whyNoGitServer } from '../test/support/gitserver.js';
 import { paired, row, run, type Row } from './measure.js';
+import { exitIfMissing } from './needs.js';
 import { writeSection } from './results.js';
 
 const RUNS = 9;
@@ -141,13 +142,10 @@ function measure(devices: Devices): Row[] {
 }
 
 const [role, folder = ''] = process.argv.slice(2);
-const why = whyNoGitServer();
 if (role === SERVE) {
   await serve(folder);
-} else if (why !== null) {
-  console.error(`nothing is measured: ${why}`);
-  process.exitCode = 1;
 } else {
+  exitIfMissing(whyNoGitServer);
   const devices = await Devices.start();
   try {
     const rows = measure(devices);

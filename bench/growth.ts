@@ -8,8 +8,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { InProcessDevice } from '../test/support/inProcessDevice.js';
 import { addBuilds } from './earlierBuilds.js';
-import { growHistory, makeCopies, PLAN, planText, wnIn, type Copy } from './longHistory.js';
+import { growHistory, makeCopies, wnIn, type Copy } from './longHistory.js';
 import { medianSample, run, type Sample } from './measure.js';
+import { exitIfMissing } from './needs.js';
+import { PLAN, planText } from './plan.js';
 import { writeSection } from './results.js';
 
 type Copies = readonly [desk: Copy, lap: Copy];
@@ -184,6 +186,7 @@ async function costsWith(dimension: Dimension, count: number): Promise<Map<strin
   }
 }
 
+exitIfMissing();
 const chosen = process.argv.slice(2).filter((name) => name in DIMENSIONS);
 const names = [...Object.keys(COMMANDS), AFTER_REBOOT, RETURN, AFTER_RETURN];
 const columns = [['command', '---', ...names.map((name) => name.replace(/^[^,]+/, '`$&`'))]];

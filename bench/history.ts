@@ -2,17 +2,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Repository } from '../src/app/workspace/repository.js';
-import {
-  growHistory,
-  makeCopies,
-  openCopy,
-  passCommits,
-  PLAN,
-  withEditNumber,
-  wnIn,
-  type Copy,
-} from './longHistory.js';
+import { growHistory, makeCopies, openCopy, passCommits, wnIn, type Copy } from './longHistory.js';
 import { median, row, type Row } from './measure.js';
+import { PLAN, withEditNumber } from './plan.js';
 
 type Copies = readonly [Copy, Copy];
 /** Times in ms, by what was measured. */

@@ -6,15 +6,15 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { earlierProgram } from './earlierProgram.js';
 import { medianSample, row, run, type Row, type Sample } from './measure.js';
 import { measureSection } from './results.js';
+import { copyRealTree } from './trees.js';
 
 const ROOT = join(import.meta.dirname, '..');
 const MB = 1_000_000;
-const TREE = { files: 5_800, fileBytesMax: 128_000 };
 const ROUNDS = Number(process.env['ROUNDS'] ?? 3);
 
 /** A program that keeps versions. Each function gets the working directory. */
@@ -84,25 +84,6 @@ const cpuRow = (measure: string, samples: readonly Sample[]): Row =>
 function medians(round: (number: number) => readonly Sample[]): Sample[] {
   const rounds = Array.from({ length: ROUNDS }, (_, number) => round(number));
   return TOOLS.map((_, at) => medianSample(rounds.map((samples) => samples[at]!)));
-}
-
-/** Copies real files, nearly all of them text, from the installed packages. Returns their bytes. */
-function copyRealTree(to: string): number {
-  const from = fs.realpathSync(join(ROOT, 'node_modules'));
-  const files = fs
-    .readdirSync(from, { recursive: true, encoding: 'utf8' })
-    .filter((path) => !/(^|\/)\./.test(path))
-    .sort()
-    .map((path) => ({ path, stat: fs.lstatSync(join(from, path)) }))
-    .filter(({ stat }) => stat.isFile() && stat.size <= TREE.fileBytesMax)
-    .slice(0, TREE.files);
-  for (const { path } of files) {
-    // `wn` leaves out folders named `node_modules`.
-    const copy = join(to, path.replaceAll('node_modules', 'modules'));
-    fs.mkdirSync(dirname(copy), { recursive: true });
-    fs.copyFileSync(join(from, path), copy);
-  }
-  return files.reduce((sum, { stat }) => sum + stat.size, 0);
 }
 
 function treeRows(folder: string): Row[] {

@@ -1,8 +1,14 @@
 /** Other engines of durable jobs, each with a job of three recorded steps. */
-import { spawn, type ChildProcess } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { freePort } from '../test/system/support/freePort.js';
+import { library, program } from './needs.js';
+import { PeerProcess } from './peerProcess.js';
+
+export const JOB_PEER_NEEDS = [
+  program('redis-server', 'redis-server'),
+  ...['bullmq', '@restatedev/restate-sdk', '@restatedev/restate-server'].map(library),
+];
 
 export interface JobPeer {
   /** Submits so many jobs and waits until all have ended. Returns the milliseconds. */
@@ -41,7 +47,8 @@ interface Closable {
 export async function startBullMq(folder: string): Promise<JobPeer> {
   const port = await freePort();
   const durable = ['--appendonly', 'yes', '--appendfsync', 'always', '--save', ''];
-  const redis = spawn('redis-server', [
+  const redis = new PeerProcess([
+    'redis-server',
     '--port',
     String(port),
     '--bind',
@@ -69,7 +76,7 @@ export async function startBullMq(folder: string): Promise<JobPeer> {
     },
     end: async () => {
       for (const one of [worker, events, queue]) await one.close();
-      await ended(redis);
+      await redis.stop();
     },
   };
 }
@@ -90,17 +97,20 @@ export async function startRestate(folder: string): Promise<JobPeer> {
     freePort(),
     freePort(),
   ]);
-  const program = join(import.meta.dirname, 'node_modules/@restatedev/restate-server/lib/index.js');
-  const server = spawn(process.execPath, [program, '--base-dir', join(folder, 'restate')], {
-    env: {
-      ...process.env,
-      DO_NOT_TRACK: '1',
-      RESTATE_INGRESS__BIND_ADDRESS: `127.0.0.1:${ingress}`,
-      RESTATE_ADMIN__BIND_ADDRESS: `127.0.0.1:${admin}`,
-      RESTATE_BIND_ADDRESS: `127.0.0.1:${node}`,
-      RESTATE_ADVERTISED_ADDRESS: `http://127.0.0.1:${node}`,
+  const script = join(import.meta.dirname, 'node_modules/@restatedev/restate-server/lib/index.js');
+  const server = new PeerProcess(
+    [process.execPath, script, '--base-dir', join(folder, 'restate')],
+    {
+      env: {
+        ...process.env,
+        DO_NOT_TRACK: '1',
+        RESTATE_INGRESS__BIND_ADDRESS: `127.0.0.1:${ingress}`,
+        RESTATE_ADMIN__BIND_ADDRESS: `127.0.0.1:${admin}`,
+        RESTATE_BIND_ADDRESS: `127.0.0.1:${node}`,
+        RESTATE_ADVERTISED_ADDRESS: `http://127.0.0.1:${node}`,
+      },
     },
-  });
+  );
   // The SDK needs it, and Node.js has it from version 22 on.
   (Promise as { withResolvers?: unknown }).withResolvers ??= function withResolvers() {
     let [resolve, reject]: unknown[] = [];
@@ -126,7 +136,7 @@ export async function startRestate(folder: string): Promise<JobPeer> {
       await Promise.all(calls);
       return performance.now() - startedMs;
     },
-    end: () => ended(server),
+    end: () => server.stop(),
   };
 }
 
@@ -148,11 +158,4 @@ async function listening(port: number): Promise<void> {
     await new Promise((resolve) => setTimeout(resolve, 100));
   }
   throw new Error(`nothing listens at port ${port}`);
-}
-
-function ended(child: ChildProcess): Promise<void> {
-  return new Promise((resolve) => {
-    child.once('exit', () => resolve());
-    child.kill('SIGTERM');
-  });
 }

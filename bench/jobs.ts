@@ -8,7 +8,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { median, row, type Row } from './measure.js';
-import { startBullMq, startRestate, type JobPeer } from './jobPeers.js';
+import { JOB_PEER_NEEDS, startBullMq, startRestate, type JobPeer } from './jobPeers.js';
+import { exitIfMissing } from './needs.js';
 import { writeSection } from './results.js';
 import { startWorkers } from './wnWorkers.js';
 
@@ -40,6 +41,7 @@ async function singles(peer: JobPeer): Promise<readonly [p50: number, p99: numbe
 
 const startWn = (): Promise<JobPeer> => startWorkers();
 
+exitIfMissing(...JOB_PEER_NEEDS);
 const folder = mkdtempSync(join(tmpdir(), 'wn-bench-jobs-'));
 const figures: (readonly [rate: number, p50: number, p99: number])[] = [];
 try {

@@ -15,6 +15,7 @@ import { nodeAt } from '../src/tree/commit/workCopy.js';
 import { textHeadsOf } from '../src/tree/text/renderFile.js';
 import { textOps } from '../src/tree/text/textOps.js';
 import { run } from './measure.js';
+import { PLAN, planText, withEditNumber } from './plan.js';
 
 export interface Copy {
   readonly root: string;
@@ -22,18 +23,11 @@ export interface Copy {
   readonly home: string;
 }
 
-export const PLAN = 'plan.md';
 const WN = join(import.meta.dirname, '../bin/wn.js');
-const LINES = 200;
 const COMMITS_PER_SYNC = 20;
 
 export function wnIn({ root, home }: Copy, ...args: readonly string[]): ReturnType<typeof run> {
   return run([process.execPath, WN, ...args], { cwd: root, env: { WN_HOME: home } });
-}
-
-/** A list of 8 KB. */
-export function planText(): string {
-  return Array.from({ length: LINES }, (_, at) => `- item ${at} is planned for week 0.\n`).join('');
 }
 
 /**
@@ -53,13 +47,6 @@ export function makeCopies(folder: string, rights = 'write'): readonly [desk: Co
   wnIn(desk, 'invite', '--act', rights, '--via', desk.root, '--out', ticket);
   wnIn({ ...lap, root: folder }, 'join', ticket, lap.root);
   return [desk, lap];
-}
-
-/** The text with one line changed. Even and odd numbers change different lines. */
-export function withEditNumber(text: string, number: number): string {
-  const lines = text.split('\n');
-  const at = ((number * 37) % Math.floor(lines.length / 2)) * 2 + (number % 2);
-  return lines.with(at, `- item ${at} is planned for week ${number + 1}.`).join('\n');
 }
 
 export async function openCopy({ root, home }: Copy): Promise<Repository> {

@@ -1,39 +1,26 @@
-/** Workspaces with many files: the first commit, a clone, a search, the status, and Ctrl-C. */
+/** Workspaces with many files: the first commit, a clone, a search, and Ctrl-C. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { medianSample, paired, row, run, type Row, type Sample } from './measure.js';
+import { medianSample, row, run, type Row, type Sample } from './measure.js';
+import { ownHomes } from './remotes.js';
+import { copyRealTree, writeTasks } from './trees.js';
 
 const WN = [process.execPath, join(import.meta.dirname, '../bin/wn.js')] as const;
-const GIT = 'git -c user.name=bench -c user.email=bench@localhost -c gc.auto=0';
 const TASKS = 20_000;
 /** Shares of a command's time: one in its first phase, and one in a later phase. */
 const INTERRUPTED_AT = [0.2, 0.55];
-const BODY = 'Plan the review of the budget with the client.\n'.repeat(17);
 
 /** A workspace that is also a Git repository. Neither has a commit of the files yet. */
-function workspace(folder: string, files: Iterable<readonly [path: string, text: string]>) {
-  const cwd = join(folder, 'desk');
-  const env = { WN_HOME: join(folder, 'home') };
-  for (const [path, text] of files) {
-    mkdirSync(join(cwd, path, '..'), { recursive: true });
-    writeFileSync(join(cwd, path), text);
-  }
+function workspace(folder: string, fill: (cwd: string) => unknown) {
+  const [cwd, env] = [join(folder, 'desk'), ownHomes(folder)];
+  fill(cwd);
   const wn = (...args: readonly string[]): Sample => run([...WN, ...args], { cwd, env });
-  const shell = (line: string): Sample => run(['sh', '-c', line], { cwd });
+  const shell = (line: string): Sample => run(['sh', '-c', line], { cwd, env });
   wn('init', '--no-recovery-key');
   shell('git init -q . && echo .wn > .git/info/exclude');
   return { cwd, env, wn, shell };
-}
-
-/** One task in ten is open. */
-function* tasks(): Iterable<readonly [string, string]> {
-  for (let at = 0; at < TASKS; at++) {
-    const fields = `status: ${at % 10 === 0 ? 'todo' : 'done'}\nowner: u${at % 9}\nlabels: [l${at % 7}]`;
-    yield [`tasks/${at}.md`, `---\n${fields}\n---\n# Task ${at}\n\n${BODY}`];
-  }
 }
 
 function cost({ cpuMs, rssMiB }: Sample): string {
@@ -81,30 +68,37 @@ function listRow({ wn, shell }: ReturnType<typeof workspace>): Row {
 }
 
 /** Makes the first commit and a clone, with `wn` and with Git. */
-function commitAndClone({ wn, shell }: ReturnType<typeof workspace>) {
-  const commit = wn('commit', '-m', 'import');
-  const clone = wn('clone', '.', '../ours');
+function commitAndClone({ wn, shell }: ReturnType<typeof workspace>, files: string) {
+  // Otherwise a command that syncs the disk would also pay for the files of the one before.
+  const flushed = (command: () => Sample): Sample => (shell('sync -f .'), command());
+  const commit = flushed(() => wn('commit', '.', '--force', '-m', 'import'));
+  const gitCommit = flushed(() => shell('git add . && git commit -qm import'));
+  const clone = flushed(() => wn('clone', '.', '../ours'));
+  const gitClone = flushed(() => shell('git clone -q --no-local . ../theirs'));
+  // A figure counts only if the work was done.
+  shell('diff -rq -x .wn -x .git ../ours ../theirs >&2');
   const rows = [
-    costRow(
-      'first commit of 20,000 tasks (17 MB)',
-      commit,
-      'Git',
-      shell(`git add . && ${GIT} commit -qm import`),
-    ),
-    costRow('clone of these', clone, 'Git', shell('git clone -q --no-local . ../theirs')),
+    costRow(`first commit, ${files}`, commit, 'Git', gitCommit),
+    costRow('their clone', clone, 'Git', gitClone),
   ];
   return { commit, clone, rows };
 }
 
-export function firstCommitRows(folder: string): Row[] {
-  return commitAndClone(workspace(folder, tasks())).rows;
+export function realImportRows(folder: string, count: number): Row[] {
+  const desk = workspace(folder, (cwd) => copyRealTree(cwd, count));
+  return commitAndClone(desk, `${count.toLocaleString('en')} source files`).rows;
+}
+
+export function taskImportRows(folder: string, count: number): Row[] {
+  const desk = workspace(folder, (cwd) => writeTasks(cwd, count));
+  return commitAndClone(desk, `${count.toLocaleString('en')} tasks`).rows;
 }
 
 /** Runs the commands that take long only once. */
 export async function manyTasksRows(folder: string): Promise<Row[]> {
-  const desk = workspace(folder, tasks());
+  const desk = workspace(folder, (cwd) => writeTasks(cwd, TASKS));
   const { wn, shell } = desk;
-  const { commit, clone, rows } = commitAndClone(desk);
+  const { commit, clone, rows } = commitAndClone(desk, '20,000 tasks');
   rows.push(listRow(desk), aloneRow('`wn fsck` of these, CPU', cost(wn('fsck'))));
   const reindex = wn('reindex');
   const waits = [await msToEnd(desk, reindex.wallMs / 3, 'reindex')];
@@ -119,24 +113,5 @@ export async function manyTasksRows(folder: string): Promise<Row[]> {
     ...rows,
     aloneRow('rebuild of their index, CPU', cost(reindex)),
     aloneRow('end after Ctrl-C, slowest of these', `${Math.max(...waits).toFixed(0)} ms`),
-  ];
-}
-
-function* smallFiles(): Iterable<readonly [string, string]> {
-  for (let at = 0; at < 100_000; at++)
-    yield [`d${Math.floor(at / 200)}/f${at}.txt`, `file ${at}\n`];
-}
-
-export function manyFilesStatusRows(folder: string): Row[] {
-  const { wn, shell } = workspace(folder, smallFiles());
-  wn('commit', '-m', 'all');
-  shell(`git add . && ${GIT} commit -qm all && git status`);
-  const { a, b, ratio } = paired(
-    9,
-    () => wn('status').wallMs,
-    () => shell('exec git status').wallMs,
-  );
-  return [
-    row('`status`, 100,000 clean files', `${a.toFixed(0)} ms`, `Git ${b.toFixed(0)} ms`, ratio),
   ];
 }

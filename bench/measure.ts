@@ -2,10 +2,15 @@
  * Measures whole processes and functions: medians, CPU time, and runs that alternate with a peer.
  */
 import { spawnSync } from 'node:child_process';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { cpuMsOf } from '../test/support/usage.js';
 
 // Node.js would read these certificates at each start, which doubles the time of a bare `node`. Every
 // benchmark imports this file, so no process that it starts inherits the variable.
 delete process.env['NODE_EXTRA_CA_CERTS'];
+
+/** Keeps a command of `wn` from starting or using a warm process. */
+export const COLD = { WN_KEEP_WARM: '0' };
 
 export interface Sample {
   readonly wallMs: number;
@@ -25,19 +30,19 @@ export function medianSample(samples: readonly Sample[]): Sample {
 
 /**
  * Runs a command and measures its CPU time and memory with `/usr/bin/time`. Throws if the command
- * fails.
+ * fails. `wn` runs cold unless `env` says otherwise.
  */
 export function run(
   command: readonly string[],
   options: { cwd: string; input?: string; env?: Record<string, string> },
-): Sample {
+): Sample & { readonly stderr: string } {
   const started = performance.now();
   const timed = ['/usr/bin/time', '-f', '%U %S %M', ...command];
   const [program = '', ...args] = timed;
   const { status, stderr } = spawnSync(program, args, {
     cwd: options.cwd,
     encoding: 'utf8',
-    env: { ...process.env, ...options.env },
+    env: { ...process.env, ...COLD, ...options.env },
     ...(options.input === undefined ? {} : { input: options.input }),
     maxBuffer: 1 << 30,
   });
@@ -46,7 +51,22 @@ export function run(
   if (status !== 0)
     throw new Error(`${command.join(' ')} failed (${String(status)}): ${stderr.slice(0, 400)}`);
   const [user = 0, sys = 0, kib = 0] = (lines.at(-1) ?? '').split(' ').map(Number);
-  return { wallMs, cpuMs: (user + sys) * 1000, rssMiB: kib / 1024 };
+  return { wallMs, cpuMs: (user + sys) * 1000, rssMiB: kib / 1024, stderr };
+}
+
+/** Waits until the processes together use at most a tenth of a core for `windowMs`. */
+export async function untilQuiet(
+  pids: readonly number[],
+  windowMs: number,
+  limitMs: number,
+): Promise<void> {
+  const cpuMs = (): number => pids.reduce((sum, pid) => sum + cpuMsOf(pid), 0);
+  for (const endMs = performance.now() + limitMs; performance.now() < endMs;) {
+    const before = cpuMs();
+    await sleep(windowMs);
+    if (cpuMs() - before <= windowMs / 10) return;
+  }
+  throw new Error(`still busy after ${limitMs / 1_000} s, although it has nothing to do`);
 }
 
 /** Alternates between A and B. Returns the median of each, and the median of the pairs' ratios. */

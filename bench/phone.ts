@@ -7,9 +7,10 @@ import type { BrowserContext, Page } from 'playwright-core';
 import { eventually } from '../test/support/anchor.js';
 import { BoardProcess } from '../test/support/browser.js';
 import { Device } from '../test/support/device.js';
-import { startPhone } from '../test/system/support/chromium.js';
+import { chromiumPath, startPhone } from '../test/system/support/chromium.js';
 import { MobileLink } from '../test/system/support/mobileLink.js';
 import { row, type Row } from './measure.js';
+import { exitIfMissing } from './needs.js';
 import { measureSection } from './results.js';
 
 const [NOTES, CARDS, CHANGED] = [5_000, 1_000, 10];
@@ -143,6 +144,7 @@ async function offline(folder: string): Promise<Row[]> {
   }
 }
 
+exitIfMissing(() => (chromiumPath() === undefined ? 'no Chromium here: install chromium' : null));
 await measureSection(
   'bench:phone',
   `Chromium at a phone's size, with its CPU slowed ${CPU_SLOWDOWN} times, and ${NOTES} notes of 2 KB, of which ${CARDS} are cards. Times are the median of ${STARTS} starts of the browser.`,

@@ -1,22 +1,27 @@
 /**
  * `npm run bench:readme` measures the figures that the README quotes, and writes them to
  * `docs/reference/figures.md`. With arguments, it only prints those rows:
- * `npm run bench:readme -- save ssh`. Needs root, nftables, Git and sshd. A save is measured beside the
- * last release, or beside the `bin/wn.js` that `EARLIER_WN` names.
+ * `npm run bench:readme -- sync save`. A save is measured beside the last release, which is built
+ * first unless `EARLIER_WN` names its `bin/wn.js`.
  */
-import { firstCommitRows, manyFilesStatusRows } from './manyFiles.js';
-import { measureSection } from './results.js';
-import { freshLoginRows } from './smallSyncs.js';
-import { earlierSaveRows } from './upRows.js';
+import { whyNoSshd } from '../test/system/support/sshd.js';
+import { largeWorkspaceRows, smallStatusRows, syncRows } from './everyday.js';
+import { realImportRows, taskImportRows } from './manyFiles.js';
+import { measureSection, needing } from './results.js';
+import { REAL_FILES } from './trees.js';
+import { EARLIER_NEEDS, earlierSaveRows } from './upRows.js';
 
-const GIT_METHOD =
-  '`wn` and Git alternate, and the times are medians of whole commands. The first commit and the clone are single runs, with their peak memory. SSH goes over loopback.';
-const SAVE_METHOD =
-  'For a save, two network namespaces, one behind a router, take turns to change one line of a note. The time is the median of 41 saves, and the memory is one device’s afterwards.';
+const METHOD = [
+  '`wn` and its peer take turns. Times are medians of whole commands, and a ratio is the median of ours divided by the peer’s. Git has no fsmonitor.',
+  'Syncs send one edit among 5,000 files over loopback, and Git always pushes by SSH. A warm `wn` keeps its connection. A cold one logs in afresh, except by SSH beside Git’s open login.',
+  'First commits and clones are single cold runs, with peak memory. A save crosses a simulated router, and its memory is one device’s afterwards.',
+].join('\n\n');
 
-await measureSection('bench:readme', `${GIT_METHOD} ${SAVE_METHOD}`, {
-  save: earlierSaveRows,
-  status: manyFilesStatusRows,
-  commit: firstCommitRows,
-  ssh: freshLoginRows,
+await measureSection('bench:readme', METHOD, {
+  sync: needing([whyNoSshd], (folder) => syncRows(folder, 5_000)),
+  small: (folder) => smallStatusRows(folder, 5_000),
+  large: (folder) => largeWorkspaceRows(folder, 100_000),
+  source: (folder) => realImportRows(folder, REAL_FILES),
+  tasks: (folder) => taskImportRows(folder, 10_000),
+  save: needing(EARLIER_NEEDS, earlierSaveRows),
 });

@@ -1,56 +1,61 @@
 /**
- * The remotes for `bench:sync`: an OpenSSH server on loopback with repositories of wn and Git, and
- * an anchor. All of them are in one temporary folder.
+ * The remotes of the benchmarks beside Git: an OpenSSH server on loopback with repositories of wn
+ * and Git, and an anchor. All of them are in one folder.
  */
-import { execFileSync, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Device } from '../test/support/device.js';
 import { allow, AnchorProcess } from '../test/support/anchor.js';
 import { Sshd } from '../test/system/support/sshd.js';
 import { wiretap } from '../test/system/support/wiretap.js';
-import { run, type Sample } from './measure.js';
+import { COLD, run, type Sample } from './measure.js';
 
 const BIN = join(import.meta.dirname, '../bin/wn.js');
 
+/** Gives wn and Git homes in `top`, so that none of the user's settings or processes take part. */
+export function ownHomes(top: string): Record<string, string> {
+  writeFileSync(
+    join(top, 'gitconfig'),
+    '[user]\n\tname = bench\n\temail = bench@localhost\n[gc]\n\tauto = 0\n[init]\n\tdefaultBranch = main\n',
+  );
+  return {
+    WN_HOME: join(top, 'home-bench'),
+    WN_SERVICE: 'none',
+    GIT_CONFIG_GLOBAL: join(top, 'gitconfig'),
+    GIT_CONFIG_NOSYSTEM: '1',
+    NO_COLOR: '1',
+    ...COLD,
+  };
+}
+
 export class Remotes {
   private readonly anchors: AnchorProcess[] = [];
-  private readonly env: Record<string, string>;
+  readonly env: Record<string, string>;
 
   private constructor(
     readonly top: string,
     private readonly sshd: Sshd,
   ) {
     const ssh = sshd.command();
-    this.env = {
-      WN_HOME: join(top, 'home-bench'),
-      WN_SSH_COMMAND: ssh,
-      GIT_SSH_COMMAND: ssh,
-      GIT_CONFIG_GLOBAL: join(top, 'gitconfig'),
-      NO_COLOR: '1',
-    };
+    this.env = { ...ownHomes(top), WN_SSH_COMMAND: ssh, GIT_SSH_COMMAND: ssh };
   }
 
-  static async start(): Promise<Remotes> {
-    const top = mkdtempSync(join(tmpdir(), 'wn-bench-'));
-    writeFileSync(
-      join(top, 'gitconfig'),
-      '[user]\n\tname = bench\n\temail = bench@localhost\n[gc]\n\tauto = 0\n[init]\n\tdefaultBranch = main\n',
-    );
+  static async start(top: string): Promise<Remotes> {
     const script = `#!/bin/sh\nWN_HOME='${top}/home-bench' exec '${process.execPath}' '${BIN}' "$@"\n`;
     writeFileSync(join(top, 'wn'), script, { mode: 0o755 });
     // Without these settings, the startup files of the tester's shell would take most of the
     // measured time.
     const env = `SetEnv HOME=${top} PATH=${top}:/usr/local/bin:/usr/bin:/bin`;
-    return new Remotes(top, await Sshd.start(join(top, 'sshd'), [env]));
+    // A login must cost what it costs users, so this restores OpenSSH's default key exchanges.
+    const keyExchanges = 'KexAlgorithms +curve25519-sha256';
+    return new Remotes(top, await Sshd.start(join(top, 'sshd'), [env, keyExchanges]));
   }
 
   async stop(): Promise<void> {
     for (const anchor of this.anchors) await anchor.stop('SIGTERM');
     await this.sshd.stop();
-    rmSync(this.top, { recursive: true, force: true });
   }
 
   /** Makes Git's `ssh` keep its login open between commands, as wn does by default. */
@@ -105,12 +110,16 @@ export class Remotes {
 
   /** Starts an anchor without any data of the workspace. Returns the workspace's address there. */
   async anchorFor(name: string, root: string): Promise<string> {
-    mkdirSync(this.path(root));
     const device = new Device(this.path(name), 'bench', this.top);
     const workspace = await allow(this.path(root), device, this.path(`${root}.ticket`));
+    return `${await this.startAnchor(root)}/${workspace}`;
+  }
+
+  /** Returns the anchor's address. */
+  async startAnchor(root: string): Promise<string> {
     const anchor = await AnchorProcess.start(this.path(root));
     this.anchors.push(anchor);
-    return `${anchor.address}/${workspace}`;
+    return anchor.address;
   }
 
   async stopAnchor(): Promise<void> {
@@ -143,20 +152,4 @@ export class Remotes {
     const cwd = this.path(folder);
     return run(command, { cwd, env: this.env, ...(input !== undefined && { input }) });
   }
-}
-
-/** A message about a program that the benchmarks need and that isn't installed. Null if all are. */
-export function missing(): string | null {
-  for (const [program, how] of [
-    ['git', 'install git'],
-    ['ssh-keygen', 'install openssh-client'],
-    ['/usr/bin/time', 'install the program time'],
-  ] as const) {
-    try {
-      execFileSync('sh', ['-c', `command -v ${program}`], { stdio: 'ignore' });
-    } catch {
-      return `no ${program} here: ${how}`;
-    }
-  }
-  return null;
 }

@@ -6,8 +6,9 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { makeCopies, openCopy, passCommits, PLAN, wnIn, type Copy } from './longHistory.js';
+import { makeCopies, openCopy, passCommits, wnIn, type Copy } from './longHistory.js';
 import { paired } from './measure.js';
+import { PLAN } from './plan.js';
 
 const MEASURED_ROUNDS = 9;
 const RATIO_MAX = 1.5;

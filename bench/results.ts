@@ -4,25 +4,42 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { cpus, loadavg, tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { table, type Row } from './measure.js';
+import { exitIfMissing, whatIsMissing, type Need } from './needs.js';
 
 const FILE = join(import.meta.dirname, '../docs/reference/figures.md');
 
-/** Gets an empty folder, which is removed afterwards. */
-type Measurement = (folder: string) => Row[] | Promise<Row[]>;
+interface Measurement {
+  /** Gets an empty folder, which is removed afterwards. */
+  (folder: string): Row[] | Promise<Row[]>;
+  readonly needs?: readonly Need[];
+}
+
+export function needing(needs: readonly Need[], measurement: Measurement): Measurement {
+  return Object.assign((folder: string) => measurement(folder), { needs });
+}
 
 /**
  * Runs the measurements that the script's arguments name, and prints their table. Without arguments,
- * runs all, and passes the table to `writeSection` unless one fails.
+ * runs all, and passes the table to `writeSection` unless one fails. Then ends the process.
  */
 export async function measureSection(
   script: string,
   preface: string,
   measurements: Readonly<Record<string, Measurement>>,
-): Promise<void> {
+): Promise<never> {
   const [chosen, all] = [process.argv.slice(2), Object.keys(measurements)];
   if (!chosen.every((name) => all.includes(name))) throw new Error(`choose from: ${all.join(' ')}`);
+  exitIfMissing();
+  // A missing or failing peer must not cost the other rows.
+  const possible = (chosen.length === 0 ? all : chosen).filter((name) => {
+    const missing = whatIsMissing(measurements[name]!.needs ?? []);
+    if (missing.length === 0) return true;
+    console.error(`${name} is left out: ${missing.join('; ')}`);
+    process.exitCode = 1;
+    return false;
+  });
   const rows: Row[] = [];
-  for (const name of chosen.length === 0 ? all : chosen) {
+  for (const name of possible) {
     const folder = mkdtempSync(join(tmpdir(), 'wn-bench-'));
     try {
       const made = await measurements[name]!(folder);
@@ -30,7 +47,6 @@ export async function measureSection(
         console.error(`${measure}: ${ours}; ${peer}; ${ratio}`);
       rows.push(...made);
     } catch (error) {
-      // A missing peer must not cost the other rows.
       console.error(`${name} failed:`, error);
       process.exitCode = 1;
     } finally {
@@ -38,7 +54,9 @@ export async function measureSection(
     }
   }
   if (chosen.length === 0 && process.exitCode === undefined) writeSection(script, preface, rows);
-  else console.log(`\n${table(rows)}`);
+  else if (rows.length > 0) console.log(`\n${table(rows)}`);
+  // A failed measurement may have left a server or a watch, which would keep this process alive.
+  process.exit();
 }
 
 /**

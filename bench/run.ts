@@ -9,7 +9,10 @@ import { join } from 'node:path';
 import { historyRows } from './history.js';
 import { flatRows, textRows } from './inprocess.js';
 import { median, row, run, type Row } from './measure.js';
+import { exitIfMissing } from './needs.js';
 import { writeSection } from './results.js';
+
+exitIfMissing();
 
 const ROOT = join(import.meta.dirname, '..');
 const WN = join(ROOT, 'bin/wn.js');

@@ -7,12 +7,12 @@ import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { AnchorProcess } from '../test/support/anchor.js';
 import { Device } from '../test/support/device.js';
-import { gitServer } from '../test/support/gitserver.js';
+import { gitServer, whyNoGitServer } from '../test/support/gitserver.js';
 import { cpuMsOf } from '../test/support/usage.js';
 import { DelayProxy } from './delayProxy.js';
 import { addBuilds, COUNTERS, DEPLOY } from './earlierBuilds.js';
 import { median, row, type Row } from './measure.js';
-import { measureSection } from './results.js';
+import { measureSection, needing } from './results.js';
 
 const INVITE = ['invite', '--act', 'write,strong'];
 const LOCK = ['claim', DEPLOY, '--for', '2m', '--wait', '10m'];
@@ -197,7 +197,7 @@ const rowsAt = (key: string, name: string, host: Host, sizes: readonly string[])
           measure(`${name}, ${workspace.title}`, host, costOf, costOfNew),
         ),
       );
-    return [`${key}-${size}`, rows] as const;
+    return [`${key}-${size}`, needing(host === onGitHost ? [whyNoGitServer] : [], rows)] as const;
   });
 
 await measureSection(

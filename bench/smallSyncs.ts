@@ -1,8 +1,7 @@
 /** Syncs of one commit or none, beside Git over the same OpenSSH server. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { median, row, type Row } from './measure.js';
-import { Remotes } from './remotes.js';
+import type { Remotes } from './remotes.js';
 
 /** Two copies for each program. The methods return how long the user waits, in milliseconds. */
 export class SmallSyncs {
@@ -38,33 +37,5 @@ export class SmallSyncs {
     writeFileSync(join(remotes.path('git-lap'), 'a.md'), `---\nedits: ${++this.edits}\n---\n# A\n`);
     remotes.git('git-lap', ['commit', '-qam', 'n']);
     return remotes.git('git-lap', ['push', '-q']).wallMs;
-  }
-}
-
-const ROUNDS = 15;
-
-/** The second row subtracts the time of `--version` twice: a program starts at each end. */
-export async function freshLoginRows(): Promise<Row[]> {
-  const remotes = await Remotes.start();
-  try {
-    const syncs = new SmallSyncs(remotes);
-    const rounds = Array.from({ length: ROUNDS }, () => ({
-      wnStart: remotes.wn('.', ['--version']).wallMs,
-      wn: syncs.syncOneCommit('origin'),
-      git: syncs.gitPushOneCommit(),
-      gitStart: remotes.git('.', ['--version']).wallMs,
-    }));
-    const rowLessStarts = (measure: string, starts: number): Row => {
-      const ours = median(rounds.map(({ wn, wnStart }) => wn - starts * wnStart));
-      const theirs = median(rounds.map(({ git, gitStart }) => git - starts * gitStart));
-      const peer = `git push ${theirs.toFixed(0)} ms`;
-      return row(measure, `${ours.toFixed(0)} ms`, peer, ours / theirs);
-    };
-    return [
-      rowLessStarts('`wn sync` of one commit by SSH, with a fresh login', 0),
-      rowLessStarts('the same, less the start of the program at each end (`--version`)', 2),
-    ];
-  } finally {
-    await remotes.stop();
   }
 }

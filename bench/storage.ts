@@ -3,8 +3,7 @@
  * this machine answer, and a proxy counts requests and bytes, so the machine's load doesn't matter.
  */
 import { execFile, execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { CacheFile } from '../src/core/ports.js';
@@ -15,12 +14,12 @@ import { syncFiles } from '../test/simulation/storage.js';
 import { World } from '../test/simulation/world.js';
 import { gitServer, whyNoGitServer } from '../test/support/gitserver.js';
 import { s3Server, whyNoS3Server } from '../test/system/support/s3server.js';
-import { whyNo } from '../test/support/skip.js';
 import { storageOptions } from '../test/system/support/storageoptions.js';
 import { countingProxy } from './countingProxy.js';
 import { costOfDay, NAMES, note, type Cost, type Way } from './dayOfWork.js';
 import { row, type Row } from './measure.js';
-import { writeSection } from './results.js';
+import { program } from './needs.js';
+import { measureSection, needing } from './results.js';
 import { byGit, byRclone } from './storagePeers.js';
 
 const CLONED_COMMITS = 100_000;
@@ -58,7 +57,7 @@ async function byWn(address: StorageAddress, env: Env): Promise<Omit<Way, 'size'
 }
 
 /** Through a Git repository. */
-async function gitRows(folder: string): Promise<readonly Row[]> {
+async function gitRows(folder: string): Promise<Row[]> {
   const server = await gitServer(join(folder, 'git'));
   const proxy = await countingProxy(server.url);
   const cost = async (name: string, start: (url: string) => Promise<Omit<Way, 'size'>>) => {
@@ -84,7 +83,7 @@ function packedSize(repository: string): number {
 }
 
 /** Through a bucket. */
-async function bucketRows(folder: string): Promise<readonly Row[]> {
+async function bucketRows(folder: string): Promise<Row[]> {
   const server = await s3Server(join(folder, 's3'));
   const proxy = await countingProxy(server.endpoint);
   const env = { ...server.env, AWS_ENDPOINT_URL: proxy.url };
@@ -137,7 +136,7 @@ function fill(address: string, folder: string, env: Env): void {
   }
 }
 
-function rowsOf(place: string, cost: Cost, peer: string, theirs: Cost): readonly Row[] {
+function rowsOf(place: string, cost: Cost, peer: string, theirs: Cost): Row[] {
   const kilobytes = (bytes: number): string => `${Math.round(bytes / 1000)} kB`;
   const compare = (what: string, of: (cost: Cost) => number, show = kilobytes): Row => {
     const [a, b] = [of(cost), of(theirs)];
@@ -152,24 +151,11 @@ function rowsOf(place: string, cost: Cost, peer: string, theirs: Cost): readonly
   ];
 }
 
-const why =
-  whyNoGitServer() ?? whyNoS3Server() ?? whyNo('rclone', 'version', 'it from conda-forge');
-if (why !== null) {
-  console.error(`nothing is measured: ${why}`);
-  process.exitCode = 1;
-} else {
-  const folder = mkdtempSync(join(tmpdir(), 'wn-bench-'));
-  try {
-    const rows = [...(await gitRows(folder)), ...(await bucketRows(folder))];
-    for (const { measure, ours, peer, ratio } of rows) {
-      console.log(`${measure}: ${ours}; ${peer}; ${ratio}`);
-    }
-    writeSection(
-      'bench:storage',
-      'A day with 200 one-field commits on 3 devices, and a sync every 5 minutes on each. Bytes are those of HTTP without TLS. Repositories are measured after `git gc`; `rclone` keeps no history.',
-      rows,
-    );
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
-}
+await measureSection(
+  'bench:storage',
+  'A day with 200 one-field commits on 3 devices, and a sync every 5 minutes on each. Bytes are those of HTTP without TLS. Repositories are measured after `git gc`; `rclone` keeps no history.',
+  {
+    git: needing([whyNoGitServer], gitRows),
+    bucket: needing([whyNoS3Server, program('rclone', 'rclone')], bucketRows),
+  },
+);

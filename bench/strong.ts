@@ -4,8 +4,9 @@
  * Needs `etcd` and `etcdctl`.
  */
 import { median, row, type Row } from './measure.js';
+import { exitIfMissing } from './needs.js';
 import { measureSection } from './results.js';
-import { etcdName, withBothGroups, type Swapping } from './strongCommit.js';
+import { ETCD_NEEDS, etcdName, withBothGroups, type Swapping } from './strongCommit.js';
 
 const ROUNDS = 5;
 /** Operations in flight, and in one request of ours. Only the first load is the same for etcd. */
@@ -51,6 +52,7 @@ async function failOvers(ours: Swapping, peer: Swapping): Promise<Row> {
   return row(`fail-over, longest of ${ROUNDS}`, text(mine), `etcd ${text(theirs)}`, mine / theirs);
 }
 
+exitIfMissing(...ETCD_NEEDS);
 await measureSection(
   'bench:strong',
   `Medians of interleaved runs, three members each on loopback, both with an election time-out of a second; ${etcdName()}.`,

@@ -9,6 +9,9 @@ import { join } from 'node:path';
 import { Etcd } from './etcd.js';
 import { StrongGroup } from './group.js';
 import { median, row, type Row } from './measure.js';
+import { ETCD_PROGRAMS, library } from './needs.js';
+
+export const ETCD_NEEDS = [...ETCD_PROGRAMS, library('etcd3')];
 
 const MEMBERS = 3;
 const SWAPS = 1_000;

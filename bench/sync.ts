@@ -8,8 +8,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { whyNoSshd } from '../test/system/support/sshd.js';
 import { median, paired, row, type Row, type Sample } from './measure.js';
-import { missing, Remotes } from './remotes.js';
-import { writeSection } from './results.js';
+import { exitIfMissing } from './needs.js';
+import { Remotes } from './remotes.js';
+import { measureSection } from './results.js';
 import { SmallSyncs } from './smallSyncs.js';
 
 const SMALL_RUNS = 9;
@@ -163,36 +164,16 @@ const ms = (value: number): string => `${value.toFixed(0)} ms`;
 const seconds = (value: number): string => `${(value / 1000).toFixed(2)} s`;
 const mbs = (value: number): string => `${value.toFixed(0)} MB/s`;
 
-const ROWS: Record<string, (remotes: Remotes) => Promise<Row[]>> = {
-  small: smallRows,
-  clone: cloneRows,
-  blobs: blobRows,
-};
-
-const why = missing() ?? whyNoSshd();
-if (why !== null) {
-  console.error(`nothing is measured: ${why}`);
-  process.exitCode = 1;
-} else {
-  const chosen = process.argv.slice(2).filter((name) => name in ROWS);
-  const rows: Row[] = [];
-  const remotes = await Remotes.start();
-  try {
-    for (const [name, measure] of Object.entries(ROWS)) {
-      if (chosen.length > 0 && !chosen.includes(name)) continue;
-      for (const each of await measure(remotes)) {
-        rows.push(each);
-        console.log(`${each.measure}: ${each.ours}; ${each.peer}; ${each.ratio}`);
-      }
-    }
-  } finally {
-    await remotes.stop();
-  }
-  if (chosen.length === 0) {
-    writeSection(
-      'bench:sync',
-      `Medians of ${LARGE_RUNS} or more, interleaved with the peer in\none run, over loopback and one OpenSSH server; whole processes at both ends. By default wn keeps\nan SSH login open for half a minute. Git does so only with ControlMaster in the settings of ssh.`,
-      rows,
-    );
-  }
+function withRemotes(measure: (remotes: Remotes) => Promise<Row[]>) {
+  return async (folder: string): Promise<Row[]> => {
+    const remotes = await Remotes.start(folder);
+    return measure(remotes).finally(() => remotes.stop());
+  };
 }
+
+exitIfMissing(whyNoSshd);
+await measureSection(
+  'bench:sync',
+  `Medians of ${LARGE_RUNS} or more, interleaved with the peer in one run, over loopback and one OpenSSH server; whole processes at both ends. By default wn keeps an SSH login open for half a minute. Git does so only with ControlMaster in the settings of ssh.`,
+  { small: withRemotes(smallRows), clone: withRemotes(cloneRows), blobs: withRemotes(blobRows) },
+);

@@ -2,11 +2,11 @@
  * Runs Syncthing on two hosts of the lab. Its defaults call public servers, so the configuration
  * turns off discovery, relays, NAT traversal, upgrades and reports, and no process runs outside the lab.
  */
-import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LabHost } from '../test/system/support/lab.js';
+import { PeerProcess } from './peerProcess.js';
 
 export interface SyncthingDevice {
   readonly host: LabHost;
@@ -19,6 +19,13 @@ export interface SyncthingBuild {
   /** The shortest time for which it can wait for more changes. The default is 10. */
   readonly delayS: number;
 }
+
+/**
+ * With a shorter delay, a burst of changes can leave Syncthing busy until it ends:
+ * https://github.com/syncthing/syncthing/issues/9135. Its first exchange causes such a burst, because
+ * one side sets the time stamps of all files.
+ */
+export const STEADY_DELAY_S = 1;
 
 const PROGRAM = 'syncthing';
 const PORT = 22_000;
@@ -44,9 +51,9 @@ export function syncthingBuild(host: LabHost): SyncthingBuild {
 }
 
 export function startSyncthing(
-  { delayS }: SyncthingBuild,
+  delayS: number,
   devices: readonly SyncthingDevice[],
-): readonly ChildProcess[] {
+): readonly PeerProcess[] {
   // `generate` keeps a key that exists, and prints the device's id.
   const ids = devices.map(
     ({ host, home }) =>
@@ -54,15 +61,10 @@ export function startSyncthing(
   );
   return devices.map(({ host, home, folders }) => {
     writeFileSync(join(home, 'config.xml'), configuration(devices, ids, folders, delayS));
-    const [command, ...args] = [...host.launcher, PROGRAM, 'serve', '--home', home];
     // STMONITORED keeps it from starting a second process that only restarts the first.
     const env = { PATH: process.env['PATH'], HOME: home, STMONITORED: 'yes', STNOUPGRADE: '1' };
-    return spawn(command, args, { env, stdio: 'ignore' });
+    return new PeerProcess([...host.launcher, PROGRAM, 'serve', '--home', home], { env });
   });
-}
-
-export async function stopSyncthing(processes: readonly ChildProcess[]): Promise<void> {
-  await Promise.all(processes.flatMap((child) => (child.kill() ? [once(child, 'close')] : [])));
 }
 
 function configuration(

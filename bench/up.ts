@@ -5,15 +5,23 @@
  */
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { measureSection } from './results.js';
-import { earlierSaveRows, IDLE_METHOD, idleRows, SAVE_METHOD, saveRows } from './upRows.js';
+import { measureSection, needing } from './results.js';
+import {
+  EARLIER_NEEDS,
+  earlierSaveRows,
+  IDLE_METHOD,
+  idleRows,
+  SAVE_METHOD,
+  saveRows,
+  SYNCTHING_NEEDS,
+} from './upRows.js';
 
 const KEPT = join(tmpdir(), 'wn-bench-up');
 
 await measureSection('bench:up', `${SAVE_METHOD} ${IDLE_METHOD}`, {
-  small: (folder) => saveRows('small', folder),
-  many: () => saveRows('many', KEPT),
-  long: () => saveRows('long', KEPT),
-  earlier: earlierSaveRows,
-  idle: idleRows,
+  small: needing(SYNCTHING_NEEDS, (folder) => saveRows('small', folder)),
+  many: needing(SYNCTHING_NEEDS, () => saveRows('many', KEPT)),
+  long: needing(SYNCTHING_NEEDS, () => saveRows('long', KEPT)),
+  earlier: needing(EARLIER_NEEDS, earlierSaveRows),
+  idle: needing(SYNCTHING_NEEDS, idleRows),
 });

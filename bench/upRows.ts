@@ -1,5 +1,6 @@
 /** `wn up` in the lab: the time from a save to the other disk, and the cost of idling. */
-import type { ChildProcess } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, watch, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -7,11 +8,26 @@ import { Device } from '../test/support/device.js';
 import { launcherOf } from '../test/support/release.js';
 import { cpuMsOf, rssOf } from '../test/support/usage.js';
 import { Lab, whyNoLab } from '../test/system/support/lab.js';
-import { startPrivateDht, startServer } from '../test/system/support/privateDht.js';
-import { earlierProgram } from './earlierProgram.js';
-import { growHistory, PLAN, planText, withEditNumber, type Copy } from './longHistory.js';
-import { median, row, run, type Row } from './measure.js';
-import { startSyncthing, stopSyncthing, syncthingBuild, type SyncthingBuild } from './syncthing.js';
+import {
+  startPrivateDht,
+  startServer,
+  type RunningServer,
+} from '../test/system/support/privateDht.js';
+import { earlierProgram, whyNoEarlierProgram } from './earlierProgram.js';
+import type { Copy } from './longHistory.js';
+import { median, row, run, untilQuiet, type Row } from './measure.js';
+import { program } from './needs.js';
+import type { PeerProcess } from './peerProcess.js';
+import { PLAN, planText, withEditNumber } from './plan.js';
+import {
+  startSyncthing,
+  STEADY_DELAY_S,
+  syncthingBuild,
+  type SyncthingBuild,
+} from './syncthing.js';
+
+export const EARLIER_NEEDS = [whyNoLab, whyNoEarlierProgram];
+export const SYNCTHING_NEEDS = [whyNoLab, program('syncthing', 'syncthing')];
 
 interface Setting {
   /** Describes it in a row. */
@@ -37,16 +53,22 @@ const SLOW_SAVES = 7;
 const PAUSE_MS = 200;
 const SETTLE_MS = 30_000;
 const IDLE_MS = 120_000;
-/** The first save also waits for the scan of a large workspace. */
-const ARRIVAL_MS_MAX = 600_000;
+const QUIET_MS = 1_000;
+const WAIT_MS_MAX = 60_000;
+/** The first save also waits for the scan of all files. */
+const SCAN_MS_PER_FILE_MAX = 5;
+
+type Server = RunningServer | PeerProcess;
 
 /** A program that runs on both devices. */
 interface Running {
-  readonly desk: ChildProcess;
+  /** The desk's process, the laptop's, and any others. */
+  readonly servers: readonly Server[];
   /** The desk's and the laptop's folder of each workspace. */
   readonly roots: readonly (readonly string[])[];
-  stop(): Promise<unknown>;
 }
+
+const deskPid = ({ servers }: Running): number => servers[0]!.child.pid!;
 
 /** The median time of some saves, and the text for a row. */
 interface Saves {
@@ -103,7 +125,10 @@ async function makeWorkspace(
   wnIn(lap, 'sync');
   // Otherwise the laptop would write into the desk's folder, past the network.
   wnIn(lap, 'remote', 'remove', 'origin');
-  if (setting.commits !== undefined) await growHistory([desk, lap], PLAN, setting.commits);
+  if (setting.commits === undefined) return;
+  // It loads most of the product, and a large process is slow to start the commands of other rows.
+  const { growHistory } = await import('./longHistory.js');
+  await growHistory([desk, lap], PLAN, setting.commits);
 }
 
 const wn =
@@ -127,36 +152,33 @@ const wn =
       for (const each of roots.slice(1)) await (await up(each)).stop();
       return up(roots[0]!);
     };
-    const servers = [await start(0), await start(1), dht];
-    const stop = () => Promise.all(servers.map((server) => server.stop()));
-    return { desk: servers[0]!.child, roots, stop };
+    return { servers: [await start(0), await start(1), dht], roots };
   };
 
 const syncthing =
-  (build: SyncthingBuild): Program =>
+  (version: string, delayS: number): Program =>
   async (lab, name, parent) => {
-    const folder = join(parent, `syncthing-${build.version}-${name}`);
+    const folder = join(parent, `syncthing-${version}-${name}`);
     const roots = rootsOf(folder, SETTINGS[name]);
-    await keep(folder, () => {
+    const devices = [lab.a, lab.b].map((host, side) => ({
+      host,
+      home: join(folder, `home-${SIDES[side]}`),
+      folders: roots.map((each) => each[side]!),
+    }));
+    await keep(folder, async () => {
       for (const [desk, lap] of roots) {
         fill(desk!, SETTINGS[name].files);
         cpSync(desk!, lap!, { recursive: true, preserveTimestamps: true });
       }
+      const first = { servers: startSyncthing(STEADY_DELAY_S, devices), roots };
+      await whileRunning(first, name, () => Promise.resolve());
     });
-    const processes = startSyncthing(
-      build,
-      [lab.a, lab.b].map((host, side) => ({
-        host,
-        home: join(folder, `home-${SIDES[side]}`),
-        folders: roots.map((each) => each[side]!),
-      })),
-    );
-    return { desk: processes[0]!, roots, stop: () => stopSyncthing(processes) };
+    return { servers: startSyncthing(delayS, devices), roots };
   };
 
-/** Runs `measure` in a new lab, once a save has arrived in each workspace and the desk is quiet. */
+/** Runs `measure` in a new lab. */
 async function measureIn<T>(
-  program: Program,
+  start: Program,
   name: SettingName,
   parent: string,
   measure: (running: Running, lab: Lab) => Promise<T>,
@@ -164,28 +186,54 @@ async function measureIn<T>(
   // Without relays and NAT traversal, Syncthing needs one side with a public address.
   const lab = new Lab('open', 'usual');
   try {
-    const running = await program(lab, name, parent);
-    await untilQuiet(running.desk.pid!);
-    for (const [desk, lap] of running.roots) await saveMs(desk!, lap!);
-    await untilQuiet(running.desk.pid!);
-    return await measure(running, lab).finally(() => running.stop());
+    const running = await start(lab, name, parent);
+    return await whileRunning(running, name, () => measure(running, lab));
   } finally {
     lab.close();
   }
 }
 
-async function untilQuiet(pid: number): Promise<void> {
-  for (let before = -Infinity; cpuMsOf(pid) - before > 100; await sleep(1_000))
-    before = cpuMsOf(pid);
+/**
+ * Runs `work` once a save has arrived in each workspace and the program is quiet, and then stops the
+ * program. A failure comes with the program's logs, and at once if one of its processes ends.
+ */
+async function whileRunning<T>(
+  { servers, roots }: Running,
+  name: SettingName,
+  work: () => Promise<T>,
+): Promise<T> {
+  const limitMs = WAIT_MS_MAX + SCAN_MS_PER_FILE_MAX * SETTINGS[name].files;
+  const pids = servers.map(({ child }) => child.pid!);
+  const settleAndWork = async (): Promise<T> => {
+    await untilQuiet(pids, QUIET_MS, limitMs);
+    for (const [desk, lap] of roots) await saveMs(desk!, lap!, limitMs);
+    await untilQuiet(pids, QUIET_MS, limitMs);
+    return work();
+  };
+  const ends = servers.map(async ({ child }): Promise<never> => {
+    await once(child, 'close');
+    throw new Error('a process has ended');
+  });
+  try {
+    return await Promise.race([settleAndWork(), ...ends]);
+  } catch (cause) {
+    const logs = servers.map((server) => `${server.child.spawnargs.join(' ')}\n${server.log()}`);
+    throw new Error(logs.join('\n'), { cause });
+  } finally {
+    await Promise.all(servers.map((server) => server.stop()));
+  }
 }
 
 let edits = Date.now() % 1_000_000;
 
 /** Changes a line of the plan. Returns the time until the other folder has the same text. */
-function saveMs(from: string, to: string): Promise<number> {
+function saveMs(from: string, to: string, limitMs = WAIT_MS_MAX): Promise<number> {
   const text = withEditNumber(readFileSync(join(from, PLAN), 'utf8'), ++edits);
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error(`nothing arrived in ${to}`)), ARRIVAL_MS_MAX);
+    const timer = setTimeout(() => {
+      watcher.close();
+      reject(new Error(`nothing arrived in ${to} within ${limitMs / 1_000} s`));
+    }, limitMs);
     const watcher = watch(to, (_, name) => {
       if (name !== PLAN || planIn(to) !== text) return;
       resolve(performance.now() - startMs);
@@ -220,9 +268,9 @@ async function timeSaves(programs: readonly Running[], count: number): Promise<S
       await sleep(PAUSE_MS);
     }
   }
-  return programs.map(({ desk }, which) => {
+  return programs.map((running, which) => {
     const [ms, slowestMs] = [median(times[which]!), Math.max(...times[which]!)];
-    const megabytes = Math.round(rssOf(desk.pid!) / 1e6);
+    const megabytes = Math.round(rssOf(deskPid(running)) / 1e6);
     return {
       ms,
       text: `${ms.toFixed(0)} ms (slowest ${slowestMs.toFixed(0)} ms; ${megabytes} MB)`,
@@ -236,12 +284,12 @@ function saveRow(name: SettingName, ours: Saves, peerName: string, peer: Saves):
 }
 
 export async function saveRows(name: SettingName, parent: string): Promise<Row[]> {
-  const build = installedSyncthing();
-  const measure = (program: Program, count: number) =>
-    measureIn(program, name, parent, (running) => timeSaves([running], count));
+  const { version, delayS } = installedSyncthing();
+  const measure = (start: Program, count: number) =>
+    measureIn(start, name, parent, (running) => timeSaves([running], count));
   const [ours] = await measure(wn(WN), SAVES);
-  const [peer] = await measure(syncthing(build), build.delayS < 1 ? SAVES : SLOW_SAVES);
-  return [saveRow(name, ours!, `Syncthing ${build.version}, delay ${build.delayS} s`, peer!)];
+  const [peer] = await measure(syncthing(version, delayS), delayS < 1 ? SAVES : SLOW_SAVES);
+  return [saveRow(name, ours!, `Syncthing ${version}, delay ${delayS} s`, peer!)];
 }
 
 /** Both programs run at once, each in its own lab, so that a busy machine slows both alike. */
@@ -250,12 +298,11 @@ export async function earlierSaveRows(parent: string): Promise<Row[]> {
   const [ours, earlier] = await measureIn(wn(WN), 'small', parent, (first) =>
     measureIn(wn(bin), 'small', parent, (second) => timeSaves([first, second], SAVES)),
   );
-  return [saveRow('small', ours!, 'the earlier program', earlier!)];
+  const version = execFileSync(process.execPath, [bin, '--version'], { encoding: 'utf8' }).trim();
+  return [saveRow('small', ours!, version, earlier!)];
 }
 
 function installedSyncthing(): SyncthingBuild {
-  const missing = whyNoLab('syncthing');
-  if (missing !== null) throw new Error(missing);
   const lab = new Lab('open', 'usual');
   try {
     return syncthingBuild(lab.a);
@@ -264,33 +311,34 @@ function installedSyncthing(): SyncthingBuild {
   }
 }
 
-async function idleCost({ desk }: Running, lab: Lab) {
+async function idleCost(running: Running, lab: Lab) {
+  const pid = deskPid(running);
   const totals = () => {
     const { sent, received } = lab.bytes('a');
-    return { cpuMs: cpuMsOf(desk.pid!), bytes: sent + received };
+    return { cpuMs: cpuMsOf(pid), bytes: sent + received };
   };
   await sleep(SETTLE_MS);
   const before = totals();
   await sleep(IDLE_MS);
   const after = totals();
   return {
-    megabytes: rssOf(desk.pid!) / 1e6,
+    megabytes: rssOf(pid) / 1e6,
     percent: (100 * (after.cpuMs - before.cpuMs)) / IDLE_MS,
     bytesPerSecond: (1_000 * (after.bytes - before.bytes)) / IDLE_MS,
   };
 }
 
 export async function idleRows(parent: string): Promise<Row[]> {
-  const build = installedSyncthing();
+  const { version } = installedSyncthing();
   const [ours, peer] = await Promise.all([
     measureIn(wn(WN), 'idle', parent, idleCost),
-    measureIn(syncthing(build), 'idle', parent, idleCost),
+    measureIn(syncthing(version, STEADY_DELAY_S), 'idle', parent, idleCost),
   ]);
   const compare = (what: string, key: keyof typeof ours, digits: number, unit: string): Row =>
     row(
       `idle ${SETTINGS.idle.words}: ${what}`,
       `${ours[key].toFixed(digits)} ${unit}`,
-      `Syncthing ${build.version}: ${peer[key].toFixed(digits)} ${unit}`,
+      `Syncthing ${version}: ${peer[key].toFixed(digits)} ${unit}`,
       ours[key] / peer[key],
     );
   return [
@@ -305,4 +353,4 @@ export const SAVE_METHOD = [
   'Syncthing runs at the shortest delay that its version allows, without discovery, relays and reports. It keeps no history.',
 ].join(' ');
 
-export const IDLE_METHOD = `The idle rows cover ${IDLE_MS / 1_000} s of one device. Its \`wn up\` also stays announced in a private DHT and at a relay.`;
+export const IDLE_METHOD = `The idle rows cover ${IDLE_MS / 1_000} s of one device, and Syncthing has a delay of ${STEADY_DELAY_S} s there. \`wn up\` also stays announced in a private DHT and at a relay.`;

@@ -17,6 +17,7 @@ import { memoryContext } from '../test/cli/memory.js';
 import { startWn } from '../test/support/program.js';
 import { cpuMsOf, familyOf, rssOf } from '../test/support/usage.js';
 import { median, type Row } from './measure.js';
+import { exitIfMissing } from './needs.js';
 import { writeSection } from './results.js';
 import { SCRIPT, startWorkers, type WorkersOptions, type WorkersPeer } from './wnWorkers.js';
 
@@ -33,6 +34,7 @@ const SLOTS = 50;
  */
 const ROUNDS = 10;
 
+exitIfMissing();
 const folder = mkdtempSync(join(tmpdir(), 'wn-bench-workers-'));
 const rows: Row[] = [];
 const row = (measure: string, ours: string, peer = '-', ratio?: number): void => {

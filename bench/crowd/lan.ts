@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually, textOf } from '../../test/support/anchor.js';
 import { Device } from '../../test/support/device.js';
 import { InProcessDevice } from '../../test/support/inProcessDevice.js';
-import { Network, whyNoNamespaces } from '../../test/system/support/namespaces.js';
+import { Network } from '../../test/system/support/namespaces.js';
 import { startServer, type RunningServer } from '../../test/system/support/privateDht.js';
 import { median, row, type Row } from '../measure.js';
 import { amount } from './figures.js';
@@ -27,8 +27,6 @@ interface Spread {
 }
 
 export async function measureLan(folder: string): Promise<Row[]> {
-  const why = whyNoNamespaces();
-  if (why !== null) throw new Error(why);
   const pair = await spreadNotes(join(folder, 'pair'), 2);
   const all = await spreadNotes(join(folder, 'all'), DEVICES);
   return Object.keys(NOTES).map((note, at) =>

@@ -1,0 +1,49 @@
+/** The folders of files that the benchmarks commit. */
+import * as fs from 'node:fs';
+import { dirname, join } from 'node:path';
+
+export const REAL_FILES = 5_800;
+const REAL_FILE_BYTES_MAX = 128_000;
+const FILES_PER_FOLDER = 200;
+const TASK_BODY = 'Plan the review of the budget with the client.\n'.repeat(17);
+
+export function smallFilePath(number: number): string {
+  return `d${Math.floor(number / FILES_PER_FOLDER)}/f${number}.txt`;
+}
+
+export function writeSmallFiles(to: string, count: number): void {
+  for (let at = 0; at < count; at++) {
+    const path = join(to, smallFilePath(at));
+    if (at % FILES_PER_FOLDER === 0) fs.mkdirSync(dirname(path), { recursive: true });
+    fs.writeFileSync(path, `file ${at}\n`);
+  }
+}
+
+/** One task in ten is open. */
+export function writeTasks(to: string, count: number): void {
+  fs.mkdirSync(join(to, 'tasks'), { recursive: true });
+  for (let at = 0; at < count; at++) {
+    const fields = `status: ${at % 10 === 0 ? 'todo' : 'done'}\nowner: u${at % 9}\nlabels: [l${at % 7}]`;
+    const text = `---\n${fields}\n---\n# Task ${at}\n\n${TASK_BODY}`;
+    fs.writeFileSync(join(to, `tasks/${at}.md`), text);
+  }
+}
+
+/** Copies real files, nearly all of them text, from the installed packages. Returns their bytes. */
+export function copyRealTree(to: string, count = REAL_FILES): number {
+  const from = fs.realpathSync(join(import.meta.dirname, '../node_modules'));
+  const files = fs
+    .readdirSync(from, { recursive: true, encoding: 'utf8' })
+    .filter((path) => !/(^|\/)\./.test(path))
+    .sort()
+    .map((path) => ({ path, stat: fs.lstatSync(join(from, path)) }))
+    .filter(({ stat }) => stat.isFile() && stat.size <= REAL_FILE_BYTES_MAX)
+    .slice(0, count);
+  for (const { path } of files) {
+    // `wn` leaves out folders named `node_modules`.
+    const copy = join(to, path.replaceAll('node_modules', 'modules'));
+    fs.mkdirSync(dirname(copy), { recursive: true });
+    fs.copyFileSync(join(from, path), copy);
+  }
+  return files.reduce((sum, { stat }) => sum + stat.size, 0);
+}
