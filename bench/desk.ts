@@ -38,24 +38,22 @@ export class Desk {
   readonly gitFolder: string;
   private edits = 0;
 
-  private constructor(
+  constructor(
     top: string,
     private readonly env: Readonly<Record<string, string>>,
   ) {
     [this.root, this.gitFolder] = [join(top, 'desk'), join(top, 'desk.git')];
   }
 
-  /** Each program has committed all files. */
-  static async make(top: string, env: Desk['env'], files: number): Promise<Desk> {
-    const desk = new Desk(top, env);
-    writeSmallFiles(desk.root, files);
+  /** Writes the files, and lets each program commit them. */
+  async fill(files: number): Promise<void> {
+    writeSmallFiles(this.root, files);
     await sleep(AGE_MS);
-    desk.wn('init', '--no-recovery-key');
-    desk.wn('commit', '-m', 'all');
-    desk.git(`git init -q && echo .wn > "$GIT_DIR/info/exclude"`);
+    this.wn('init', '--no-recovery-key');
+    this.wn('commit', '-m', 'all');
+    this.git(`git init -q && echo .wn > "$GIT_DIR/info/exclude"`);
     // The threshold makes Git write one pack, as `git gc` would later, instead of a file for each.
-    desk.git('git -c core.bigFileThreshold=1 add . && git commit -qm all && sync -f .');
-    return desk;
+    this.git('git -c core.bigFileThreshold=1 add . && git commit -qm all && sync -f .');
   }
 
   /** Runs cold. */

@@ -2,6 +2,7 @@
 import { Desk } from './desk.js';
 import { run, type Row } from './measure.js';
 import { ownHomes, Remotes } from './remotes.js';
+import { keep } from './trees.js';
 
 const GIT_COMMIT = 'git commit -qam edit';
 
@@ -9,7 +10,8 @@ const filesText = (count: number): string => `${count.toLocaleString('en')} file
 
 /** The small workspace shows what the start of Node.js costs. */
 export async function smallStatusRows(folder: string, files: number): Promise<Row[]> {
-  const desk = await Desk.make(folder, ownHomes(folder), files);
+  const desk = new Desk(folder, ownHomes(folder));
+  await desk.fill(files);
   const words = ['status'];
   return [
     await desk.compare({
@@ -24,8 +26,10 @@ export async function smallStatusRows(folder: string, files: number): Promise<Ro
   ];
 }
 
+/** Uses the workspace that an earlier run has left in `folder`. */
 export async function largeWorkspaceRows(folder: string, files: number): Promise<Row[]> {
-  const desk = await Desk.make(folder, ownHomes(folder), files);
+  await keep(folder, () => new Desk(folder, ownHomes(folder)).fill(files));
+  const desk = new Desk(folder, ownHomes(folder));
   const compare = (measure: string, words: string[], line: string, edits: boolean): Promise<Row> =>
     desk.compare({
       ...{ measure, words, edits, awaitsQuiet: true },
@@ -40,7 +44,8 @@ export async function largeWorkspaceRows(folder: string, files: number): Promise
 export async function syncRows(folder: string, files: number): Promise<Row[]> {
   const remotes = await Remotes.start(folder);
   try {
-    const desk = await Desk.make(folder, remotes.env, files);
+    const desk = new Desk(folder, remotes.env);
+    await desk.fill(files);
     return [...(await sshRows(remotes, desk)), ...(await anchorRows(remotes, desk))];
   } finally {
     await remotes.stop();

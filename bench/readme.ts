@@ -2,8 +2,11 @@
  * `npm run bench:readme` measures the figures that the README quotes, and writes them to
  * `docs/reference/figures.md`. With arguments, it only prints those rows:
  * `npm run bench:readme -- sync save`. A save is measured beside the last release, which is built
- * first unless `EARLIER_WN` names its `bin/wn.js`.
+ * first unless `EARLIER_WN` names its `bin/wn.js`. The large workspace takes over a minute to make,
+ * so it stays in `wn-bench-readme` in the temporary folder. Remove it to start afresh.
  */
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { whyNoSshd } from '../test/system/support/sshd.js';
 import { largeWorkspaceRows, smallStatusRows, syncRows } from './everyday.js';
 import { realImportRows, taskImportRows } from './manyFiles.js';
@@ -20,7 +23,7 @@ const METHOD = [
 await measureSection('bench:readme', METHOD, {
   sync: needing([whyNoSshd], (folder) => syncRows(folder, 5_000)),
   small: (folder) => smallStatusRows(folder, 5_000),
-  large: (folder) => largeWorkspaceRows(folder, 100_000),
+  large: () => largeWorkspaceRows(join(tmpdir(), 'wn-bench-readme'), 100_000),
   source: (folder) => realImportRows(folder, REAL_FILES),
   tasks: (folder) => taskImportRows(folder, 10_000),
   save: needing(EARLIER_NEEDS, earlierSaveRows),

@@ -7,6 +7,16 @@ const REAL_FILE_BYTES_MAX = 128_000;
 const FILES_PER_FOLDER = 200;
 const TASK_BODY = 'Plan the review of the budget with the client.\n'.repeat(17);
 
+/** Empties the folder and calls `make`, unless an earlier run has completed it. */
+export async function keep(folder: string, make: () => void | Promise<void>): Promise<void> {
+  if (fs.existsSync(join(folder, 'complete'))) return;
+  console.log(`making ${folder}`);
+  fs.rmSync(folder, { recursive: true, force: true });
+  fs.mkdirSync(folder, { recursive: true });
+  await make();
+  fs.writeFileSync(join(folder, 'complete'), '');
+}
+
 export function smallFilePath(number: number): string {
   return `d${Math.floor(number / FILES_PER_FOLDER)}/f${number}.txt`;
 }

@@ -1,7 +1,7 @@
 /** `wn up` in the lab: the time from a save to the other disk, and the cost of idling. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, watch, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, watch, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Device } from '../test/support/device.js';
@@ -25,6 +25,7 @@ import {
   syncthingBuild,
   type SyncthingBuild,
 } from './syncthing.js';
+import { keep } from './trees.js';
 
 export const EARLIER_NEEDS = [whyNoLab, whyNoEarlierProgram];
 export const SYNCTHING_NEEDS = [whyNoLab, program('syncthing', 'syncthing')];
@@ -83,15 +84,6 @@ function rootsOf(folder: string, { workspaces }: Setting): string[][] {
   return Array.from({ length: workspaces }, (_, at) =>
     SIDES.map((side) => join(folder, `${side}-${at}`)),
   );
-}
-
-/** Calls `make` unless an earlier run has completed the folder. */
-async function keep(folder: string, make: () => void | Promise<void>): Promise<void> {
-  if (existsSync(join(folder, 'complete'))) return;
-  console.log(`making ${folder}`);
-  rmSync(folder, { recursive: true, force: true });
-  await make();
-  writeFileSync(join(folder, 'complete'), '');
 }
 
 function fill(root: string, files: number): void {
