@@ -88,26 +88,26 @@ export class Desk {
   /** Fails unless the warm process runs the command, so that no cold time is called warm. */
   private async timeWarmRounds(comparison: Comparison): Promise<Pair[]> {
     try {
-      let pid: number | null = null;
-      for (const endMs = performance.now() + WAIT_MS_MAX; pid === null; await setImmediate()) {
-        if (performance.now() > endMs) throw new Error('no warm process runs the command');
-        pid = this.warmPid(comparison);
-      }
+      const pid = await this.findWarmProcess(comparison);
       const pairs = await this.timeRounds(comparison, pid);
-      if (this.warmPid(comparison) !== pid) throw new Error('the warm process has given up');
+      if ((await this.findWarmProcess(comparison)) !== pid)
+        throw new Error('the warm process has ended during the rounds');
       return pairs;
     } finally {
       this.wn('down');
     }
   }
 
-  /** Runs one round. Returns the process that ran our command, or null if it ran cold. */
-  private warmPid({ words, peerMs, edits }: Comparison): number | null {
-    if (edits === true) this.edit();
-    const { stderr } = this.wnWith({ ...WARM, WN_LOG: 'debug' }, words);
-    peerMs();
-    const pid = /ran in process (\d+)/.exec(stderr)?.[1];
-    return pid === undefined ? null : Number(pid);
+  /** Runs rounds until a warm process answers. A command runs cold while that starts, or is slow. */
+  private async findWarmProcess({ words, peerMs, edits }: Comparison): Promise<number> {
+    for (const endMs = performance.now() + WAIT_MS_MAX; ; await setImmediate()) {
+      if (edits === true) this.edit();
+      const { stderr } = this.wnWith({ ...WARM, WN_LOG: 'debug' }, words);
+      peerMs();
+      const pid = /ran in process (\d+)/.exec(stderr)?.[1];
+      if (pid !== undefined) return Number(pid);
+      if (performance.now() > endMs) throw new Error(`no warm process answers: ${stderr}`);
+    }
   }
 
   /** Our command runs cold if `pid` is null. */
