@@ -57,6 +57,21 @@ describe('tree, with a large file', () => {
     );
   });
 
+  it('doesn’t read a file that it has just written, but sees an edit in the same tick', async () => {
+    const world = await World.begin(1, 2);
+    const [ann, bea] = [world.device(0), world.device(1)];
+    ann.files.save('film', FILM);
+    await ann.work.commit({ message: null, force: true });
+    bea.clock.jump(100_500 - (bea.clock.wallMs() % 1_000));
+    await world.sync(bea, ann);
+    const readPieces = bea.work.dir.readPieces.bind(bea.work.dir);
+    bea.work.dir.readPieces = () => assert.fail('the file was read');
+    assert.deepEqual((await bea.work.status()).changes, []);
+    bea.work.dir.readPieces = readPieces;
+    bea.files.overwrite('film', withText(FILM, 'abc', 9));
+    assert.equal((await bea.work.status()).changes.length, 1);
+  });
+
   it('recognises old and new chunks by their fingerprints, and no changed one', async () => {
     // Two edits, because a single new chunk gets no pack and no fingerprint.
     const edited = withText(withText(FILM, 'abc', 9), 'abc', 5e6);

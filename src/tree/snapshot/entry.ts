@@ -10,6 +10,7 @@ import {
   encodeCanonical,
   type Canonical,
 } from '../../core/encoding/canonical.js';
+import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { NodeType } from '../../core/model/op.js';
 import {
@@ -50,6 +51,17 @@ export function statSignatureOf(stat: StatSignature, nowMs: number): StatSignatu
     ms >= nowMs - RACY_MS - (ms % 1_000 === 0 ? FAT_STEP_MS : 0);
   const racy = isRecent(stat.mtimeMs) || isRecent(ctimeMs);
   return { size, mtimeMs: racy ? -1 : stat.mtimeMs, ctimeMs, birthtimeMs, ino, executable };
+}
+
+/**
+ * Like `statSignatureOf`, for a file that `wn` has just written. Its ctime is recent, so the next
+ * update would hash all of it, which takes seconds for a large one. But it has the older mtime of its
+ * commit, which an edit replaces. Only a disk with whole seconds leaves time to set that back unseen.
+ */
+export function signatureAfterWrite(stat: StatSignature, nowMs: number): StatSignature {
+  const { size, mtimeMs, ctimeMs } = stat;
+  if (size <= TEXT_BYTES_MAX || ctimeMs % 1_000 === 0) return statSignatureOf(stat, nowMs);
+  return { ...statSignatureOf({ ...stat, ctimeMs: mtimeMs }, nowMs), ctimeMs };
 }
 
 /** The document version that was on disk, and the fields rendered over it. */

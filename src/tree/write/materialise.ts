@@ -17,7 +17,12 @@ import { isFileUnchanged } from '../../core/fileStat.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { FileStat, FileWrite, WorkDir, Storage } from '../../core/ports.js';
 import { lastChangeMs, MERGE_DELAY_MS } from './lastChange.js';
-import { statSignatureOf, type StatSignature, type TreeEntry } from '../snapshot/entry.js';
+import {
+  signatureAfterWrite,
+  statSignatureOf,
+  type StatSignature,
+  type TreeEntry,
+} from '../snapshot/entry.js';
 import { PrivacyUpdate } from './applyPrivacy.js';
 import { noteReplacedVersions } from '../text/staleSave.js';
 import {
@@ -360,7 +365,10 @@ function stampAfter(
   const stat = now ?? then;
   if (stat === null || (stat.kind === 'folder') !== (shown.type === 'folder')) return null;
   // Nobody can edit a staged file, so its age counts only when it leaves the staging folder.
-  const stamp = statSignatureOf(stat, isStaged ? Infinity : nowMs());
+  const stamp = (writes ? signatureAfterWrite : statSignatureOf)(
+    stat,
+    isStaged ? Infinity : nowMs(),
+  );
   // A folder's inode shows where a rename has taken it.
   if (shown.type === 'folder') return { ...stamp, mtimeMs: -1 };
   const isOurs = mine === null && isFileUnchanged(then, now);

@@ -17,7 +17,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { FileAppend, StagingFolder } from '../../core/ports.js';
 import { splitPath } from '../paths/names.js';
 import { isEmptyCopy } from '../private/incoming.js';
-import { isUntouched, statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
+import { isUntouched, signatureAfterWrite, type TreeEntry } from '../snapshot/entry.js';
 import { StagedTreeState } from '../snapshot/stagedState.js';
 import { FILES_PER_BATCH, MARKS_PER_WRITE, unmark } from './batches.js';
 import type { PassTotals } from './passTotals.js';
@@ -98,7 +98,7 @@ async function announce(
   for (const paths of batches(staged.entries.keys(), () => 1, INTENTS_PER_RECORD)) {
     const entries = paths.flatMap((path) => staged.entries.peek(path) ?? []);
     for (const entry of entries) {
-      const stamp = entry.stamp && statSignatureOf(entry.stamp, now);
+      const stamp = entry.stamp && signatureAfterWrite(entry.stamp, now);
       if (stamp?.mtimeMs !== entry.stamp?.mtimeMs) racy.push({ ...entry, stamp });
     }
     const intents = entries.map((entry) => ({ entry, hash: entry.hash }));
@@ -121,7 +121,9 @@ function restampedTopFiles(
     const stat = dir.stat(name);
     if (stat === null || entry.stamp === null) return [];
     const moved = { ...entry, stamp: { ...entry.stamp, ctimeMs: stat.ctimeMs } };
-    return isUntouched(moved, stat) ? [{ ...entry, stamp: statSignatureOf(stat, nowMs()) }] : [];
+    return isUntouched(moved, stat)
+      ? [{ ...entry, stamp: signatureAfterWrite(stat, nowMs()) }]
+      : [];
   });
 }
 
