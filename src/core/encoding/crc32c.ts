@@ -12,8 +12,8 @@ const OF_NIBBLE = Uint32Array.of(
  * array as with eight, and faster with signed numbers.
  */
 const TABLES = new Int32Array(8 * 256);
-/** Filling the tables pays off only after this many bytes. */
-let bytesBeforeTables = 8 * 1024;
+/** Filling one entry of the tables costs as much as one byte without them. */
+let bytesBeforeTables = TABLES.length;
 
 export function crc32c(bytes: Uint8Array): number {
   if (bytes.length < bytesBeforeTables) {
