@@ -8,7 +8,7 @@
 import type { EventEmitter } from 'node:events';
 import { Script } from 'node:vm';
 import { tryOr } from '../core/errors.js';
-import { internalBinding } from './internalBinding.js';
+import { internalBinding } from './system/internalBinding.js';
 
 /** Node.js stops only a script, which sees nothing but globals. */
 const WORK = 'wn.interruptibleWork';

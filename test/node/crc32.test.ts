@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import * as zlib from 'node:zlib';
-import { crc32 } from '../../src/node/crc32.js';
+import { crc32 } from '../../src/node/disk/crc32.js';
 import { Seeded } from '../sim/random.js';
 
 describe('node/crc32', () => {

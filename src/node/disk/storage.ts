@@ -4,7 +4,7 @@
  * checks whether the folder may be trusted.
  */
 import * as fs from 'node:fs';
-import { crc32 } from '../crc32.js';
+import { crc32 } from './crc32.js';
 import { getOrInsert } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import type { Path, Spool, Storage, FileAppend } from '../../core/ports.js';

@@ -2,7 +2,7 @@
  * Connects to a local socket by the handle on which `node:net` is built. Loading that module and its
  * streams takes about 8 ms, which is half of what a client adds to the start of Node.js.
  */
-import { internalBinding } from '../internalBinding.js';
+import { internalBinding } from '../system/internalBinding.js';
 
 export interface ByteConnection {
   /** `closed` is called once, also if the connection couldn't be made. */

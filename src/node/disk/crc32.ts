@@ -4,8 +4,8 @@
  * and gives the right answer.
  */
 import * as zlib from 'node:zlib';
-import { tryOr } from '../core/errors.js';
-import { internalBinding } from './internalBinding.js';
+import { tryOr } from '../../core/errors.js';
+import { internalBinding } from '../system/internalBinding.js';
 
 type Crc32 = (data: Uint8Array | string, ofBytesBefore: number) => number;
 
