@@ -446,8 +446,8 @@ function link(dir: WorkDir, path: string, target: string): FileStat | null {
   return orNull(() => dir.symlink(path, target), 'exists');
 }
 
-/** All pieces of a large file are read into one buffer of this size, which fits the CPU's cache. */
-const PIECE_BYTES = 512 * 1024;
+/** All pieces of a large file are read into one buffer of this size. Each read opens a pack. */
+const PIECE_BYTES = 2 * 1024 * 1024;
 
 function fileOf(input: Pass, step: WriteStep): FileWrite {
   const { replica, nowMs } = input;
