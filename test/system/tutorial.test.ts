@@ -1,18 +1,22 @@
 /**
  * Types the tutorial at real terminals, against a real sshd, once for each of the conditions under
- * which people work. Each line begins without an open login, as after a pause for reading.
+ * which people work. Each line begins without an open login, as after a pause for reading. With the
+ * warm process, each screen must be the same.
  */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { Placeholders } from '../scenarios/runner/script.js';
 import { discard, scratch } from '../support/device.js';
 import { ROOT } from '../support/program.js';
+import { ALL_ROUNDS } from '../support/seed.js';
 import { skip } from '../support/skip.js';
 import { createHosts, whyNoHosts, type Host } from './support/hosts.js';
 import { protectSshKey, requireJumpHost, requirePassword } from './support/loginSetups.js';
 import { Network } from './support/namespaces.js';
 import { CTRL_D } from './support/shellWindow.js';
 import { SECRET, typeLine, type TypedLine } from './support/terminalUser.js';
+import { WarmProbe } from './support/warmProbe.js';
 
 const PAGE = fs.readFileSync(join(ROOT, 'docs/guide/tutorial.md'), 'utf8');
 const STEPS = [...PAGE.matchAll(/^(desk|lap|server|ci)\$ (.*)$/gm)].map(([, host, line]) => ({
@@ -24,6 +28,11 @@ const CONNECTS = /^wn (clone|sync|member|join|set|commit --strong)/;
 const LONG_THINK_MS = 1_200;
 const LAPTOP_JOINS = 'wn join lap.invitation && cd notes';
 const SCREEN_LINES = 24;
+/** Times as a terminal shows them, the speed of scp, and the id of a schedule. */
+const VARYING =
+  /just now|\d+ ?(s|m|min|seconds?|minutes?) ago|\b\d\d:\d\d\b| +[\d.]+.B\/s|\b[\da-f]{16}\b/g;
+/** Under the other conditions, most commands are handed back for a login. */
+const USUALLY_WARM = 'a colleague who commits between any two steps';
 /** Commands that lose work or a remote, and talk of what only follows from the cause. */
 const BAD_ADVICE =
   /remote remove|anchors (remove|recover)|wn (restore|undo|leave|purge)|\brm |quorum|voter/;
@@ -146,18 +155,12 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
 
 describe('the tutorial at a terminal', function () {
   this.timeout(600_000);
-  let top: string | undefined;
-  let network: Network;
+  /** Types a line at a host, and records the screen. */
+  let type: typeof typeLine;
 
-  beforeEach(function () {
+  before(function () {
     const why = whyNoHosts();
     if (why !== null) skip(this, why);
-    [top, network] = [scratch(), new Network()];
-  });
-  afterEach(() => {
-    if (top === undefined) return;
-    network.close();
-    discard(top);
   });
 
   async function follow(
@@ -170,7 +173,7 @@ describe('the tutorial at a terminal', function () {
       const variables = { XDG_RUNTIME_DIR: `/run/user/${at}` };
       const script = `mkdir ${variables.XDG_RUNTIME_DIR}; cd "$(cat ~/.folder 2>/dev/null)"; ${typed(line)} && pwd > ~/.folder`;
       const thinkMs = line === 'wn sync -m later' ? LONG_THINK_MS : 100;
-      const end = await typeLine(hosts[host], script, {
+      const end = await type(hosts[host], script, {
         variables,
         thinkMs,
         keys: [['[y/N]', 'y\n']],
@@ -196,7 +199,7 @@ describe('the tutorial at a terminal', function () {
       // A login from before would outlast the loss of the network.
       const variables = { XDG_RUNTIME_DIR: '/run/user/later' };
       const script = `mkdir -p $XDG_RUNTIME_DIR; stty cols 80; cd notes; ${line}`;
-      const { screen } = await typeLine(hosts.lap, script, { variables });
+      const { screen } = await type(hosts.lap, script, { variables });
       const said = `lap$ ${line}\n${screen}`;
       assert.match(screen, diagnosis, said);
       assert.doesNotMatch(screen, BAD_ADVICE, said);
@@ -208,22 +211,60 @@ describe('the tutorial at a terminal', function () {
     assert.equal(fs.readFileSync(join(hosts.server.home, 'notes/todo.md'), 'utf8'), 'Milk.\n');
   }
 
+  async function followAndCheck(hosts: Hosts, condition: Condition): Promise<void> {
+    await condition.prepare(hosts, [hosts.desk, hosts.lap, hosts.ci]);
+    await Promise.all([hosts.server.startSshd(), hosts.desk.startSshd()]);
+    const ends = await follow(hosts, condition);
+    if (condition.mishap) return workThrough(hosts, condition.mishap);
+    const party = fs.readFileSync(join(hosts.server.home, 'notes/party.md'), 'utf8');
+    assert.equal(party, '# Party\n\nBudget: 350\n\nWe meet at six.\n');
+    assert.doesNotMatch(await hosts.server.run('wn -C notes member list'), /other rights/);
+    const draws = ends.get(STEPS.at(-1)!.line)!;
+    assert.deepEqual(
+      draws.map(({ screen }) => screen.trim().split('\n').at(-1)),
+      ['1', '2'],
+    );
+  }
+
+  /** Returns all screens, without what differs from run to run. With a probe, commands may run warm. */
+  async function screensUnder(condition: Condition, probe?: WarmProbe): Promise<string> {
+    const [top, network] = [scratch(), new Network()];
+    let screens = '';
+    type = async (host, line, typing) => {
+      // An empty value leaves the choice to wn.
+      const warm = probe && { ...probe.variables, WN_KEEP_WARM: '' };
+      // If logins ask nothing, keeping them open changes no screen, and lets the syncs run warm.
+      const logins = probe &&
+        !condition.asks &&
+        !condition.mishap && { XDG_RUNTIME_DIR: '/run/user' };
+      const variables = { ...warm, ...typing?.variables, ...logins };
+      const end = await typeLine(host, line, { ...typing, variables });
+      screens += `${host.name}$ ${line}\n${end.screen}[exit ${end.exit}]\n`;
+      return end;
+    };
+    try {
+      const hosts = createHosts(network, top, ['desk', 'lap', 'ci', 'server', 'gate']);
+      if (probe) await Promise.all([...hosts.values()].map((host) => host.shareNamespaces()));
+      await followAndCheck(Object.fromEntries(hosts) as Hosts, condition);
+      return new Placeholders(top).hide(screens).replace(VARYING, '[…]');
+    } finally {
+      network.close();
+      discard(top);
+    }
+  }
+
   for (const [name, condition] of Object.entries(CONDITIONS)) {
-    it(`works with ${name}`, async () => {
-      const names = ['desk', 'lap', 'ci', 'server', 'gate'];
-      const hosts = Object.fromEntries(createHosts(network, top!, names)) as Hosts;
-      await condition.prepare(hosts, [hosts.desk, hosts.lap, hosts.ci]);
-      await Promise.all([hosts.server.startSshd(), hosts.desk.startSshd()]);
-      const ends = await follow(hosts, condition);
-      if (condition.mishap) return workThrough(hosts, condition.mishap);
-      const party = fs.readFileSync(join(hosts.server.home, 'notes/party.md'), 'utf8');
-      assert.equal(party, '# Party\n\nBudget: 350\n\nWe meet at six.\n');
-      assert.doesNotMatch(await hosts.server.run('wn -C notes member list'), /other rights/);
-      const draws = ends.get(STEPS.at(-1)!.line)!;
-      assert.deepEqual(
-        draws.map(({ screen }) => screen.trim().split('\n').at(-1)),
-        ['1', '2'],
-      );
+    const isWarmToo = ALL_ROUNDS || name === USUALLY_WARM;
+    it(`works with ${name}${isWarmToo ? ', cold and warm' : ''}`, async () => {
+      const cold = await screensUnder(condition);
+      if (!isWarmToo) return;
+      const probe = new WarmProbe();
+      try {
+        assert.equal(await screensUnder(condition, probe), cold);
+        assert.ok(probe.served.length > 0, 'no command has run warm');
+      } finally {
+        await probe.close();
+      }
     });
   }
 });

@@ -12,7 +12,11 @@ const PROGRAM = join(import.meta.dirname, '../../../bin/wn.js');
 class BuiltHost implements ScenarioHost {
   readonly root = tempFolder();
   readonly knowsErrorCodes = false;
+  /** The words of each command so far. */
+  readonly lines: (readonly string[])[] = [];
   readonly #machines = new Map<string, Machine>();
+
+  constructor(private readonly variables: Readonly<Record<string, string>>) {}
 
   folderOf(name: string): string {
     const machine = this.#machines.get(name) ?? new Machine(this.root, name);
@@ -23,12 +27,14 @@ class BuiltHost implements ScenarioHost {
 
   async wn({ machine, cwd, env, argv, redirectsStdout }: Invocation): Promise<Printed> {
     const home = this.#machines.get(machine)?.home;
+    const own = { PATH: process.env['PATH'], WN_HOME: home, HOME: home, CI: 'true' };
+    this.lines.push(argv);
     // One file for both streams keeps their order.
     const file = join(this.root, 'output');
     const fd = fs.openSync(file, 'w');
     const { status, stdout } = spawnSync(process.execPath, [PROGRAM, ...argv], {
       cwd,
-      env: { PATH: process.env['PATH'], WN_HOME: home, HOME: home, CI: 'true', ...env },
+      env: { ...own, ...this.variables, ...env },
       stdio: ['ignore', redirectsStdout ? 'pipe' : fd, fd],
     });
     fs.closeSync(fd);
@@ -43,7 +49,12 @@ class BuiltHost implements ScenarioHost {
   }
 }
 
-export async function runWithBuiltProgram(path: string): Promise<void> {
-  const host = new BuiltHost();
+/** Each command gets `variables`. Returns the words of each command. */
+export async function runWithBuiltProgram(
+  path: string,
+  variables: Readonly<Record<string, string>> = {},
+): Promise<readonly (readonly string[])[]> {
+  const host = new BuiltHost(variables);
   await runScenario(path, host).finally(() => removeFolder(host.root));
+  return host.lines;
 }

@@ -37,6 +37,8 @@ export class Host {
   private readonly folder: string;
   private readonly path: string;
   private readonly ownFolders = new Set<string>();
+  /** The process whose namespaces all commands enter. */
+  private holder: number | undefined;
 
   constructor(
     readonly name: string,
@@ -78,6 +80,15 @@ export class Host {
     this.ownFolders.add(path);
     fs.mkdirSync(join(this.folder, path), { recursive: true });
     return join(this.folder, path);
+  }
+
+  /**
+   * Later commands share their namespaces, as on a real host. Otherwise each gets new ones, and the
+   * warm process would serve none. Call `own` first.
+   */
+  async shareNamespaces(): Promise<void> {
+    const { child } = await this.start(`sh -c 'echo entered; exec sleep infinity'`, /entered/);
+    this.holder = child.pid;
   }
 
   /** Starts `wn batch` in a folder. `ask` throws unless the line succeeds. */
@@ -152,14 +163,19 @@ export class Host {
   }
 
   private invocation(script: string, variables: Readonly<Record<string, string>>) {
-    const [command = '', ...args] = [
+    const create = [
       ...this.node.launcher,
       ...['unshare', '--mount', '--uts', 'sh', '-ec', ENTER_HOST, this.folder, this.name],
       [...this.ownFolders].join(' '),
+    ];
+    const enter = ['nsenter', `-t${this.holder}`, '-m', '-u', '-n', 'env', '-C', this.home];
+    const [command = '', ...args] = [
+      ...(this.holder === undefined ? create : enter),
       ...['bash', '-eo', 'pipefail', '-c', script],
     ];
     // Otherwise the hosts of all tests would share their open SSH logins, in /tmp.
-    const env = { PATH: this.path, HOME: this.home, XDG_RUNTIME_DIR: '/run/user', ...variables };
+    const own = { PATH: this.path, HOME: this.home, XDG_RUNTIME_DIR: '/run/user' };
+    const env = { ...own, WN_KEEP_WARM: '0', ...variables };
     return [command, args, { cwd: env.HOME, env }] as const;
   }
 }
