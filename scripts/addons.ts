@@ -4,13 +4,15 @@ import { join } from 'node:path';
 
 const LOCKS = 'fs-native-extensions';
 export const ADDON_PACKAGES: readonly string[] = [LOCKS, 'sodium-native', 'udx-native'];
+/** `wn` doesn't support 32-bit systems. */
+const SUPPORTED_SYSTEM = /-(x64|arm64)\b/;
 
 export function copyAddons(root: string, outdir: string): void {
   for (const name of ADDON_PACKAGES) {
     const prebuilds = join(root, 'node_modules', name, 'prebuilds');
     for (const system of readdirSync(prebuilds)) {
       const file = join(system, `${name}.node`);
-      if (!existsSync(join(prebuilds, file))) continue;
+      if (!SUPPORTED_SYSTEM.test(system) || !existsSync(join(prebuilds, file))) continue;
       mkdirSync(join(outdir, 'native', system), { recursive: true });
       copyFileSync(join(prebuilds, file), join(outdir, 'native', file));
     }
