@@ -1,5 +1,6 @@
 /** Our own encoder must give the same bytes as the library. */
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { encode, rfc8949EncodeOptions } from 'cborg';
 import fc from 'fast-check';
 import {
@@ -42,6 +43,19 @@ function same(value: Canonical): void {
 describe('core/canonical, encoding', () => {
   it('gives the bytes that cborg gives', () => {
     fc.assert(fc.property(VALUE, same), { numRuns: 500 });
+  });
+
+  it('gives the bytes of wn 0.4.0 for each 16-bit float, and for the numbers beside it', () => {
+    const hash = createHash('sha256');
+    for (let power = -26; power <= 16; power++) {
+      for (let units = -2048; units <= 2048; units++)
+        hash.update(encodeCanonical(units * 2 ** power));
+    }
+    assert.equal(
+      hash.digest('hex'),
+      'a459421d1254723766e195992a9f575b7f9b2fa00e545bd3c7a187baecc8bbc9',
+    );
+    assert.equal(Buffer.from(encodeCanonical(3 * 2 ** -24)).toString('hex'), 'fa34400000');
   });
 
   it('gives the shortest head on both sides of each width', () => {

@@ -8,6 +8,7 @@ import {
   type Canonical,
 } from '../../src/core/encoding/canonical.js';
 import { readFirstItems } from '../../src/core/encoding/cbor.js';
+import { isWidenedFloat } from '../../src/core/encoding/cborWriter.js';
 import { WnError } from '../../src/core/errors.js';
 import { CBOR_DEPTH_MAX } from '../../src/core/limits.js';
 
@@ -79,6 +80,7 @@ describe('canonical CBOR, reading', () => {
         else accepted++;
         // Only this reader refuses data that no canonical value can hold (tags, undefined, other
         // keys).
+        if (hasWidenedFloat(changed)) return;
         if (result !== undefined) assert.ok(comesBack(changed) || hasMark(changed), toHex(changed));
         else if (comesBack(changed)) assert.ok(hasForeignKind(decode(changed, LENIENT)));
       }),
@@ -93,6 +95,7 @@ describe('canonical CBOR, reading', () => {
     ['an integer as a float', 'f93c00'],
     ['negative zero', 'f98000'],
     ['a float wider than it needs', 'fa3fc00000'],
+    ['a subnormal half float that is no power of two', 'f90003'],
     ['not a number', 'f97e00'],
     ['infinity', 'f97c00'],
     ['undefined', 'f7'],
@@ -129,6 +132,19 @@ describe('canonical CBOR, reading', () => {
 });
 
 /** The library drops a byte order mark at the beginning of a string. */
+/** The library has another form for these. */
+function hasWidenedFloat(bytes: Uint8Array): boolean {
+  const has = (found: unknown): boolean =>
+    found instanceof Map || Array.isArray(found)
+      ? [...found.values()].some(has)
+      : typeof found === 'number' && isWidenedFloat(found);
+  try {
+    return has(decode(bytes, LENIENT));
+  } catch {
+    return false;
+  }
+}
+
 function hasMark(bytes: Uint8Array): boolean {
   return toHex(bytes).includes('efbbbf');
 }

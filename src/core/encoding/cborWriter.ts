@@ -14,8 +14,19 @@ const MAJOR = {
 const FALSE = 0xf4;
 const TRUE = 0xf5;
 const NULL = 0xf6;
+const FLOAT_32 = 0xfa;
 const HEAD_BYTES_MAX = 9;
 const SAFE_MAX = BigInt(Number.MAX_SAFE_INTEGER);
+
+/**
+ * The format's one exception to the shortest form: these numbers fit a subnormal 16-bit float, but
+ * take 32 bits. Signed commits have them so, because `cborg` wrote them so before its version 7.
+ */
+export function isWidenedFloat(value: number): boolean {
+  const units = Math.abs(value) * 2 ** 24;
+  const isPowerOfTwo = (units & (units - 1)) === 0;
+  return Number.isInteger(units) && units < 1024 && !isPowerOfTwo;
+}
 
 /**
  * Writes common values straight into one buffer, five times as fast as `cborg`. This matters
@@ -43,7 +54,7 @@ class CborWriter {
   private write(value: Canonical): void {
     switch (typeof value) {
       case 'number':
-        if (!Number.isSafeInteger(value)) this.writeRare(value);
+        if (!Number.isSafeInteger(value)) this.writeFloat(value);
         else if (value >= 0) this.writeHead(MAJOR.uint, value);
         else this.writeHead(MAJOR.negative, -1 - value);
         return;
@@ -86,6 +97,14 @@ class CborWriter {
       this.writeRaw(key);
       this.write(value);
     }
+  }
+
+  private writeFloat(value: number): void {
+    if (!isWidenedFloat(value)) return this.writeRare(value);
+    this.reserve(5);
+    this.room[this.written] = FLOAT_32;
+    this.view.setFloat32(this.written + 1, value);
+    this.written += 5;
   }
 
   private writeRare(value: Canonical): void {
