@@ -34,8 +34,7 @@ export default class Down extends WnCommand<typeof Down, DownResult> {
 
   protected render({ paths, left, wereWarm = [] }: DownResult, out: TextOutput): void {
     if (paths.length + wereWarm.length === 0) out.line('nothing to stop: wn up doesn’t run here');
-    for (const path of wereWarm)
-      out.prose`${out.style.folder(path)} is no longer kept warm; wn up didn’t sync it`;
+    for (const path of wereWarm) out.prose`${out.style.folder(path)} is no longer kept warm`;
     for (const path of paths)
       out.prose`${out.style.folder(path)} no longer syncs in the background`;
     if (left.length > 0) out.prose`still up: ${left.map(out.style.folder).join(', ')}`;

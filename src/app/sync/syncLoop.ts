@@ -85,6 +85,7 @@ export class SyncLoop {
     const withFailover = names === null;
     const remotes = await throughUpLinks(repository, chosen, withFailover);
     const held = currentReplicaPosition(replica);
+    context.warm?.noteEffect();
     if (mode !== 'push') await pullLostCommits(context, repository, { remotes, lan });
     // The exchange would make this commit, too, which would then seem to be unsent.
     if (mode !== 'pull') await tryIntroduceDevice(context, repository);

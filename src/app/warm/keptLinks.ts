@@ -33,6 +33,7 @@ export class KeptLinks implements LinkKeeper {
   private readonly byUrl = new Map<string, OutgoingLink>();
   /** Whether each link has answered since the current command began. */
   private readonly checks = new Map<string, Promise<boolean>>();
+  private readonly answered = new Set<string>();
   private madeWith = '';
   private keepsSsh = false;
   private root = '';
@@ -48,6 +49,7 @@ export class KeptLinks implements LinkKeeper {
     if (madeWith !== this.madeWith) this.closeLinks();
     [this.madeWith, this.root, this.idleMs] = [madeWith, location.root, idleMs];
     this.checks.clear();
+    this.answered.clear();
     // A user who has limited how long a login stays open means these, too.
     const isLimited =
       'core.sshPersist' in config.settings && settingOf(config, 'core.sshPersist') * 1_000 < idleMs;
@@ -70,10 +72,18 @@ export class KeptLinks implements LinkKeeper {
     return getOrInsert(this.checks, url, async () => {
       const link = this.byUrl.get(url);
       if (link === undefined) return false;
-      if (await link.answersPing()) return true;
-      link.close();
-      return false;
+      if (await link.answersPing()) this.answered.add(url);
+      else link.close();
+      return this.answered.has(url);
     });
+  }
+
+  async pingAll(): Promise<void> {
+    await Promise.all([...this.byUrl.keys()].map((url) => this.isAlive(url)));
+  }
+
+  hasAnswered(url: string): boolean {
+    return this.answered.has(url);
   }
 
   async take(url: string): Promise<OutgoingLink | null> {

@@ -2,23 +2,35 @@
  * Says in advance why a command must run in the caller's own process. Later, it could have committed
  * already, and a second run would report that differently. Each function returns null for no reason.
  */
+import { orNull } from '../../core/errors.js';
 import { passphraseCommandOf } from '../../node/deviceSettings.js';
 import { isDeviceKeyProtected } from '../../node/home.js';
 import { hasOpenLogin } from '../../node/ssh/sshLogin.js';
-import { settingOf } from '../../repo/config/api.js';
+import { readConfigIfValid, settingOf, type Config } from '../../repo/config/api.js';
 import { sshCommand } from '../remotes/connect/sshCall.js';
 import { endpointOrNull, isBySsh, type Endpoint } from '../remotes/endpoint.js';
 import type { Context } from '../workspace/context.js';
-import { deviceKeyFolder, type Repository } from '../workspace/repository.js';
-import { hasHook } from '../workspace/runHook.js';
+import { repositoryLocationAt } from '../workspace/location.js';
+import { createDiskPorts, deviceKeyFolder, type Repository } from '../workspace/repository.js';
 import type { KeptLinks } from './keptLinks.js';
+
+function hasHooks(config: Config): boolean {
+  const names = ['hooks.check', 'hooks.arrived', 'publish.link'] as const;
+  return names.some((name) => settingOf(config, name) !== '');
+}
+
+/** This process would run the hooks of a copy on this machine, too. */
+function hasHooksInFolder(context: Context, { folder }: Endpoint): boolean {
+  const location = folder === null ? null : repositoryLocationAt(folder);
+  const config =
+    location && orNull(() => readConfigIfValid(createDiskPorts(context, location).storage));
+  return config !== null && hasHooks(config);
+}
 
 /** For a command that may commit or write files. */
 export function whyWritingNeedsClient(context: Context, repository: Repository): string | null {
   const { replica, location } = repository;
-  const isPublishing = settingOf(replica.config, 'publish.link') !== '';
-  if (isPublishing || hasHook(repository, 'check') || hasHook(repository, 'arrived'))
-    return 'a hook may run';
+  if (hasHooks(replica.config)) return 'a hook may run';
   const mayUnlock = !context.canAsk && passphraseCommandOf(context.env) !== '';
   const isLocked = !mayUnlock && isDeviceKeyProtected(deviceKeyFolder(context, location));
   return isLocked ? 'the key has a passphrase' : null;
@@ -33,8 +45,13 @@ function mayAsk({ canAsk }: Context, endpoint: Endpoint): boolean {
   return canAsk && (isBySsh(endpoint) || endpoint.storage?.kind === 'git-https');
 }
 
-/** A search leaves sockets and announcements behind, which end with the process. */
-function whySearching({ replica }: Repository, endpoints: readonly Endpoint[]): string | null {
+function whyRemotesNeedClient(
+  context: Context,
+  { replica }: Repository,
+  endpoints: readonly Endpoint[],
+): string | null {
+  if (endpoints.some((each) => hasHooksInFolder(context, each))) return 'a hook may run';
+  // A search leaves sockets and announcements behind, which end with the process.
   const searches =
     settingOf(replica.config, 'discovery.lan') || endpoints.some(({ isSearched }) => isSearched);
   return searches ? 'it searches for devices' : null;
@@ -59,7 +76,7 @@ export async function whyExchangeNeedsClient(
       (ssh !== null && (await hasOpenLogin(sshCommand(context, repository.replica.config), ssh)));
     if (!isOpen) return loginText(endpoint);
   }
-  return whySearching(repository, endpoints);
+  return whyRemotesNeedClient(context, repository, endpoints);
 }
 
 export function whyRequestsNeedClient(
@@ -68,6 +85,10 @@ export function whyRequestsNeedClient(
   links: KeptLinks,
 ): string | null {
   const endpoints = endpointsOf(repository, null);
-  const asking = endpoints.find((each) => mayAsk(context, each) && !links.has(each.remote.url));
-  return asking === undefined ? whySearching(repository, endpoints) : loginText(asking);
+  const asking = endpoints.find(
+    (each) => mayAsk(context, each) && !links.hasAnswered(each.remote.url),
+  );
+  return asking === undefined
+    ? whyRemotesNeedClient(context, repository, endpoints)
+    : loginText(asking);
 }

@@ -292,7 +292,7 @@ async function openHere(context: Context, heals: boolean): Promise<Repository> {
     throw cutHistoryError();
   }
   context.shared.session = repository;
-  context.warm?.noteOpened();
+  await context.warm?.noteOpened();
   const { purges, strong } = repository.replica;
   if (!purges.isEmpty || strong.unreadOrders.length > 0) await resumePurges(repository);
   return repository;
@@ -479,7 +479,7 @@ export function deviceSigner(
   const load = async (): Promise<Signer> => {
     const key = signerFromSeed((await deviceKey(context, location)).seed);
     const sign: Signer['sign'] = (tagged) => {
-      context.warm?.noteSigning();
+      context.warm?.noteEffect();
       forbidRepeating(context);
       return key.sign(tagged);
     };

@@ -4,9 +4,12 @@ export interface WarmRun {
   /** Ends the command as Ctrl-C would, so that its client runs it cold. Call it before any change. */
   handBack(why: string): never;
   /** Call this when the command has opened its repository as `shared.session`. May hand it back. */
-  noteOpened(): void;
-  /** Call this before each signature. Throws `interrupted` if the client is gone. */
-  noteSigning(): void;
+  noteOpened(): Promise<void>;
+  /**
+   * Call this before each signature and exchange. The command can't be handed back afterwards, because
+   * a second run would repeat it, or not report it. Throws `interrupted` if the client is gone.
+   */
+  noteEffect(): void;
   /**
    * Call this before the commit of an exchange with these remotes, or with all. Hands the command
    * back if a login might ask the user.

@@ -3,6 +3,8 @@ import { confirmCommittedDeletion } from '../../app/workspace/confirmDeletion.js
 import { notice } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { firstFew } from '../../app/results/counted.js';
+import { WnError } from '../../core/errors.js';
+import type { UncommittedChange } from '../../tree/scan/uncommitted.js';
 import { editMessage, readMessageFile } from '../commitMessage.js';
 import type { CommandContext } from '../context.js';
 import { Flags } from '../flags.js';
@@ -70,5 +72,27 @@ export async function prepareCommit(
     );
   const opensEditor = interactive && stdout.isTty && (edit ?? (given === undefined && !quiet));
   if (!opensEditor || changes.length === 0) return given;
-  return (await editMessage(context, repository.location.root, changes, given)) ?? given;
+  const typed = await editMessage(context, repository.location.root, changes, given);
+  if (typed !== undefined) await confirmLaterChanges(context, repository, paths, changes, typed);
+  return typed ?? given;
+}
+
+/** The editor may stay open for long, and the commit would take files that its list didn't show. */
+async function confirmLaterChanges(
+  context: CommandContext,
+  repository: Repository,
+  paths: readonly string[],
+  listed: readonly UncommittedChange[],
+  message: string,
+): Promise<void> {
+  const known = new Set(listed.map(({ path }) => path));
+  const { changes } = await repository.own.status(repository.under(paths));
+  const later = changes.flatMap(({ path }) => (known.has(path) ? [] : path));
+  if (later.length === 0) return;
+  const text = `While the editor was open, this changed too: ${firstFew(later, NEW_FILES_NAMED, ', ')}. Commit it as well`;
+  if (await context.prompter.confirm(context, { text, flag: '-m' })) return;
+  for (const line of ['your message was:', ...message.split('\n')]) await notice(context, line);
+  throw new WnError('invalid', 'nothing was committed', {
+    hint: 'to commit only some files, name them: wn commit PATH',
+  });
 }

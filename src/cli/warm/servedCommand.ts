@@ -38,7 +38,7 @@ export class ServedCommand implements WarmRun {
   private prepared: PreparedCommand | undefined;
   private whyCold: string | null = null;
   private hasCheckedRemotes = false;
-  private hasSigned = false;
+  private hasEffect = false;
 
   constructor(
     private readonly client: RemoteClient,
@@ -97,7 +97,7 @@ export class ServedCommand implements WarmRun {
     return this.handBack('it has no repository of its own');
   }
 
-  noteOpened(): void {
+  async noteOpened(): Promise<void> {
     const { context, workspace, repository } = this;
     const { root, data } = repository.location;
     if (root !== workspace.location.root || data !== workspace.location.data)
@@ -109,12 +109,14 @@ export class ServedCommand implements WarmRun {
       this.handBackFor(whyWritingNeedsClient(context, repository));
     workspace.scans.attach(repository);
     workspace.links.attach(repository, context, keptMs);
+    // `beforeRequests` can't wait for the answers.
+    if (context.canAsk && hasFlag(this.request.argv, '--strong')) await workspace.links.pingAll();
   }
 
-  noteSigning(): void {
-    if (this.client.isGone && !this.hasSigned) throw interruptedError();
-    this.hasSigned = true;
-    if (this.prepared?.class.idempotent !== true) this.client.forbidRepeating();
+  noteEffect(): void {
+    if (this.client.isGone && !this.hasEffect) throw interruptedError();
+    this.hasEffect = true;
+    this.client.forbidRepeating();
   }
 
   async beforeExchange(names: readonly string[] | null): Promise<void> {
@@ -174,7 +176,7 @@ export class ServedCommand implements WarmRun {
 
   /** A cold process is tuned for it, can be stopped at any step, and frees its memory afterwards. */
   noteImport(): void {
-    if (!this.hasSigned && this.client.isRepeatable) this.handBack('it reads thousands of files');
+    if (this.client.isRepeatable) this.handBack('it reads thousands of files');
   }
 }
 

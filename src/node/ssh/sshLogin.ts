@@ -82,7 +82,7 @@ export function prestartSshSession(
   return loginAt(settings, target).prestart(settings, call, forMs);
 }
 
-/** Whether a session would start in a login that is open, and so couldn't ask the user. */
+/** Whether a session would start in a login that is open and answers, and so couldn't ask the user. */
 export function hasOpenLogin(settings: SystemSshSettings, target: SshTarget): Promise<boolean> {
   return loginAt(settings, target).isOpen(settings);
 }
@@ -137,7 +137,7 @@ class HostLogin {
 
   async isOpen(settings: SystemSshSettings): Promise<boolean> {
     for (const route of this.open.candidates(await this.routeFor(settings)))
-      if (await this.open.attach(route)) return true;
+      if ((await this.open.attach(route)) && !(await this.open.dropIfDead(route))) return true;
     return false;
   }
 

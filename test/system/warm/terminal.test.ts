@@ -94,6 +94,24 @@ describe('the warm process at a terminal', () => {
     assert.deepEqual(stdout.match(/typed|piped/g), ['piped', 'piped', 'typed', 'typed']);
   });
 
+  it('asks before it commits a file that the editor’s list didn’t show', async () => {
+    program('slow', 'echo private >later.md; echo listed >"$1"');
+    const act = () => window.answer(/changed too: later\.md\. Commit it as well\? \[y\/N\] /, 'n');
+    const prepare = () => (edit(), fs.rmSync(join(lap.root, 'later.md'), { force: true }));
+    await assertSameScreen('cold', 'EDITOR=slow wn commit', { prepare, act, exit: 1 });
+    assert.match(window.text, /your message was:\r\nlisted/);
+    assert.doesNotMatch((await lap.runJson(['log'])).stdout, /listed/);
+    prepare();
+  });
+
+  it('hands back before its commit if the remote has a hook, so that it reports all', async () => {
+    await desk.json(['config', 'hooks.arrived', 'true']);
+    const prepare = async () => (edit(), await lap.json(['sync', '-m', 'before']), edit());
+    await assertSameScreen('cold', 'wn sync -m hooked', { prepare });
+    assert.match(window.text, /1 file changed/);
+    await desk.json(['config', '--unset', 'hooks.arrived']);
+  });
+
   it('hands back for a hook, which may ask', async () => {
     program('check', 'echo ready >/dev/tty; read -r line </dev/tty; [ "$line" = yes ]');
     await lap.json(['config', 'hooks.check', 'exec check']);
