@@ -65,10 +65,9 @@ export function forbiddenChanges(places: RightsInput, findings: Findings): reado
   const changes = found.added.length + found.modified.length + found.vanished.length;
   const tag = followedTagName(replica.config);
   if (tag !== null) {
-    return [...found.added, ...found.modified, ...found.vanished].map(({ path }) => ({
-      path,
-      why: `${commitsNothing(tag)}; ${dropHint(replica, path)}`,
-    }));
+    return [...found.added, ...found.modified, ...found.vanished].map(({ path }) =>
+      skippedPath(path, { message: commitsNothing(tag), repair: dropHint(replica, path) }),
+    );
   }
   if (changes === 0 || replica.author.may(FILE_CHANGE_RIGHTS, [replica.root])) return [];
   const judged = [

@@ -2,11 +2,15 @@
  * iCloud's placeholders. Up to macOS 13, iCloud frees disk space by replacing a file `NAME` with a
  * small file `.NAME.icloud`. The user hasn't deleted the file, and it returns with a download.
  */
-import { orNull } from '../../core/errors.js';
+import { adviceText, orNull } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
 import { baseName, joinPath, parentPath, whyUnsafeName } from '../paths/names.js';
 
-export const ONLY_IN_ICLOUD = 'its content is only in iCloud; in the Finder, choose Download Now';
+export const ICLOUD_ADVICE = {
+  message: 'its content is only in iCloud',
+  repair: 'in the Finder, choose Download Now',
+};
+export const ONLY_IN_ICLOUD = adviceText(ICLOUD_ADVICE);
 
 /** The name of the file that a placeholder stands for. Null if `name` isn't a placeholder's. */
 export function nameBehindPlaceholder(name: string): string | null {

@@ -34,7 +34,7 @@ import {
   type SkippedPath,
   skippedPath,
 } from '../paths/names.js';
-import { nameBehindPlaceholder, ONLY_IN_ICLOUD } from './placeholders.js';
+import { ICLOUD_ADVICE, nameBehindPlaceholder } from './placeholders.js';
 import { isSideFile, isVimProbe } from './temporaryNames.js';
 import type { TreeState } from '../snapshot/state.js';
 import { hashOfFile } from '../text/fileBytes.js';
@@ -210,7 +210,7 @@ function listFolder(walk: Walk, folder: string, above: IgnoreRules, depth: numbe
   const holds = (name: string): boolean => dotted.some((entry) => entry.name === name);
   if (folder !== '' && (holds('.git') || holds('.wn'))) {
     if (!isSeparateWorkspace(walk, folder))
-      refuse(walk, folder, 'holds a repository of its own; .wnignore leaves it out for good');
+      refuse(walk, folder, { message: 'holds a repository of its own', repair: IGNORE_IT });
     keepKnown(walk, folder);
     return 'open';
   }
@@ -371,7 +371,7 @@ function visitPlaceholder(walk: Walk, path: string, rules: IgnoreRules): NameSta
     !walk.state.entries.has(path) && !rules.ignores(path, false) && walk.dir.stat(path) === null;
   if (isMissed) {
     walk.inICloud.add(baseName(path));
-    refuse(walk, path, ONLY_IN_ICLOUD);
+    refuse(walk, path, ICLOUD_ADVICE);
   }
   return 'open';
 }
@@ -405,7 +405,7 @@ function acceptable(
       walk,
       path,
       decoded
-        ? { message: `the name ${why}`, repair: 'rename it, or .wnignore leaves it out for good' }
+        ? { message: `the name ${why}`, repair: `rename it, or ${IGNORE_IT}` }
         : { message: 'has a name that is not valid UTF-8', repair: 'rename it' },
     );
   }
@@ -421,6 +421,8 @@ function acceptable(
   }
   return true;
 }
+
+const IGNORE_IT = '.wnignore leaves it out for good';
 
 function refuse(walk: Walk, path: string, why: Advice | string): false {
   if (matchesPathFilter(path, walk.options.under)) walk.refused.push(skippedPath(path, why));
@@ -476,7 +478,10 @@ function visitSideFile(walk: Walk, path: string, known: number): void {
   markSeen(walk, known);
   walk.guide?.visitAgain(path);
   if (walk.options.under?.includes(path) === true)
-    refuse(walk, path, 'is a side file of SQLite, which never syncs; commit its database instead');
+    refuse(walk, path, {
+      message: 'is a side file of SQLite, which never syncs',
+      repair: 'commit its database instead',
+    });
   // New rows leave the database's own file untouched at first.
   const database = databasePathOf(path) ?? '';
   if (walk.state.entries.has(database)) refusesInconsistent(walk, database);
@@ -532,11 +537,10 @@ function visitTouched(walk: Walk, path: string, at: number, stat: FileStat): voi
     !linkStaysInWorkspace(path, walk.dir.readLink(path) ?? '')
   ) {
     markSeen(walk, at);
-    refuse(
-      walk,
-      path,
-      'is a link to something outside the workspace; .wnignore leaves it out for good',
-    );
+    refuse(walk, path, {
+      message: 'is a link to something outside the workspace',
+      repair: IGNORE_IT,
+    });
     return;
   }
   if (known === undefined || known.type !== type) {
