@@ -21,6 +21,7 @@ import { basename, dirname, join, sep } from 'node:path';
 import { build, type BuildOptions, type Metafile, type Plugin } from 'esbuild';
 
 import { copyAddons } from './addons.js';
+import { describePackages } from './bundledPackages.js';
 import {
   BESIDE_LIBRARY,
   fileBesideLibrary,
@@ -28,7 +29,6 @@ import {
   PACKAGE_PLUGINS,
 } from './bundlePlugins.js';
 import { OUTPUT_OPTIONS, plainConstantIn, toLazyModule } from './lazyModule.js';
-import { licensesText } from './licenses.js';
 import { bundlePage } from './page.js';
 import { writeStandalone } from './standalone.js';
 import { writeTable } from './table.js';
@@ -266,7 +266,7 @@ const [program, library, page, ownFiles] = await Promise.all([
   bundleClient(built),
 ]);
 const metafiles = [program.metafile, library, page, ownFiles.metafile];
-writeFileSync(join(built, 'THIRD-PARTY-LICENSES.txt'), licensesText(ROOT, metafiles));
+describePackages(ROOT, metafiles, built);
 writeBesideLibrary(built, program.modules);
 await writeProgram(built, program.modules, async () => {
   await writeManifest(built);

@@ -18,10 +18,11 @@ import { toAscii } from './writeProgram.js';
 const PACKAGE_FILES = ['LICENSE', 'NOTICE', 'oclif.manifest.json', 'package.json'];
 const BIN_FILES = ['bin/load.js', 'bin/package.json', 'bin/wn.js'];
 /**
- * Files of `dist` that would take the file above 5 MB: the library, the code cache, and the large
- * addons of the DHT for other systems than Linux with glibc.
+ * Files of `dist` that would take the file above 5 MB: the library, the code cache, the list of
+ * packages, and the large addons of the DHT for other systems than Linux with glibc.
  */
-const LEFT_OUT = /^library\.|\.cache$|^native\/(?!linux-[^-/]+\/).*\/(sodium|udx)-native\.node$/;
+const LEFT_OUT =
+  /^library\.|\.cache$|\.cdx\.json$|^native\/(?!linux-[^-/]+\/).*\/(sodium|udx)-native\.node$/;
 /** Files that only the unpacked program has. */
 const ADDED = {
   // The cache may be in a workspace or a checkout.
