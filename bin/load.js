@@ -17,6 +17,8 @@ const BUNDLE = path.join(DIST, 'wn.cjs');
 /** Lets a warm process run the command, so that the program needn't be loaded (`src/client`). */
 const CLIENT = path.join(DIST, 'client.cjs');
 const CACHE_NAME = `wn-${process.versions.v8}-${process.arch}.cache`;
+const NOT_BUILT =
+  'wn: this copy was never built, so install a release’s tag, or the file that this makes in a checkout: npm pack --ignore-scripts=false\n';
 /** Hex digits of an offset in a packed file. */
 const OFFSET_DIGITS = 7;
 /** V8 begins a code cache with hashes of its version, its flags and its snapshot. */
@@ -57,6 +59,12 @@ function withDefaultFlags(work) {
 
 /** Runs the command of this process. Never rejects: each failure becomes an exit code. */
 async function run() {
+  // npm packs the bare source if its scripts are turned off.
+  if (!fs.existsSync(BUNDLE)) {
+    fs.writeSync(2, NOT_BUILT);
+    process.exitCode = 1;
+    return;
+  }
   const argv = process.argv.slice(2);
   const address = process.env.WN_KEEP_WARM === '0' ? undefined : attempt(warmAddressFile);
   const page = (text) => withProgram((program) => program.page(argv, text));
