@@ -1,18 +1,20 @@
 /**
- * `npm run release` checks this checkout, and writes the files of a release into `release/`. It
- * publishes nothing, and makes no commit or tag. `docs/design/releasing.md` has the steps around it.
+ * `npm run release [-- --key FILE]` checks this checkout, makes the version's tag, and writes the
+ * downloads into `release/`. It publishes nothing. `docs/design/releasing.md` has the steps around it.
  */
 import { spawnSync } from 'node:child_process';
-import { existsSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
 import { buildImage } from './release/image.js';
-import { writePackages } from './release/packages.js';
+import { copyPackage, writeDownloads } from './release/packages.js';
 import { versionOf, whyNotReady } from './release/ready.js';
+import { commitPackage, makeTag } from './release/tag.js';
 
 const ROOT = join(import.meta.dirname, '..');
 const OUT = join(ROOT, 'release');
 const version = versionOf(ROOT);
-const recording = `test/abi/${version}`;
 
 function step(title: string): void {
   console.log(`\n== ${title} (${process.uptime().toFixed(0)} s)`);
@@ -23,18 +25,11 @@ function run(program: string, ...args: readonly string[]): void {
     throw new Error(`this command has failed: ${program} ${args.join(' ')}`);
 }
 
-function record(): void {
-  if (existsSync(join(ROOT, recording))) return console.log(`${recording} exists, and stays`);
-  try {
-    run('npx', '--no', 'tsx', 'test/abi/record.ts', recording);
-  } catch (error) {
-    // The next run would take half a recording for a whole one.
-    rmSync(join(ROOT, recording), { recursive: true, force: true });
-    throw error;
-  }
-}
-
-function release(): void {
+/** The quick steps come first, so that a wrong key doesn't show only after the soaks. */
+function release(work: string): void {
+  const { values } = parseArgs({ options: { key: { type: 'string' } } });
+  // npm runs a script in the root, and INIT_CWD is where the user typed.
+  const key = values.key && resolve(process.env['INIT_CWD'] ?? '.', values.key);
   // Files of an earlier run must not pass for the result of this one.
   rmSync(OUT, { recursive: true, force: true });
   step(`version ${version} and its changelog`);
@@ -42,26 +37,35 @@ function release(): void {
   if (reasons.length > 0) throw new Error(reasons.join('\n'));
   run('npm', 'run', '-s', 'gen:check');
 
+  step('package and downloads');
+  const [folder, downloads] = [join(work, 'package'), join(work, 'downloads')];
+  copyPackage(ROOT, folder);
+  const commit = commitPackage(ROOT, folder, version);
+  const sums = writeDownloads(folder, downloads, key);
+
+  step('repositories of all releases');
+  run('npm', 'test', '-s', '--', 'test/abi/abi.test.ts');
+
   step('soaks');
   run('npm', 'run', '-s', 'soak:planned', '--', 'release');
 
-  step(`a repository for ${recording}`);
-  record();
-  run('npm', 'test', '-s', '--', 'test/abi/abi.test.ts');
-
   step('image');
-  const image = buildImage(ROOT, `wn:${version}`);
+  console.log(buildImage(ROOT, `wn:${version}`));
 
-  step('package and standalone file');
-  console.log(writePackages(ROOT, OUT));
-  console.log(`${image}\nrelease/ has version ${version}. Nothing was published.`);
-  console.log(`Next: commit ${recording}, and run: git tag ${version}`);
+  step('tag');
+  cpSync(downloads, OUT, { recursive: true });
+  console.log(`${sums}${makeTag(ROOT, commit, version, key)}`);
+  const signed = key === undefined ? 'unsigned, for lack of --key' : 'with signed checksums';
+  console.log(`release/ has version ${version}, ${signed}. Nothing was published.`);
 }
 
+const work = mkdtempSync(join(tmpdir(), 'wn-release-'));
 try {
-  release();
+  release(work);
 } catch (error) {
   rmSync(OUT, { recursive: true, force: true });
-  console.error(`${(error as Error).message}\nNo release was written. Try again: npm run release`);
+  console.error(`${(error as Error).message}\nNo release was made. Try again: npm run release`);
   process.exitCode = 1;
+} finally {
+  rmSync(work, { recursive: true, force: true });
 }

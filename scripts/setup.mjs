@@ -83,16 +83,15 @@ const INSTALL = [
 ];
 
 /**
- * Refuses a global installation from Git: npm would link the clone into the global folder, build
- * it, and then delete the clone.
+ * Refuses a global installation from Git without `--install-links`: npm would link the clone into the
+ * global folder, build it, and then delete the clone.
  */
 function refuseGlobalFromGit() {
   const { npm_config_global: isGlobal, _PACOTE_NO_PREPARE_: source } = process.env;
-  if (isGlobal !== 'true' || source === undefined) return;
-  const url = source.split('\n').at(-1).replace(/#.*$/, '');
-  console.error(`npm can't install from Git with -g. Type this instead:
-  npm pack ${url}
-  npm install -g ./wn-sync-wn-*.tgz`);
+  const isCopied = process.env.npm_config_install_links === 'true';
+  if (isGlobal !== 'true' || isCopied || source === undefined) return;
+  console.error(`npm can't build and install from Git with -g alone. Install a release's tag, or type:
+  npm install -g --allow-git=all --install-links ${source.split('\n').at(-1)}`);
   process.exit(1);
 }
 

@@ -1,13 +1,17 @@
 /** Checks that a checkout is one version, with its changelog, and that Git has all of it. */
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { commitOf, tagOf } from './tag.js';
 
 /** The other files that name the version. `npm run gen:check` covers the generated ones. */
 const VERSION_IN = {
   'package-lock.json': /"version": "(.*)"/,
   'deploy/k8s/kustomization.yaml': /newTag: (.*)/,
 };
+
+/** The tag in a line that installs `wn`. */
+const TAG_IN_PAGES = '(GIT-URL#|OWNER/wn@)v[0-9.]*[0-9]';
 
 export function versionOf(root: string): string {
   return (JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string })
@@ -23,6 +27,7 @@ export function whyNotReady(root: string): string[] {
       .filter(([path, pattern]) => pattern.exec(read(path))?.[1] !== version)
       .map(([path]) => `${path} has another version than package.json; set it to ${version}`),
     ...checkChangelog(read('CHANGELOG.md'), version),
+    ...checkRecording(root, `test/abi/${version}`),
     ...checkGit(root, version),
   ];
 }
@@ -41,16 +46,27 @@ function checkChangelog(changelog: string, version: string): string[] {
   return newest.hasItems ? [] : [`CHANGELOG.md lists no change for ${version}; add them`];
 }
 
+function checkRecording(root: string, folder: string): string[] {
+  return existsSync(join(root, folder))
+    ? []
+    : [`${folder} is missing; record and commit it: npx tsx test/abi/record.ts ${folder}`];
+}
+
 function checkGit(root: string, version: string): string[] {
   const git = (...args: readonly string[]) =>
     spawnSync('git', args, { cwd: root, encoding: 'utf8' });
-  // The release itself adds this folder.
-  const butRecording = ['--', '.', `:!test/abi/${version}`];
-  const changes = git('status', '--porcelain', ...butRecording);
+  const changes = git('status', '--porcelain');
   if (changes.status !== 0) return ['this folder is no Git checkout; release from a clone'];
   if (changes.stdout !== '') return [`commit these files first:\n${changes.stdout.trimEnd()}`];
-  // Git exits with 1 for a difference, and with 128 if there is no such tag.
-  return git('diff', '--quiet', `refs/tags/${version}`, 'HEAD', ...butRecording).status === 1
-    ? [`the tag ${version} has other files; give this release a new version in package.json`]
-    : [];
+  const tag = tagOf(version);
+  const cited = git('grep', '--only-matching', '-E', TAG_IN_PAGES, '--', 'README.md', 'docs');
+  const reasons = (cited.stdout.match(/.+/g) ?? [])
+    .filter((line) => !line.endsWith(tag))
+    .map((line) => `${line} names another tag; change it to ${tag}`);
+  const isTagged = commitOf(root, `refs/tags/${tag}`) !== undefined;
+  if (isTagged && commitOf(root, `refs/tags/${tag}^`) !== commitOf(root, 'HEAD'))
+    reasons.push(
+      `the tag ${tag} was built from another commit; set a new version in package.json, or if nobody has that tag: git tag --delete ${tag}`,
+    );
+  return reasons;
 }

@@ -39,6 +39,7 @@ describe('a release', () => {
       git('init');
       write('package.json', '{"version": "1.1.0"}');
       write('package-lock.json', '{"version": "1.1.0"}');
+      write('test/abi/1.1.0/expected.json', '{}');
       write('deploy/k8s/kustomization.yaml', 'newTag: 1.1.0\n');
       assert.equal(commit('CHANGELOG.md', '# Log\n## 1.1.0\n- New.\n## 1.0.0\n- First.\n'), '');
     });
@@ -59,17 +60,25 @@ describe('a release', () => {
         assert.match(commit('CHANGELOG.md', text), why);
     });
 
-    it('if all is committed, apart from its own recording', () => {
-      write('test/abi/1.1.0/expected.json', '{}');
-      assert.deepEqual(whyNotReady(root), []);
+    it('if all is committed', () => {
       write('src/new.ts', '');
       assert.deepEqual(whyNotReady(root), ['commit these files first:\n?? src/']);
     });
 
+    it('if a repository of this version is recorded', () => {
+      git('rm', '-r', 'test');
+      assert.match(commit('a.md', ''), /^test\/abi\/1.1.0 is missing/);
+    });
+
+    it('if the pages install this version', () => {
+      assert.equal(commit('README.md', 'Install GIT-URL#v1.1.0.'), '');
+      assert.match(commit('docs/ci.md', 'OWNER/wn@v1.0.0'), /^docs\/ci.md:\S+ names another tag/);
+    });
+
     it('if no other source has the version’s tag', () => {
-      git('tag', '1.1.0');
+      git('tag', 'v1.1.0', String(git('commit-tree', '-p', '@', '-m', 'built', '@^{tree}')).trim());
       assert.deepEqual(whyNotReady(root), []);
-      assert.match(commit('src/new.ts', ''), /the tag 1.1.0 has other files/);
+      assert.match(commit('src/new.ts', ''), /the tag v1.1.0 was built from another commit/);
     });
   });
 

@@ -133,12 +133,15 @@ export function topicHelp(topic: string, commands: readonly CommandDescription[]
 /** The text of `wn help update`. The installed package has no guides, so hints point here. */
 export function updateHelp(version: string): string {
   const steps = list([
-    ['1.', 'In a checkout of the newer wn, read the upgrade steps in CHANGELOG.md.'],
-    ['2.', 'Run npm pack there, and copy the file that it names to each machine.'],
-    ['3.', 'On each machine, run npm install -g ./FILE, and check with wn --version.'],
+    ['1.', 'Read the upgrade steps in CHANGELOG.md, in the repository of wn.'],
+    ['2.', 'On each machine, install the new release: npm install -g --allow-git=root GIT-URL#TAG'],
+    [
+      '',
+      'Or run npm pack in a checkout, and install the file that it names: npm install -g ./FILE',
+    ],
     ['', 'For a copy that ssh reaches, it is enough to run here: wn clone . HOST:DIR --install'],
-    ['4.', 'Restart servers and workers, and anchors one after the other.'],
-    ['5.', 'Run wn sync. To see which devices still run another version: wn doctor'],
+    ['3.', 'Restart servers and workers, and anchors one after the other.'],
+    ['4.', 'Run wn sync. To see which devices still run another version: wn doctor'],
   ]);
   return `This is version ${version}. An update keeps your files, history and keys.\n\n${section('TO UPDATE', steps)}\n`;
 }

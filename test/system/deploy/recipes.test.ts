@@ -11,10 +11,12 @@ import { skip, whyNo } from '../../support/skip.js';
 import {
   blockWith,
   CI_PAGE,
+  GITHUB_JOB,
   GITHUB_WORKFLOW,
-  gitHubStep,
   gitLabStep,
+  type JobValues,
 } from '../support/ciRecipes.js';
+import { GitHubJob } from '../support/gitHubJob.js';
 
 type Env = Readonly<Record<string, string>>;
 
@@ -41,9 +43,27 @@ function offersToken(HOME: string, url: string): boolean {
   return spawnSync('git', ['credential', 'fill'], options).stdout.includes(TOKEN);
 }
 
+/** The built checkout stands in for the release's tag. */
+function runAtGitHub(values: JobValues, workspace: string, env: Env): Promise<void> {
+  const job = new GitHubJob({
+    workspace,
+    temp: fs.mkdtempSync(join(workspace, '../runner-')),
+    action: ROOT,
+    env: { ...env, GITHUB_SERVER_URL: values.gitServer, GITHUB_SHA: values.sha },
+    context: { 'github.token': values.gitToken, 'secrets.WN_TICKET': values.ticket },
+  });
+  return job.run(GITHUB_JOB.steps, GITHUB_JOB.env);
+}
+
+function runAtGitLab(values: JobValues, checkout: string, env: Env): Promise<void> {
+  const step = gitLabStep(values);
+  const PATH = `${checkout}/../bin:${env['PATH']}`;
+  return bash(step.script, checkout, { ...env, ...step.env, PATH, CI: 'true' });
+}
+
 const RECIPES = [
-  ['GitHub Actions', 'x-access-token', gitHubStep],
-  ['GitLab CI', 'gitlab-ci-token', gitLabStep],
+  ['GitHub Actions', 'x-access-token', runAtGitHub],
+  ['GitLab CI', 'gitlab-ci-token', runAtGitLab],
 ] as const;
 
 describe('the recipes for CI', function () {
@@ -56,7 +76,7 @@ describe('the recipes for CI', function () {
     assert.deepEqual([linted.status, linted.stdout + linted.stderr], [0, '']);
   });
 
-  for (const [name, user, stepOf] of RECIPES) {
+  for (const [name, user, runJob] of RECIPES) {
     it(`give two jobs of ${name} their own number, their turn and shared files`, async function () {
       const why = whyNoGitServer();
       if (why !== null) skip(this, why);
@@ -69,21 +89,19 @@ describe('the recipes for CI', function () {
       const server = await gitServer(join(top, 'server'), { login });
       try {
         const checkout = folder('checkout');
-        // The built program stands in for the standalone file.
         const launcher = `#!/bin/sh\nexec '${process.execPath}' '${ROOT}/bin/wn.js' "$@"\n`;
-        fs.writeFileSync(join(folder('checkout/ci'), 'wn'), launcher, { mode: 0o755 });
-        const PATH = `${checkout}/ci:${process.env['PATH']}`;
+        fs.writeFileSync(join(folder('bin'), 'wn'), launcher, { mode: 0o755 });
+        const PATH = `${top}/bin:${process.env['PATH']}`;
         const [desk, own] = [folder('desk'), { ...gitUser(top, server.url, login), PATH }];
         await bash(SET_UP.replace(/https:\S+/, server.create('app.git')), desk, own);
         const ticket = fs.readFileSync(join(top, 'ci.ticket'), 'utf8').trim();
         fs.writeFileSync(join(checkout, 'deploy.sh'), DEPLOY, { mode: 0o755 });
         fs.writeFileSync(join(checkout, 'build.sh'), '#!/bin/sh\n', { mode: 0o755 });
         const { origin } = new URL(server.url);
-        const step = stepOf({ ticket, gitServer: origin, gitToken: TOKEN, sha: 'c0ffee' });
+        const values = { ticket, gitServer: origin, gitToken: TOKEN, sha: 'c0ffee' };
         const jobs = ['one', 'two'].map(folder).map((HOME) => {
           const own = { PATH: process.env['PATH'] ?? '', HOME, TMPDIR: HOME };
-          const env = { ...own, CI: 'true', GIT_CONFIG_NOSYSTEM: '1' };
-          return bash(step.script, checkout, { ...env, ...step.env });
+          return runJob(values, checkout, { ...own, GIT_CONFIG_NOSYSTEM: '1' });
         });
         await Promise.allSettled(jobs);
         await Promise.all(jobs);

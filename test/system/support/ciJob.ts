@@ -15,7 +15,7 @@ export const WAIT_MS = 600_000;
 export type CiSystem = 'GitHub' | 'GitLab';
 type Stage = 'build' | 'test';
 
-/** Stands in for the standalone file. A busy machine needs longer time-outs than the defaults. */
+/** Stands in for the installed `wn`. A busy machine needs longer time-outs than the defaults. */
 export const WN_LAUNCHER = `#!/bin/sh
 command=$1
 shift
@@ -55,10 +55,11 @@ export class CiJob {
       fs.writeFileSync(join(checkout, path), script, { mode: 0o755 });
     const values = { ticket, sha, gitServer: 'https://git.invalid', gitToken: 'unused' };
     const { script, env } = (system === 'GitHub' ? gitHubStep : gitLabStep)(values);
+    const PATH = `${checkout}/ci:${process.env['PATH']}`;
     // With anchors, the page needs no credential helper.
     this.shell = spawn('bash', ['-eo', 'pipefail', '-c', script.replace(/^git config .*/m, '')], {
       cwd: checkout,
-      env: environment({ ...env, CI: 'true', HOME: checkout, TMPDIR: checkout }),
+      env: environment({ ...env, PATH, CI: 'true', HOME: checkout, TMPDIR: checkout }),
       detached: true,
     });
     this.ended = finished(this.shell).then((ending) => (this.ending = ending));

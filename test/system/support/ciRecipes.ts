@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { ROOT } from '../../support/program.js';
+import type { Step } from './gitHubJob.js';
 
 export const guidePage = (name: string): string =>
   readFileSync(join(ROOT, 'docs/guide', name), 'utf8');
@@ -18,6 +19,8 @@ export function blockWith(page: string, words: string): string {
 
 export const CI_PAGE = guidePage('ci.md');
 export const GITHUB_WORKFLOW = blockWith(CI_PAGE, 'runs-on:');
+export const GITHUB_JOB: { env: JobStep['env']; steps: Step[] } =
+  parse(GITHUB_WORKFLOW).jobs.deploy;
 
 export interface JobValues {
   readonly ticket: string;
@@ -31,24 +34,25 @@ export interface JobStep {
   readonly env: Readonly<Record<string, string>>;
 }
 
+/** The last step, with the ticket that the action passes on. */
 export function gitHubStep({ ticket, gitServer, gitToken, sha }: JobValues): JobStep {
   const values: JobStep['env'] = {
     '${{ github.token }}': gitToken,
     '${{ secrets.WN_TICKET }}': ticket,
   };
-  const job = parse(GITHUB_WORKFLOW).jobs.deploy;
-  const [step, ...more] = job.steps.filter(({ run }: { run?: string }) => run !== undefined);
-  assert.deepEqual(more, [], 'the workflow has several shell steps');
-  const given = Object.entries<string>({ ...job.env, ...step.env });
+  const [action, step] = GITHUB_JOB.steps.slice(-2) as [Step, Step];
+  const given = Object.entries({ ...GITHUB_JOB.env, WN_TICKET: action.with!['ticket']! });
   const env = Object.fromEntries(given.map(([name, value]) => [name, values[value] ?? value]));
-  return { script: step.run, env: { ...env, GITHUB_SERVER_URL: gitServer, GITHUB_SHA: sha } };
+  return { script: step.run!, env: { ...env, GITHUB_SERVER_URL: gitServer, GITHUB_SHA: sha } };
 }
 
-/** All lines run in one shell. */
+/** All lines run in one shell. The installation is left out: `.ci/install` runs that line. */
 export function gitLabStep({ ticket, gitServer, gitToken, sha }: JobValues): JobStep {
   const { before_script: before, script } = parse(blockWith(CI_PAGE, 'before_script:')).deploy;
+  const [install, ...login] = before;
+  assert.ok(guidePage('install.md').includes(`\n${install}\n`), `install.md lacks: ${install}`);
   return {
-    script: [...before, ...script].join('\n'),
+    script: [...login, ...script].join('\n'),
     env: {
       WN_TICKET: ticket,
       CI_SERVER_URL: gitServer,
