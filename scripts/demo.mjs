@@ -1,79 +1,100 @@
 /**
- * Shows the main job with real processes on loopback: three anchors, two devices and a CI runner.
- * Prints each command with its output, and fails if a result is wrong.
+ * Shows the three uses of `wn` with real processes on loopback: at a terminal, under cron and in CI.
+ * Prints each command with its output, and fails if a result is wrong. Every machine is a folder
+ * in one temporary folder, which goes at the end, as do all processes.
  */
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { text as readAll } from 'node:stream/consumers';
 
 const WN = join(import.meta.dirname, '../bin/wn.js');
 const EXIT_LOST_RACE = 14;
-/** The user's own settings must not steer the demo. Certificates only slow each start down. */
-const IGNORED_VARIABLES = /^(?:WN_|NODE_EXTRA_CA_CERTS$)/;
+const EXIT_INTERRUPTED = 130;
+/** Only these of the user's variables get through, so that no setting or proxy steers the demo. */
+const KEPT_VARIABLES = /^(?:PATH|SYSTEMROOT|TERM|NO_COLOR|LANG|TZ)$/i;
+/** On a busy machine, the anchors may need longer than the default. */
+const PATIENCE = '--timeout 20s';
+const CRON_COMMAND = 'schedule run --quiet --commit';
 
 const top = realpathSync(mkdtempSync(join(tmpdir(), 'wn-demo-')));
 const startedMs = Date.now();
-const anchorProcesses = [];
+const children = [];
+let isOver = false;
 
-/** A folder and a device key of its own stand for a machine. */
+/** A home folder with a device key of its own stands for a machine. */
 class Machine {
-  constructor(name) {
+  constructor(name, variables = {}) {
     this.name = name;
-    this.folder = join(top, name);
-    mkdirSync(this.folder);
-    const inherited = Object.entries(process.env).filter(([key]) => !IGNORED_VARIABLES.test(key));
-    const own = { WN_HOME: join(top, 'homes', name), NO_COLOR: '1' };
-    mkdirSync(own.WN_HOME, { recursive: true, mode: 0o700 });
-    writeFileSync(join(own.WN_HOME, 'device.json'), JSON.stringify({ name }));
-    this.options = { cwd: this.folder, env: { ...Object.fromEntries(inherited), ...own } };
+    this.home = join(top, name);
+    this.folder = this.home;
+    const kept = Object.entries(process.env).filter(([key]) => KEPT_VARIABLES.test(key));
+    const places = ['TMPDIR', 'TEMP', 'XDG_CACHE_HOME', 'XDG_RUNTIME_DIR', 'LOCALAPPDATA'];
+    this.env = {
+      ...Object.fromEntries([...kept, ...places.map((key) => [key, top])]),
+      HOME: this.home,
+      USERPROFILE: this.home,
+      WN_HOME: join(this.home, '.config/wn'),
+      // A process that keeps a workspace warm would outlive the demo.
+      WN_KEEP_WARM: '0',
+      ...variables,
+    };
+    mkdirSync(this.env.WN_HOME, { recursive: true, mode: 0o700 });
+    writeFileSync(join(this.env.WN_HOME, 'device.json'), JSON.stringify({ name }));
   }
 
-  /** Runs `wn` without printing. */
-  execute(args) {
-    return new Promise((resolve) => {
-      execFile(process.execPath, [WN, ...args], this.options, (error, stdout, stderr) =>
-        resolve({ exit: error ? error.code : 0, stdout, stderr }),
-      );
-    });
+  /** Without input, `wn` asks no question and starts no pager. */
+  start(line, output) {
+    if (isOver) throw new Error('the demo was interrupted');
+    const options = { cwd: this.folder, env: this.env, stdio: ['ignore', output, output] };
+    const child = spawn(process.execPath, [WN, ...line.split(' ')], options);
+    children.push(child);
+    return child;
   }
 
-  /** Returns the exit code. */
-  async attempt(line) {
-    const { exit, stdout, stderr } = await this.execute(line.split(' '));
-    this.print(line, stdout + stderr);
-    return exit;
+  /** `wn` writes to the demo's own terminal, so it prints what a person would see. */
+  async type(line, expectedExit = 0) {
+    this.show(`wn ${line}`);
+    const [exit] = await once(this.start(line, 'inherit'), 'close');
+    if (exit !== expectedExit) throw new Error(`the demo failed: wn ${line} ended with ${exit}`);
   }
 
-  async wn(line) {
-    const exit = await this.attempt(line);
-    if (exit !== 0) throw new Error(`the demo failed: wn ${line} ended with ${exit}`);
+  /** Returns the output, which goes to a pipe, as under cron and in CI. */
+  async capture(line) {
+    const child = this.start(line, 'pipe');
+    const [[exit], ...outputs] = await Promise.all([
+      once(child, 'close'),
+      readAll(child.stdout),
+      readAll(child.stderr),
+    ]);
+    const output = outputs.join('').trimEnd();
+    if (exit !== 0) throw new Error(`the demo failed: wn ${line} ended with ${exit}\n${output}`);
+    return output;
   }
 
   async startAnchor() {
-    const line = 'anchor --root . --listen 127.0.0.1:0';
-    const stdio = ['ignore', 'pipe', 'ignore'];
-    const child = spawn(process.execPath, [WN, ...line.split(' ')], { ...this.options, stdio });
-    anchorProcesses.push(child);
+    const line = 'anchor --root anchor --listen 127.0.0.1:0';
+    const child = this.start(line, 'pipe');
+    child.stderr.resume();
     for await (const output of createInterface(child.stdout)) {
-      this.print(`${line} &`, output);
-      return { name: this.name, child, address: /wn:\/\/[^\s,]+/.exec(output)[0] };
+      this.show(`wn ${line} &`);
+      return { host: this, child, address: /wn:\/\/[^\s,]+/.exec(output)[0] };
     }
-    throw new Error(`the demo failed: ${this.name} didn't start`);
+    throw new Error(`the demo failed: the anchor on ${this.name} didn't start`);
   }
 
-  /** Shortens keys and ids. */
-  print(line, output) {
-    const text = `${this.name}$ wn ${line}\n${output.replace(/^(?=.)/gm, '    ')}`;
-    console.log(
-      text
-        .trimEnd()
-        .replaceAll(top, '~')
-        .replace(/(\w{8})\w{18,}/g, '$1…'),
-    );
+  /** Shortens keys, and leaves out the longer time-out. */
+  show(line) {
+    const short = line.replace(` ${PATIENCE}`, '').replace(/(\w{8})\w{18,}/g, '$1…');
+    console.log(`${this.name}$ ${short}`);
+  }
+
+  enter(folder) {
+    this.folder = join(this.home, folder);
+    mkdirSync(this.folder, { recursive: true });
   }
 
   read(file) {
@@ -85,101 +106,151 @@ class Machine {
   }
 
   edit(file, from, to) {
-    console.log(`${this.name} edits ${file}: "${from}" becomes "${to}"`);
+    this.show(`sed -i s/${from}/${to}/ ${file}`);
     this.write(file, this.read(file).replace(from, to));
+  }
+
+  /** Prints the file, and checks that it has this text. */
+  cat(file, expected) {
+    this.show(`cat ${file}`);
+    console.log(this.read(file).trimEnd());
+    check(this.read(file).includes(expected), `${file} on ${this.name} has "${expected}"`);
   }
 }
 
 function heading(text) {
-  console.log(`\n== ${text}\n`);
+  console.log(`\n\n== ${text}`);
 }
 
-function expect(condition, what) {
-  if (!condition) throw new Error(`the demo failed; it expected that ${what}`);
-  console.log(`✓ ${what}`);
+function say(text) {
+  console.log(`\n# ${text}`);
+}
+
+function check(condition, expectation) {
+  if (!condition) throw new Error(`the demo failed; it expected that ${expectation}`);
+}
+
+async function setUp(desk, lap) {
+  say('A folder becomes a workspace.');
+  desk.enter('notes');
+  desk.write('party.md', 'We meet at noon. Bring cake.\n');
+  desk.write('room.md', '---\nowner: nobody\n---\nBook a room.\n');
+  desk.write('counters.md', '---\nbuild: 41\n---\n');
+  await desk.type('init --recovery-key ../notes.recovery');
+  await desk.type('commit -m import');
+
+  say('Three anchors keep it, and vote on strong commits.');
+  const anchors = await Promise.all(['a1', 'a2', 'a3'].map((a) => new Machine(a).startAnchor()));
+  for (const { address } of anchors) await desk.type(`anchors add -q ${address} ${PATIENCE}`);
+
+  say('The same person adds a laptop.');
+  await desk.type(`member init -q --yes ${PATIENCE}`);
+  await desk.type(`member invite -q --out ../../lap/invitation ${PATIENCE}`);
+  await lap.type('join invitation');
+  lap.enter('notes');
+  return anchors;
+}
+
+async function atTerminal(desk, lap) {
+  say('Both devices edit the same line, and the edits merge.');
+  desk.edit('party.md', 'noon', 'six');
+  lap.edit('party.md', 'cake', 'lamps');
+  await desk.type('sync -m later');
+  await lap.type('sync -m lamps');
+  lap.cat('party.md', 'We meet at six. Bring lamps.');
+
+  say('Both set the owner of a task. Only the first strong commit wins.');
+  desk.edit('room.md', 'nobody', 'desk');
+  lap.edit('room.md', 'nobody', 'lap');
+  await desk.type(`commit --strong -m mine ${PATIENCE}`);
+  await lap.type(`commit --strong -m mine ${PATIENCE}`, EXIT_LOST_RACE);
+  await lap.type('restore room.md --discard');
+  lap.cat('room.md', 'owner: desk');
+}
+
+async function underCron(desk, lap) {
+  say('wn schedule --every 15m --commit adds a line like this to the crontab.');
+  console.log('# The demo leaves your crontab alone, and runs the line itself.');
+  console.log(`*/15 * * * * wn -C ~/notes ${CRON_COMMAND}`);
+  await lap.capture('config notify.desktop false');
+  const runCron = async () => {
+    const mail = await lap.capture(CRON_COMMAND);
+    console.log(`cron on lap runs the line, and ${mail ? `mails:\n${mail}` : 'mails nothing'}`);
+    return mail;
+  };
+
+  say('Cron commits and sends an edit.');
+  lap.edit('party.md', 'lamps', 'chairs');
+  check((await runCron()) === '', 'a run without trouble prints nothing');
+  await desk.type('sync');
+  desk.cat('party.md', 'chairs');
+
+  say('Both change the same word. Cron mails the conflict once.');
+  desk.edit('party.md', 'six', 'seven');
+  await desk.type('sync -q -m seven');
+  lap.edit('party.md', 'six', 'eight');
+  check((await runCron()).includes('conflict in party.md'), 'cron mails the conflict');
+  check((await runCron()) === '', 'the next run prints nothing');
+  await lap.type('conflicts');
+}
+
+async function inCi(desk, anchors) {
+  say('A CI system gets a secret. Its jobs need no copy of the workspace.');
+  await desk.type(`member add ci --ci --out ../ci.ticket ${PATIENCE}`);
+  const variables = { CI: 'true', WN_TICKET: desk.read('../ci.ticket') };
+  const line = 'set counters.md build++ --strong --ticket env:WN_TICKET --get values.build';
+  const runJob = async (name) => {
+    const runner = new Machine(name, variables);
+    const build = await runner.capture(`${line} ${PATIENCE}`);
+    runner.show(`wn ${line}`);
+    console.log(build);
+    return build;
+  };
+
+  say('Three jobs ask for a build number at the same moment.');
+  const builds = await Promise.all(['job1', 'job2', 'job3'].map(runJob));
+  check(builds.sort().join() === '42,43,44', 'each job gets a number of its own');
+
+  say('An anchor dies, and the other two go on.');
+  const [{ host, child }] = anchors;
+  host.show(`kill -9 ${child.pid}`);
+  await kill(child);
+  check((await runJob('job4')) === '45', 'two of three anchors decide');
 }
 
 async function kill(child) {
   if (child.kill('SIGKILL')) await once(child, 'exit');
 }
 
-async function setUp(desk, lap) {
-  heading('A folder gets three anchors, and a second device joins');
-  const hosts = ['host-1', 'host-2', 'host-3'].map((name) => new Machine(name));
-  const anchors = await Promise.all(hosts.map((host) => host.startAnchor()));
-  desk.write('backup.md', '# Backup\n\n1. Stop the writer.\n2. Copy the data.\n');
-  desk.write('release.md', '---\nowner: nobody\n---\n# Release\n');
-  desk.write('counters.md', '---\nbuild: 41\n---\n');
-  await desk.wn('init --name runbooks');
-  await desk.wn('commit -m import');
-  for (const { address } of anchors) await desk.wn(`anchors add ${address} --timeout 20s`);
-  await desk.wn('invite --act write,strong --out ../ticket');
-  await lap.wn('join ../ticket .');
-  return anchors;
-}
-
-async function mergeEdits(desk, lap) {
-  heading('Both edit one file, and the edits merge');
-  desk.edit('backup.md', 'Copy the data.', 'Copy the data to the vault.');
-  lap.edit('backup.md', 'Stop the writer.', 'Stop the writer and wait.');
-  await desk.wn('sync -m vault');
-  await lap.wn('sync -m wait');
-  await desk.wn('sync');
-  const merged = '# Backup\n\n1. Stop the writer and wait.\n2. Copy the data to the vault.\n';
-  const haveBoth = [desk, lap].every((device) => device.read('backup.md') === merged);
-  expect(haveBoth, 'both devices have both edits');
-}
-
-async function raceStrongCommits(devices) {
-  heading('Two strong commits race, and one wins');
-  for (const device of devices) device.edit('release.md', 'owner: nobody', `owner: ${device.name}`);
-  const exits = await Promise.all(
-    devices.map((each) => each.attempt('commit --strong -m mine --timeout 20s')),
-  );
-  const [winner, loser] = [0, EXIT_LOST_RACE].map((exit) => devices[exits.indexOf(exit)]);
-  expect(winner && loser, `one device won, and the other ended with ${EXIT_LOST_RACE}`);
-  return winner;
-}
-
-/** Asks several times, because the anchors may be in an election. */
-async function findLeaderKey(device) {
-  for (let tries = 0; tries < 20; tries++) {
-    const { stdout } = await device.execute(['anchors', 'status', '--json']);
-    const leader = JSON.parse(stdout).result?.leader;
-    if (leader) return leader.replace('did:key:', '');
-    await sleep(500);
-  }
-  throw new Error('the demo failed: the anchors have no leader');
-}
-
-async function killLeader(device, anchors) {
-  heading('The leader is killed, and the other two go on');
-  const key = await findLeaderKey(device);
-  const leader = anchors.find(({ address }) => address.includes(key));
-  console.log(`${leader.name}$ kill -9 ${leader.child.pid}`);
-  await kill(leader.child);
-  await device.wn('set release.md status=approved --strong --timeout 20s');
-  expect(device.read('release.md').includes('status: approved'), 'two of three anchors decide');
-}
-
-async function drawNumber(device) {
-  heading('A CI runner joins with the ticket, and draws a build number');
-  const runner = new Machine('runner');
-  await runner.wn('join ../ticket . --as ci');
-  await runner.wn('set counters.md build++ --strong --timeout 20s');
-  await device.wn('sync');
-  expect(device.read('counters.md').includes('build: 42'), `${device.name} sees build 42`);
-}
-
-try {
-  const [desk, lap] = [new Machine('desk'), new Machine('lap')];
-  const anchors = await setUp(desk, lap);
-  await mergeEdits(desk, lap);
-  const winner = await raceStrongCommits([desk, lap]);
-  await killLeader(winner, anchors);
-  await drawNumber(winner);
-  console.log(`\nDone in ${((Date.now() - startedMs) / 1000).toFixed(1)} s.`);
-} finally {
-  await Promise.all(anchorProcesses.map(kill));
+async function cleanUp() {
+  isOver = true;
+  await Promise.all(children.map(kill));
   rmSync(top, { recursive: true, force: true, maxRetries: 5 });
 }
+
+async function showAll() {
+  const [desk, lap] = [new Machine('desk'), new Machine('lap')];
+  heading('At a terminal');
+  const anchors = await setUp(desk, lap);
+  await atTerminal(desk, lap);
+  heading('Under cron');
+  await underCron(desk, lap);
+  heading('In CI');
+  await inCi(desk, anchors);
+  console.log(`\nDone in ${((Date.now() - startedMs) / 1000).toFixed(1)} s.`);
+  return 0;
+}
+
+/** A signal, or a reader such as `head` that has gone, must not skip the clean-up. */
+const interrupted = new Promise((resolve) => {
+  const stop = () => resolve(EXIT_INTERRUPTED);
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, stop);
+  process.stdout.on('error', stop);
+});
+
+try {
+  process.exitCode = await Promise.race([showAll(), interrupted]);
+} finally {
+  await cleanUp();
+}
+process.exit();

@@ -1,26 +1,20 @@
 /**
  * Runs the sessions that the pages show and writes down what they print today: `npm run gen:sessions`. The
- * README's sessions become its pictures. `test/system/product/sessions.test.ts` fails where a page is out of date.
+ * README's pairing becomes a picture. `test/system/product/sessions.test.ts` fails where a page is out of date.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { comparable, replay } from './sessions/page.js';
 import { pairingScreen } from './sessions/pairing.js';
-import { picture, screen } from './sessions/picture.js';
+import { picture } from './sessions/picture.js';
 
 const ROOT = join(import.meta.dirname, '..');
 export const PAIRING_PICTURE = 'docs/img/up.svg';
-const PICTURES: Readonly<Record<string, () => Promise<string>>> = {
-  [PAIRING_PICTURE]: async () => picture('Two devices pair and sync', await pairingScreen()),
-  'docs/img/session.svg': async () => {
-    const [session = ''] = /(?<=^```sh session\n).*?(?=\n```$)/ms.exec(read('README.md')) ?? [];
-    return picture('Two copies are edited and merged', screen(session.split('\n')));
-  },
-};
 
 /** Files with sessions in them. */
 export const SESSION_FILES = [
-  ...Object.keys(PICTURES),
+  PAIRING_PICTURE,
+  'README.md',
   ...readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
     .map((name) => `docs/${name}`)
     .filter((path) => path.endsWith('.md') && read(path).includes('```console\n')),
@@ -32,8 +26,8 @@ export function read(path: string): string {
 
 /** The file as it should be; the one that is there where only ids, times and sizes differ. */
 export async function renewed(path: string): Promise<string> {
-  const drawn = await PICTURES[path]?.();
-  if (drawn === undefined) return replay(read(path));
+  if (path !== PAIRING_PICTURE) return replay(read(path));
+  const drawn = picture('Two devices pair and sync', await pairingScreen());
   return comparable(drawn) === comparable(read(path)) ? read(path) : drawn;
 }
 

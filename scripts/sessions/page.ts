@@ -1,7 +1,7 @@
 /**
  * Sessions in Markdown pages: blocks marked `console`, in which a line such as `desk$ wn sync` is what somebody types on
  * the device `desk`, and the lines below are what it prints. All blocks of a page are one session.
- * A comment `<!-- $ COMMAND -->` prepares it with a command that the reader doesn't see.
+ * A comment `<!-- desk$ COMMAND -->` prepares it with a command that the reader doesn't see.
  */
 import { stripVTControlCharacters } from 'node:util';
 import { Terminal } from './terminal.js';
@@ -10,11 +10,11 @@ const BLOCK = /(?<=^```console\n).*?(?=^```$)/gms;
 /** With the lines of a text that it is given (`<< END`), what it prints behind it. */
 const COMMAND = /^(\w*)\$ (.*<< END\n.*?\nEND|[^\n]*)(?:\n(.*))?$/s;
 
-const PREPARATION = /(?<=^<!-- \$ ).*(?= -->$)/gm;
+const PREPARATION = /^<!-- (\w*)\$ (.*) -->$/gm;
 
 const TOKEN = /(?<=\btoken )\d+/g;
 
-const DEVICE = /^\w+(?=\$ )/gm;
+const DEVICE = /(?<=^|^<!-- )\w+(?=\$ )/gm;
 
 /**
  * The page with the output that its commands have today. It stays if only ids, times and sizes differ.
@@ -25,7 +25,8 @@ export async function replay(page: string): Promise<string> {
   try {
     // A server needs its home before the first line that is typed there.
     for (const device of new Set(page.match(DEVICE))) terminal.run(device, 'true');
-    for (const command of page.match(PREPARATION) ?? []) terminal.run('desk', command);
+    for (const [, device = '', command = ''] of page.matchAll(PREPARATION))
+      terminal.run(device || 'desk', command);
     const tokens = new Map<string, string>();
     const blocks: string[] = [];
     for (const block of page.match(BLOCK) ?? [])

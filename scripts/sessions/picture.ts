@@ -1,6 +1,5 @@
 /** Draws what a terminal shows as an SVG whose text can be selected and searched. */
 import { stripVTControlCharacters } from 'node:util';
-import { Terminal } from './terminal.js';
 
 const [WIDTH, LINE, LEFT, TOP] = [860, 20, 20, 48];
 /** By the code of the colour or weight (ECMA-48, SGR). */
@@ -27,19 +26,6 @@ ${rows.join('\n')}
 </g>
 </svg>
 `;
-}
-
-/** What somebody sees who types these lines. */
-export function screen(typed: readonly string[]): string[] {
-  const terminal = new Terminal();
-  try {
-    return typed.flatMap((line) => {
-      const printed = terminal.run('desk', line);
-      return [`\x1b[2m$\x1b[0m ${line}`, ...(printed === '' ? [] : printed.split('\n'))];
-    });
-  } finally {
-    terminal.close();
-  }
 }
 
 /** A run of text behind each code; one that has no style here ends the last. */

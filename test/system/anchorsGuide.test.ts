@@ -35,10 +35,12 @@ const PLACES: readonly (readonly [RegExp, (line: string) => Command[]])[] = [
 
 const at = (host: string, line: string): Command => ({ host, line });
 
-/** Leaves out `npm`, which needs a registry: the hosts have this checkout's `wn`. */
+/**
+ * Leaves out `npm`, which needs a registry: the hosts have this checkout's `wn`. The session at the
+ * top belongs to `product/sessions.test.ts`.
+ */
 function readmeCommands(): Command[] {
-  return [...README.matchAll(/^```sh( session)?\n(.*?)^```$/gms)].flatMap(([, session, block]) => {
-    if (session) return [at('pad', block!)];
+  return [...README.matchAll(/^```sh\n(.*?)^```$/gms)].flatMap(([, block]) => {
     let place = (line: string): Command[] => [at('desk', line)];
     return block!.split('\n').flatMap((text) => {
       const [line = '', comment = ''] = text.split(/ +# /);
@@ -62,7 +64,7 @@ describe('the README, and the guide to SSH, anchors, cron and CI', function () {
     const why = whyNoHosts();
     if (why !== null) skip(this, why);
     [top, network] = [scratch(), new Network()];
-    hosts = createHosts(network, top, [...DEVICES, 'pad', 'server', 'ci', ...ANCHORS]);
+    hosts = createHosts(network, top, [...DEVICES, 'server', 'ci', ...ANCHORS]);
     operator = new Operator(hosts);
     fs.cpSync(join(ROOT, 'docs'), fileAt('desk', 'notes'), { recursive: true });
     await hosts.get('server')!.startSshd();
@@ -119,7 +121,6 @@ describe('the README, and the guide to SSH, anchors, cron and CI', function () {
       ['desk', 'server'].filter((name) => textAt(name, 'notes/counters.md') !== drawn),
     );
     assert.doesNotMatch(await operator.type('desk', 'wn member list'), /other rights/);
-    assert.match(textAt('pad', 'laptop/party.md')!, /cake[^]*lamps|lamps[^]*cake/);
   });
 
   it('has exactly one winner in each race of two strong commits, beside wn up and cron', async () => {

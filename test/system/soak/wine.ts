@@ -64,17 +64,21 @@ async function install(user: User): Promise<void> {
   assert.match(await user.type({}, 'wn --version'), /\d+\.\d+\.\d+/);
 }
 
-/** The same line as cmd.exe needs it. */
-function forCmd(line: string): string {
-  return line.replace(/^echo '(.*)' >/, 'echo $1>').replace(/^cat /, 'type ');
-}
+const FIRST_SESSION = [
+  'mkdir notes && cd notes',
+  'echo # Party> party.md',
+  'wn init && wn commit -m import && wn clone . ../laptop',
+  'echo - Ann brings cake>> party.md && wn commit -m cake',
+  'cd ../laptop',
+  'echo - Ben brings lamps>> party.md && wn sync -m lamps',
+  'type party.md',
+];
 
 async function firstSession(user: User): Promise<void> {
-  const [, session = ''] = /```sh session\n([^`]*)\n```/.exec(user.read(`${CHECKOUT}\\README.md`))!;
   let [cwd, printed] = ['C:', ''];
-  for (const line of session.split(/\n| && /)) {
+  for (const line of FIRST_SESSION.flatMap((lines) => lines.split(' && '))) {
     if (line.startsWith('cd ')) cwd += `\\${line.slice('cd '.length).replaceAll('/', '\\')}`;
-    else printed = await user.type({ cwd }, forCmd(line));
+    else printed = await user.type({ cwd }, line);
     assert.doesNotMatch(printed, /warning|access rights/, line);
   }
   const merged = ['# Party', '- Ann brings cake', '- Ben brings lamps'];
