@@ -59,9 +59,10 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
   static override readonly purpose = 'sync';
   static override readonly description =
     'Has cron, systemd, launchd or the Task Scheduler of Windows run wn schedule run. It ' +
-    'reports only failures, and starts no second run while one is still working. Each workspace ' +
-    'has one schedule, and a new one replaces it. Other lines of the crontab stay as they are. ' +
-    'The environment variables for logins are stored in a file that only you can read.\n\n' +
+    'reports only failures, conflicts and warnings, and starts no second run while one is still ' +
+    'working. Each workspace has one schedule, and a new one replaces it. Other lines of the ' +
+    'crontab stay as they are. The environment variables for logins are stored in a file that ' +
+    'only you can read.\n\n' +
     'wn then tries the logins as a run would, and warns if they fail or will end with your login.';
   static override readonly allowsMissingFolder = true;
   static override readonly flags = {

@@ -22,11 +22,13 @@ export default class ScheduleRun extends WnCommand<typeof ScheduleRun, RunResult
   static override readonly purpose = 'sync';
   static override readonly asksInPipes = false;
   static override readonly description =
-    'The schedule runs this command, which syncs with all remotes. If the previous run is still ' +
-    'working, it does nothing. If that has worked for an hour, it fails with exit 11. With ' +
-    '--quiet it reports only failures, the problems that wn status finds, new conflicts, and files ' +
-    'in which it restored overwritten changes or from which a revocation took work. Unless the output is a terminal or JSON, it reports a ' +
-    'failure that lasts only once. The exit code shows it at each run.';
+    'A schedule runs this command, and so can a crontab of your own. It syncs with all remotes. ' +
+    'If the previous run is still working, it does nothing. If that run has worked for an hour, ' +
+    'it fails with exit 11.\n\n' +
+    'With --quiet it prints only failures, the problems that wn status finds, new conflicts, and ' +
+    'warnings such as a file that has become private. Unless the output is a terminal or JSON, ' +
+    'it prints a lasting failure once, so cron sends one mail. The exit code shows the failure ' +
+    'at each run.';
   static override readonly allowsMissingFolder = true;
   static override readonly flags = {
     jitter: Flags.duration({
