@@ -22,7 +22,6 @@ async function generate(): Promise<Files> {
   const { reference } = await import('./reference.js');
   const { settingsPage } = await import('./settingsPage.js');
   const { limitsPage } = await import('./limitsPage.js');
-  const { withDataFiles } = await import('./dataFilesPage.js');
   const commands = (await describeAll()).filter((command) => !command.hidden);
   const files = new Map<string, string>();
   files.set('man/wn.1', mainPage(commands, VERSION));
@@ -33,8 +32,6 @@ async function generate(): Promise<Files> {
   const references = { cli: reference(commands), settings: settingsPage(), limits: limitsPage() };
   for (const [name, text] of Object.entries(references))
     files.set(`docs/reference/${name}.md`, await format(text, { ...options, parser: 'markdown' }));
-  const formatPage = withDataFiles(current('docs/design/format.md') ?? '');
-  files.set('docs/design/format.md', await format(formatPage, { ...options, parser: 'markdown' }));
   files.set('package.json', listPages([...files.keys()].filter((path) => path.startsWith('man/'))));
   return files;
 }

@@ -1,7 +1,7 @@
 /**
  * The table of all files in a repository's folder, `.wn`. A purge, `wn gc`, `wn fsck` and `wn stats`
- * follow it, and `npm run gen` copies it into `docs/design/format.md`. A scenario fails if it leaves a
- * file that has no row, so that no new file can hide a secret from a purge.
+ * follow it. A scenario fails if it leaves a file that has no row, so that no new file can hide a
+ * secret from a purge.
  *
  * To add a file, add a line to the group that describes it. A key has one or more patterns, with
  * spaces between them. `*` stands for any part of a name, and a final `/` for all that is below.
@@ -50,7 +50,6 @@ interface DataFileRules {
 
 export interface DataFileRow extends DataFileRules {
   readonly patterns: readonly string[];
-  /** Markdown, with links relative to `docs/design`. */
   readonly description: string;
 }
 
@@ -78,10 +77,10 @@ export const DATA_FILES: readonly DataFileRow[] = [
   ...rows(
     { holds: 'content', purge: 'rewrite', damage: 'fetched' },
     {
-      'logs/': '[the logs](#logs-on-disk)',
+      'logs/': 'the logs',
       'new-segments': 'segments that are about to replace others',
-      'blobs/': '[the chunks](#blobs)',
-      'strong/log strong/raft': '[the ledger](consensus.md#the-ledger), and a voter’s log',
+      'blobs/': 'the chunks',
+      'strong/log strong/raft': 'the ledger, and a voter’s log',
     },
   ),
   ...rows(
@@ -124,8 +123,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
   ...rows(
     { holds: 'content', purge: 'report by path', damage: 'lost' },
     {
-      'aside/':
-        'local edits that were [put aside](../guide/settings.md#servers), by time and under their paths',
+      'aside/': 'local edits that were put aside, by time and under their paths',
     },
   ),
   ...rows(
@@ -136,8 +134,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
     { holds: 'content', purge: 'remove by id', damage: 'harmless' },
     {
       'tree/saved/': 'files that a pull replaced while they had uncommitted edits',
-      'former-texts/':
-        'texts from before [a commit was completed](sync-protocol.md#refused-and-incomplete-commits)',
+      'former-texts/': 'texts from before a commit was completed',
     },
   ),
   ...rows(
@@ -145,7 +142,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
     {
       'damage/refused/': 'commits that were refused for their signature',
       'damage/files/': 'damaged files, until their content is back',
-      'hooks/*.log hooks/failed hooks/refused': 'the output of [hooks](../reference/hooks.md)',
+      'hooks/*.log hooks/failed hooks/refused': 'the output of hooks',
       'remotes/*.segments remotes/*.downloads/':
         'this copy’s newest segments in a storage, and unfinished downloads',
       'remotes/trouble/': 'what other copies couldn’t write',
@@ -161,7 +158,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
         'what the user was told, or is yet to be told',
       'unanswered-releases': 'releases whose outcome is unknown',
       'tree/saves.json':
-        'commits that were made for the user, and that [a strong commit can still decide](../guide/up.md#strong-commits)',
+        'commits that were made for the user, and that a strong commit can still decide',
     },
   ),
   ...rows(
@@ -180,22 +177,21 @@ export const DATA_FILES: readonly DataFileRow[] = [
     { holds: 'names', purge: 'keep', damage: 'rebuilt' },
     {
       config:
-        'JSON: `workspace` and `device` in hex, `name`, `remotes`, `settings`. `commandsMark` is the place mark of the copy in which somebody set a command, such as `core.sshCommand`. `commandsDeviceMark` hashes that folder’s inode with the user’s key file, for a new container. `oldVersionsUpToMs`: [old versions](decisions.md#old-versions-may-stay-at-a-remote) up to this time may be missing',
+        'JSON: `workspace` and `device` in hex, `name`, `remotes`, `settings`. `commandsMark` is the place mark of the copy in which somebody set a command, such as `core.sshCommand`. `commandsDeviceMark` hashes that folder’s inode with the user’s key file, for a new container. `oldVersionsUpToMs`: old versions up to this time may be missing',
       'config-spare config-invalid':
-        'JSON: the `text` and `modifiedMs` of the last valid `config`, [against damage](healing.md#small-files); and a `config` that a repair has replaced',
-      'tree/disks.json':
-        'the [mount points](../guide/trouble.md#a-disk-that-is-away) inside the folder',
+        'JSON: the `text` and `modifiedMs` of the last valid `config`, against damage; and a `config` that a repair has replaced',
+      'tree/disks.json': 'the mount points inside the folder',
       'tree/private': 'the paths that stay on this device',
     },
   ),
   ...rows(
     { holds: 'nothing', purge: 'keep', damage: 'rebuilt' },
     {
-      'purges/ strong/erased': '[the orders of purges](purge.md#format), and their progress',
+      'purges/ strong/erased': 'the orders of purges, and their progress',
       format:
         '`wn repository 1` and a line feed. With `receive.tag`, a second line says `follows a tag`',
       place:
-        'JSON: the `epoch` that this copy writes, the place `mark`, and `seated` once it has taken the founder’s seat; `left` and `clone` once it has [noticed a clone](forks.md)',
+        'JSON: the `epoch` that this copy writes, the place `mark`, and `seated` once it has taken the founder’s seat; `left` and `clone` once it has noticed a clone',
     },
   ),
   ...rows(
@@ -207,7 +203,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'guests/': 'key, `config`, `place` and `joining` of each phone or browser at the board',
       'strong/seat strong/reached/': 'which voter this copy is, and how far its ledger has come',
       'strong/evidence/': 'two signatures of a voter that contradict each other',
-      'tree/moves tree/moved-ids': 'commits that have [moved to another log](forks.md)',
+      'tree/moves tree/moved-ids': 'commits that have moved to another log',
     },
   ),
   ...rows(
@@ -218,7 +214,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'remotes/':
         'what each remote held at the last sync, and at a dry run since; in `peers/`, the same for devices that called, and in `bases/` the vectors that those share; `NAME.storage` has the known files and keys of a storage',
       'damage/ strong/unreadable':
-        'what is [damaged and not healed yet](healing.md): `suspects` has one path on each line, and `known` and `scrub` are JSON',
+        'what is damaged and not healed yet: `suspects` has one path on each line, and `known` and `scrub` are JSON',
       'pins/': 'the large files of commits that running processes are about to make',
       'spare.bin': 'space that `wn` frees when other programs have filled the disk',
       'index-writes': 'the number of writes to the index',
@@ -228,7 +224,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
         'notes on claims, tasks and jobs',
       'unfinished-join recovery-key-path schedule.begun': 'notes of single commands',
       'tree/place.json':
-        'the ctime that `lock` had when the files were last [compared with the history](../guide/backup.md#a-folder-that-was-copied-or-restored)',
+        'the ctime that `lock` had when the files were last compared with the history',
       'tree/held.json tree/late-edits tree/privacy-changes.json tree/revocations tree/told':
         'worknodes and revocations that are held back or were reported',
     },
