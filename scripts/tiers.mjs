@@ -1,5 +1,5 @@
 /**
- * Which tier runs which test files. The fast tier must end within three minutes on two cores,
+ * Which tier runs which test files. The fast tier must end within four minutes on two cores,
  * including the installation and the build. `npm test -- --times` shows what takes its time.
  */
 
@@ -7,9 +7,10 @@
 const LONG_FILES = [
   // Several devices run whole commands.
   'test/world/**/*.test.ts',
-  'test/scenarios/@(up|claims|strong|members|files|jobs|history|rights|storage|doctor|conflicts|copies)/*.test.ts',
+  'test/scenarios/@(anchors|up|claims|strong|members|files|jobs|history|rights|storage|doctor|conflicts|copies)/*.test.ts',
   'test/@(doors|workspace|jobs|refusals|live|board|history|findings|rights|strong|up)/**/*.test.ts',
   'test/commands/**/*.test.ts',
+  'test/abi/*.test.ts',
   'test/smoke/@(backup|library|sandbox|standalone|syncCost).test.ts',
   'test/tree/@(openconflict|latestDate|lateWork).test.ts',
   'test/repo/restamp.test.ts',
