@@ -79,8 +79,10 @@ export class StrongLogTransfer {
   private expectedIndex = 0;
   /** True while a batch is being read or sent. The receiver answers with its new index. */
   private isSending = false;
-  /** True if the peer stored nothing of the last batch. Then it gets no more. */
+  /** True if the peer stored nothing of the last batch. Then it gets no more, until there are new entries. */
   private isPeerStuck = false;
+  /** The index up to which the last batch was to be read. */
+  private readUpTo = 0;
   /** True while the store reads, or stores records. */
   private reading = false;
   private isStoring = false;
@@ -275,8 +277,11 @@ export class StrongLogTransfer {
     // A follower nearly always has all entries, and `held` reads the index.
     const ours = peerIndex !== null && peerIndex < (liveIndex ?? Infinity) ? (this.held() ?? 0) : 0;
     const upTo = liveIndex === null ? this.offered(ours) : Math.min(liveIndex, ours);
+    // A session that follows has no next session, which would bring the refused records again.
+    if (liveIndex !== null && upTo > this.readUpTo) this.isPeerStuck = false;
     if (peerIndex !== null && peerIndex < upTo && !this.isSending && !this.isPeerStuck) {
       this.isSending = this.reading = true;
+      this.readUpTo = upTo;
       effects.push({ do: 'readStrong', after: peerIndex, upTo });
     }
     effects.push(...(this.branches?.effects(this.reading) ?? []));
