@@ -17,6 +17,7 @@ import { LogStore } from '../../src/repo/log/store.js';
 import { OWN_COPY, unpack } from '../../src/standalone/unpack.js';
 import { bytes } from '../conform/expect.js';
 import { needs } from '../support/needs.js';
+import { skip } from '../support/skip.js';
 import { inFolderWithPowerCuts, PowerCut } from '../support/powerCut.js';
 
 const NEW = bytes('new');
@@ -104,7 +105,7 @@ describe('a power cut', () => {
   it('loses no name that has left a staging folder', async function () {
     needs(this, 'Linux');
     const staging = openWorkDir(root).openStaging!();
-    if (staging === null) this.skip();
+    if (staging === null) skip(this, 'this disk or kernel has no reliable sync of a whole disk');
     await writeAll(staging.dir, 'b/new', 'new');
     // The model knows no sync of a whole disk, and takes all that is there now as durable.
     assert.equal(await staging.sync(), true);
