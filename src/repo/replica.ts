@@ -4,7 +4,7 @@
  */
 import { fromHex, toHex } from '../core/bytes.js';
 import type { Signer } from '../core/model/crypto.js';
-import { assert, WnError } from '../core/errors.js';
+import { assert, rethrowIfBug, WnError } from '../core/errors.js';
 import type { NodeId } from '../core/model/ids.js';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { FORMAT_FOR_TEAMS } from '../core/model/op.js';
@@ -27,7 +27,7 @@ import { isResumable, INDEX_VERSION_REBUILDING, storedIndexVersion } from './ind
 import { basisOf, fitsRepository } from './indexCopy.js';
 import { IndexCopySchedule } from './indexCopySchedule.js';
 import { CommitIntake } from './intake.js';
-import { reportRebuild, InProcessSharedLock } from './lock.js';
+import { reportRebuild, InProcessSharedLock, withWriterLock } from './lock.js';
 import type { FileAppend } from './log/append.js';
 import { catchIndexDamage, INDEX_REBUILT, openSuccessor } from './openIndex.js';
 import type { PurgedNames } from './purge/names.js';
@@ -267,6 +267,18 @@ export class Replica extends ReplicaState {
   private readGeneration(): string {
     this.tables.renew();
     return toHex(this.tables.get(key.meta('generation')) ?? new Uint8Array());
+  }
+
+  /** Names the state of the index that this replica shows. Null while it has unwritten changes. */
+  get shownGeneration(): string | null {
+    return this.fold.unsaved || this.tables.dirty ? null : this.generation;
+  }
+
+  /** Writes a reader's note that only saves later work. Does nothing if that would wait or fail. */
+  async tryWriteNote(name: string, value: Uint8Array): Promise<void> {
+    await withWriterLock(this.ports, 0, async () => {
+      if (!this.tables.isWiped) this.note(name).write(value);
+    }).catch(rethrowIfBug);
   }
 
   /** Reads the changes of other processes. Returns false if there are none. */

@@ -1,7 +1,6 @@
 /** Compares the folder with the workspace: what a commit would leave out, and what isn't written yet. */
 import { nextStepOf } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
-import { ITEMS_PER_STEP } from '../../core/progress.js';
 import { changesNeedingStrong } from '../../tree/commit/boundFiles.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
 import {
@@ -14,7 +13,7 @@ import { heldPointOf } from '../../tree/scan/heldDisks.js';
 import { CONFIRM_MASS_CHANGE } from '../../tree/scan/massChange.js';
 import type { WorkDirStatus } from '../../tree/scan/uncommitted.js';
 import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
-import { lacksChunks, pathsInUse, unwrittenPaths } from '../../tree/write/upToDate.js';
+import { lacksChunks, pathsInUse, unwrittenPathsComparedOnce } from '../../tree/write/upToDate.js';
 import { countWithNoun } from '../results/counted.js';
 import { blockedByIgnored, type BlockedPath } from '../trouble/blockedPaths.js';
 import { readFailedCommit, readHeldBackCommit, type FailedCommit } from '../workspace/heldBack.js';
@@ -49,11 +48,7 @@ export async function readFilesStatus(
   const state = await work.treeStateForScan(under);
   const { files: _files, bytes: _bytes, ...tree } = await work.status(under, state, isFull);
   const shown = work.followed.shown();
-  const findUnwritten = (): readonly string[] =>
-    shown ? unwrittenPaths(shown, state, work.dir) : [];
-  // After a rebuild of the index, every file must be compared.
-  const isLong = replica.dirtyNodes().length > ITEMS_PER_STEP;
-  const unwritten = isLong ? await replica.progress.interruptible(findUnwritten) : findUnwritten();
+  const unwritten = shown ? await unwrittenPathsComparedOnce(shown, state, work.dir) : [];
   // An anchor writes no files, so it only waits for their content.
   const waits = (path: string): boolean => !replica.ports.isBare || lacksChunks(replica, path);
   const waiting = unwritten.filter((path) => matchesPathFilter(path, under) && waits(path));

@@ -1,10 +1,12 @@
 /** Compares the recorded state of files with the view, without reading the files. */
 import { utf8 } from '../../core/bytes.js';
+import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import { orNull } from '../../core/errors.js';
 import { OPEN_FOR_WRITING } from '../../core/fileStat.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import type { WorkDir } from '../../core/ports.js';
+import { ITEMS_PER_STEP } from '../../core/progress.js';
 import { sameHeads } from '../../crdt/text/op.js';
 import type { Value } from '../../crdt/value.js';
 import { decodeBlobRef } from '../../repo/blobs/api.js';
@@ -17,8 +19,10 @@ import { isPrivacyUpToDate } from './applyPrivacy.js';
 import { statOf } from './onDisk.js';
 import { currentBase, fileHash, textHeadsOf, renderNode } from '../text/renderFile.js';
 import type { TreeState } from '../snapshot/state.js';
-import { writeTargetsOf } from './targets.js';
+import { writeTargetsOf, type WriteTargets } from './targets.js';
 import { heldPointOf } from '../scan/heldDisks.js';
+
+const COMPARED_NOTE = 'compared';
 
 /** Whether an entry has the content that its worknode shows now, regardless of the path. */
 export function isUpToDate(replica: Replica, known: TreeEntry): boolean {
@@ -43,6 +47,56 @@ export function isUpToDate(replica: Replica, known: TreeEntry): boolean {
   return isSameText || rendersToRecordedHash(replica, known);
 }
 
+/** The targets of `nodes` whose entries differ from the view. */
+function outdatedTargets(
+  replica: Replica,
+  state: TreeState,
+  nodes: readonly NodeId[],
+): WriteTargets {
+  const outdated = [...writeTargetsOf(replica, state, nodes)].filter(([node, entry]) => {
+    const known = state.entryOf(node);
+    if (known?.path !== entry?.path) return true;
+    if (known === undefined) return false;
+    // After an upgrade, the modes haven't been looked at yet.
+    const hasMode = known.privacy === undefined || isPrivacyUpToDate(replica, known);
+    return !isUpToDate(replica, known) || !hasMode;
+  });
+  return new Map(outdated);
+}
+
+/**
+ * Like `unwrittenPaths`, for a command that doesn't update the files. A rebuild of the index marks every
+ * worknode, and only an update may remove the marks, because it also commits merges for them. So this
+ * notes which worknodes differ. The note holds until the index, the tree state or a setting changes.
+ */
+export async function unwrittenPathsComparedOnce(
+  replica: Replica,
+  state: TreeState,
+  dir: WorkDir,
+): Promise<readonly string[]> {
+  const { shownGeneration, config, progress } = replica;
+  const basis =
+    shownGeneration && JSON.stringify([shownGeneration, state.lastNumber, config.settings]);
+  const noted = decodeCheckedJson(replica.note(COMPARED_NOTE).get()) as ComparedNote | null;
+  const nodes = noted?.basis === basis ? noted.nodes : replica.dirtyNodes();
+  const compare = () => {
+    const outdated = outdatedTargets(replica, state, nodes);
+    return { outdated, paths: unwrittenPaths(replica, state, dir, outdated) };
+  };
+  if (nodes.length <= ITEMS_PER_STEP) return compare().paths;
+  const { outdated, paths } = await progress.interruptible(compare);
+  if (basis && outdated.size <= ITEMS_PER_STEP) {
+    const note: ComparedNote = { basis, nodes: [...outdated.keys()] };
+    await replica.tryWriteNote(COMPARED_NOTE, encodeCheckedJson(note));
+  }
+  return paths;
+}
+
+interface ComparedNote {
+  readonly basis: string;
+  readonly nodes: readonly NodeId[];
+}
+
 /**
  * Paths whose changes aren't written to disk yet. A file that others deleted may already be gone
  * here.
@@ -51,18 +105,14 @@ export function unwrittenPaths(
   replica: Replica,
   state: TreeState,
   dir: WorkDir,
+  outdated = outdatedTargets(replica, state, replica.dirtyNodes()),
 ): readonly string[] {
   const paths = new Set(state.leftovers);
   const isUnsynced = unsyncedTest(dir);
-  for (const [node, entry] of writeTargetsOf(replica, state, replica.dirtyNodes())) {
+  for (const [node, entry] of outdated) {
     const known = state.entryOf(node);
-    // After an upgrade, the modes haven't been looked at yet.
-    const hasMode = known?.privacy === undefined || isPrivacyUpToDate(replica, known);
-    const isDone =
-      known?.path === entry?.path &&
-      (known === undefined || (isUpToDate(replica, known) && hasMode));
     const path = entry?.path ?? known?.path;
-    if (isDone || path === undefined) continue;
+    if (path === undefined) continue;
     if (heldPointOf(dir, path) !== undefined) {
       paths.add(path);
       continue;
