@@ -43,6 +43,17 @@ async function nextCommit(device: Device): Promise<void> {
   await device.work.commit({ message: null });
 }
 
+/** Kills a sync with the first device after it has announced its writes, and before it makes any. */
+async function killBeforeWrites(world: World, device: Device): Promise<void> {
+  const { dir } = device.work;
+  const writeAll = dir.writeAll.bind(dir);
+  dir.writeAll = () => Promise.reject(new Error('killed'));
+  await assert.rejects(world.sync(device, world.first), /killed/);
+  dir.writeAll = writeAll;
+  device.kill();
+  device.restart();
+}
+
 describe('recovery of the working directory', () => {
   for (const step of STEPS) {
     it(`takes an edit for one of what the user saw, new text or old (killed at step ${step})`, async () => {
@@ -192,31 +203,43 @@ describe('recovery of the working directory', () => {
     });
   }
 
-  it('deletes none of several unwritten files that equal a new file of the user', async () => {
-    const world = await World.begin(1, 2);
-    const [ann, bea] = [world.device(0), world.device(1)];
-    for (const path of ['a.md', 'b.md', 'c.md']) ann.files.save(path, 'same\n');
-    await ann.work.commit({ message: null });
-    bea.work.dir.writeAll = () => Promise.reject(new Error('killed'));
-    await assert.rejects(world.sync(bea, ann), /killed/);
-    bea.kill();
-    bea.restart();
-    bea.files.save('mine.md', 'same\n');
-    await nextCommit(bea);
-    assert.ok(Object.keys(bea.files.all()).length >= 3);
-  });
+  for (const [what, mine] of [
+    ['equals', OLD],
+    ['resembles', `${OLD}five\n`],
+  ] as const) {
+    for (const unwritten of [['b.md'], ['b.md', 'c.md'], ['moved.md']]) {
+      it(`takes a new file that ${what} the unwritten ${unwritten.join(' and ')} for no move`, async () => {
+        const world = await World.begin(1, 2);
+        const [ann, bea] = [world.device(0), world.device(1)];
+        if (unwritten.includes('moved.md')) {
+          ann.files.save('a.md', OLD);
+          await ann.work.commit({ message: null });
+          await world.sync(bea, ann);
+          ann.files.move('a.md', 'moved.md');
+        } else for (const path of unwritten) ann.files.save(path, OLD);
+        await ann.work.commit({ message: null });
+        const all = { ...ann.files.all(), 'mine.md': mine };
+        await killBeforeWrites(world, bea);
+        bea.files.save('mine.md', mine);
+        await nextCommit(bea);
+        await world.sync(bea, ann);
+        assert.deepEqual([bea.files.all(), ann.files.all()], [all, all]);
+      });
+    }
+  }
 
-  it('looks through the folder once, however many files were not written', async () => {
+  it('looks through the folder once, however many files are gone', async () => {
     const world = await World.begin(1, 2);
     const [ann, bea] = [world.device(0), world.device(1)];
-    for (let file = 0; file < 30; file++) ann.files.save(`${file}.md`, `${file}\n`);
+    const paths = Array.from({ length: 30 }, (_, file) => `${file}.md`);
+    for (const path of paths) ann.files.save(path, `${path}\n`);
     await ann.work.commit({ message: null });
-    let step = 0;
-    do {
-      step += 1;
-      assert(await killedAt(bea, step, () => world.sync(bea, ann)));
-      await bea.open();
-    } while ((await bea.work.treeState()).intents.size === 0);
+    await world.sync(bea, ann);
+    for (const path of paths) ann.files.save(path, `${path}\nmore\n`);
+    await ann.work.commit({ message: null });
+    await killBeforeWrites(world, bea);
+    for (const path of paths) bea.files.rm(path);
+    await bea.open();
     const dir = bea.work.dir as SimWorkDir;
     const { before } = dir;
     let looks = 0;
@@ -226,7 +249,6 @@ describe('recovery of the working directory', () => {
     };
     await bea.work.updateFiles();
     assert.equal(looks, 1);
-    assert.deepEqual(bea.files.all(), ann.files.all());
   });
 
   it('remembers what it records after a power cut that tore the last record', async () => {

@@ -29,7 +29,6 @@ export type WriteNodes = (
   onUpToDate: (nodes: readonly NodeId[]) => Promise<void>,
 ) => Promise<PassTotals>;
 
-/** More than a batch has, so that `recover.ts` knows a new copy even by the first record alone. */
 const INTENTS_PER_RECORD = 2 * FILES_PER_BATCH;
 
 /** Null if nothing was written, so that the caller must write the files one by one. */

@@ -13,7 +13,6 @@ import { bytesPerDistinctLine } from '../../crdt/diff/diff.js';
 import { withFinalNewline } from '../../crdt/diff/lines.js';
 import { statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
 import { decodeText } from '../../core/text/textForm.js';
-import { FILES_PER_BATCH } from './batches.js';
 import { compareWithDisk, statOf, unlessPathFault } from './onDisk.js';
 import { hasLinesOf } from '../identity/likeness.js';
 import { isWrittenInPlace } from '../identity/inodes.js';
@@ -101,14 +100,16 @@ function leftFrom(dir: WorkDir, from: TreeEntry): TreeEntry {
 function movedAway(recovery: Recovery, intent: FileWriteIntent): readonly TreeEntry[] {
   const { dir, state, nowMs } = recovery;
   const { entry } = intent;
-  // A new copy announces all its files at once, so any new file of the user's may resemble one.
-  if (state.intents.size > FILES_PER_BATCH) return [];
   if (entry.type !== 'file' || statOf(dir, entry.path) !== null) return [];
+  // Only a missing earlier version shows that the user has moved anything. Otherwise the file may
+  // never have been written, and a new file that resembles it would take its place on all devices.
+  const known = state.entryOf(entry.node);
+  if (known === undefined || compareWithDisk(dir, known).is !== 'replaced') return [];
   recovery.strays ??= otherNewFiles(recovery);
   const found = recovery.strays.filter((stray) => isWrittenFile(recovery, intent, stray));
   const [only] = found;
   if (only === undefined || found.length > 1) return [];
-  // Several unwritten files may have this content. Each further entry would be committed as a delete.
+  // Several missing files may have this content. Each further entry would be committed as a delete.
   recovery.strays = recovery.strays.filter((stray) => stray !== only);
   return [{ ...entry, stamp: { ...statSignatureOf(only.stat, nowMs()), mtimeMs: -1 } }];
 }
