@@ -102,6 +102,8 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   static readonly endless: boolean | string = false;
   /** The time that an interrupted command may take to end by itself, in milliseconds. */
   static readonly graceMs: number = GRACE_MS;
+  /** True if a result means that the work is over, so that a late Ctrl-C doesn't change the exit code. */
+  static readonly hasFinalResult: boolean = false;
   /** True if the text is long enough for a pager on a terminal. */
   static readonly paged: boolean = false;
   /**

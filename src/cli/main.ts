@@ -44,6 +44,7 @@ export async function main(
     return prepared;
   });
   process.exitCode = line.ending.exit;
+  signals.keepsExitCode = line.isFinal;
   const failed = await printEnding(context, argv, line);
   if (failed !== null) process.exitCode = failed;
   if (start !== undefined) await keepWarmAfter(context, line);

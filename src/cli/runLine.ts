@@ -25,6 +25,8 @@ export interface EndedLine {
   readonly session: RepositorySession | undefined;
   /** True if the command was interrupted, and still runs. */
   readonly isAbandoned: boolean;
+  /** True if no signal changes the ending any more. */
+  readonly isFinal: boolean;
 }
 
 /** Never rejects. Recorded changes are durable when this resolves. */
@@ -43,14 +45,15 @@ export async function runToEnding(
   }
   context.earlyLogin?.letGo();
   const [isAbandoned, { session }] = [ending === null, context.shared];
-  ending = await settle(ending ?? endingOfError(interruptedError()), context);
+  const isFinal = prepared?.class.hasFinalResult === true && ending?.result !== undefined;
+  ending = await settle(ending ?? endingOfError(interruptedError()), context, isFinal);
   if (ending.result === undefined && hasUnprintedTickets(context)) {
     ending = endingOfError(
       await revokeUnprintedTickets(context, ending.failure ?? interruptedError()),
     );
   }
   context.progress.clear();
-  return { prepared, ending, session, isAbandoned };
+  return { prepared, ending, session, isAbandoned, isFinal };
 }
 
 /** Never rejects. If the printing fails, returns the exit code for that. */
@@ -73,7 +76,11 @@ export async function printEnding(
 }
 
 /** Makes recorded changes durable before the result is printed. */
-async function settle(ending: CommandEnding, context: ProcessContext): Promise<CommandEnding> {
+async function settle(
+  ending: CommandEnding,
+  context: ProcessContext,
+  isFinal: boolean,
+): Promise<CommandEnding> {
   const { interruption } = context;
   // Ctrl-C also reaches child processes such as ssh, whose end may have ended the command.
   deliverPendingSigint();
@@ -83,7 +90,7 @@ async function settle(ending: CommandEnding, context: ProcessContext): Promise<C
   } catch (error) {
     if (ending.failure === undefined) return endingOfError(toWnError(error));
   }
-  if (interruption.reason === 'SIGINT') {
+  if (interruption.reason === 'SIGINT' && !isFinal) {
     const hint = ending.failure?.code === 'interrupted' ? ending.failure.hint : undefined;
     return { ...ending, failure: interruptedError(hint), exit: EXIT.interrupted };
   }

@@ -16,6 +16,8 @@ const CALLER_CHECK_MS = 100;
  * or if the process still runs when its time is over.
  */
 export class SignalListener {
+  /** Set once the exit code has to agree with a result that a signal can't take back. */
+  keepsExitCode = false;
   /** The last signal that has counted. */
   #last: { readonly signal: Signal; readonly atMs: number } | null = null;
 
@@ -62,7 +64,7 @@ export class SignalListener {
       return;
     }
     this.#last = { signal, atMs };
-    process.exitCode = EXIT.interrupted;
+    if (!this.keepsExitCode) process.exitCode = EXIT.interrupted;
     interruption.interrupt(signal);
   }
 

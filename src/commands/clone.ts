@@ -85,6 +85,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
     'wn clone . ../a1 --as a1 --act write,strong --path tasks/ --for 8h',
   ];
   static override readonly reports = true;
+  static override readonly hasFinalResult = true;
   static override readonly result =
     '{workspace, path, commits, expires?, endsEarly?: {asked, why}, remote?: {name, url}, installed?: {path, version}, granted?: {cap, device, deviceName, act, path, expires, endsEarly?}, folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}, unwritten?: [{path, why}], ' +
     `${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}`;

@@ -96,6 +96,7 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     'wn join ticket site --config receive.tag=live',
   ];
   static override readonly reports = true;
+  static override readonly hasFinalResult = true;
   static override readonly result =
     '{workspace, path, commits, expires, member?: as in wn member list, files?, inviter?: {device, name}, way?, folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}, unwritten?: [{path, why}], ' +
     `${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}`;

@@ -28,6 +28,7 @@ class Probe extends WnCommand<typeof Probe, Plain> {
   static override readonly args = { what: Args.string({ required: true }) };
   static override readonly flags = { number: Flags.integer({ min: 1 }) };
   static override readonly trailing = 'WORD';
+  static override readonly hasFinalResult = process.argv[2] === 'ctrl-c-printing';
 
   protected async execute(): Promise<Plain | ResultWithExitCode<Plain> | undefined> {
     const act = acts[this.args.what];
@@ -36,6 +37,7 @@ class Probe extends WnCommand<typeof Probe, Plain> {
   }
 
   protected render(result: Plain, out: TextOutput): void {
+    if (result['ctrlC'] === 'now') process.emit('SIGINT', 'SIGINT');
     if (result['lines'] !== undefined) {
       for (let index = 0; index < Number(result['lines']); index++) out.line(BIG_LINE);
     } else {
@@ -152,6 +154,7 @@ const acts: Readonly<Record<string, Act>> = {
   'ctrl-c-middle': (probe) => probe.interruptWork('middle'),
   'ctrl-c-end': (probe) => probe.interruptWork('end'),
   'ctrl-c-later': (probe) => probe.interruptWork('later'),
+  'ctrl-c-printing': () => ({ ctrlC: 'now' }),
   session: (probe) => probe.session(),
   lost: (probe) => probe.lost(),
   remark: (probe) => probe.remark(),

@@ -1,5 +1,10 @@
 /** Ctrl-C late in a long command keeps what is done, and the hint says how to go on. */
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import type { ProcessContext } from '../../src/cli/processContext.js';
+import { prepareCommand } from '../../src/cli/run.js';
+import { runToEnding } from '../../src/cli/runLine.js';
+import { NO_PROGRESS } from '../../src/core/progress.js';
 import { Machine, workspaceOfOne } from './machine.js';
 
 describe('Ctrl-C', () => {
@@ -15,8 +20,36 @@ describe('Ctrl-C', () => {
       const lap = new Machine(desk.root, 'lap');
       const cloned = await desk.interruptedAt('writing', 'clone', desk.folder, lap.folder);
       assert.match(cloned.failure?.hint ?? '', /go on with: wn -C .* pull$/);
+      const status = await desk.text('-C', lap.folder, 'status');
+      const warnings = status.split('\n').filter((line) => line.startsWith('!'));
+      assert.equal(warnings.length, 1, status);
+      assert.match(warnings[0]!, /a clone or sync hasn’t finished.*run: wn pull$/);
       await desk.ok('-C', lap.folder, 'pull');
       assert.equal(lap.read('notes/259.md'), text);
+      assert.deepEqual((await desk.ok('-C', lap.folder, 'status')).waiting, []);
+    } finally {
+      dispose();
+    }
+  });
+
+  it('fails no clone or join that has made its copy', async () => {
+    const { desk, dispose } = await workspaceOfOne({ 'a.md': 'A.\n' });
+    try {
+      const ticket = join(desk.root, 'ticket');
+      await desk.ok('invite', '--via', desk.folder, '--out', ticket);
+      const lap = new Machine(desk.root, 'lap');
+      for (const [machine, ...argv] of [
+        [desk, 'clone', desk.folder, join(desk.root, 'twin')],
+        [lap, 'join', ticket, lap.folder],
+      ] as const) {
+        const progress = { ...NO_PROGRESS, clear: () => undefined };
+        const context = machine.context({ progress }) as unknown as ProcessContext;
+        const prepared = await prepareCommand(argv, context);
+        const run = prepared.command.run.bind(prepared.command);
+        prepared.command.run = () => run().finally(() => context.interruption.interrupt('SIGINT'));
+        const { ending } = await runToEnding(context, () => Promise.resolve(prepared));
+        assert.deepEqual([ending.exit, ending.failure], [0, undefined], argv[0]);
+      }
     } finally {
       dispose();
     }

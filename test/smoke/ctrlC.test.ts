@@ -19,4 +19,9 @@ describe('Ctrl-C', () => {
       assert.equal(onlyDocument(stdout).error?.code, 'interrupted');
     });
   }
+
+  it('leaves the exit code of a final result that is being printed', async () => {
+    const { status, stdout } = await probe(['ctrl-c-printing']);
+    assert.deepEqual([status, stdout], [0, 'ctrlC: now\n']);
+  });
 });

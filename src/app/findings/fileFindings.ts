@@ -1,6 +1,5 @@
 /** Compares the folder with the workspace: what a commit would leave out, and what isn't written yet. */
 import { nextStepOf } from '../../core/errors.js';
-import type { WorkDir } from '../../core/ports.js';
 import { changesNeedingStrong } from '../../tree/commit/boundFiles.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
 import {
@@ -13,12 +12,16 @@ import { heldPointOf } from '../../tree/scan/heldDisks.js';
 import { CONFIRM_MASS_CHANGE } from '../../tree/scan/massChange.js';
 import type { WorkDirStatus } from '../../tree/scan/uncommitted.js';
 import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
+import { renderNode } from '../../tree/text/renderFile.js';
+import { isHostile } from '../../tree/write/plan.js';
+import { readUnwrittenRecord } from '../../tree/write/unwrittenRecord.js';
 import { lacksChunks, pathsInUse, unwrittenPathsComparedOnce } from '../../tree/write/upToDate.js';
-import { countWithNoun } from '../results/counted.js';
+import { countWithNoun, firstFew } from '../results/counted.js';
 import { blockedByIgnored, type BlockedPath } from '../trouble/blockedPaths.js';
 import { readFailedCommit, readHeldBackCommit, type FailedCommit } from '../workspace/heldBack.js';
 import type { Repository } from '../workspace/repository.js';
 import { finding, findingOfAdvice, type CopyFinding, type FindingKind } from './finding.js';
+import { NAMES_SHOWN } from './mergeEqual.js';
 
 export interface FilesStatus extends Omit<WorkDirStatus, 'files' | 'bytes'> {
   readonly clean: boolean;
@@ -72,20 +75,13 @@ export async function readFilesStatus(
   };
 }
 
-export function fileFindings(
-  { replica, work }: Repository,
-  files: FilesStatus,
-): readonly CopyFinding[] {
+export function fileFindings(repository: Repository, files: FilesStatus): readonly CopyFinding[] {
+  const { replica, work } = repository;
   const { changes, denied, refused, needStrong = [], ambiguous, invalid, skippedPatterns } = files;
   const leftOut = new Set(refused.map(({ path }) => path));
   const failure = files.clean ? null : readFailedCommit(replica);
   // Without any right, one finding about the right explains all changes.
   const hasRight = replica.author.held.length > 0;
-  const retryHint = (path: string): string => {
-    if (work.followed.name !== null)
-      return 'drop the local changes that are in the way, then run: wn sync';
-    return replica.author.mayChange ? 'wn commit tries again' : discardHint(path, false);
-  };
   return [
     ...(changes.length > 0 ? changeFindings(files, work.followed.name === null) : []),
     ...(failure === null ? [] : [failedCommitFinding(failure)]),
@@ -109,7 +105,7 @@ export function fileFindings(
       const repair = 'use fewer or simpler patterns there';
       return finding('skipped_patterns', { subject: folder, message, repair, line: message });
     }),
-    ...(files.waiting.length > 0 ? unwrittenFindings(files, work.dir, retryHint) : []),
+    ...(files.waiting.length > 0 ? unwrittenFindings(repository, files) : []),
   ];
 }
 
@@ -160,8 +156,37 @@ function inUseFinding(skipped: SkippedPath): CopyFinding {
   return { ...found, repair: `${found.repair}, then run: wn sync` };
 }
 
-function unwrittenFindings(
-  {
+function retryHint({ replica, work }: Repository, path: string): string {
+  if (work.followed.name !== null)
+    return 'drop the local changes that are in the way, then run: wn sync';
+  return replica.author.mayChange ? 'wn commit tries again' : discardHint(path, false);
+}
+
+/**
+ * True if files wait only because their update was stopped, or still runs. An update that ends records
+ * what it couldn't write, unless the file waits for the commit of an edit, a move or a delete.
+ */
+function isUpdateUnfinished({ replica, work }: Repository, { changes }: FilesStatus): boolean {
+  if (work.followed.name !== null || replica.config.remotes.length === 0) return false;
+  return (
+    changes.every(({ change }) => change === 'added') &&
+    readUnwrittenRecord(replica.ports.storage) === null
+  );
+}
+
+function isNeverWritten({ replica }: Repository, path: string): boolean {
+  const entry = replica.view.entry(path);
+  const shown = entry && renderNode(replica, entry.node, path);
+  return shown !== null && isHostile(path, shown);
+}
+
+function unfinishedUpdateFinding(paths: readonly string[]): CopyFinding {
+  const message = `a clone or sync hasn’t finished writing ${firstFew(paths, NAMES_SHOWN)}`;
+  return finding('unwritten', { message, repair: 'if it was stopped, run: wn pull' });
+}
+
+function unwrittenFindings(repository: Repository, files: FilesStatus): readonly CopyFinding[] {
+  const {
     waiting,
     incomplete,
     inUse = [],
@@ -169,10 +194,7 @@ function unwrittenFindings(
     blocked = [],
     disputed = [],
     denied,
-  }: FilesStatus,
-  dir: WorkDir,
-  retryHint: (path: string) => string,
-): readonly CopyFinding[] {
+  } = files;
   const [all, lacking] = [new Set(waiting), new Set(incomplete)];
   const hints = new Map(blocked.map(({ path, hint }) => [path, hint]));
   const keptEdits = keptBack.filter(({ path }) => !hints.has(path));
@@ -188,14 +210,24 @@ function unwrittenFindings(
       return finding('missing_content', { subject: path, message, repair });
     }
     const message = `${path}: received changes are not in the file yet`;
-    const repair = hints.get(path) ?? retryHint(path);
+    const repair = hints.get(path) ?? retryHint(repository, path);
     return finding('unwritten', { subject: path, message, repair });
   };
+  const paths = waiting
+    .filter((path) => !isBelowAnyFolder(path, all) && !explained.has(path))
+    .filter((path) => heldPointOf(repository.work.dir, path) === undefined);
+  const isUnfinished = isUpdateUnfinished(repository, files);
+  const hasOwnCause = (path: string): boolean =>
+    !isUnfinished ||
+    reasons.has(path) ||
+    lacking.has(path) ||
+    hints.has(path) ||
+    isNeverWritten(repository, path);
+  const withCause = new Set(paths.filter(hasOwnCause));
+  const rest = paths.filter((path) => !withCause.has(path));
   return [
     ...inUse.map(inUseFinding),
-    ...waiting
-      .filter((path) => !isBelowAnyFolder(path, all) && !explained.has(path))
-      .filter((path) => heldPointOf(dir, path) === undefined)
-      .map(unwritten),
+    ...(rest.length > 0 ? [unfinishedUpdateFinding(rest)] : []),
+    ...[...withCause].map(unwritten),
   ];
 }

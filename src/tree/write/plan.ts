@@ -200,7 +200,7 @@ function readOrDefer(
  * Whether a name or link is dangerous: it could leave the folder, shadow `.git`, fool a system, or
  * lead out of the tree. No honest program commits one, and none is written to disk.
  */
-function isHostile(path: string, shown: RenderedNode): boolean {
+export function isHostile(path: string, shown: RenderedNode): boolean {
   if (whyUnsafePath(path) !== null) return true;
   return shown.type === 'symlink' && !linkStaysInWorkspace(path, shown.target);
 }
