@@ -43,9 +43,21 @@ export interface PendingRequest {
   readonly isAfterCommit?: boolean;
 }
 
+export function pendingRequestPath(id: string): string {
+  return `${PENDING_REQUESTS_FOLDER}/${id}`;
+}
+
+export type StrongCommitMessage = Pick<PendingRequest, 'message' | 'overrules'>;
+
+/** Whether an ordinary commit must follow the group's decision. */
+export function needsMessageCommit({ message, overrules = false }: StrongCommitMessage): boolean {
+  return message !== null || overrules;
+}
+
 /**
  * Stores a request on disk, submits it, and deletes it once its outcome is known. If this throws
- * `unknown_outcome`, the request stays stored for `wn commit --resume`.
+ * `unknown_outcome`, the request stays stored for `wn commit --resume`. An accepted request that
+ * `needsMessageCommit` stays, too, until `recordStrongCommitMessage` has made that commit.
  */
 export async function storeAndSettleRequest(
   group: ConsensusClient,
@@ -53,7 +65,7 @@ export async function storeAndSettleRequest(
   timeoutMs: number,
 ): Promise<SettledEntry> {
   const { storage, clock } = group.repository.replica.ports;
-  const path = `${PENDING_REQUESTS_FOLDER}/${requestId(signed.bytes)}`;
+  const path = pendingRequestPath(requestId(signed.bytes));
   const content = [
     purpose,
     encodeSignedRequest(signed),
@@ -75,7 +87,9 @@ export async function storeAndSettleRequest(
       if (isNew) throw error;
       return earlierOutcome(group, signed, error, untilMs - clock.monotonicMs());
     });
-    await storage.remove(path);
+    const stays =
+      needsMessageCommit({ message, ...more }) && settled.outcome.outcome === 'accepted';
+    if (!stays) await storage.remove(path);
     return settled;
   } catch (error) {
     if (error instanceof WnError && error.code !== 'unknown_outcome') await storage.remove(path);

@@ -190,7 +190,7 @@ export class FencedCommitter implements ChangeCommitter<CommitOutcome> {
     const stored = { message: isAfterCommit ? null : message, reported, isAfterCommit };
     const strong = await this.send(guarded, stored);
     await work.updateFiles();
-    await recordStrongCommitMessage(this.group, stored.message, strong.index);
+    await recordStrongCommitMessage(this.group, stored, strong);
     return strong;
   }
 

@@ -121,7 +121,7 @@ async function resultOfRequest(
   await work.updateFiles();
   if (pending.purpose === 'commit') {
     const strong = await acceptedRequestReport(group, settled, pending.signed, pending.reported);
-    await recordStrongCommitMessage(group, pending.message, settled.index, pending.overrules);
+    await recordStrongCommitMessage(group, pending, strong);
     return commitCommandResult({ ...NOTHING_COMMITTED, ops, strong });
   }
   const claim = claimFromOutcome(replica, settled);

@@ -187,7 +187,7 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
     ).catch((error: unknown) => {
       throw withLargestFile(replica, draft, error);
     });
-    await recordStrongCommitMessage(this.group, message, strong.index, overrules);
+    await recordStrongCommitMessage(this.group, proposal.stored, strong);
     await this.group.write(() => commitDeferredEdits(own, draft));
     const { noRoomText } = this.group.route.carrier;
     if (hasChunks && noRoomText !== null)

@@ -8,26 +8,38 @@ import type { Commit } from '../../core/model/commit.js';
 import { isDeviceRefused } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { OpSink } from '../../repo/draft.js';
-import type { WorkCopy } from '../../tree/commit/workCopy.js';
+import type { StrongCommitInfo, WorkCopy } from '../../tree/commit/workCopy.js';
 import type { ConsensusClient } from '../group/client.js';
 import { voterRemotes } from '../group/contacts.js';
+import {
+  needsMessageCommit,
+  pendingRequestPath,
+  type StrongCommitMessage,
+} from '../group/pendingRequests.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { notice } from '../workspace/context.js';
 
 /**
  * The new commit's past also records what the author had seen, for earlier versions of wn, which know
  * no marks. So if the write overrules others, the commit is made even without a message.
+ *
+ * Until then only the stored request has the message, so this removes the request afterwards.
  */
 export async function recordStrongCommitMessage(
   group: ConsensusClient,
-  message: string | null,
-  index: number,
-  overrules = false,
+  stored: StrongCommitMessage,
+  { index, request }: StrongCommitInfo,
 ): Promise<void> {
-  if (message === null && !overrules) return;
-  const commit = await group.write(() =>
-    commitAfterDecision(group.repository.own, message, (draft) => draft.add({ op: 'seen', index })),
+  if (!needsMessageCommit(stored)) return;
+  const { own, replica } = group.repository;
+  const { message } = stored;
+  const commit = await group.write(async () =>
+    // A command that was killed may have made the commit, and left the request.
+    replica.strong.history.messageCommit(index) === null
+      ? commitAfterDecision(own, message, (draft) => draft.add({ op: 'seen', index }))
+      : null,
   );
+  await replica.ports.storage.remove(pendingRequestPath(request));
   if (commit !== null && message !== null) await sendToDecider(group, commit);
 }
 
