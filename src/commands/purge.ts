@@ -1,5 +1,6 @@
 /** Erases files or a message from the history of all copies. */
 import { purge, type PurgePreview, type PurgeResult } from '../app/purge/purge.js';
+import { authorText } from '../app/results/authorship.js';
 import { purgeStatus, type PurgeStatus } from '../app/purge/status.js';
 import { tagsText } from '../app/purge/tags.js';
 import { outdatedText } from '../app/remotes/formatReaders.js';
@@ -58,7 +59,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{purges: [{id, time, by, worknodes, messages}], devices: [{name, erased, revoked, note?}], remotes: [{name, erased, note?}], runners?, left, note?}; without --status also {paths, commits, outdated?, tags, kept, copies: {files, messages}}';
+    '{purges: [{id, time, by, member?, worknodes, messages}], devices: [{name, member?, erased, revoked, note?}], remotes: [{name, erased, note?}], runners?, left, note?}; without --status also {paths, commits, outdated?, tags, kept, copies: {files, messages}}';
 
   protected async execute(): Promise<PurgeResult | PurgeStatus | ResultWithExitCode<PurgeResult>> {
     const { path: paths = [] } = this.args;
@@ -110,10 +111,10 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
     if ('paths' in result) renderPurged(result, out);
     else if (result.purges.length === 0) return out.line('nothing was ever purged here');
     else {
-      for (const { id, time, by, worknodes, messages } of result.purges) {
+      for (const { id, time, by, member, worknodes, messages } of result.purges) {
         const ofMessages = messages === 1 ? 'a message' : `${messages} messages`;
         const what = worknodes === 0 ? ofMessages : countWithNoun(worknodes, 'path');
-        out.line`${id.slice(0, 10)} ${out.style.time(time)} ${by} purged ${what}`;
+        out.line`${id.slice(0, 10)} ${out.style.time(time)} ${deviceText(by, member)} purged ${what}`;
       }
     }
     renderStatus(result, out);
@@ -154,6 +155,10 @@ function renderPurged(result: PurgeResult, out: TextOutput): void {
     out.line`${mark} some of the text is also in the message of ${firstOf(copies.messages).join(', ')}; to erase one: wn purge --message COMMIT`;
 }
 
+function deviceText(name: string, member: string | null | undefined): string {
+  return authorText({ device: name, deviceName: name, member });
+}
+
 function renderStatus({ devices, remotes, runners, left }: PurgeStatus, out: TextOutput): void {
   if (left.length === 0) out.line('this copy: erased');
   for (const text of left) out.line`this copy still has ${text}`;
@@ -161,12 +166,12 @@ function renderStatus({ devices, remotes, runners, left }: PurgeStatus, out: Tex
     const state = erased ? 'erased' : 'not yet; run: wn sync';
     out.line`remote ${name}: ${state}${note === undefined ? '' : ` (${note})`}`;
   }
-  for (const { name, erased, revoked, note } of devices) {
+  for (const { name, member, erased, revoked, note } of devices) {
     const open = revoked
       ? 'has no right any more, so it keeps what it has'
       : 'no report yet; it erases at its next sync';
     const done = note === undefined ? 'erased' : `erased (${note})`;
-    out.line`device ${name}: ${erased ? done : (note ?? open)}`;
+    out.line`device ${deviceText(name, member)}: ${erased ? done : (note ?? open)}`;
   }
   if (runners) out.line('runners (wn join --as) don’t report; each copy erases at its next sync');
   out.line('backups, bundles, snapshots and Git history keep what they have');

@@ -66,7 +66,9 @@ describe('a key with a passphrase', () => {
     const before = keyText();
     assert.equal((await typing(['a', '', 'c'], 'id', '--no-passphrase')).exit, 12);
     assert.equal((await typing(['sésame 1', ''], 'id', '--passphrase')).exit, 2);
-    assert.equal((await typing(['sésame 1', 'a', 'b'], 'id', '--passphrase')).exit, 2);
+    const { exit, failure } = await typing(['sésame 1', 'a', 'b'], 'id', '--passphrase');
+    assert.equal(exit, 2);
+    assert.equal(failure?.hint, 'nothing was changed; type the same passphrase at both questions');
     assert.equal(keyText(), before);
   });
 

@@ -1,5 +1,5 @@
 /** `wn id --passphrase`: sets, changes or removes the passphrase of the device's key. */
-import { rethrowIfBug, withHint, WnError } from '../../core/errors.js';
+import { nextStepOf, rethrowIfBug, withHint, WnError } from '../../core/errors.js';
 import { HOME_FILE_BYTES_MAX } from '../../core/limits.js';
 import {
   isDeviceKeyProtected,
@@ -34,7 +34,9 @@ export async function changePassphrase(
   if (!isWanted && !wasProtected) return { key, passphrase: 'none' };
   const wanted = isWanted ? await newPassphrase(context) : null;
   await setDevicePassphrase(folder, key, wanted, context.rng).catch((error: unknown) => {
-    throw withHint(rethrowIfBug(error), 'the key is safe; run the command again');
+    const failure = rethrowIfBug(error);
+    const next = nextStepOf(failure) ?? `check that you can write to ${folder}`;
+    throw withHint(failure, `the key is safe; ${next}`);
   });
   if (!isWanted) return { key, passphrase: 'removed' };
   const failure = await keyFailureInBackground(context, location);
@@ -61,6 +63,6 @@ async function newPassphrase(context: Context): Promise<string> {
   }
   if (!isTyped || passphrase === (await prompter.secret(context, 'Repeat it:'))) return passphrase;
   throw new WnError('usage', 'the two passphrases differ', {
-    hint: 'nothing was changed; try again: wn id --passphrase',
+    hint: 'nothing was changed; type the same passphrase at both questions',
   });
 }

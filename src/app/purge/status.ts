@@ -16,6 +16,7 @@ import { loadRemoteState } from '../remotes/remotes.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
 import { capsEverGranted } from '../results/capabilities.js';
 import { damageText, dataLosses } from '../results/damage.js';
+import { memberNameOf } from '../results/memberNames.js';
 import { CapHolderLookup } from '../rights/holders.js';
 import type { Repository } from '../workspace/repository.js';
 import { erasureReportOf, newestPurge, readPurgeNotices } from '../workspace/afterPurge.js';
@@ -25,18 +26,21 @@ import { mayPurge } from '../workspace/mayPurge.js';
 import { stillQuotedMessages } from './messages.js';
 import { mayHaveRunners } from './runners.js';
 
+/** `member` is as in `DeviceAndMember`. */
 export interface PurgeStatus {
   /** Oldest first. */
   readonly purges: readonly {
     readonly id: string;
     readonly time: string;
     readonly by: string;
+    readonly member?: string | null;
     readonly worknodes: number;
     readonly messages: number;
   }[];
   /** The other devices that have or had a right. */
   readonly devices: readonly {
     readonly name: string;
+    readonly member?: string | null;
     readonly erased: boolean;
     readonly revoked: boolean;
     /** Present if the device has erased its history, and has or may have something else left. */
@@ -76,10 +80,14 @@ export async function purgeStatus(
   const holders = new CapHolderLookup(replica);
   const nameOf = (device: DeviceId): string =>
     deviceNameOrShortKey(showDevice(device), holders.nameOf(device));
+  const memberOf = (device: DeviceId): { readonly member?: string | null } => {
+    const member = memberNameOf(replica, device);
+    return member === undefined ? {} : { member };
+  };
   const purges = replica.purges.all
     .filter(({ targets }) => targets.nodes.length + targets.messages.length > 0)
     .map(({ id, timeMs, author, targets }) => ({
-      ...{ id: showId(id), time: showWallTime(timeMs), by: nameOf(author) },
+      ...{ id: showId(id), time: showWallTime(timeMs), by: nameOf(author), ...memberOf(author) },
       ...{ worknodes: targets.nodes.length, messages: targets.messages.length },
     }));
   const { storage } = replica.ports;
@@ -103,6 +111,7 @@ export async function purgeStatus(
     .filter((device) => !atRemotes.has(device) || reportOf(device) !== null)
     .map((device) => ({
       name: nameOf(device),
+      ...memberOf(device),
       ...stateOf(device),
       revoked: replica.authority.capsInForce(device, replica.ports.clock.wallMs()).length === 0,
     }))

@@ -58,7 +58,9 @@ describe('members', () => {
         assert.notEqual((await former.run('sync')).exit, 0);
         assert.equal(former.has('later.md'), false);
       }
+      await ben.ok('device', 'rename', 'laptop');
       await ben.ok('purge', 'secret.txt', '--yes');
+      assert.match(await ben.text('purge', '--status'), / ben \(laptop\) purged 1 path\n/);
       await ben.ok('sync');
       const dan = world.machine('dan');
       await ben.ok('member', 'add', 'dan', '--out', join(world.root, 'for-dan'));
@@ -73,6 +75,7 @@ describe('members', () => {
       await ben.ok('sync');
       await dan.ok('sync');
       assert.match(dan.read('n.md'), /build: 5/);
+      assert.match(await dan.text('purge', '--status'), /^device ben \(laptop\): erased$/m);
     }));
 
   it('go on after a later owner has recovered the group, with an old secret and an old copy', () =>
