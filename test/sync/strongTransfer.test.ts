@@ -30,6 +30,19 @@ describe('the transfer of the strong log, after a batch that found the peer’s 
     }
   });
 
+  it('tries again without a new entry, after ever more heartbeats', () => {
+    reads(index);
+    refuseBatch();
+    const tries = [];
+    for (let heartbeat = 1; heartbeat <= 20; heartbeat++) {
+      transfer.noteHeartbeat();
+      if (reads(index).length === 0) continue;
+      tries.push(heartbeat);
+      refuseBatch();
+    }
+    assert.deepEqual(tries, [1, 2, 4, 8, 16]);
+  });
+
   it('leaves the entries to the next sync otherwise', () => {
     assert.equal(reads(null).length, 1);
     refuseBatch();

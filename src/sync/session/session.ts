@@ -195,7 +195,9 @@ export class SyncSession {
         this.live?.confirmations.ask(event.id, event.withChunks);
         return this.advance();
       case 'quiet':
-        return this.live === null ? [] : [this.live.stored(), ...this.advance()];
+        if (this.live === null) return [];
+        this.strong.noteHeartbeat();
+        return [this.live.stored(), ...this.advance()];
       case 'tick':
         this.routing.fetcher?.tick();
         this.live?.tick();

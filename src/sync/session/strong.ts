@@ -79,8 +79,10 @@ export class StrongLogTransfer {
   private expectedIndex = 0;
   /** True while a batch is being read or sent. The receiver answers with its new index. */
   private isSending = false;
-  /** True if the peer stored nothing of the last batch. Then it gets no more, until there are new entries. */
+  /** True if the peer stored nothing of the last batch. Only a session that follows tries again. */
   private isPeerStuck = false;
+  /** The heartbeats since the peer last stored a batch. */
+  private heartbeatsWhileStuck = 0;
   /** The index up to which the last batch was to be read. */
   private readUpTo = 0;
   /** True while the store reads, or stores records. */
@@ -188,6 +190,7 @@ export class StrongLogTransfer {
       this.branches?.compare(this.offeredIndex ?? 0, { upTo, counts });
       // A lower index comes from a peer that has just set a damaged part aside.
       this.isPeerStuck = this.isSending && index === this.peerIndex;
+      if (index !== this.peerIndex) this.heartbeatsWhileStuck = 0;
       this.peerIndex = index;
       // An index sent in answer to a batch is no promise of more records.
       if (!this.isSending) this.expectedIndex = Math.max(this.expectedIndex, index);
@@ -200,6 +203,15 @@ export class StrongLogTransfer {
     this.isStoring = records.length > 0;
     if (this.isStoring) this.arrived = { after: message.after, records };
     else this.recordBatch(0, 0);
+  }
+
+  /**
+   * Offers refused records again, since no new entry may ever come. The waits double, because a peer
+   * that can't store them at all would otherwise get a batch with each heartbeat.
+   */
+  noteHeartbeat(): void {
+    if (this.isPeerStuck && Number.isInteger(Math.log2(++this.heartbeatsWhileStuck)))
+      this.isPeerStuck = false;
   }
 
   /** Call this once the peer's commits are stored, or if this side takes none. */
