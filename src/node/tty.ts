@@ -16,9 +16,13 @@ export function isTerminal(fd: 0 | 1 | 2): boolean {
   return process.getBuiltinModule('node:tty').isatty(fd);
 }
 
-/** Somebody is at a terminal and may be asked. */
-export function isInteractive(argv: readonly string[], env: NodeJS.ProcessEnv): boolean {
-  return !hasFlag(argv, '--json') && env['CI'] !== 'true' && isTerminal(1) && isTerminal(0);
+/** Somebody is at a terminal and may be asked. `isAtTerminal` can answer for another process. */
+export function isInteractive(
+  argv: readonly string[],
+  env: NodeJS.ProcessEnv,
+  isAtTerminal: (fd: 0 | 1) => boolean = isTerminal,
+): boolean {
+  return !hasFlag(argv, '--json') && env['CI'] !== 'true' && isAtTerminal(1) && isAtTerminal(0);
 }
 
 /** True even if all standard streams are redirected. */

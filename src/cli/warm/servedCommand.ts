@@ -16,7 +16,7 @@ import { WnError } from '../../core/errors.js';
 import type { TerminalPort } from '../../core/terminal.js';
 import { SshLogins } from '../../node/ssh/sshLogin.js';
 import { SYSTEM } from '../../node/system/current.js';
-import { isCi } from '../../node/tty.js';
+import { isCi, isInteractive } from '../../node/tty.js';
 import type { RunRequest } from '../../node/warm/protocol.js';
 import { hasFlag } from '../../core/text/shellWords.js';
 import { callerContext, type ProcessContext } from '../processContext.js';
@@ -139,9 +139,8 @@ export class ServedCommand implements WarmRun {
   private async callerContext(table: CommandTable): Promise<ProcessContext> {
     const { client } = this;
     const { argv, env, cwd, columns, hasControllingTerminal } = this.request;
-    const [input, output, error] = columns;
-    const interactive =
-      !hasFlag(argv, '--json') && env['CI'] !== 'true' && input !== null && output !== null;
+    const [, output, error] = columns;
+    const interactive = isInteractive(argv, env, (fd) => columns[fd] !== null);
     // A wrong yes only hands the command back. Windows has no file that the client could try.
     const mayHaveTerminal = hasControllingTerminal || !SYSTEM.programs.hasProcessGroups;
     const ask = async (): Promise<never> => this.handBack('it asks a question');

@@ -13,19 +13,18 @@ import {
   kindOfMode,
   toFileStat,
 } from '../disk/entries.js';
+import { internalBinding } from '../system/internalBinding.js';
 
 /** Undefined after any error. The result is valid until the next call. */
 export type Lstat = (path: Uint8Array) => FileStat | undefined;
 
-interface InternalProcess {
-  binding(name: 'fs'): {
-    lstat(
-      path: Uint8Array,
-      bigint: false,
-      request: undefined,
-      errors: object,
-    ): Float64Array | undefined;
-  };
+interface FileBinding {
+  lstat(
+    path: Uint8Array,
+    bigint: false,
+    request: undefined,
+    errors: object,
+  ): Float64Array | undefined;
 }
 
 function publicLstat(path: Uint8Array): FileStat | undefined {
@@ -34,8 +33,10 @@ function publicLstat(path: Uint8Array): FileStat | undefined {
 
 /** `probe` is an existing path, on which both functions must agree. */
 export function fastestLstat(probe: Buffer): Lstat {
+  const binding = internalBinding<FileBinding>('fs');
+  if (binding === null) return publicLstat;
   try {
-    const lstat = internalLstat(toFileStat(lstatSync(probe)));
+    const lstat = internalLstat(binding, toFileStat(lstatSync(probe)));
     const [fast, known] = [lstat(probe), publicLstat(probe)];
     const fields = Object.keys(fast ?? {}) as (keyof FileStat)[];
     const agrees = fields.length > 0 && fields.every((name) => fast?.[name] === known?.[name]);
@@ -46,8 +47,10 @@ export function fastestLstat(probe: Buffer): Lstat {
 }
 
 /** Writes each result into `stat`. */
-function internalLstat(stat: { -readonly [Name in keyof FileStat]: FileStat[Name] }): Lstat {
-  const binding = (process as unknown as InternalProcess).binding('fs');
+function internalLstat(
+  binding: FileBinding,
+  stat: { -readonly [Name in keyof FileStat]: FileStat[Name] },
+): Lstat {
   const errors = {};
   return (path) => {
     try {
