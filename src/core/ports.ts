@@ -56,6 +56,8 @@ export interface Storage {
   crc32(bytes: Uint8Array, ofBytesBefore?: number): number;
   /** Like `read`, but synchronous, for the fold. It may return a view of `buffer` if the bytes fit. */
   readSync(path: Path, from?: number, to?: number, buffer?: Uint8Array): Uint8Array | null;
+  /** Announces a `readSync`, so that the disk can work meanwhile. Never fails. */
+  prefetch?(path: Path, from: number, to: number): void;
   /** Length in bytes; null if there is no file. */
   size(path: Path): Promise<number | null>;
   /** When a file was last written, by the file system's clock. Null if there is no file. */

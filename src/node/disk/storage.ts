@@ -6,7 +6,7 @@
 import * as fs from 'node:fs';
 import { crc32 } from './crc32.js';
 import { getOrInsert } from '../../core/collections.js';
-import { WnError } from '../../core/errors.js';
+import { tryOr, WnError } from '../../core/errors.js';
 import type { Path, Spool, Storage, FileAppend } from '../../core/ports.js';
 import * as durable from './durable.js';
 import { toFileError, unlessMissing, withFileErrors } from './faults.js';
@@ -15,6 +15,7 @@ import { retryWhileHeldSync } from './heldFiles.js';
 import { tryLock } from './lock.js';
 import { OpenFileCache, type OpenFile } from './openFiles.js';
 import { parentOf } from './paths.js';
+import { Prefetcher } from './prefetcher.js';
 import { readRange, withOpenFile, type Allocate } from './readFile.js';
 import { FileSpool } from './spool.js';
 import { checkOwner, checkPrivateFolder, isWritableAsOwner } from './trustedRoot.js';
@@ -51,6 +52,7 @@ class DiskStorage implements NodeStorage {
   readonly #root: string;
   readonly #folders: StorageFolders;
   readonly #files = new OpenFileCache();
+  readonly #prefetcher = new Prefetcher();
   readonly #watch: WriteWatcher;
   /** True for the superuser in another user's folder, whose new files the owner couldn't use. */
   readonly #isOthers: boolean;
@@ -78,6 +80,10 @@ class DiskStorage implements NodeStorage {
   readSync(path: Path, from = 0, to = Infinity, buffer?: Uint8Array): Uint8Array | null {
     const fits = buffer?.byteOffset === 0 && to - from <= buffer.byteLength;
     return this.#read(path, from, to, fits ? () => buffer.buffer : undefined);
+  }
+
+  prefetch(path: Path, from: number, to: number): void {
+    tryOr(undefined, () => this.#prefetcher.start(this.#folders.locate(path), from, to));
   }
 
   #read(path: Path, from: number, to: number, allocate?: Allocate): Uint8Array | null {

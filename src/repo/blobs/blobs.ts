@@ -73,6 +73,8 @@ const FINGERPRINTED_BYTES_MIN = 8 * 1024 * 1024;
 const SHARING_BYTES_MAX = 1024 * 1024;
 /** While a pack goes to disk, the event loop turns after so many chunks. */
 const CHUNKS_PER_TURN = 4;
+/** The packs of a large file are seldom in memory. The disk reads this many pieces ahead of the hash. */
+const RUNS_AHEAD = 3;
 const INLINE_CHUNKS_MAX = 64;
 /** Parts may repeat, so a few bytes of lists could name more chunks than fit into memory. */
 const LISTED_IN_PARTS_MAX = WORKDIR_FILE_BYTES_MAX / CHUNK_BYTES_MIN + 1;
@@ -449,7 +451,9 @@ export class Blobs {
   private *runs(chunks: readonly string[], buffer?: Uint8Array): Generator<Uint8Array | null> {
     // All at once, since the index checks its file again after each turn of the event loop.
     const runs = [...groupAdjacentChunks(this.tables, chunks, buffer?.byteLength)];
-    for (const { place, hashes } of runs) {
+    for (const [at, { place, hashes }] of runs.entries()) {
+      const soon = runs[at + RUNS_AHEAD]?.place;
+      if (soon) this.storage.prefetch?.(soon.file, soon.offset, soon.offset + soon.length);
       const bytes = place && unlessBadSector(() => readPackRange(this.storage, place, buffer));
       if (bytes !== null) yield bytes;
       else for (const hash of hashes) yield this.read(hash);
