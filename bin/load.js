@@ -102,7 +102,7 @@ function pack(parts) {
 }
 
 /** Reused for all reads, because new pages of memory cost more than reading into them. */
-let buffer = Buffer.allocUnsafeSlow(2 * 1024 * 1024);
+let buffer = Buffer.allocUnsafeSlow(4 * 1024 * 1024);
 
 /** Reads a file that `pack` made. It stays open, so an upgrade can't change a running program. */
 class PackedFile {

@@ -116,7 +116,7 @@ export function hashHex(tag: HashTag, ...parts: readonly Uint8Array[]): string {
  */
 let bytesLeftInScript = 1024;
 
-function sha256Hex(bytes: Uint8Array): string {
+export function sha256Hex(bytes: Uint8Array): string {
   if (bytesLeftInScript >= 0) bytesLeftInScript -= bytes.byteLength;
   return bytesLeftInScript >= 0 ? toHex(fastSha256.hash(bytes)) : crypto.hash('sha256', bytes);
 }

@@ -2,8 +2,10 @@
  * Chooses the socket through which sessions share one login (ssh_config(5), ControlMaster). A login
  * takes longer than most exchanges, and may need a passphrase or the touch of a hardware key.
  */
-import { createHash, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
+import { utf8 } from '../../core/bytes.js';
+import { sha256Hex } from '../../core/model/crypto.js';
 import { socketFolder } from '../disk/socketFolder.js';
 import { SYSTEM } from '../system/current.js';
 import type { HostSettings } from './hostSettings.js';
@@ -49,8 +51,8 @@ export function ownSharedLogin(
   // Two names in ssh_config often mean two keys for one user and host, so the name counts, too.
   const route = ['hostname', 'port', 'user', 'proxyjump'].map((name) => host.get(name));
   const madeWith = JSON.stringify([words, env['SSH_AUTH_SOCK'], target.host, route]);
-  const name = createHash('sha256').update(keepSeconds > 0 ? madeWith : randomBytes(NAME_CHARS));
-  const socket = join(folder, name.digest('hex').slice(0, NAME_CHARS));
+  const name = sha256Hex(keepSeconds > 0 ? utf8(madeWith) : randomBytes(NAME_CHARS));
+  const socket = join(folder, name.slice(0, NAME_CHARS));
   const options = sshOptions({
     ControlMaster: 'auto',
     ControlPath: socket.replaceAll('%', '%%'),
