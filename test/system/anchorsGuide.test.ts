@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { discard, scratch } from '../support/device.js';
 import { ROOT } from '../support/program.js';
-import { rounds } from '../support/seed.js';
+import { ALL_ROUNDS, rounds } from '../support/seed.js';
 import { skip } from '../support/skip.js';
 import { createHosts, whyNoHosts, type Host } from './support/hosts.js';
 import { Network } from './support/namespaces.js';
@@ -19,8 +19,8 @@ const GUIDE = fs.readFileSync(join(ROOT, 'docs/guide/anchors.md'), 'utf8');
 const [SET_UP = '', REPLACE = ''] = GUIDE.split(/^## (?:Replace an anchor|A damaged anchor)$/m);
 const ANCHORS = ['a1', 'a2', 'a3'];
 const DEVICES = ['desk', 'lap'];
-/** Six races have each kind of change, with and without a pause. */
-const RACES = rounds(20, 6);
+/** Four races have each kind of change, with and without a pause. */
+const RACES = rounds(20, 4);
 const SYNC_WAIT_MS = 120_000;
 
 /** A comment says where a line is typed. It holds for the rest of its block, or until the next one. */
@@ -32,6 +32,13 @@ const PLACES: readonly (readonly [RegExp, (line: string) => Command[]])[] = [
   [/store the printed secret/, (line) => [at('desk', `${line} > ~/ticket`)]],
   [/in the job/, (line) => [at('ci', line)]],
 ];
+
+/**
+ * By default, a command waits 5 s for the group. While an anchor is replaced, a majority needs every
+ * other anchor, and on a busy test machine one of them or an election can take longer.
+ */
+const patiently = (line: string): string =>
+  line.replace(/wn anchors (add|remove)|--strong/, '$& --timeout 60s');
 
 const at = (host: string, line: string): Command => ({ host, line });
 
@@ -76,12 +83,15 @@ describe('the README, and the guide to SSH, anchors, cron and CI', function () {
     if (top) discard(top);
   });
 
+  const follow = (commands: readonly Command[]): Promise<void> =>
+    operator.follow(commands.map(({ host, line }) => at(host, patiently(line))));
+
   /** Each job has a new home, and the ticket from before any anchor was replaced. */
   async function runJob(): Promise<{ build: number; folder: string }> {
     const HOME = fs.mkdtempSync(fileAt('ci', 'job-'));
     const WN_TICKET = fs.readFileSync(fileAt('desk', 'ci.ticket'), 'utf8');
     const lines = guideCommands(SET_UP).flatMap(({ host, line }) => (host === 'ci' ? [line] : []));
-    const script = [...lines, 'echo "$BUILD"'].join('\n');
+    const script = [...lines.map(patiently), 'echo "$BUILD"'].join('\n');
     const output = await hosts.get('ci')!.run(script, { HOME, WN_TICKET, CI: 'true' });
     return { build: Number(output.trim().split('\n').at(-1)), folder: join(HOME, 'state') };
   }
@@ -112,7 +122,7 @@ describe('the README, and the guide to SSH, anchors, cron and CI', function () {
       const isAsked = line.startsWith('wn member invite');
       const typed = isAsked
         ? `echo y | script -qec '${line}' /dev/null; cp ~/lap.invitation '${fileAt('lap', '')}'`
-        : line;
+        : patiently(line);
       const printed = await operator.type(host, typed, host === 'ci' ? { WN_TICKET } : {});
       assert.doesNotMatch(printed, /nothing to commit/, line);
     }
@@ -126,9 +136,7 @@ describe('the README, and the guide to SSH, anchors, cron and CI', function () {
   it('has exactly one winner in each race of two strong commits, beside wn up and cron', async () => {
     const typed = readmeCommands().map(({ host, line }) => `${host} ${line}`);
     const isNew = ({ host, line }: Command) => !typed.includes(`${host} ${line}`);
-    await operator.follow(
-      guideCommands(SET_UP).filter((each) => isNew(each) || each.line === 'wn sync'),
-    );
+    await follow(guideCommands(SET_UP).filter((each) => isNew(each) || each.line === 'wn sync'));
     await operator.type('lap', 'wn up');
 
     for (let race = 0; race < RACES; race++) {
@@ -136,8 +144,7 @@ describe('the README, and the guide to SSH, anchors, cron and CI', function () {
       const file = `race-${Math.floor(race / 2)}.md`;
       const textOf = (name: string): string => `---\nowner: ${name}-${race}\n---\n`;
       for (const name of DEVICES) fs.writeFileSync(fileAt(name, `notes/${file}`), textOf(name));
-      if (race % 3 === 1) await sleep(500);
-      // On a busy test machine, the anchors may need longer than the default.
+      if (race % 4 >= 2) await sleep(500);
       const commit = `cd notes; wn commit --strong -m 'race ${race}' --timeout 2m --json`;
       const ends = await Promise.all(
         DEVICES.map(async (name) => ({ name, ...(await hosts.get(name)!.attempt(commit)) })),
@@ -164,16 +171,19 @@ describe('the README, and the guide to SSH, anchors, cron and CI', function () {
     const allFiles = (): string[] => [...notes, ...jobs.map(({ build }) => `build-${build}.txt`)];
     for (const anchor of ANCHORS) {
       await operator.killAndWipe(anchor);
+      const replace = () => follow(guideCommands(REPLACE.replaceAll('a1', anchor)));
+      // In usual runs, the devices and jobs work only while the first anchor is replaced.
+      if (anchor !== ANCHORS[0] && !ALL_ROUNDS) {
+        await replace();
+        continue;
+      }
       for (const device of ['desk', 'lap']) {
         notes.push(`${device}-without-${anchor}.md`);
         fs.writeFileSync(fileAt(device, `notes/${notes.at(-1)}`), `${anchor} is away.\n`);
       }
       jobs.push(...(await Promise.all([runJob(), runJob()])));
       await untilAllHave(allFiles());
-      const [job] = await Promise.all([
-        runJob(),
-        operator.follow(guideCommands(REPLACE.replaceAll('a1', anchor))),
-      ]);
+      const [job] = await Promise.all([runJob(), replace()]);
       jobs.push(job);
     }
     // This runner knows only the anchors, and none of the first three is left.
@@ -182,7 +192,10 @@ describe('the README, and the guide to SSH, anchors, cron and CI', function () {
 
     const builds = jobs.map(({ build }) => build).sort((a, b) => a - b);
     // The guide's strong commit has set the counter back to 0 after the README's job.
-    assert.deepEqual(builds, [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]);
+    assert.deepEqual(
+      builds,
+      Array.from({ length: rounds(11, 5) }, (_, index) => index + 1),
+    );
     const copies = [fileAt('lap', 'notes'), fileAt('server', 'notes'), jobs.at(-1)!.folder];
     // The page of conflicts never syncs. It also asks about saves that follow an arrival as fast as here.
     const diff = 'diff -r -x .wn -x WN-CONFLICTS.md notes';
