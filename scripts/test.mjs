@@ -3,6 +3,7 @@
  * with its reason, and a line with the counts.
  *
  *   --long      runs the long tier instead of the fast one; `tiers.mjs` lists their files
+ *               with --simulated or --unsimulated, only that part of the long tier
  *   --system    runs `test/system` instead
  *   --no-skips  counts a skipped test as failed, unless it only lacks reference data
  *   --times     lists the time of every file
@@ -117,7 +118,11 @@ function takeFlag(name) {
   return args.includes(name) && args.splice(args.indexOf(name), 1).length > 0;
 }
 
-const tier = TIERS[['long', 'system'].find((name) => takeFlag(`--${name}`)) ?? 'fast'];
+const named = ['simulated', 'unsimulated', 'long', 'system'].filter((name) =>
+  takeFlag(`--${name}`),
+);
+const tier = TIERS[named[0] ?? 'fast'];
+if (tier.isPatient) args.push('--require', join(ROOT, 'test/support/patient.cjs'));
 const workers = Math.min(availableParallelism() + tier.moreWorkers, WORKERS_MAX);
 if (!args.includes('--jobs')) args.push('--jobs', `${workers}`);
 const options = {

@@ -3,11 +3,15 @@
  * including the installation and the build. `npm test -- --times` shows what takes its time.
  */
 
-/** These need only Node.js, but take too long for the fast tier. */
-const LONG_FILES = [
-  // Several devices run whole commands.
+/** Several devices run whole commands, and all time is virtual. So these pass at any speed. */
+const SIMULATED_FILES = [
+  'test/scenarios/@(anchors|up|claims|members|screens|strong|files|jobs|history|rights|storage|doctor|conflicts|copies)/*.test.ts',
   'test/world/**/*.test.ts',
-  'test/scenarios/@(anchors|up|claims|strong|members|files|jobs|history|rights|storage|doctor|conflicts|copies)/*.test.ts',
+  'test/@(model|simulation)/*.test.ts',
+];
+
+const OTHER_LONG_FILES = [
+  // Several devices run whole commands.
   'test/@(doors|workspace|jobs|refusals|live|board|history|findings|rights|strong|up)/**/*.test.ts',
   'test/commands/**/*.test.ts',
   'test/abi/*.test.ts',
@@ -18,7 +22,6 @@ const LONG_FILES = [
   'test/schedule/goneFolder.test.ts',
 
   // They try many random histories, or replay recorded ones.
-  'test/@(model|simulation)/*.test.ts',
   'test/@(crdt|tree)/**/*.property.test.ts',
   'test/crdt/@(text|merge)/@(traces|checkpoint|cautious|frozen).test.ts',
   'test/tree/@(overtaken|mergeForms|parseFile|crossed).test.ts',
@@ -49,6 +52,9 @@ const LONG_FILES = [
   'test/cli/@(hints|generated).test.ts',
 ];
 
+/** These need only Node.js, but take too long for the fast tier. */
+const LONG_FILES = [...SIMULATED_FILES, ...OTHER_LONG_FILES];
+
 /**
  * Each tier starts with its longest files, so that no core is idle at the end. It has `moreWorkers`
  * than there are cores, because tests also wait: system tests for leases and elections in real time.
@@ -64,6 +70,9 @@ export const TIERS = {
     moreWorkers: 0,
   },
   long: { files: LONG_FILES, moreWorkers: 1 },
+  // The two parts of the long tier. `.ci/run` gives the first the time that system tests leave.
+  simulated: { files: SIMULATED_FILES, moreWorkers: 0, isPatient: true },
+  unsimulated: { files: OTHER_LONG_FILES, moreWorkers: 1 },
   system: {
     files: [
       'test/system/@(attack|board|soak)/*.test.ts',
