@@ -4,7 +4,7 @@ import { DepsForEarlierPrograms } from '../../src/repo/earlierDeps.js';
 import { Causality } from '../../src/repo/history/causality.js';
 import { PastIndex } from '../../src/repo/index/pasts.js';
 import { TipIndex } from '../../src/repo/index/tips.js';
-import { SEED } from '../support/seed.js';
+import { rounds, SEED } from '../support/seed.js';
 import { runDeps } from './deps.js';
 
 const STEPS = 20;
@@ -89,7 +89,9 @@ describe('deps across an upgrade to format 4', () => {
     assert(runs.some(({ voidCommits }) => voidCommits > 0));
   });
 
-  for (const [name, [plantFault, symptom]] of Object.entries(FAULTS)) {
+  // Usual runs plant the last faults, which are about the upgrade.
+  const faults = Object.entries(FAULTS);
+  for (const [name, [plantFault, symptom]] of faults.slice(-rounds(faults.length))) {
     it(`show ${name}`, async () => {
       const undo = plantFault();
       await assert.rejects(runDeps(SEED_OF_FAULTS, STEPS, UPGRADE_STEP).finally(undo), symptom);

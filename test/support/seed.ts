@@ -38,6 +38,13 @@ type Row<Lists extends readonly (readonly unknown[])[]> = {
   [At in keyof Lists]: Lists[At][number];
 };
 
+/** The rows of a table. Usual runs take only those that `isUsual` accepts. */
+export function sample<T>(all: readonly T[], isUsual: (row: T) => boolean): readonly T[] {
+  const usual = all.filter((row) => isUsual(row));
+  if (usual.length === 0) throw new Error('the sample has no row of its table');
+  return ALL_ROUNDS ? all : usual;
+}
+
 /** Like `rounds`, for a list of seeds. */
 export function firstSeeds(all: readonly number[]): readonly number[] {
   return all.slice(0, rounds(all.length));

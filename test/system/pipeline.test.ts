@@ -10,7 +10,7 @@ import { Seeded } from '../sim/random.js';
 import { AnchorProcess, eventually, textOf } from '../support/anchor.js';
 import { discard, scratch } from '../support/device.js';
 import { environment, finished } from '../support/program.js';
-import { SEED } from '../support/seed.js';
+import { rounds, SEED } from '../support/seed.js';
 import { CiJob, WAIT_MS, WN_LAUNCHER, type CiSystem } from './support/ciJob.js';
 import { blockWith, CI_PAGE, guidePage } from './support/ciRecipes.js';
 import { guideCommands } from './support/operator.js';
@@ -18,7 +18,8 @@ import { guideCommands } from './support/operator.js';
 const SETTINGS_PAGE = guidePage('settings.md');
 const DEPLOY_SCRIPT = blockWith(CI_PAGE, 'fields.deployed') + blockWith(CI_PAGE, 'live staging');
 const SERVERS = ['web1', 'web2'];
-const JOBS_PER_ROUND = 6;
+/** With five, two jobs that go on to release wait for the lock together. */
+const JOBS_PER_ROUND = rounds(6, 5);
 
 /** Stands in for nginx. At each reload, it notes the build in the folder that it was given. */
 const NGINX = `#!/bin/sh -e
@@ -34,6 +35,7 @@ interface Round {
   readonly waiter: readonly [CiSystem, 'cancel' | 'kill'];
 }
 
+/** The first four have each way in which a holder or a waiter is stopped. */
 const ROUNDS: readonly Round[] = [
   { holder: ['GitHub', 'cancel'], waiter: ['GitLab', 'cancel'] },
   { holder: ['GitLab', 'cancel'], waiter: ['GitHub', 'kill'] },
@@ -58,7 +60,7 @@ const ascending = (builds: readonly number[]): number[] => builds.toSorted((a, b
 describe('a pipeline that releases to servers', function () {
   this.timeout(2 * WAIT_MS);
   const random = new Seeded(SEED);
-  const rounds = random.shuffle(ROUNDS);
+  const played = random.shuffle(ROUNDS.slice(0, rounds(ROUNDS.length, 4)));
   let top: string;
   let ticket: string;
   let serverFault: unknown = null;
@@ -226,21 +228,21 @@ describe('a pipeline that releases to servers', function () {
   });
 
   it('releases while jobs are cancelled and killed', async () => {
-    for (const round of rounds.slice(0, 3)) await play(round);
+    for (const round of played.slice(0, -2)) await play(round);
   });
 
   it('goes back by one release from a desk that has missed them all', () =>
     rollsBackByOne(() => run('desk', `cd site\n${settingsLines('live@{1}')}\nwn sync`)));
 
   it('releases again after that', async () => {
-    for (const round of rounds.slice(3)) await play(round);
+    for (const round of played.slice(-2)) await play(round);
   });
 
   it('goes back by one release with only a ticket', () =>
     rollsBackByOne(() => runAsJob(blockWith(CI_PAGE, 'live@{1}'))));
 
   it('has given no number twice', () => {
-    assert.equal(new Set(jobs.map(({ build }) => build)).size, 30);
+    assert.equal(new Set(jobs.map(({ build }) => build)).size, played.length * JOBS_PER_ROUND);
   });
 
   it('has moved the tag once for each job that said so, and in the order of the builds', async () => {

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import type { RunningMember } from '../../../src/consensus/driver/member.js';
 import { decodeFrames } from '../../../src/consensus/driver/wire.js';
 import type { MembershipChange } from '../../../src/consensus/strong/types.js';
+import { sample } from '../../support/seed.js';
 import { A, add, CREATOR, memberOf, set } from '../strong/fixtures.js';
 import { Cluster } from './cluster.js';
 import { runHistory } from './history.js';
@@ -15,6 +16,8 @@ import { applyLate, countOldTerms, MUTANTS } from './mutants.js';
 const HISTORIES_MAX = 60;
 /** The search begins at a seed that has shown the fault before. It goes on if that one no longer does. */
 const FIRST_SEEDS: Readonly<Record<string, number>> = { skipVoteSync: 12, signBeforeSync: 5 };
+/** A fault in the log, and one in the votes. */
+const USUAL_MUTANTS = ['acknowledgeBeforePersist', 'skipVoteSync'];
 const FAULTS = ['blackout', 'crashInWrite', 'crash', 'cut'];
 
 async function isFound(mutant: Mutant, firstSeed = 1): Promise<boolean> {
@@ -98,7 +101,9 @@ async function replaceMost(
 describe('the simulator of consensus groups', function () {
   this.timeout(300_000);
 
-  for (const [name, mutant] of Object.entries(MUTANTS)) {
+  for (const [name, mutant] of sample(Object.entries(MUTANTS), ([each]) =>
+    USUAL_MUTANTS.includes(each),
+  )) {
     it(`finds a member with the fault '${name}'`, async () => {
       assert.ok(await isFound(mutant, FIRST_SEEDS[name]));
     });

@@ -8,6 +8,7 @@ import { splitWords } from '../../../src/core/text/shellWords.js';
 import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { lockKey } from '../../support/lockKey.js';
 import { ROOT } from '../../support/program.js';
+import { sample } from '../../support/seed.js';
 
 describe('a protected key', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -103,7 +104,8 @@ describe('a protected key', function () {
     ['changed', 'old', 'new'],
     ['removed', 'old', null],
   ] as const;
-  for (const [what, before, after] of CHANGES) {
+  // The same code replaces the file each time. A new passphrase pays for bcrypt twice at each step.
+  for (const [what, before, after] of sample(CHANGES, ([name]) => name === 'removed')) {
     it(`survives a kill at each step while its passphrase is ${what}`, async () => {
       const desk = new Device(top, 'desk', top);
       const file = join(desk.home, 'device_ed25519');

@@ -7,6 +7,7 @@ import { parseDevice } from '../../../src/core/model/ids.js';
 import { parseOpenSshKey } from '../../../src/node/opensshKey.js';
 import { Authority } from '../../support/authority.js';
 import { filesBelow } from '../../support/findSecrets.js';
+import { sample } from '../../support/seed.js';
 import { spellings } from '../support/spellings.js';
 import { tlsWiretap, webSocketWiretap, wiretap, type Wiretap } from '../support/wiretap.js';
 import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
@@ -30,7 +31,8 @@ const WAYS = [
   ['wn+relay+wss', 'within a WebSocket', (port: number) => webSocketWiretap(port, certificate)],
 ] as const;
 
-for (const [scheme, way, tapOn] of WAYS) {
+// The WebSocket is within TLS too, and `tls.test.ts` syncs through bare TLS.
+for (const [scheme, way, tapOn] of sample(WAYS, ([each]) => each !== 'wn+relays')) {
   describe(`wn relay, ${way}`, function () {
     this.timeout(PRODUCT_TEST_MS);
     let folder: string;

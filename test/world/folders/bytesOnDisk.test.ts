@@ -53,6 +53,7 @@ const CHANGES: Readonly<Record<string, (lines: Lines, fresh: Lines, random: Seed
 };
 
 const SEEDS = [1];
+const FILES_PER_KIND = rounds(3);
 const PAUSES_MS = [0, 0, 6_000, 6 * 60_000];
 const WAIT_MS_MAX = rounds(6 * 60_000, 6_000);
 
@@ -105,7 +106,10 @@ async function checkRounds(
   const random = world.random.fork();
   const [desk, lap] = [world.machine('desk'), world.machine('lap')];
   const files = KINDS.flatMap((kind, k) =>
-    [0, 1, 2].map((n) => new RandomFile(`${k}-${n}.${kind.ending}`, kind, random)),
+    Array.from(
+      { length: FILES_PER_KIND },
+      (_, n) => new RandomFile(`${k}-${n}.${kind.ending}`, kind, random),
+    ),
   );
   for (const { path, text } of files) desk.write(path, text);
   // So many others that no round is a mass change.

@@ -11,7 +11,7 @@ import { inWorld } from '../load.js';
 import type { SimMachine, SimWorld } from '../world.js';
 import { shareFolder } from './devices.js';
 
-const PROJECTS = 16;
+const PROJECTS = rounds(16, 8);
 const SEEDS = Array.from({ length: rounds(6, 1) }, (_, at) => SEED + at);
 
 interface Kind {

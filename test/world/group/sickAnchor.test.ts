@@ -1,6 +1,7 @@
 /** One of three anchors has a bad disk or a wrong clock. Everybody goes on with the other two. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { rounds } from '../../support/seed.js';
 import { inWorld } from '../load.js';
 import type { DiskFault } from '../process.js';
 import type { SimMachine, SimWorld } from '../world.js';
@@ -84,17 +85,19 @@ async function assertHealthy(world: SimWorld, ann: SimMachine, afterMs: number):
   );
 }
 
+/** The first four have each role, each first command, and each of the doctor’s findings. */
 const DISKS: readonly (readonly [DiskFault, role: string, first: string, named: RegExp])[] = [
   ['fsync hangs', 'leader', 'strong', /its disk hangs/],
-  ['fsync hangs', 'follower', 'join', /its disk hangs/],
   ['write hangs', 'leader', 'sync', /doesn’t answer/],
   ['write ENOSPC', 'leader', 'claim', /its disk is full/],
+  ['fsync EIO', 'follower', 'join', /its disk has failed/],
+  ['fsync hangs', 'follower', 'join', /its disk hangs/],
   ['write EIO', 'leader', 'strong', /its disk has failed/],
   ['fsync EIO', 'follower', 'sync', /its disk has failed/],
 ];
 
 describe('one sick anchor of three', function () {
-  for (const [fault, role, first, named] of DISKS) {
+  for (const [fault, role, first, named] of DISKS.slice(0, rounds(DISKS.length, 4))) {
     it(`stops nobody: ${fault} at the ${role}, first in a ${first}`, () =>
       inWorld(async (world) => {
         const { ann, patient } = await withPatient(world, role);

@@ -2,12 +2,14 @@
 import assert from 'node:assert/strict';
 import { readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
+import { sample } from '../../support/seed.js';
 import { inWorld } from '../load.js';
 import type { SimMachine, SimWorld } from '../world.js';
 import { found, invite, MB, noise, outputOf } from './support.js';
 
 /** The first version is so long that a chunk lists its chunks. */
 const VERSIONS = [noise('first', 12 * MB), noise('second', 2 * MB), noise('third', 2 * MB)];
+const SOURCES = ['storage', 'folder'];
 
 async function commitVersions(machine: SimMachine): Promise<string[]> {
   const commits: string[] = [];
@@ -37,7 +39,7 @@ async function smallLaptop(world: SimWorld, source: string) {
 }
 
 describe('a backup of a copy without old versions', () => {
-  for (const source of ['storage', 'folder']) {
+  for (const source of sample(SOURCES, (each) => each === 'folder')) {
     it(`takes them from a ${source}, and needs no room for them in the copy`, () =>
       inWorld(async (world) => {
         const { ben, disk, commits, unplug } = await smallLaptop(world, source);
@@ -57,7 +59,9 @@ describe('a backup of a copy without old versions', () => {
           assert.ok(readFileSync(join(to, 'film.mp4')).equals(VERSIONS[at]!));
         }
       }));
+  }
 
+  for (const source of sample(SOURCES, (each) => each === 'storage')) {
     it(`takes them from a ${source} after a pull that had no room for them`, () =>
       inWorld(async (world) => {
         const { ben, disk, commits, unplug } = await smallLaptop(world, source);

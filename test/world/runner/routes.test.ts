@@ -93,6 +93,9 @@ const VARYING =
   /"(commit|hlc|index|term|receipt|time|owner|ownerName|device|deviceName|state|previous)":("[^"]*"|\d+)/g;
 
 for (const route of ROUTES) {
+  /** Three anchors are costly, so usual runs try most cases from a summary and on one other route. */
+  const isTried = (other: Route): boolean => ALL_ROUNDS || route === 'summary' || route === other;
+
   describe(`a job’s answer, by ${route}`, () => {
     it('has the results and errors that a copy gives', () =>
       inWorld(async (world) => {
@@ -128,6 +131,7 @@ for (const route of ROUTES) {
       }));
 
     for (const rights of [RIGHTS, ['--act', 'write']]) {
+      if (!isTried(rights === RIGHTS ? 'anchors' : 'temporary copy')) continue;
       it(`has a task’s own path, for parallel jobs with ${rights.join(' ')}`, () =>
         inWorld(async (world) => {
           const { desk, start } = await onRoute(world, route, rights);
@@ -144,33 +148,35 @@ for (const route of ROUTES) {
         }));
     }
 
-    it('gives parallel tasks different numbers', () =>
-      inWorld(async (world) => {
-        const { desk, start } = await onRoute(world, route);
-        desk.write('wn.yaml', `${SCHEMA}    task: { id: id }\n`);
-        await desk.ok('sync', '-m', 'tasks');
-        const jobs = ['a', 'b', 'c'].map((title) => start('new', '--task', title));
-        const numbers = [];
-        for (const job of jobs) numbers.push(/\d+/.exec((await job.wait()).result.path)?.[0]);
-        assert.deepEqual(numbers.sort(), ['1', '2', '3']);
-      }));
+    if (isTried('temporary copy'))
+      it('gives parallel tasks different numbers', () =>
+        inWorld(async (world) => {
+          const { desk, start } = await onRoute(world, route);
+          desk.write('wn.yaml', `${SCHEMA}    task: { id: id }\n`);
+          await desk.ok('sync', '-m', 'tasks');
+          const jobs = ['a', 'b', 'c'].map((title) => start('new', '--task', title));
+          const numbers = [];
+          for (const job of jobs) numbers.push(/\d+/.exec((await job.wait()).result.path)?.[0]);
+          assert.deepEqual(numbers.sort(), ['1', '2', '3']);
+        }));
 
-    it('lets one of the jobs that add the same path succeed', () =>
-      inWorld(async (world) => {
-        const { desk, start } = await onRoute(world, route);
-        for (const path of ['builds/7.txt', 'reports/7.txt']) {
-          const jobs = [0, 1, 2].map((number) => start('new', path, '--body', String(number)));
-          const codes = [];
-          for (const job of jobs) codes.push((await job.wait()).failure?.code ?? 'ok');
-          assert.deepEqual(codes.toSorted(), ['exists', 'exists', 'ok']);
-          await desk.ok('sync');
-          assert.equal(desk.read(path), `${codes.indexOf('ok')}\n`);
-        }
-      }));
+    if (isTried('anchors'))
+      it('lets one of the jobs that add the same path succeed', () =>
+        inWorld(async (world) => {
+          const { desk, start } = await onRoute(world, route);
+          for (const path of ['builds/7.txt', 'reports/7.txt']) {
+            const jobs = [0, 1, 2].map((number) => start('new', path, '--body', String(number)));
+            const codes = [];
+            for (const job of jobs) codes.push((await job.wait()).failure?.code ?? 'ok');
+            assert.deepEqual(codes.toSorted(), ['exists', 'exists', 'ok']);
+            await desk.ok('sync');
+            assert.equal(desk.read(path), `${codes.indexOf('ok')}\n`);
+          }
+        }));
 
     for (const flags of [[], ['--strong']]) {
       // The flag changes only how the builder has moved the tag, so one route is enough for it.
-      if (flags.length > 0 && route !== 'summary' && !ALL_ROUNDS) continue;
+      if (!isTried(flags.length > 0 ? 'summary' : 'anchors')) continue;
       it(`rolls back by one release, as a stale desk does ${flags.join('')}`, () =>
         inWorld(async (world) => {
           const { desk, job, ok } = await onRoute(world, route);
@@ -198,63 +204,68 @@ for (const route of ROUTES) {
         }));
     }
 
-    it('moves a tag only with the right, and under a claim only while that lasts', () =>
-      inWorld(async (world) => {
-        const { desk, invite, ok, run } = await onRoute(world, route);
-        desk.write('large.bin', Buffer.alloc(3_000_000, '\0one'));
-        await desk.ok('commit', 'large.bin', '--force', '-m', 'large');
-        await desk.ok('sync');
-        const token = ['--token', (await ok('claim', 'deploy.md', '--get', 'token')).text.trim()];
-        await ok('tag', 'live', ...token);
-        await ok('release', ...token);
-        desk.write('large.bin', Buffer.alloc(3_000_000, '\0two'));
-        await desk.ok('commit', 'large.bin', '--force', '-m', 'larger');
-        await desk.ok('sync');
-        assert.equal((await run('tag', '-f', 'live', ...token)).failure?.code, 'fenced');
-        assert((await ok('show', 'live:large.bin')).text === '\0one'.repeat(750_000));
-        await invite('--act', 'write,strong');
-        assert.match((await run('tag', '-f', 'live')).failure!.hint!, /write,strong,execute$/);
-        await desk.ok('sync');
-        assert.equal((await desk.ok('tag', '--show', 'live')).moves.length, 1);
-      }));
+    if (isTried('anchors'))
+      it('moves a tag only with the right, and under a claim only while that lasts', () =>
+        inWorld(async (world) => {
+          const { desk, invite, ok, run } = await onRoute(world, route);
+          desk.write('large.bin', Buffer.alloc(3_000_000, '\0one'));
+          await desk.ok('commit', 'large.bin', '--force', '-m', 'large');
+          await desk.ok('sync');
+          const token = ['--token', (await ok('claim', 'deploy.md', '--get', 'token')).text.trim()];
+          await ok('tag', 'live', ...token);
+          await ok('release', ...token);
+          desk.write('large.bin', Buffer.alloc(3_000_000, '\0two'));
+          await desk.ok('commit', 'large.bin', '--force', '-m', 'larger');
+          await desk.ok('sync');
+          assert.equal((await run('tag', '-f', 'live', ...token)).failure?.code, 'fenced');
+          assert((await ok('show', 'live:large.bin')).text === '\0one'.repeat(750_000));
+          await invite('--act', 'write,strong');
+          assert.match((await run('tag', '-f', 'live')).failure!.hint!, /write,strong,execute$/);
+          await desk.ok('sync');
+          assert.equal((await desk.ok('tag', '--show', 'live')).moves.length, 1);
+        }));
 
-    it('starts no command while a conflict hides a holder’s work, and warns of others', () =>
-      inWorld(async (world) => {
-        const { desk, job, start, ok } = await onRoute(world, route);
-        desk.write('app.conf', 'port 80\n');
-        await desk.ok('sync', '-m', 'settings');
-        const laptop = await release(world, job.env['WN_TICKET']!, [], []);
-        desk.write('app.conf', 'port 8080\n');
-        await desk.ok('sync', '-m', 'desk');
-        await ok('claim', 'deploy.md', '--', 'true');
-        await world.advance(1_000);
-        laptop.write('app.conf', 'port 9090\n');
-        // The change of the lock ends a summary.
-        laptop.write('deploy.md', 'The lock of app.conf.\n');
-        await laptop.ok('sync', '-m', 'laptop');
-        await desk.ok('sync');
-        const claim = async (path: string) => {
-          const before = world.kernel.children.length;
-          const command = start('claim', path, '-q', '--', 'true');
-          const { exit, failure } = await command.wait();
-          const runs = world.kernel.children.length - before;
-          return { ending: [exit, runs], failure, output: command.output };
-        };
-        for (const attempt of ['first', 'retry']) {
-          const { ending, failure } = await claim('deploy.md');
-          assert.deepEqual(ending, [14, 0], attempt);
-          assert.match(failure!.message, /a conflict in app.conf may hide the work/);
-          assert.match(failure!.hint!, /^the claim is released.*in a copy: wn conflicts app.conf$/);
-        }
-        const other = await claim('builds/0.txt');
-        assert.deepEqual(other.ending, [0, 1]);
-        assert.match(other.output, /app.conf still has a conflict; to choose, run in a copy/);
-        await desk.ok('conflicts', 'app.conf', '--resolve', 'mine');
-        await desk.ok('sync');
-        const decided = await claim('deploy.md');
-        assert.deepEqual(decided.ending, [0, 1]);
-        assert.doesNotMatch(decided.output, /conflict/);
-      }));
+    if (isTried('anchors'))
+      it('starts no command while a conflict hides a holder’s work, and warns of others', () =>
+        inWorld(async (world) => {
+          const { desk, job, start, ok } = await onRoute(world, route);
+          desk.write('app.conf', 'port 80\n');
+          await desk.ok('sync', '-m', 'settings');
+          const laptop = await release(world, job.env['WN_TICKET']!, [], []);
+          desk.write('app.conf', 'port 8080\n');
+          await desk.ok('sync', '-m', 'desk');
+          await ok('claim', 'deploy.md', '--', 'true');
+          await world.advance(1_000);
+          laptop.write('app.conf', 'port 9090\n');
+          // The change of the lock ends a summary.
+          laptop.write('deploy.md', 'The lock of app.conf.\n');
+          await laptop.ok('sync', '-m', 'laptop');
+          await desk.ok('sync');
+          const claim = async (path: string) => {
+            const before = world.kernel.children.length;
+            const command = start('claim', path, '-q', '--', 'true');
+            const { exit, failure } = await command.wait();
+            const runs = world.kernel.children.length - before;
+            return { ending: [exit, runs], failure, output: command.output };
+          };
+          for (const attempt of ['first', 'retry']) {
+            const { ending, failure } = await claim('deploy.md');
+            assert.deepEqual(ending, [14, 0], attempt);
+            assert.match(failure!.message, /a conflict in app.conf may hide the work/);
+            assert.match(
+              failure!.hint!,
+              /^the claim is released.*in a copy: wn conflicts app.conf$/,
+            );
+          }
+          const other = await claim('builds/0.txt');
+          assert.deepEqual(other.ending, [0, 1]);
+          assert.match(other.output, /app.conf still has a conflict; to choose, run in a copy/);
+          await desk.ok('conflicts', 'app.conf', '--resolve', 'mine');
+          await desk.ok('sync');
+          const decided = await claim('deploy.md');
+          assert.deepEqual(decided.ending, [0, 1]);
+          assert.doesNotMatch(decided.output, /conflict/);
+        }));
 
     if (route === 'summary') return;
 
