@@ -17,7 +17,7 @@ import { sleep } from '../../core/retry.js';
 import { ensureFolder } from '../../node/disk/durable.js';
 import { deviceHomeFolder, upLogFile } from '../../node/home.js';
 import { isStandalone } from '../../node/standalone.js';
-import { spawn } from '../../node/system/childProcess.js';
+import { spawnInBackground } from '../../node/system/childProcess.js';
 import { SYSTEM } from '../../node/system/current.js';
 import { LAUNCHD_SERVICES } from '../schedule/launchAgent.js';
 import { SYSTEMD_SERVICES } from '../schedule/systemd.js';
@@ -116,16 +116,12 @@ function shortHash(path: string): string {
 function startDetached(env: Env, job: SystemJob): void {
   const [program = '', ...args] = [...SYSTEM.programs.restartCommand, ...job.words];
   const log = openSync(job.log, 'a', 0o600);
-  spawn(program, args, {
+  // The caller notices if the process doesn't come up.
+  spawnInBackground(program, args, {
     cwd: deviceHomeFolder(env),
     env: { ...withoutAws(env), WN_DIR: undefined, ...job.env },
-    stdio: ['ignore', log, log],
-    detached: true,
-    windowsHide: true,
-  })
-    // The caller notices that the process doesn't come up.
-    .on('error', () => undefined)
-    .unref();
+    output: log,
+  });
   closeSync(log);
 }
 

@@ -4,7 +4,7 @@ import { tryOr } from '../../core/errors.js';
 import type { Environment } from '../../core/ports.js';
 import { realPathOrNull } from '../../node/disk/nativePaths.js';
 import { deviceHomeFolder, isHomeTemporary } from '../../node/home.js';
-import { spawn } from '../../node/system/childProcess.js';
+import { spawnInBackground } from '../../node/system/childProcess.js';
 import { SYSTEM } from '../../node/system/current.js';
 import { mayHaveEqualCallers, processWideVariables } from '../../node/warm/equalCaller.js';
 import { letGoOfWorkspaces } from '../../node/warm/letGo.js';
@@ -69,11 +69,6 @@ export async function startWarmProcess(context: Context, repository: Repository)
   };
   // Not in the workspace, whose drive could then not be ejected.
   const cwd = join(home, dirname(ADDRESS_FILE));
-  const options = { cwd, env: variables, detached: true, windowsHide: true };
   const words = [...args, 'up', '--warm', repository.location.root];
-  tryOr(null, () =>
-    spawn(program, words, { ...options, stdio: 'ignore' })
-      .on('error', () => undefined)
-      .unref(),
-  );
+  tryOr(undefined, () => spawnInBackground(program, words, { cwd, env: variables }));
 }

@@ -71,6 +71,15 @@ describe('the warm process', () => {
     assert.equal(fs.existsSync(join(lap.home, 'up/commands.json')), false);
   });
 
+  it('keeps no file open that the caller’s shell has opened, such as a lock', async () => {
+    const lock = join(folder, 'lock');
+    const pid = await probe.untilWarm(
+      warm.startedBy(['bash', '-c', 'exec "$@" 9>"$0" 16>"$0" 200>"$0"', lock]),
+    );
+    assert.ok(fs.existsSync(lock));
+    assert.ok(!openFilesOf(pid).includes(lock));
+  });
+
   it('ends at wn down, after a purge, and when its home is deleted', async () => {
     warm = probe.warm(desk);
     let pid = await probe.untilWarm(warm);
