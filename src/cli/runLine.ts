@@ -1,5 +1,5 @@
 /** Runs a command line to its end, and prints the ending. A cold and a warm command share this. */
-import { EXIT } from '../core/errors.js';
+import { EXIT, withHint } from '../core/errors.js';
 import { closeRepositorySession, type RepositorySession } from '../app/workspace/context.js';
 import { interruptedError, toWnError } from '../app/workspace/failure.js';
 import { endingOfError, type CommandEnding } from '../app/workspace/outcome.js';
@@ -47,6 +47,9 @@ export async function runToEnding(
   const [isAbandoned, { session }] = [ending === null, context.shared];
   const isFinal = prepared?.class.hasFinalResult === true && ending?.result !== undefined;
   ending = await settle(ending ?? endingOfError(interruptedError()), context, isFinal);
+  const hint = context.shared.command?.hintIfInterrupted;
+  if (hint !== undefined && ending.failure?.code === 'interrupted')
+    ending = { ...ending, failure: withHint(ending.failure, ending.failure.hint ?? hint) };
   if (ending.result === undefined && hasUnprintedTickets(context)) {
     ending = endingOfError(
       await revokeUnprintedTickets(context, ending.failure ?? interruptedError()),

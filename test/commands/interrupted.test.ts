@@ -6,6 +6,16 @@ import { prepareCommand } from '../../src/cli/run.js';
 import { runToEnding } from '../../src/cli/runLine.js';
 import { NO_PROGRESS } from '../../src/core/progress.js';
 import { Machine, workspaceOfOne } from './machine.js';
+import { deafen } from './unheard.js';
+
+async function interruptedAtEnd(machine: Machine, argv: readonly string[]) {
+  const progress = { ...NO_PROGRESS, clear: () => undefined };
+  const context = machine.context({ progress }) as unknown as ProcessContext;
+  const prepared = await prepareCommand(argv, context);
+  const run = prepared.command.run.bind(prepared.command);
+  prepared.command.run = () => run().finally(() => context.interruption.interrupt('SIGINT'));
+  return (await runToEnding(context, () => Promise.resolve(prepared))).ending;
+}
 
 describe('Ctrl-C', () => {
   it('keeps a large commit that is in the log, and a clone that is writing its files', async () => {
@@ -32,6 +42,33 @@ describe('Ctrl-C', () => {
     }
   });
 
+  it('says of a strong commit whether it was made, and the hint counts only once', async () => {
+    const { desk, dispose } = await workspaceOfOne({ 'c.md': '---\nn: 0\n---\n' });
+    const interrupted = async (...argv: string[]) => {
+      const { exit, failure } = await interruptedAtEnd(desk, argv);
+      assert.equal(exit, 130);
+      return failure?.hint;
+    };
+    const draw = ['set', 'c.md', 'n++', '--strong', '--timeout', '1s'];
+    try {
+      assert.match((await interrupted(...draw)) ?? '', /was made.*wn commit --resume/);
+      await desk.ok('commit', '--resume');
+      assert.match(desk.read('c.md'), /n: 1\n/);
+
+      const hear = await deafen();
+      const hint = await interrupted(...draw).finally(hear);
+      assert.match(hint ?? '', /may have been made.*wn commit --resume/);
+      await desk.ok('commit', '--resume');
+      assert.match(desk.read('c.md'), /n: 2\n/);
+
+      const refused = [...draw, '--expect', 'c.md#n=7'];
+      assert.equal((await desk.run(...refused)).failure?.code, 'conflict');
+      assert.equal(await interrupted(...refused), undefined);
+    } finally {
+      dispose();
+    }
+  });
+
   it('fails no clone or join that has made its copy', async () => {
     const { desk, dispose } = await workspaceOfOne({ 'a.md': 'A.\n' });
     try {
@@ -42,12 +79,7 @@ describe('Ctrl-C', () => {
         [desk, 'clone', desk.folder, join(desk.root, 'twin')],
         [lap, 'join', ticket, lap.folder],
       ] as const) {
-        const progress = { ...NO_PROGRESS, clear: () => undefined };
-        const context = machine.context({ progress }) as unknown as ProcessContext;
-        const prepared = await prepareCommand(argv, context);
-        const run = prepared.command.run.bind(prepared.command);
-        prepared.command.run = () => run().finally(() => context.interruption.interrupt('SIGINT'));
-        const { ending } = await runToEnding(context, () => Promise.resolve(prepared));
+        const ending = await interruptedAtEnd(machine, argv);
         assert.deepEqual([ending.exit, ending.failure], [0, undefined], argv[0]);
       }
     } finally {

@@ -8,6 +8,7 @@ import type { Effect, Expectation, SignedRequest } from '../../consensus/strong/
 import { hasCode, rethrowIfBug, WnError } from '../../core/errors.js';
 import { retry } from '../../core/retry.js';
 import { commitDeviceIntroduction, isSilentRunner } from '../../repo/introduction.js';
+import type { Context } from '../workspace/context.js';
 import type { ConsensusClient } from './client.js';
 import { storeAndSettleRequest, settleRequest, type PendingRequest } from './pendingRequests.js';
 import { effectsOrThrow } from './requests/refusals.js';
@@ -59,14 +60,38 @@ export async function sendStrongRequest(
   const signed = signProposal(replica, await group.ledger(), await signer(), options);
   const retryIf = ({ code }: WnError): boolean => code === 'unknown_outcome';
   const policy = { backOff: REDIAL_BACK_OFF, retryIf, forMs: resendMs };
-  const settled = await retry(replica.ports, policy, () =>
-    // A guest can't resume a request, and its host must not take the request for its own.
-    stored === undefined || hostDecider !== null
-      ? settleRequest(group, signed, timeoutMs).catch((error) => withRepeatHint(error, signed))
-      : storeAndSettleRequest(group, { ...stored, signed }, timeoutMs),
-  );
+  // A guest can't resume a request, and its host must not take the request for its own.
+  const isStored = stored !== undefined && hostDecider === null;
+  const settle = (): Promise<SettledEntry> =>
+    retry(replica.ports, policy, () =>
+      isStored
+        ? storeAndSettleRequest(group, { ...stored, signed }, timeoutMs)
+        : settleRequest(group, signed, timeoutMs).catch((error) => withRepeatHint(error, signed)),
+    );
+  const isCommit = isStored && stored.purpose === 'commit';
+  const settled = await (isCommit ? withInterruptHints(group.context, settle) : settle());
   const what = typeof about === 'string' ? about : about(settled, signed);
   return { signed, settled, effects: effectsOrThrow(replica, settled, what) };
+}
+
+/** After a bare "interrupted", a user would type the command again, and so count twice. */
+async function withInterruptHints(
+  { shared: { command } }: Context,
+  settle: () => Promise<SettledEntry>,
+): Promise<SettledEntry> {
+  if (command === undefined) return settle();
+  const before = command.hintIfInterrupted;
+  command.hintIfInterrupted =
+    'the strong commit may have been made, so don’t repeat it; to finish it, run: wn commit --resume';
+  const settled = await settle().catch((error: unknown) => {
+    if (!hasCode(error, 'unknown_outcome')) command.hintIfInterrupted = before;
+    throw error;
+  });
+  command.hintIfInterrupted =
+    settled.outcome.outcome === 'accepted'
+      ? 'the strong commit was made, so don’t repeat it; to finish it, run: wn commit --resume && wn sync'
+      : before;
+  return settled;
 }
 
 function withRepeatHint(error: unknown, { bytes }: SignedRequest): never {

@@ -68,6 +68,8 @@ export interface RunningCommand {
   readonly afterOutput: (() => Promise<void>)[];
   /** The notices of a sync's commit. A sync that runs again has nothing left to commit. */
   commitNotices?: object;
+  /** What the user must know if the command is interrupted from now on. */
+  hintIfInterrupted?: string | undefined;
 }
 
 export interface UnprintedTicket {
