@@ -100,7 +100,9 @@ export async function voterFindings(
   const away = members.find(({ ssh, state }) => ssh === true && state === 'unreachable');
   if (away !== undefined) {
     const repair = `repair the login to ${away.address}; if that copy was lost, restored or made again, ${decideAgainHint({ url: away.address })}`;
-    return [noMajority(`${STOPPED}: ${nameOf(away)} decides, but ${away.problem}`, repair)];
+    return [
+      noMajority(`${STOPPED}: ${nameOf(away)} decides, and can’t be used: ${away.problem}`, repair),
+    ];
   }
   const voters = members.filter(({ role }) => role === 'voter');
   const answering = voters.filter(isAnswering);
