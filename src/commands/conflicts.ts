@@ -134,7 +134,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     line: Flags.integer({
       min: 1,
       helpValue: 'N',
-      description: 'Only the conflict at this line of a text.',
+      description: 'Only the conflicts at this line of a text.',
     }),
     late: Flags.boolean({ description: 'Only late work under a claim.' }),
     'stale-save': Flags.string({

@@ -96,6 +96,10 @@ export function renderConflictChoices(
     each !== conflict && matchesPathFilter(each.path, [path]);
   if (only === '' && listed.some(isAlsoDecided))
     out.line('  These commands also decide the other conflicts at this path.');
+  const isInSameLine = (each: ConflictResult): boolean =>
+    each !== conflict && each.path === path && each.place?.line === place?.line;
+  if (place !== undefined && listed.some(isInSameLine))
+    out.line('  These commands also decide the other conflicts in this line.');
   if (isWaiting) {
     out.nextStep('  To drop the change', `${command} kept`);
     return out.nextStep('  To take it', `${command} lost`);
