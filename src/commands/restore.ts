@@ -48,8 +48,8 @@ export default class Restore extends CommitCommand<typeof Restore> {
   static override readonly summary = 'Drop your edits, or bring back an earlier version';
   static override readonly purpose = 'files';
   static override readonly description =
-    'Without flags, wn drops your uncommitted edits, as Git does. Nobody else gets them, new files ' +
-    'stay, and --saved brings an edit back for 7 days. The path :/ is the whole workspace.\n\n' +
+    'Without flags, wn drops your uncommitted edits, as Git does. Nobody else gets them, and new files ' +
+    'stay. For 7 days, --saved brings an edit back and commits it. The path :/ is the whole workspace.\n\n' +
     'With --at, wn writes the files as they were at that revision, also deleted ones, and commits ' +
     'them. wn first commits your uncommitted edits and says so, so nothing is lost. To take the ' +
     'restore back, run wn undo. With --source, or --at and --discard, wn commits nothing.\n\n' +
@@ -92,7 +92,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     }),
     saved: Flags.boolean({
       exclusive: ['at'],
-      description: 'Bring back your version from before the last pull that merged into it.',
+      description: 'Bring back and commit an edit that was dropped, or that a pull merged into.',
     }),
     discard: Flags.boolean({
       exclusive: ['saved', 'to', 'strong', 'message'],

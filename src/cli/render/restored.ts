@@ -45,5 +45,5 @@ export function renderDiscarded(
   const what = more.length === 0 ? first : `${more.length + 1} files`;
   const file = more.length === 0 ? pathAsShellArgument(first) : 'FILE';
   out.line`Dropped your edits of ${what}. Nobody else gets them.`;
-  out.line`To get them back within 7 days:  wn restore ${file} --saved`;
+  out.nextStep('To get them back and commit them, within 7 days', `wn restore ${file} --saved`);
 }
