@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
 import { tryOr } from '../../core/errors.js';
 import type { Environment } from '../../core/ports.js';
-import { replaceFileAtomically } from '../disk/durable.js';
+import { ensureFolder, replaceFileAtomically } from '../disk/durable.js';
 import { socketFolder } from '../disk/socketFolder.js';
 import { tryToListen } from '../net/listen.js';
 import { SYSTEM } from '../system/current.js';
@@ -35,11 +35,19 @@ export interface ListenerOptions {
 
 const randomText = (bytes: number): string => randomBytes(bytes).toString('hex');
 
+/** Not beside the sockets of logins, on each of which a script may run `ssh -O exit`. That would hang here. */
+function ownFolder(env: Environment): string | null {
+  const shared = socketFolder(env);
+  if (shared === null) return null;
+  const folder = join(shared, 'warm');
+  return tryOr(null, () => (ensureFolder(folder), folder));
+}
+
 /** Null if there is no place for a socket. The caller must hold the lock of the address file. */
 export async function listenForClients(options: ListenerOptions): Promise<WarmListener | null> {
   const { env, home, pid, serve } = options;
   const { pipeFolder, showsRights } = SYSTEM.programs;
-  const folder = pipeFolder === null ? socketFolder(env) : join(home, dirname(ADDRESS_FILE));
+  const folder = pipeFolder === null ? ownFolder(env) : join(home, dirname(ADDRESS_FILE));
   if (folder === null) return null;
   const socket = join(pipeFolder ?? folder, `${SOCKET_PREFIX}${randomText(8)}`);
   const address = { socket, key: randomText(16), answer: randomText(16) };

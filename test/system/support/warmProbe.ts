@@ -103,7 +103,7 @@ export class WarmProbe {
     // A shared login of ssh would stay for half a minute.
     const sockets = join(this.folder, 'wn');
     for (const name of fs.existsSync(sockets) ? fs.readdirSync(sockets) : []) {
-      if (!name.startsWith('commands-'))
+      if (name !== 'warm')
         spawnSync('ssh', ['-F', 'none', '-S', join(sockets, name), '-O', 'exit', 'none']);
     }
     discard(this.folder);

@@ -80,6 +80,15 @@ describe('the warm process', () => {
     assert.ok(!openFilesOf(pid).includes(lock));
   });
 
+  it('puts no socket among those of the logins', async () => {
+    await probe.untilWarm(warm);
+    const entries = fs.readdirSync(join(warm.env['XDG_RUNTIME_DIR']!, 'wn'), {
+      withFileTypes: true,
+    });
+    assert.ok(entries.length > 0);
+    assert.ok(!entries.some((entry) => entry.isSocket()));
+  });
+
   it('ends at wn down, after a purge, and when its home is deleted', async () => {
     warm = probe.warm(desk);
     let pid = await probe.untilWarm(warm);
