@@ -149,8 +149,9 @@ function resultOf(input: WritePlanInput, attempts: readonly PassTotals[]): Mater
   return {
     written: attempts.reduce((sum, { written }) => sum + written, 0),
     removed: attempts.reduce((sum, { removed }) => sum + removed, 0),
-    waiting,
-    crossings: [...last.crossings.values()],
+    // The order of the writes follows the ids of the worknodes, which are random.
+    waiting: waiting.sort(),
+    crossings: [...last.crossings.values()].sort(byPath),
     unwritten: [...onePerHeldDisk(input.dir, faults)]
       .map(([path, why]) => ({ path, why }))
       .sort(byPath),
