@@ -1,6 +1,7 @@
 /** The build rewrites `ssh2` to load its WebAssembly only for a connection that offers ChaCha20. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import * as crypto from 'node:crypto';
 import { join } from 'node:path';
 import { formatOpenSshKey, keyPairFromSeed } from '../../src/node/opensshKey.js';
 
@@ -24,7 +25,8 @@ const LOGIN = `
 describe('the built ssh2', () => {
   for (const [cipher, compiled] of [
     ['aes128-gcm@openssh.com', '0'],
-    ['chacha20-poly1305@openssh.com', '1'],
+    // The newest versions of Node.js have Poly1305 themselves.
+    ['chacha20-poly1305@openssh.com', 'createMac' in crypto ? '0' : '1'],
   ] as const) {
     it(`logs in with ${cipher}`, () => {
       const words = ['-e', LOGIN, SSH2, cipher, HOST_KEY];

@@ -29,9 +29,9 @@ const CONNECTS = /^wn (clone|sync|member|join|set|commit --strong)/;
 const LONG_THINK_MS = 1_200;
 const LAPTOP_JOINS = 'wn join lap.invitation && cd notes';
 const SCREEN_LINES = 24;
-/** Times as a terminal shows them, the speed of scp, and the id of a schedule. */
+/** Times as a terminal shows them, the speed of scp, and the id and first minute of a schedule. */
 const VARYING =
-  /just now|\d+ ?(s|m|min|seconds?|minutes?) ago|\b\d\d:\d\d\b| +[\d.]+.B\/s|\b[\da-f]{16}\b/g;
+  /just now|\d+ ?(s|m|min|seconds?|minutes?) ago|\b\d\d:\d\d\b| +[\d.]+.B\/s|\b[\da-f]{16}\b|(?<=by cron: )\S+/g;
 /** Under the other conditions, most commands are handed back for a login. */
 const USUALLY_WARM = 'a colleague who commits between any two steps';
 /** Commands that lose work or a remote, and talk of what only follows from the cause. */

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { tryOr } from '../../../src/core/errors.js';
 import { eventually, textOf } from '../../support/anchor.js';
 import { discard, scratch, type Device } from '../../support/device.js';
 import type { Finished } from '../../support/program.js';
@@ -98,7 +99,8 @@ export class WarmProbe {
     const isOurs = (pid: number): boolean =>
       isRunning(pid) && textOf(`/proc/${pid}/environ`).includes(this.folder);
     const running = this.started.filter(isOurs);
-    for (const pid of running) process.kill(pid, 'SIGKILL');
+    // It may be ending by itself, since its home was deleted.
+    for (const pid of running) tryOr(false, () => process.kill(pid, 'SIGKILL'));
     await Promise.all(running.map(untilEnded));
     // A shared login of ssh would stay for half a minute.
     const sockets = join(this.folder, 'wn');

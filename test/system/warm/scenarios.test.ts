@@ -28,6 +28,8 @@ describe('the warm process in the scenario', () => {
       try {
         const lines = await runWithBuiltProgram(path, { ...probe.variables, WN_KEEP_WARM: '600' });
         count.everyday += lines.filter(([word = '']) => WARM_COMMANDS.includes(word)).length;
+        // On each device, the command that starts the process can't be warm.
+        count.everyday -= probe.started.length;
         count.warm += probe.served.length;
       } finally {
         await probe.close();
