@@ -27,7 +27,7 @@ export const SOAK_PLAN = {
   /** `.ci/run`: at most two minutes. */
   ci: [{ soak: 'release-short' }],
 
-  /** `npm run release`: about ten minutes on two cores. */
+  /** `npm run release`: about twenty minutes on two cores. */
   release: [
     // The comparison of the scenarios takes one core for that long, so all else runs beside it.
     { soak: 'release', n: 1 },
