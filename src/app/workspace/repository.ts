@@ -377,7 +377,8 @@ export function repositoryFromReplica(
     hooks: workCopyHooks(context, { location, replica }, replica, () => repository.arrivals),
     heldFiles: (state) => findHeldFiles(replica, state),
     onPurge: (step) => afterPurge(context, repository, step),
-    onAside: ([first, ...more], folder) => {
+    onAside: (paths, folder) => {
+      const [first, ...more] = paths.toSorted();
       const which = more.length === 0 ? first : `${first} and ${more.length} more`;
       const place = join(location.data, folder);
       replica.ports.onRepair?.(`put local changes of ${which} aside, in ${place}`);
