@@ -298,7 +298,8 @@ describe('the board in a browser', function () {
       '- [ ] Socks\n- [ ] Hat\n',
       '- [x] Socks\n- [ ] Hat\n- [ ] Scarf\n',
     );
-    await eventually('all three changes are in the file', () => onDisk() === merged, WAIT_MS);
+    const hasAll = eventually('all three changes are saved', () => onDisk() === merged, WAIT_MS);
+    await hasAll.finally(() => assert.equal(onDisk(), merged));
     await page.getByText('From the editor: boots.').waitFor();
   });
 
