@@ -106,7 +106,8 @@ describe('a release’s tag', () => {
     assert.equal(words('cut -c 67- release/SHA256SUMS'), 'wn-1.1.0.tgz wn.cdx.json wn.cjs');
 
     const lines = blockWith(guidePage('install.md'), 'ssh-keygen').replace(/\bv[\d.]+/, 'v1.1.0');
-    const verify = (publicKey: string): string => sh(lines.replace('KEY.pub', publicKey), out);
+    const verify = (publicKey: string): string =>
+      sh(lines.replace('KEY.pub', publicKey).replace('CLONE', '..'), out);
     assert.match(verify('../../key.pub'), /^wn.cjs: OK$/m);
     assert.throws(() => verify('../../other.pub'), { stdout: /^Could not verify signature/ });
     sh('echo >> wn.cjs', out);
