@@ -48,16 +48,14 @@ export function writeSync(...args: Parameters<typeof fs.writeSync>): number {
   return fs.writeSync(...args);
 }
 
-export function write(
-  ...[fd, bytes, offset, length, position, done]: [
-    number,
-    Uint8Array,
-    number,
-    number,
-    number,
-    Callback<number>,
-  ]
-): void {
+type Transfer = [number, Uint8Array, number, number, number, Callback<number>];
+
+/** A read on the thread pool would end in real time, perhaps after its process. */
+export function read(...[fd, bytes, offset, length, position, done]: Transfer): void {
+  done(null, fs.readSync(fd, bytes, offset, length, position));
+}
+
+export function write(...[fd, bytes, offset, length, position, done]: Transfer): void {
   try {
     done(null, (writeSync as typeof fs.writeSync)(fd, bytes, offset, length, position));
   } catch (error) {
