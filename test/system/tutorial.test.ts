@@ -266,7 +266,8 @@ describe('the tutorial at a terminal', function () {
       const probe = new WarmProbe();
       try {
         assert.equal(await screensUnder(condition, probe), cold);
-        assert.ok(probe.served.length > 0, 'no command has run warm');
+        // A command whose output goes into a pipe starts no warm process.
+        assert.equal(probe.served.length > 0, name !== 'output in a pipe');
       } finally {
         await probe.close();
       }
