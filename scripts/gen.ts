@@ -6,7 +6,7 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { format, resolveConfig } from 'prettier';
+import { format, type FormatConfig } from 'oxfmt';
 
 import { outdatedSources, writeTable } from './table.js';
 
@@ -28,12 +28,20 @@ async function generate(): Promise<Files> {
   for (const command of commands) {
     files.set(`man/${pageName(command)}.1`, commandPage(command, VERSION));
   }
-  const options = await resolveConfig(join(ROOT, 'docs/reference/cli.md'));
   const references = { cli: reference(commands), settings: settingsPage(), limits: limitsPage() };
-  for (const [name, text] of Object.entries(references))
-    files.set(`docs/reference/${name}.md`, await format(text, { ...options, parser: 'markdown' }));
+  for (const [name, text] of Object.entries(references)) {
+    const path = `docs/reference/${name}.md`;
+    files.set(path, await formatted(path, text));
+  }
   files.set('package.json', listPages([...files.keys()].filter((path) => path.startsWith('man/'))));
   return files;
+}
+
+async function formatted(path: string, text: string): Promise<string> {
+  const options = JSON.parse(readFileSync(join(ROOT, '.oxfmtrc.json'), 'utf8')) as FormatConfig;
+  const { code, errors } = await format(path, text, options);
+  if (errors[0] !== undefined) throw new Error(`${path} can't be formatted: ${errors[0].message}`);
+  return code;
 }
 
 /** Lists the manual pages in package.json. Without that, npm doesn't install them for `man`. */

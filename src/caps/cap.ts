@@ -63,7 +63,8 @@ export interface SignedCap {
  * program.
  */
 export type ReceivedCap =
-  ({ readonly known: true } & SignedCap) | { readonly known: false; readonly id: CapId };
+  | ({ readonly known: true } & SignedCap)
+  | { readonly known: false; readonly id: CapId };
 
 /** Refuses weak keys, for which anybody can forge signatures (`whyBadPublicKey`). */
 function key(what: string): Codec<DeviceId> {

@@ -52,7 +52,14 @@ export class LineEndNormaliser {
 
 /** The position in a line, by the quoting rules of `splitWords`. */
 type State =
-  'unknown' | 'start' | 'comment' | 'plain' | 'escaped' | 'single' | 'double' | 'escapedInDouble';
+  | 'unknown'
+  | 'start'
+  | 'comment'
+  | 'plain'
+  | 'escaped'
+  | 'single'
+  | 'double'
+  | 'escapedInDouble';
 
 const QUOTED: ReadonlySet<State> = new Set([
   'unknown',

@@ -31,7 +31,15 @@ import type { Node, SimFiles, Traits } from './files.js';
 
 /** `replace` is the moment after the old file was saved and before the new one takes its name. */
 export type Step =
-  'list' | 'stat' | 'read' | 'write' | 'replace' | 'remove' | 'rename' | 'folder' | 'sync';
+  | 'list'
+  | 'stat'
+  | 'read'
+  | 'write'
+  | 'replace'
+  | 'remove'
+  | 'rename'
+  | 'folder'
+  | 'sync';
 
 const PIECE_BYTES = 100_000;
 

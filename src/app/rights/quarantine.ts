@@ -117,7 +117,8 @@ function holds({ log, first, last }: RevokedChange, ref: CommitRef): boolean {
 
 /** Some commits, all commits of a device, or all. */
 export type AdoptSelection =
-  { readonly commits: readonly CommitRef[] } | { readonly device: DeviceId | null };
+  | { readonly commits: readonly CommitRef[] }
+  | { readonly device: DeviceId | null };
 
 export interface AdoptCommandResult extends CommitCommandResult {
   readonly adopted: readonly string[];

@@ -51,7 +51,10 @@ export interface SkippedSyncResult {
 export interface ScheduledRun {
   /** The error is that of the only remote, or `busy` if the previous run seems to hang. */
   readonly ending:
-    ScheduledSyncResult | SkippedSyncResult | ResultWithExitCode<ScheduledSyncResult> | WnError;
+    | ScheduledSyncResult
+    | SkippedSyncResult
+    | ResultWithExitCode<ScheduledSyncResult>
+    | WnError;
   /** Null if the run didn't get as far as the list of findings. */
   readonly problems: readonly RunProblem[] | null;
   readonly hasNewConflicts?: boolean;

@@ -15,7 +15,9 @@ const NO_DESCRIPTORS_MS = 10_000;
 const NO_WRITES = new Set(['EROFS', 'EACCES', 'EPERM']);
 
 export type StoreFault =
-  'the disk has failed' | 'the disk takes no writes' | 'too many files are open';
+  | 'the disk has failed'
+  | 'the disk takes no writes'
+  | 'too many files are open';
 
 export class DiskWatch {
   /** Each fault that a write has met, and until when it counts. */

@@ -55,7 +55,14 @@ export interface BoardPermissions {
 }
 
 export type FormFieldKind =
-  'register' | 'set' | 'counter' | 'date' | 'refs' | 'number' | 'boolean' | 'string';
+  | 'register'
+  | 'set'
+  | 'counter'
+  | 'date'
+  | 'refs'
+  | 'number'
+  | 'boolean'
+  | 'string';
 
 export interface FieldInfo {
   readonly name: string;
@@ -296,7 +303,16 @@ export interface CardConflict {
   /** Names the conflict in a `ResolveConflictRequest`. */
   readonly key: string;
   readonly kind:
-    'field' | 'type' | 'body' | 'text' | 'delete' | 'name' | 'move' | 'late' | 'edit' | 'replace';
+    | 'field'
+    | 'type'
+    | 'body'
+    | 'text'
+    | 'delete'
+    | 'name'
+    | 'move'
+    | 'late'
+    | 'edit'
+    | 'replace';
   /** Such as `status`, `line 12` or `name`. For late work, the path of the claimed file. */
   readonly about: string;
   /** The two conflicting versions. The card currently shows the first. */

@@ -1,7 +1,12 @@
 /** The fields that mean something to the board, and how they sort cards into columns. */
 
 export type Json =
-  null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json };
+  | null
+  | boolean
+  | number
+  | string
+  | readonly Json[]
+  | { readonly [name: string]: Json };
 
 interface WithFields {
   readonly fields: Readonly<Record<string, Json>>;

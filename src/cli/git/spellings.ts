@@ -28,7 +28,10 @@ interface Refused {
 
 /** The first row with a matching pattern counts. */
 export type GitSpelling = { readonly git: readonly string[] } & (
-  Native | Translated | NothingToDo | Refused
+  | Native
+  | Translated
+  | NothingToDo
+  | Refused
 );
 
 /** Flags that a command of wn lacks. A row counts only if the command's parser refuses the flag. */

@@ -11,7 +11,8 @@ import { ask } from '../prompt.js';
 import { nearestWord } from '../suggest.js';
 
 export type JoinArgument = { readonly dir: string | undefined } & (
-  { readonly words: PairingWords } | { readonly ticket: TextArgument }
+  | { readonly words: PairingWords }
+  | { readonly ticket: TextArgument }
 );
 
 const WORDS_CHARS_MAX = 200;

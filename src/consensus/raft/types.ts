@@ -233,7 +233,11 @@ export type StepResult = 'ok' | DropReason | 'unknownMember';
 
 /** Reason why a proposal or read was dropped; the caller may try again. */
 export type DropReason =
-  'noLeader' | 'notForwarded' | 'transferring' | 'uncommittedFull' | 'tooManyReads';
+  | 'noLeader'
+  | 'notForwarded'
+  | 'transferring'
+  | 'uncommittedFull'
+  | 'tooManyReads';
 
 export type RaftTraceEvent =
   | 'InitState'

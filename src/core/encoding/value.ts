@@ -7,7 +7,13 @@ import { WnError } from '../errors.js';
 import { VALUE_DEPTH_MAX } from '../limits.js';
 
 export type Value =
-  null | boolean | number | string | Uint8Array | readonly Value[] | ReadonlyMap<string, Value>;
+  | null
+  | boolean
+  | number
+  | string
+  | Uint8Array
+  | readonly Value[]
+  | ReadonlyMap<string, Value>;
 
 /** Throws `invalid` for data that no field can hold. An op with such data has no effect. */
 export function asValue(value: Canonical | undefined): Value {

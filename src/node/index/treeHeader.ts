@@ -45,7 +45,8 @@ export function writeTreeHeader(fd: number, header: TreeHeader): void {
 
 /** A server reads the header for each message, to notice the writes of other processes. */
 let last:
-  { readonly checksum: number; readonly text: string; readonly header: TreeHeader } | undefined;
+  | { readonly checksum: number; readonly text: string; readonly header: TreeHeader }
+  | undefined;
 
 export function decodeTreeHeader(bytes: Buffer): TreeHeader | null {
   const [checksum, text] = [bytes.readUInt32LE(), bytes.toString('latin1', CHECKSUM_BYTES)];

@@ -85,7 +85,8 @@ function streamOf(socket: WebSocket): Duplex {
  * caller gets as well.
  */
 export type UpgradeResult =
-  { readonly stream: Duplex } | { readonly stream: null; readonly why: string };
+  | { readonly stream: Duplex }
+  | { readonly stream: null; readonly why: string };
 
 /**
  * Answers callers that begin with HTTP: a WebSocket if they ask for one, else a short HTTP error.

@@ -16,7 +16,8 @@ export const CHUNK_HASHES = list('chunks', hex('chunk'));
 const PARTS = record('list of chunks', { parts: CHUNK_HASHES });
 
 export type ChunkList =
-  { readonly chunks: readonly string[] } | { readonly parts: readonly string[] };
+  | { readonly chunks: readonly string[] }
+  | { readonly parts: readonly string[] };
 
 /** A hash takes 34 bytes in CBOR, and the head of the list 3. */
 export const LISTED_CHUNKS_MAX = Math.floor((CHUNK_BYTES_MAX - 3) / 34);

@@ -140,7 +140,10 @@ async function reconcile(
 }
 
 type Comparison =
-  'free' | 'left' | RenamedLocalFile | { readonly entry: TreeEntry; readonly isMerged: boolean };
+  | 'free'
+  | 'left'
+  | RenamedLocalFile
+  | { readonly entry: TreeEntry; readonly isMerged: boolean };
 
 function compareWithLocal(input: WritePlanInput, entry: ViewEntry, name: string): Comparison {
   const { replica, dir, nowMs } = input;

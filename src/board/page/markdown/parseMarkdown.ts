@@ -150,7 +150,8 @@ export function findTick(text: string, task: number, isChecked: boolean): Checkb
   for (const { at, column } of candidates.slice(task)) {
     const tick = tickAt(lines, at, column, isChecked);
     const item = parseMarkdown(withTick(text, tick) ?? text).tasks[task] as
-      Tokens.ListItem | undefined;
+      | Tokens.ListItem
+      | undefined;
     if (item?.checked === isChecked) return tick;
   }
   return null;
