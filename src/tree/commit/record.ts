@@ -22,7 +22,7 @@ import {
 } from '../write/conflictingDeletes.js';
 import { editsOwnedField } from '../text/editedFields.js';
 import { editedVersion, textOfEntry } from '../text/editedBase.js';
-import { fieldOps, makeFieldOp, registerWriteOp } from '../fields/fieldOps.js';
+import { fieldOps, makeFieldOp, registerWriteOp, wholeFieldOps } from '../fields/fieldOps.js';
 import type { WritePlanInput } from '../write/plan.js';
 import type { CommitOptions } from './commitTypes.js';
 import { withoutFieldEdits, type ScannedText } from './fieldsLeftOut.js';
@@ -486,7 +486,7 @@ function writeText(
   const projection = renderDocumentAtPath(docText, item.path, base.fields);
   const types = withCurrentFieldTypes(replica, node, schema);
   const read = parseSavedFile(item.path, projection, content.text, types);
-  const changes = fieldOps(replica, node, base.fields, read.fields);
+  const changes = (draft.whole ? wholeFieldOps : fieldOps)(replica, node, base.fields, read.fields);
   const edited = read.docText !== docText;
   const paths = changes.flatMap((op) => (op.op === 'field' ? [op.path] : []));
   const written = edited || wasWhole ? [BODY_FIELD_PATH, ...paths] : paths;

@@ -12,7 +12,14 @@ import { add, remove, set, type SetArg, type SetState } from '../../crdt/set.js'
 import type { FieldType } from '../../crdt/types.js';
 import { sameValue, valueKey, type Value } from '../../crdt/value.js';
 import type { Replica } from '../../repo/replica.js';
-import type { CrdtName, Field, FieldOrUnset, FieldEdits } from './field.js';
+import { fieldShown } from '../text/renderFile.js';
+import {
+  equalFieldsOrUnset,
+  type CrdtName,
+  type Field,
+  type FieldOrUnset,
+  type FieldEdits,
+} from './field.js';
 import { registerWithWinnerFirst } from './latestDate.js';
 import { numericValueOf } from './yaml.js';
 
@@ -26,6 +33,31 @@ export function fieldOps(
   return [
     ...[...set].flatMap(([name, field]) => setOps(replica, node, [name], field, seen.get(name))),
     ...[...unset].flatMap((name) => unsetOps(replica, node, [name], seen.get(name))),
+  ];
+}
+
+/**
+ * Like `fieldOps`, for a strong commit, which writes each field as the file has it. If a counter or a
+ * set has changed since `seen`, the writer's step would give a value that nobody has typed.
+ */
+export function wholeFieldOps(
+  replica: Replica,
+  node: NodeId,
+  seen: ReadonlyMap<string, FieldOrUnset>,
+  { set, unset }: FieldEdits,
+): readonly Op[] {
+  const overtaken = new Map(
+    [...set].filter(
+      ([name]) => !equalFieldsOrUnset(seen.get(name), fieldShown(replica, node, name)),
+    ),
+  );
+  const others = new Map([...set].filter(([name]) => !overtaken.has(name)));
+  return [
+    ...fieldOps(replica, node, seen, { set: others, unset }),
+    ...[...overtaken].flatMap(([name, { crdt, value }]) => {
+      const type = FIELD_TYPES.find((each) => each.name === crdt)!;
+      return resolveFieldOps(replica, node, [name], type, value);
+    }),
   ];
 }
 
