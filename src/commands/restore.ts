@@ -15,8 +15,9 @@ import { fetchBlobsOrThrow } from '../app/remotes/oldVersions.js';
 import {
   blobsToRestore,
   discardEdits,
+  readSavedVersion,
   restoreAt,
-  restoreReplacedVersion,
+  restoreSavedVersion,
   writeUncommitted,
   writePastTo,
 } from '../tree/history/restore.js';
@@ -34,7 +35,7 @@ import { nodeAt, type CommitOutcome } from '../tree/commit/workCopy.js';
 import { reviveFiles, type Deletion } from '../tree/versions/deleted.js';
 import { statOf } from '../tree/write/onDisk.js';
 import { confirmDeletion } from '../app/workspace/confirmDeletion.js';
-import { confirmRestoreOverOthers } from '../app/history/othersCommits.js';
+import { confirmRestoreOverOthers, confirmSavedOverLater } from '../app/history/othersCommits.js';
 import { yesToUndoFlag } from '../cli/options/deletionFlags.js';
 import { renderDiscarded, renderUnchanged, type DiscardedChanges } from '../cli/render/restored.js';
 import { laterEntries } from '../tree/history/laterFiles.js';
@@ -49,7 +50,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
   static override readonly purpose = 'files';
   static override readonly description =
     'Without flags, wn drops your uncommitted edits, as Git does. Nobody else gets them, and new files ' +
-    'stay. For 7 days, --saved brings an edit back and commits it. The path :/ is the whole workspace.\n\n' +
+    'stay. For 7 days, --saved brings the edited file back as it was, and commits it. If that takes back later changes, wn warns, and asks at a terminal. The path :/ is the whole workspace.\n\n' +
     'With --at, wn writes the files as they were at that revision, also deleted ones, and commits ' +
     'them. wn first commits your uncommitted edits and says so, so nothing is lost. To take the ' +
     'restore back, run wn undo. With --source, or --at and --discard, wn commits nothing.\n\n' +
@@ -377,14 +378,16 @@ export default class Restore extends CommitCommand<typeof Restore> {
         hint: 'nothing was changed; for each file: wn restore FILE --saved',
       });
     }
+    const saved = await readSavedVersion(repository.own, path);
+    await confirmSavedOverLater(this.context, repository.replica, saved, this.flags);
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const request = {
       message: this.flags.message ?? null,
       onEditsCommitted: this.onEditsCommitted,
     };
-    return restoreReplacedVersion(
+    return restoreSavedVersion(
       work,
-      path,
+      saved,
       request,
       committerOf(this.context, repository, this.flags),
     );

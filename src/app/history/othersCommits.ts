@@ -7,6 +7,7 @@ import { stampTime, type Stamp } from '../../core/model/hlc.js';
 import { commitKey, frontierNow, type CommitRef } from '../../repo/history/api.js';
 import { stateAtMoment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
+import type { SavedVersion } from '../../tree/history/restore.js';
 import { newestUndoableChange, type UndoOutcome } from '../../tree/history/undo.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { authorText } from '../results/authorship.js';
@@ -24,6 +25,7 @@ import {
 import { newerOwnStrongCommit } from '../strong/undoHint.js';
 import { messageLine, notice, warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import { touchedText } from './changes.js';
+import { lastCommitTakenBack } from './savedVersion.js';
 
 const SUBJECT_CHARS_MAX = 60;
 const COMMITS_NAMED_MAX = 3;
@@ -198,7 +200,28 @@ export async function confirmRestoreOverOthers(
   { yes }: { readonly yes: boolean },
 ): Promise<void> {
   const warn = revision.isByPosition === true ? othersWorkWarning : concurrentWorkWarning;
-  const warning = await warn(replica, revision, restored);
+  await confirmWarning(context, await warn(replica, revision, restored), yes);
+}
+
+/** The same for `wn restore --saved`, which replaces the whole file. */
+export async function confirmSavedOverLater(
+  context: Context,
+  replica: Replica,
+  saved: SavedVersion,
+  { yes }: { readonly yes: boolean },
+): Promise<void> {
+  const later = await lastCommitTakenBack(replica, saved);
+  const warning =
+    later &&
+    `this takes back changes that the saved version lacks; the file’s last commit is ${labelText(commitLabel(replica, later))}`;
+  await confirmWarning(context, warning, yes);
+}
+
+async function confirmWarning(
+  context: Context,
+  warning: string | null,
+  yes: boolean,
+): Promise<void> {
   if (warning === null) return;
   if (yes || !context.interactive) return warnEvenIfQuiet(context, warning);
   await say(context, warning);

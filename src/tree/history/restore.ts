@@ -45,6 +45,7 @@ import {
   type WorkCopy,
 } from '../commit/workCopy.js';
 import {
+  baseName,
   whyBadLinkTarget,
   matchesPathFilter,
   linkStaysInWorkspace,
@@ -184,7 +185,7 @@ function clearLaterFiles(
 
 /**
  * Writes the committed files over uncommitted edits, and commits nothing. Keeps the edits on this
- * device for `restoreReplacedVersion`. Returns the files that it couldn't write.
+ * device for `readSavedVersion`. Returns the files that it couldn't write.
  */
 export async function discardEdits(
   work: WorkCopy,
@@ -307,25 +308,37 @@ function transactKeepingPrivate<T>(
   return work.transact((state) => keepingPrivate({ replica, dir, state }, () => write(state)));
 }
 
-/** Restores the newest uncommitted version that a pull replaced. Throws `not_found`, `exists`. */
-export async function restoreReplacedVersion(
-  work: WorkCopy,
-  path: string,
-  { message, onEditsCommitted }: Pick<RestoreRequest, 'message' | 'onEditsCommitted'>,
-  by: Committer,
-): Promise<CommitOutcome> {
-  const { replica, dir } = work;
-  const { storage } = replica.ports;
+export interface SavedVersion {
+  readonly entry: ViewEntry;
+  readonly bytes: Uint8Array;
+  readonly savedMs: number;
+}
+
+/** The newest uncommitted version that a pull or a restore has replaced. Throws `not_found`. */
+export async function readSavedVersion(work: WorkCopy, path: string): Promise<SavedVersion> {
+  const { storage } = work.replica.ports;
   const node = nodeAt(work.shown, path);
   const saved = (await storage.list('tree/saved')).filter((file) => file.endsWith(`-${node}`));
-  const newest = saved.at(-1);
-  const bytes = newest === undefined ? null : await storage.read(newest);
+  const newest = saved.at(-1) ?? '';
+  const bytes = newest === '' ? null : await storage.read(newest);
   const entry = work.shown.view.entry(path);
   if (bytes === null || entry === null) {
     throw new WnError('not_found', `no replaced version of ${path} is kept`, {
       hint: 'what was committed comes back with: wn restore PATH --at REV',
     });
   }
+  return { entry, bytes, savedMs: parseInt(baseName(newest)) };
+}
+
+/** Throws `exists`. */
+export async function restoreSavedVersion(
+  work: WorkCopy,
+  { entry, bytes }: SavedVersion,
+  { message, onEditsCommitted }: Pick<RestoreRequest, 'message' | 'onEditsCommitted'>,
+  by: Committer,
+): Promise<CommitOutcome> {
+  const { replica, dir } = work;
+  const { node, path } = entry;
   const under = { under: [path] };
   checkKind(dir, entry);
   const commits = work.followed.name === null;
