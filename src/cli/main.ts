@@ -84,7 +84,7 @@ function warmProcessDiedError(argv: readonly string[]): WnError {
   const message = 'the background process has ended in the middle of this command';
   if (hasFlag(argv, '--strong') && !argv.includes('show')) {
     return new WnError('unknown_outcome', message, {
-      hint: 'nothing is lost, but the outcome is unknown; to find it: wn commit --resume',
+      hint: 'nothing is lost, but the outcome is unknown; to finish the request: wn commit --resume',
     });
   }
   return new WnError('failed', message, {

@@ -50,7 +50,7 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     'or else the file that was saved last. If that save is older than 5 minutes, or another file ' +
     'may be meant, it exits with 2 and asks for paths.\n\n' +
     'If there is no quorum, wn commits nothing and exits with 13. If it says that the outcome is ' +
-    'unknown, run wn commit --resume. That finds the outcome and answers as the first command ' +
+    'unknown, run wn commit --resume. That sends the request again, which counts only once, and answers as the first command ' +
     'would have. For several requests, settled lists the answers, oldest first, and the exit code ' +
     'is the worst one.';
   static override readonly args = {
@@ -62,7 +62,7 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     expect: expectFlag,
     resume: Flags.boolean({
       exclusive: ['strong', 'token', 'expect', 'message', 'force'],
-      description: 'Find the outcome of strong requests for which it is unknown.',
+      description: 'Finish the strong requests whose outcome is unknown.',
     }),
     force: Flags.boolean({
       description:

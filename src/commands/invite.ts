@@ -137,12 +137,12 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult | Invi
     const { style } = out;
     const { ticket, file, expires, endsEarly } = result;
     const { act, path, out: typedFile = '' } = this.flags;
-    const terms = `${act}${path === undefined ? '' : ` in ${path}`}`;
+    const terms = `${act.split(',').join(' and ')} rights${path === undefined ? '' : ` in ${path}`}`;
     const end = expires === null ? 'It never ends.' : `That right ends ${style.when(expires)}.`;
     const made =
       file === null ? 'This ticket is a secret' : `Wrote a secret ticket to ${typedFile}`;
     out.prose`${made}.`;
-    out.prose`Anybody who has it may join and ${terms}. ${end}`;
+    out.prose`Anybody who has it may join with ${terms}. ${end}`;
     if (endsEarly) out.prose(grantEndText('That right', result, style.exactTime));
     if (ticket !== null) out.line(ticket);
     if (file === null) out.nextStep('On the other device, run this and paste it', 'wn join');

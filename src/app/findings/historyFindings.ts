@@ -126,7 +126,7 @@ export function historyFindings(
   if (unsettled > 0) {
     const message = `${countWithNoun(unsettled, 'strong request')} without an answer`;
     const repair = 'wn commit --resume';
-    const line = `${message}; to find the outcome: ${repair}`;
+    const line = `${message}; to send it again: ${repair}`;
     found.push(finding('unsettled', { message, repair, line }));
   }
   found.push(...quarantineFindings(replica));

@@ -418,7 +418,7 @@ function asUnknownOutcome(error: unknown): never {
 
 export function missingOutcomeError(cause?: WnError): WnError {
   return new WnError('unknown_outcome', 'the group has answered, but its ledger lacks the answer', {
-    hint: `to find out, run: wn commit --resume; ${FORKED_LEDGER_HINT}`,
+    hint: `to finish it, run: wn commit --resume; ${FORKED_LEDGER_HINT}`,
     cause,
   });
 }

@@ -19,6 +19,8 @@ export function renderCommittedFiles(commit: string, files: CommittedFiles, out:
 function summaryOf({ named, unchanged, more, isCut }: CommittedFiles): string {
   if (isCut) return `more than ${FILES_COUNTED_MAX} files and folders changed`;
   if (more > 0) return `${named.length + unchanged.length + more} files changed`;
+  if (named.length === 0 && unchanged.length > 0)
+    return `${countWithNoun(unchanged.length, 'file')} confirmed`;
   const folders = named.filter(isFolder).length;
   const added = named.reduce((sum, file) => sum + file.added, 0);
   const removed = named.reduce((sum, file) => sum + file.removed, 0);

@@ -81,7 +81,7 @@ export class OutcomeWaiters {
 
 export function unknownOutcomeError(cause?: unknown): WnError {
   return new WnError('unknown_outcome', 'no majority has answered in time', {
-    hint: 'the request may still be accepted; to find out, run: wn commit --resume',
+    hint: 'the request may still be accepted; to finish it, run: wn commit --resume',
     ...(cause !== undefined && { cause }),
   });
 }

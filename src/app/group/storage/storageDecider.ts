@@ -478,7 +478,7 @@ function asGroupError(name: string, error: WnError): WnError {
 
 export function unknownOutcome(name: string, cause: WnError): WnError {
   return new WnError('unknown_outcome', `${name} hasn’t confirmed the request: ${cause.message}`, {
-    hint: 'the request may still be accepted; to find out, run: wn commit --resume',
+    hint: 'the request may still be accepted; to finish it, run: wn commit --resume',
     cause,
   });
 }
