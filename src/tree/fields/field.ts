@@ -4,6 +4,7 @@
  */
 import { toBase32 } from '../../core/bytes.js';
 import { assert } from '../../core/errors.js';
+import type { ShownField } from '../../crdt/registry.js';
 import type { Value } from '../../crdt/value.js';
 import { numericValueOf } from './yaml.js';
 
@@ -174,4 +175,8 @@ export interface FieldEdits {
   /** New values of the fields that the user changed. */
   readonly set: ReadonlyMap<string, Field>;
   readonly unset: ReadonlySet<string>;
+}
+
+export function asShown({ type, value }: Pick<ShownField, 'type' | 'value'>): FieldOrUnset {
+  return value === undefined ? 'unset' : ({ crdt: type.name, value: toFieldValue(value) } as Field);
 }

@@ -12,15 +12,15 @@ import { add, remove, set, type SetArg, type SetState } from '../../crdt/set.js'
 import type { FieldType } from '../../crdt/types.js';
 import { sameValue, valueKey, type Value } from '../../crdt/value.js';
 import type { Replica } from '../../repo/replica.js';
-import { fieldShown } from '../text/renderFile.js';
 import {
+  asShown,
   equalFieldsOrUnset,
   type CrdtName,
   type Field,
   type FieldOrUnset,
   type FieldEdits,
 } from './field.js';
-import { registerWithWinnerFirst } from './latestDate.js';
+import { fieldWithDateResolved, registerWithWinnerFirst } from './latestDate.js';
 import { numericValueOf } from './yaml.js';
 
 /** Operations that apply `edits`, made by a writer who saw `seen`. */
@@ -46,11 +46,11 @@ export function wholeFieldOps(
   seen: ReadonlyMap<string, FieldOrUnset>,
   { set, unset }: FieldEdits,
 ): readonly Op[] {
-  const overtaken = new Map(
-    [...set].filter(
-      ([name]) => !equalFieldsOrUnset(seen.get(name), fieldShown(replica, node, name)),
-    ),
-  );
+  const isOvertaken = (name: string): boolean => {
+    const now = fieldWithDateResolved(replica, node, name);
+    return !equalFieldsOrUnset(seen.get(name), now && asShown(now));
+  };
+  const overtaken = new Map([...set].filter(([name]) => isOvertaken(name)));
   const others = new Map([...set].filter(([name]) => !overtaken.has(name)));
   return [
     ...fieldOps(replica, node, seen, { set: others, unset }),

@@ -13,13 +13,13 @@ import {
   MERGE_RULES,
   NEWEST_MERGE_RULES,
 } from '../../core/model/op.js';
-import { pathKey, shownFieldAt, type ShownField } from '../../crdt/registry.js';
+import { pathKey, shownFieldAt } from '../../crdt/registry.js';
 import type { TextOpId } from '../../crdt/text/op.js';
 import type { FoldedState } from '../../repo/past/api.js';
 import { packBase, type BaseVersion, type TreeEntry } from '../snapshot/entry.js';
 import { encodeText, EOLS, type EolAndBom } from '../../core/text/textForm.js';
 import type { Schema } from '../fields/schema.js';
-import { crdtOfShown, toFieldValue, type Field, type FieldOrUnset } from '../fields/field.js';
+import { asShown, crdtOfShown, type FieldOrUnset } from '../fields/field.js';
 import { fieldWithDateResolved, fieldsWithDatesResolved } from '../fields/latestDate.js';
 import { renderFieldsIntoText, supportsFields, type RenderedDocument } from './renderFields.js';
 
@@ -296,10 +296,6 @@ export function fieldShown(
 ): FieldOrUnset | undefined {
   const field = fieldWithDateResolved(replica, node, name);
   return field === undefined ? undefined : asShown(field);
-}
-
-export function asShown({ type, value }: Pick<ShownField, 'type' | 'value'>): FieldOrUnset {
-  return value === undefined ? 'unset' : ({ crdt: type.name, value: toFieldValue(value) } as Field);
 }
 
 /** Line ends and byte order mark of a worknode's file. */
