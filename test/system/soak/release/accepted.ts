@@ -7,11 +7,12 @@
  *       exit: 0 → 3
  *
  * An entry is compared letter by letter, so it covers one value at one step. `[2]` is the second
- * step with that line.
+ * step with that line. An entry also holds for the releases before its own, so no two lists repeat it.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { groupBy } from '../../../../src/core/collections.js';
+import { PROMISED_RELEASES } from '../../../support/release.js';
 import type { Difference } from './differences.js';
 
 const STEP = /^([\w/-]+\.txt): ((?:[\w-]+\$ |@[a-z]).*)$/;
@@ -22,6 +23,12 @@ const WHAT = new RegExp(
 
 export function readAccepted(release: string): readonly Difference[] {
   return parseAccepted(readFileSync(join(import.meta.dirname, `accepted/${release}.txt`), 'utf8'));
+}
+
+/** Leaves out what the list of a later release accepts. */
+export function notAcceptedLater(release: string, all: readonly Difference[]): Difference[] {
+  const at = PROMISED_RELEASES.findIndex((each) => each === release);
+  return without(all, PROMISED_RELEASES.slice(0, at).flatMap(readAccepted));
 }
 
 /** Throws for an entry without a reason, one step, or both values. */

@@ -8,7 +8,7 @@ import { scenariosIn } from '../../../scenarios/runner/run.js';
 import { discard, scratch } from '../../../support/device.js';
 import { ROOT } from '../../../support/program.js';
 import { loadWorld, type PlantedFault } from '../../../world/load.js';
-import { judgeDifferences, readAccepted } from './accepted.js';
+import { judgeDifferences, notAcceptedLater, readAccepted } from './accepted.js';
 import { compareSteps, type Difference } from './differences.js';
 import { recordScenario } from './record.js';
 
@@ -50,7 +50,7 @@ export async function compareScenarios(
     for (const { failure } of old)
       assert.ok(failure === null, `the release fails ${path}: ${failure}`);
     const fresh = await recordScenario(await loadWorld(fault), scenarios, path);
-    found.push(...compareSteps(path, old, fresh));
+    found.push(...notAcceptedLater(commit, compareSteps(path, old, fresh)));
   }
   const report = judgeDifferences(found, accepted, (path) => !prefixes || paths.includes(path));
   assert.ok(report === null, `against ${commit}, ${report}`);
