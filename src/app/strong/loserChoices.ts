@@ -56,7 +56,7 @@ export function losersBeyondDiscard(
     if (winner === null || shownAt === null || winner.node === file.node) return [];
     if (view.record(winner.node).strong === null) return [];
     const why = `a sync has committed your version as ${shownAt}`;
-    return [{ path: file.path, why: `${why}; ${lostRaceChoices(replica, file, folder)}` }];
+    return [{ path: file.path, why: `${why}; ${lostRaceChoices(replica, file, { folder })}` }];
   });
 }
 

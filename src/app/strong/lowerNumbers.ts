@@ -71,7 +71,11 @@ export async function keepCountersAdvice(
   if (counters.length === 0) return;
   const turns = counters.map(({ field, from, to }) => `${field} back from ${from} to ${to}`);
   const fields = counters.map(({ field }) => field).join(' and ');
-  return `yours would turn ${turns.join(' and ')}, so numbers would go out twice; to keep your other edits, undo your edit of ${fields} in the file, and run this command again`;
+  const harm = `yours would turn ${turns.join(' and ')}, so numbers would go out twice`;
+  // If only a save has the old number, the file shows the new one, and has no edit to undo.
+  if (counters.every(({ field }) => !draft.writesTo(node, field.split('.'))))
+    return `${harm}; your other saved edits stay in any case, as ordinary commits`;
+  return `${harm}; to keep your other edits, undo your edit of ${fields} in the file, and run this command again`;
 }
 
 /** Returns the warnings to give once the group has accepted the actions. Throws `interrupted`. */

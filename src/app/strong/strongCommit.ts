@@ -120,7 +120,8 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
     } catch (error) {
       if (!(error instanceof LostRaceError)) throw error;
       const mine = await keepCountersAdvice(this.group, error.file);
-      throw error.inFolder(orNull(() => this.group.repository.path('.')) ?? '', mine);
+      const folder = orNull(() => this.group.repository.path('.')) ?? '';
+      throw error.after({ ...this.options, folder, mine });
     } finally {
       endDeciding?.();
     }

@@ -18,23 +18,41 @@ export interface LostFile {
   readonly saves?: readonly CommitRef[];
 }
 
-/** Its hint has paths from the workspace's top, until `inFolder` says where the user is. */
+/** What the commands in a hint need to know of the command that has failed. */
+export interface FailedCommand {
+  /** Where it ran. Paths are relative to this folder. */
+  readonly folder: string;
+  /** Its `--token` and `--expect`. Without them, a new try could write after the claim has ended. */
+  readonly token?: number | undefined;
+  readonly expect?: readonly string[];
+  /** Replaces the advice to keep the user's version. */
+  readonly mine?: string | undefined;
+}
+
+const AT_TOP: FailedCommand = { folder: '' };
+
+/** Its hint has paths from the workspace's top and no conditions, until `after` adds them. */
 export class LostRaceError extends WnError {
   readonly file: LostFile;
-  readonly #hintIn: (folder: string, mine?: string) => string;
+  readonly #choices: (command: FailedCommand) => string;
 
-  constructor(replica: Replica, file: LostFile, message: string, options: WnErrorOptions = {}) {
-    const hintIn = (folder: string, mine?: string): string =>
-      `nothing was changed; ${lostRaceChoices(replica, file, folder, mine)}`;
-    super('conflict', message, { ...options, hint: hintIn('') });
+  constructor(
+    replica: Replica,
+    file: LostFile,
+    message: string,
+    options: WnErrorOptions = {},
+    choices = (command: FailedCommand): string => lostRaceChoices(replica, file, command),
+  ) {
+    super('conflict', message, { ...options, hint: `nothing was changed; ${choices(AT_TOP)}` });
     this.file = file;
-    this.#hintIn = hintIn;
+    this.#choices = choices;
   }
 
-  /** The same error, with commands that work in a folder of the workspace. `mine` replaces the first choice. */
-  inFolder(folder: string, mine?: string): WnError {
+  /** The same error, with a hint that fits the command. */
+  after(command: FailedCommand): WnError {
     const { code, message, details, cause } = this;
-    return new WnError(code, message, { hint: this.#hintIn(folder, mine), details, cause });
+    const hint = `nothing was changed; ${this.#choices(command)}`;
+    return new WnError(code, message, { hint, details, cause });
   }
 }
 
@@ -77,45 +95,46 @@ export function changedMeanwhileError(replica: Replica, file: LostFile): WnError
 export function refuseUnseen(replica: Replica, entry: TreeEntry): void {
   if (isUpToDate(replica, entry)) return;
   const { node, path } = entry;
-  const yours = `to keep yours: wn commit --strong --force ${pathAsShellArgument(path)}`;
   if (renderNode(replica, node, path) === null) {
-    throw new WnError(
-      'conflict',
-      `${path}: somebody else’s version was accepted, but isn’t here yet`,
-      {
-        hint: `nothing was changed; fetch it with wn sync, here or on the device that wrote it; ${yours}`,
-      },
-    );
+    const choices = (command: FailedCommand): string =>
+      `fetch it with wn sync, here or on the device that wrote it; to keep yours: ${forceCommand(path, command)}`;
+    const message = `${path}: somebody else’s version was accepted, but isn’t here yet`;
+    throw new LostRaceError(replica, entry, message, {}, choices);
   }
   const message = `${path}: somebody else’s version was accepted, and wn can’t merge yours with it`;
   throw new LostRaceError(replica, entry, message);
 }
 
-/** The paths in the commands are relative to `folder`. */
-export function lostRaceChoices(
-  replica: Replica,
-  file: LostFile,
-  folder = '',
-  mine?: string,
-): string {
-  const [command, theirs] = choicesOf(replica, file, folder);
-  return `${mine ?? `to keep yours: ${command}`}; to take theirs: ${theirs}`;
+export function lostRaceChoices(replica: Replica, file: LostFile, command = AT_TOP): string {
+  const [keep, theirs] = choicesOf(replica, file, command);
+  return `${command.mine ?? `to keep yours: ${keep}`}; to take theirs: ${theirs}`;
+}
+
+function forceCommand(path: string, command: FailedCommand): string {
+  const file = pathAsShellArgument(pathFrom(command.folder, path));
+  const expects = (command.expect ?? []).map((each) => ` --expect ${shellQuoteIfNeeded(each)}`);
+  return `wn commit --strong --force ${file}${tokenFlagOf(command)}${expects.join('')}`;
+}
+
+function tokenFlagOf({ token }: FailedCommand): string {
+  return token === undefined ? '' : ` --token ${token}`;
 }
 
 function choicesOf(
   replica: Replica,
   file: LostFile,
-  folder: string,
+  command: FailedCommand,
 ): readonly [mine: string, theirs: string] {
   const { view, history } = replica;
+  const [{ folder }, token] = [command, tokenFlagOf(command)];
   const argumentFor = (target: string): string => pathAsShellArgument(pathFrom(folder, target));
   const path = argumentFor(file.path);
-  const force = `wn commit --strong --force ${path}`;
+  const force = forceCommand(file.path, command);
   const last = file.saves?.at(-1);
   if (view.entry(file.path) === null) {
     if (last === undefined) return [force, `rm ${path}`];
     const save = showId(history.record(last)?.id ?? '').slice(0, 10);
-    return [`wn restore ${path} --at ${save} --strong`, `wn commit ${path}`];
+    return [`wn restore ${path} --at ${save} --strong${token}`, `wn commit ${path}`];
   }
   // The winner's new file has taken the name.
   const shownAt = view.pathOf(file.node) ?? file.path;
@@ -125,7 +144,7 @@ function choicesOf(
   if (overruled.length === 0) return [force, `wn restore ${path} --discard`];
   const [name] = overruled.length === 1 ? (overruled[0]?.path ?? []) : [];
   const field = typeof name === 'string' ? ` --field ${shellQuoteIfNeeded(name)}` : '';
-  return [force, `wn conflicts ${path}${field} --resolve theirs --strong`];
+  return [force, `wn conflicts ${path}${field} --resolve theirs --strong${token}`];
 }
 
 function pathFrom(folder: string, path: string): string {
