@@ -3,7 +3,7 @@ import { Flags, WnCommand } from '../cli/command.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { nextCronStartMs } from '../app/schedule/crontab.js';
 import { localTimeText } from '../core/text/localTime.js';
-import { checkNewSchedule } from '../app/schedule/newSchedule.js';
+import { checkNewSchedule, hasNoRemote } from '../app/schedule/newSchedule.js';
 import type { ScheduleObstacle } from '../app/schedule/plan.js';
 import { failedRuns } from '../app/schedule/stoppedSchedule.js';
 import { renderObstacles } from '../cli/render/scheduleObstacles.js';
@@ -100,6 +100,9 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
   static override readonly result =
     '{items: [{using, every, jitter, at, active, folder, here, commit, log, variables: {file, names}}], total, next, removed, notKept, notes, warnings?: [{message, repair, isAfterLogout?}]}';
 
+  /** True if a new schedule has nobody to sync with. */
+  #isAlone = false;
+
   protected async execute(): Promise<ScheduleResult> {
     const {
       every: everyMs,
@@ -120,6 +123,7 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
       commit,
     });
     const warnings = await checkNewSchedule(this.context);
+    this.#isAlone = await hasNoRemote(this.context);
     if (!this.context.json) await this.notices(result.notes).then(() => this.warnOf(warnings));
     return { ...result, warnings: warnings.map(({ steps: _, ...warning }) => warning) };
   }
@@ -197,6 +201,8 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
         out.line('It sends only what you have committed, unless you add --commit.');
       if (log !== null) out.prose`It writes failures to ${style.folder(log)}.`;
     }
+    if (this.#isAlone)
+      out.nextStep('It has no remote to sync with. To add one', 'wn remote add NAME ADDRESS');
     if (notKept.length > 0) {
       out.prose`It doesn’t keep ${notKept.join(', ')}, because these keys expire. For a bucket, set AWS_PROFILE and run wn schedule again.`;
     }

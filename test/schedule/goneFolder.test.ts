@@ -46,6 +46,12 @@ describe('a schedule', () => {
   });
   afterEach(() => dispose());
 
+  it('says so if it has no remote', async () => {
+    await lap.ok('remote', 'remove', 'origin');
+    const screen = await lap.onTerminal('schedule', '--using', 'cron', '--commit');
+    assert.match(screen, /^It has no remote to sync with\. To add one: +wn remote add/m);
+  });
+
   it('has a plain screen', async () => {
     lap.env['HOME'] = lap.root;
     assert.equal(

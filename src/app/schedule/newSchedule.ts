@@ -51,6 +51,17 @@ export async function checkNewSchedule(context: Context): Promise<readonly Sched
   ].filter((obstacle) => obstacle !== null);
 }
 
+/** No obstacle, because others may sync with this copy, and a schedule may be meant only to commit. */
+export async function hasNoRemote(context: Context): Promise<boolean> {
+  try {
+    return (await openCurrentRepository(context)).replica.config.remotes.length === 0;
+  } catch (error) {
+    // `checkNewSchedule` reports that.
+    rethrowIfBug(error);
+    return false;
+  }
+}
+
 function temporaryProgram(
   { env }: Context,
   schedule: ScheduleWithCommand,
