@@ -2,6 +2,7 @@
 import { mkdirSync, readdirSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Args, Flags, WnError, type Outcome, type TextOutput } from '../cli/command.js';
+import { filesWithPendingRequest } from '../app/group/pendingRequests.js';
 import { DeletedFiles, type RestoreTarget, matcherOf } from '../app/history/deletedFiles.js';
 import { filesOnDisk, otherRestores, type RestoreAdvice } from '../app/history/restoreAdvice.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
@@ -26,6 +27,7 @@ import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 import { expandPatterns, filesMatching, isPattern } from '../cli/options/pathPatterns.js';
 import { revisionUpTo } from '../cli/options/revisionArgument.js';
 import { styleFor } from '../cli/output.js';
+import { warnEvenIfQuiet } from '../app/workspace/context.js';
 import type { Repository } from '../app/workspace/repository.js';
 import type { WorkDir } from '../core/ports.js';
 import { openWorkDir } from '../node/workDir/workDir.js';
@@ -143,10 +145,24 @@ export default class Restore extends CommitCommand<typeof Restore> {
       old === null
         ? await this.restoreCommitted(repository, targets, before.changes, deleted)
         : await this.restoreOld(repository, targets, before.changes, old);
+    await this.warnOfSentEdits(repository);
     const isEmpty = !hasCommitted(outcome) && outcome.refused.length === 0;
     if (isEmpty && (await filesOnDisk(repository, watched)).signature === before.signature)
       this.#advice = await this.advice(repository, targets[0]!, before.changes, deleted, old);
     return commitCommandResult(outcome);
+  }
+
+  /** A request can't be called back, since an anchor may have it already. */
+  private async warnOfSentEdits({ replica }: Repository): Promise<void> {
+    if (this.#discarded === undefined) return;
+    const { dropped, back } = this.#discarded;
+    const sent = await filesWithPendingRequest(replica, [...dropped, ...back]);
+    if (sent.length === 0) return;
+    this.#discarded = { dropped, back, mayStillCount: true };
+    await warnEvenIfQuiet(
+      this.context,
+      `your strong commit of ${firstFew(sent)} has no answer yet, so others may still get that edit; wn commit --resume completes that commit`,
+    );
   }
 
   private async advice(
@@ -373,9 +389,16 @@ export default class Restore extends CommitCommand<typeof Restore> {
     repository: Repository,
     [path = '', ...more]: readonly string[],
   ): Promise<CommitOutcome> {
-    if (more.length > 0 || isPattern(repository, path)) {
+    const entry = repository.own.shown.view.entry(path);
+    if (more.length > 0 || path === '' || entry?.type === 'folder' || isPattern(repository, path)) {
       throw new WnError('usage', '--saved takes one file at a time', {
         hint: 'nothing was changed; for each file: wn restore FILE --saved',
+      });
+    }
+    if (entry === null && new DeletedFiles(repository.replica).at(path).length > 0) {
+      const restore = `wn restore ${pathAsShellArgument(repository.pathFromCurrentFolder(path))}`;
+      throw new WnError('not_found', `${path} was deleted`, {
+        hint: `nothing was changed; first bring it back: ${restore}; then: ${restore} --saved`,
       });
     }
     const saved = await readSavedVersion(repository.own, path);

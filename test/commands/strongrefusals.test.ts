@@ -96,6 +96,19 @@ describe('what a group refuses', function () {
     assert.match(late.read('a.md'), /^status: x$/m);
   });
 
+  it('an edit whose answer was lost may count after it was dropped, and wn restore says so', async () => {
+    const one = await agent('one');
+    one.write('a.md', `${TASK}Sent.\n`);
+    const hear = await deafen({ isAsked: false });
+    await refused(13, 'unknown_outcome', one.run('commit', '--strong').finally(hear));
+    one.write('tasks/1.md', `${TASK}Kept here.\n`);
+    assert.match(await one.onTerminal('restore', 'tasks/1.md'), /Nobody else gets them/);
+    assert.match(await one.onTerminal('restore', 'a.md'), /^Dropped your edits of a\.md\.$/m);
+    one.write('a.md', `${TASK}Sent.\n`);
+    const { notices } = await one.run('restore', 'a.md', '--quiet');
+    assert.match(notices, /^your strong commit of a\.md has no answer yet/);
+  });
+
   it('nothing of a change whose answer was lost: its steps count once, and it names the number', async () => {
     const one = await agent('one');
     await one.ok('set', 'a.md', 'build=41');

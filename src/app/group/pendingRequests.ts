@@ -22,6 +22,7 @@ import {
   requestId,
 } from '../../consensus/strong/request.js';
 import type { SignedRequest } from '../../consensus/strong/types.js';
+import type { Replica } from '../../repo/replica.js';
 import type { ConsensusClient } from './client.js';
 
 /** The kind of result to report once the request is settled. */
@@ -159,6 +160,17 @@ export async function pendingRequests(storage: Storage): Promise<readonly Pendin
     });
   }
   return pending.sort((a, b) => requestCreatedAtMs(a) - requestCreatedAtMs(b));
+}
+
+/** Those of the files that a stored request would change. */
+export async function filesWithPendingRequest(
+  { ports, view }: Replica,
+  paths: readonly string[],
+): Promise<readonly string[]> {
+  const commits = (await pendingRequests(ports.storage)).filter((one) => one.purpose === 'commit');
+  const actions = commits.flatMap(({ signed }) => decodeRequest(signed.bytes).actions);
+  const changed = new Set(actions.flatMap((one) => ('node' in one ? view.pathOf(one.node) : [])));
+  return paths.filter((path) => changed.has(path));
 }
 
 /** The time in the request's own stamp. */

@@ -10,6 +10,8 @@ export interface DiscardedChanges {
   readonly dropped: readonly string[];
   /** The deleted files and folders that came back. */
   readonly back: readonly string[];
+  /** True if a strong request without an answer has some of these changes. */
+  readonly mayStillCount?: boolean;
 }
 
 export function renderUnchanged(
@@ -24,7 +26,7 @@ export function renderUnchanged(
 
 export function renderDiscarded(
   revision: string | undefined,
-  { dropped, back }: DiscardedChanges,
+  { dropped, back, mayStillCount }: DiscardedChanges,
   out: TextOutput,
 ): void {
   const { isTerminal, path: shown } = out.style;
@@ -44,6 +46,6 @@ export function renderDiscarded(
     );
   const what = more.length === 0 ? first : `${more.length + 1} files`;
   const file = more.length === 0 ? pathAsShellArgument(first) : 'FILE';
-  out.line`Dropped your edits of ${what}. Nobody else gets them.`;
+  out.line`Dropped your edits of ${what}.${mayStillCount ? '' : ' Nobody else gets them.'}`;
   out.nextStep('To get them back and commit them, within 7 days', `wn restore ${file} --saved`);
 }
