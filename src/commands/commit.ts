@@ -50,8 +50,8 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     'or else the file that was saved last. If that save is older than 5 minutes, or another file ' +
     'may be meant, it exits with 2 and asks for paths.\n\n' +
     'If there is no quorum, wn commits nothing and exits with 13. If it says that the outcome is ' +
-    'unknown, run wn commit --resume. That sends the request again, which counts only once, and answers as the first command ' +
-    'would have. For several requests, settled lists the answers, oldest first, and the exit code ' +
+    'unknown, run wn commit --resume. That sends the request again, which counts only once, ' +
+    'and answers as the first command would have. For several requests, settled lists the answers, oldest first, and the exit code ' +
     'is the worst one.';
   static override readonly args = {
     path: Args.string({ multiple: true, description: 'Only this path and everything below it.' }),

@@ -11,7 +11,7 @@ import { firstFew } from '../app/results/counted.js';
 import { committerOf, workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
 import { losersBeyondDiscard } from '../app/strong/loserChoices.js';
 import { pathAsShellArgument } from '../core/text/shellQuote.js';
-import { orNull } from '../core/errors.js';
+import { orNull, rethrowIfBug } from '../core/errors.js';
 import { fetchBlobsOrThrow } from '../app/remotes/oldVersions.js';
 import {
   blobsToRestore,
@@ -52,7 +52,8 @@ export default class Restore extends CommitCommand<typeof Restore> {
   static override readonly purpose = 'files';
   static override readonly description =
     'Without flags, wn drops your uncommitted edits, as Git does. Nobody else gets them, and new files ' +
-    'stay. For 7 days, --saved brings the edited file back as it was, and commits it. If that takes back later changes, wn warns, and asks at a terminal. The path :/ is the whole workspace.\n\n' +
+    'stay. For 7 days, --saved brings the edited file back as it was, and commits it. If that takes ' +
+    'back later changes, wn warns, and asks at a terminal. The path :/ is the whole workspace.\n\n' +
     'With --at, wn writes the files as they were at that revision, also deleted ones, and commits ' +
     'them. wn first commits your uncommitted edits and says so, so nothing is lost. To take the ' +
     'restore back, run wn undo. With --source, or --at and --discard, wn commits nothing.\n\n' +
@@ -156,8 +157,9 @@ export default class Restore extends CommitCommand<typeof Restore> {
   private async warnOfSentEdits({ replica }: Repository): Promise<void> {
     if (this.#discarded === undefined) return;
     const { dropped, back } = this.#discarded;
-    const sent = await filesWithPendingRequest(replica, [...dropped, ...back]);
-    if (sent.length === 0) return;
+    const sent = await filesWithPendingRequest(replica, [...dropped, ...back]).catch(rethrowIfBug);
+    // The edits are dropped by now, so a damaged request must not fail the command.
+    if (sent instanceof WnError || sent.length === 0) return;
     this.#discarded = { dropped, back, mayStillCount: true };
     await warnEvenIfQuiet(
       this.context,
@@ -389,13 +391,13 @@ export default class Restore extends CommitCommand<typeof Restore> {
     repository: Repository,
     [path = '', ...more]: readonly string[],
   ): Promise<CommitOutcome> {
-    const entry = repository.own.shown.view.entry(path);
-    if (more.length > 0 || path === '' || entry?.type === 'folder' || isPattern(repository, path)) {
+    if (more.length > 0 || isPattern(repository, path)) {
       throw new WnError('usage', '--saved takes one file at a time', {
         hint: 'nothing was changed; for each file: wn restore FILE --saved',
       });
     }
-    if (entry === null && new DeletedFiles(repository.replica).at(path).length > 0) {
+    const isGone = repository.own.shown.view.entry(path) === null;
+    if (isGone && path !== '' && new DeletedFiles(repository.replica).at(path).length > 0) {
       const restore = `wn restore ${pathAsShellArgument(repository.pathFromCurrentFolder(path))}`;
       throw new WnError('not_found', `${path} was deleted`, {
         hint: `nothing was changed; first bring it back: ${restore}; then: ${restore} --saved`,

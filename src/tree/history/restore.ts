@@ -323,7 +323,7 @@ export async function readSavedVersion(work: WorkCopy, path: string): Promise<Sa
   const bytes = newest === '' ? null : await storage.read(newest);
   const entry = work.shown.view.entry(path);
   if (bytes === null || entry === null) {
-    throw new WnError('not_found', `no replaced version of ${path} is kept`, {
+    throw new WnError('not_found', `no replaced version of ${path || '.'} is kept`, {
       hint: 'what was committed comes back with: wn restore PATH --at REV',
     });
   }
