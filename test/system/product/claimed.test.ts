@@ -9,6 +9,7 @@ import { finished, ROOT, startWn, type Finished } from '../../support/program.js
 import { eventually } from '../../support/anchor.js';
 import { PRODUCT_TEST_MS, type Device } from '../../support/device.js';
 import { familyOf } from '../../support/usage.js';
+import { readLineWithTraps } from '../support/readLine.js';
 import { serveGroup, wireTo, type ServedGroup } from './servedgroup.js';
 
 /** Prints while anybody reads it, and ignores SIGTERM; so does the process that it has started. */
@@ -88,7 +89,7 @@ describe('a command that runs under a claim', function () {
   });
 
   it('has its time after a signal that comes twice, or GitHub’s SIGINT and SIGTERM', async () => {
-    const script = `trap 'echo int' INT; trap 'echo term' TERM; echo; until read x; do :; done`;
+    const script = `trap 'echo int' INT; trap 'echo term' TERM; ${readLineWithTraps('echo')}`;
     for (const [first, pauseMs, printed] of [
       ['SIGTERM', 0, '\nterm\n'],
       ['SIGINT', SIGNAL_REPEAT_MS, '\nint\nterm\n'],

@@ -9,6 +9,7 @@ import { discard, scratch, twoDevices, type Device } from '../../support/device.
 import { GIT_LOGIN, gitServer, whyNoGitServer } from '../../support/gitserver.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
 import { skip } from '../../support/skip.js';
+import { readLineWithTraps } from '../support/readLine.js';
 import {
   CTRL_BACKSLASH,
   CTRL_C,
@@ -19,8 +20,7 @@ import {
 
 /** Prints each signal, and ends with the line that the user types. */
 const LISTENS = `for s in INT QUIT TERM; do trap "echo got $s >/dev/tty" $s; done
-echo ready >/dev/tty
-until read -r line </dev/tty; do :; done`;
+exec </dev/tty; ${readLineWithTraps('echo ready >/dev/tty')}`;
 
 describe('a real terminal', () => {
   let folder: string;

@@ -6,6 +6,7 @@ import { Placeholders } from '../../scenarios/runner/script.js';
 import { eventually, textOf } from '../../support/anchor.js';
 import { discard, scratch, twoDevices, type Device } from '../../support/device.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
+import { readLineWithTraps } from '../support/readLine.js';
 import { CTRL_C, needsShellWindow, ShellWindow } from '../support/shellWindow.js';
 import { isRunning, WarmProbe } from '../support/warmProbe.js';
 
@@ -136,7 +137,7 @@ describe('the warm process at a terminal', () => {
     });
 
     it('leaves Ctrl-C to the pager', async () => {
-      const waits = 'echo ready; until read -r _ </dev/tty; do :; done';
+      const waits = `exec </dev/tty; ${readLineWithTraps('echo ready')}`;
       program('page', `trap "echo got it" INT; cat >/dev/null; ${waits}`);
       const act = async (): Promise<void> => {
         await window.shows(/ready\r\n/);
