@@ -1,7 +1,7 @@
 /**
  * Finds out whether a signal went to this process alone, as from `kill`, or to its whole process
  * group, as from Ctrl-C and `timeout`. Node.js doesn't say who has sent a signal. So a small shell
- * waits in the same group, and prints each signal that it gets.
+ * waits in the same group, and the signal that ends it is one that the group has got.
  */
 import type { ChildProcess } from 'node:child_process';
 import type { Clock } from '../../core/ports.js';
@@ -10,23 +10,20 @@ import { spawn } from './childProcess.js';
 
 export type StopSignal = 'SIGINT' | 'SIGTERM';
 
-/** A trap makes `read` fail, as the end of the input does when this process dies. */
-const SCRIPT = `trap '' HUP QUIT
-trap 'echo SIGINT; again=1' INT
-trap 'echo SIGTERM; again=1' TERM
-again=1; while [ "$again" ]; do again=; read line; done`;
+/**
+ * The input ends when this process dies. Traps can't report the signals: if one arrives just before
+ * `read` begins, dash runs its trap only after that `read`.
+ */
+const SCRIPT = `trap '' HUP QUIT; read line`;
 
 export class GroupWitness {
-  private readonly shell: ChildProcess;
+  /** Null after `close`. */
+  private shell: ChildProcess | null;
   private readonly seenMs = new Map<string, number>();
   private readonly waiters = new Set<() => void>();
 
   constructor(private readonly clock: Clock) {
-    this.shell = spawn('/bin/sh', ['-c', SCRIPT], { stdio: ['pipe', 'pipe', 'ignore'] });
-    this.shell.on('error', () => undefined);
-    this.shell.stdout?.on('data', (lines: Buffer) => this.see(lines.toString().split('\n')));
-    // The signal may come before the traps are set.
-    this.shell.on('exit', (_code, signal) => this.see([signal ?? '']));
+    this.shell = this.start();
   }
 
   /** Call it when this process gets the signal. `timeout` signals the group a moment later. */
@@ -44,11 +41,20 @@ export class GroupWitness {
   }
 
   close(): void {
-    this.shell.kill('SIGKILL');
+    this.shell?.kill('SIGKILL');
+    this.shell = null;
   }
 
-  private see(signals: readonly string[]): void {
-    for (const signal of signals) this.seenMs.set(signal, this.clock.monotonicMs());
+  private start(): ChildProcess {
+    return spawn('/bin/sh', ['-c', SCRIPT], { stdio: ['pipe', 'ignore', 'ignore'] })
+      .on('error', () => undefined)
+      .on('exit', (_code, signal) => this.see(signal));
+  }
+
+  private see(signal: NodeJS.Signals | null): void {
+    if (signal === null || this.shell === null) return;
+    this.seenMs.set(signal, this.clock.monotonicMs());
+    this.shell = this.start();
     for (const look of this.waiters) look();
   }
 }
