@@ -16,12 +16,12 @@ import { fetchBlobsOrThrow } from '../app/remotes/oldVersions.js';
 import {
   blobsToRestore,
   discardEdits,
-  readSavedVersion,
   restoreAt,
   restoreSavedVersion,
   writeUncommitted,
   writePastTo,
 } from '../tree/history/restore.js';
+import { readSavedVersion } from '../tree/history/savedVersions.js';
 import { sortCheckoutWords } from '../cli/options/checkoutWords.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 import { expandPatterns, filesMatching, isPattern } from '../cli/options/pathPatterns.js';

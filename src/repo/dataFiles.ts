@@ -133,7 +133,8 @@ export const DATA_FILES: readonly DataFileRow[] = [
   ...rows(
     { holds: 'content', purge: 'remove by id', damage: 'harmless' },
     {
-      'tree/saved/': 'files that a pull replaced while they had uncommitted edits',
+      'tree/saved/':
+        'uncommitted edits that a pull or a restore replaced, and notes on their versions',
       'former-texts/': 'texts from before a commit was completed',
     },
   ),

@@ -1,5 +1,6 @@
 /** Another program changes the folder during a restore. */
 import assert from 'node:assert/strict';
+import { WnError } from '../../src/core/errors.js';
 import { frontierNow } from '../../src/repo/history/frontier.js';
 import type { Moment } from '../../src/repo/past/past.js';
 import { restoreAt } from '../../src/tree/history/restore.js';
@@ -35,6 +36,14 @@ describe('a restoring', () => {
     const { storage } = ann.ports;
     const [saved = ''] = await storage.list('tree/saved');
     assert.equal(Buffer.from((await storage.read(saved)) ?? []).toString(), 'typed\n');
+  });
+
+  it('keeps the token in its hint if the group doesn’t answer', async () => {
+    ann.files.save('a.md', 'changed\n');
+    const commit = () => Promise.reject(new WnError('no_quorum', 'no anchor answers'));
+    await assert.rejects(restoreAt(ann.work, ALL, then, { commit, conditions: { token: 7 } }), {
+      hint: /isn’t committed; try again: wn commit --strong --token 7$/,
+    });
   });
 
   it('revives nothing where another process has committed its files as new ones', async () => {

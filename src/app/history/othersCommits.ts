@@ -7,7 +7,7 @@ import { stampTime, type Stamp } from '../../core/model/hlc.js';
 import { commitKey, frontierNow, type CommitRef } from '../../repo/history/api.js';
 import { stateAtMoment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
-import type { SavedVersion } from '../../tree/history/restore.js';
+import type { SavedVersion } from '../../tree/history/savedVersions.js';
 import { newestUndoableChange, type UndoOutcome } from '../../tree/history/undo.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { authorText } from '../results/authorship.js';
@@ -25,7 +25,6 @@ import {
 import { newerOwnStrongCommit } from '../strong/undoHint.js';
 import { messageLine, notice, warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import { touchedText } from './changes.js';
-import { lastCommitTakenBack } from './savedVersion.js';
 
 const SUBJECT_CHARS_MAX = 60;
 const COMMITS_NAMED_MAX = 3;
@@ -210,7 +209,8 @@ export async function confirmSavedOverLater(
   saved: SavedVersion,
   { yes }: { readonly yes: boolean },
 ): Promise<void> {
-  const later = await lastCommitTakenBack(replica, saved);
+  if (!saved.lacksChanges) return;
+  const [later = null] = listedCommits(replica, { path: saved.entry.path, foldsRuns: true });
   const warning =
     later &&
     `this takes back changes that the saved version lacks; the file’s last commit is ${labelText(commitLabel(replica, later))}`;

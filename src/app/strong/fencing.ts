@@ -18,6 +18,7 @@ import { shownFieldAt } from '../../crdt/registry.js';
 import { Draft, type OpSink } from '../../repo/draft.js';
 import { isOwned } from '../../repo/fold/api.js';
 import type { ChangeCommitter } from '../../tree/commit/edit.js';
+import type { CommitConditions } from '../../tree/commit/failedCommand.js';
 import { keyOfField, StrongDraft, type FieldOfNode } from '../../tree/commit/strongDraft.js';
 import type { CommitOutcome, CommitOptions, StrongCommitInfo } from '../../tree/commit/workCopy.js';
 import { mergesByLatestDate } from '../../tree/fields/latestDate.js';
@@ -68,6 +69,10 @@ export class FencedCommitter implements ChangeCommitter<CommitOutcome> {
     /** With `release`, the request that writes the fields also ends the claim. */
     private readonly withWrite: 'renew' | 'release' = 'renew',
   ) {}
+
+  get conditions(): CommitConditions {
+    return { token: this.token };
+  }
 
   /**
    * Throws `fenced`, or `conflict` if the group has a write that this copy hadn't seen. Throws

@@ -75,7 +75,7 @@ export async function keepCountersAdvice(
   // If only a save has the old number, the file shows the new one, and has no edit to undo.
   if (counters.every(({ field }) => !draft.writesTo(node, field.split('.'))))
     return `${harm}; your other saved edits stay in any case, as ordinary commits`;
-  return `${harm}; to keep your other edits, undo your edit of ${fields} in the file, and run this command again`;
+  return `${harm}; to keep your other edits, undo your edit of ${fields} in the file; this command then commits them, or shows the next step`;
 }
 
 /** Returns the warnings to give once the group has accepted the actions. Throws `interrupted`. */

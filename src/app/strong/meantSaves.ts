@@ -2,10 +2,9 @@
  * Chooses the saved files that a strong commit without a path decides. A strong commit binds what it
  * writes, so a note that it took by mistake would stop syncing.
  */
-import { WnError } from '../../core/errors.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import type { WnError } from '../../core/errors.js';
 import type { StrongDraft } from '../../tree/commit/strongDraft.js';
-import { refuseManyUnnamed, type SavedFile } from './openSaves.js';
+import { nameTheFilesError, refuseManyUnnamed, type SavedFile } from './openSaves.js';
 
 const PATHS_SHOWN_MAX = 3;
 
@@ -37,7 +36,5 @@ function unclearError(files: readonly SavedFile[]): WnError {
   const paths = files.slice(0, PATHS_SHOWN_MAX).map(({ path }) => path);
   const more = files.length > paths.length ? ` and ${files.length - paths.length} more` : '';
   const what = `several files were committed for you: ${paths.join(', ')}${more}`;
-  return new WnError('usage', `${what}; name the files that the group is to decide`, {
-    hint: `nothing was changed; to leave all as ordinary commits: wn commit; to have one decided: wn commit --strong ${pathAsShellArgument(paths[0] ?? '')}`,
-  });
+  return nameTheFilesError(what, 'one', paths.slice(0, 1));
 }

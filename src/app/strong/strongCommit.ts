@@ -29,6 +29,7 @@ import {
   type WorkCopy,
 } from '../../tree/commit/workCopy.js';
 import { beginDeciding } from '../../tree/commit/decidingLock.js';
+import { StrongCommitError, type CommitConditions } from '../../tree/commit/failedCommand.js';
 import { LostRaceError } from '../../tree/commit/lostRace.js';
 import { forgetGoneFiles } from '../../tree/commit/revival.js';
 import type { TreeState } from '../../tree/snapshot/state.js';
@@ -79,6 +80,10 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
     private readonly options: StrongCommitOptions,
   ) {}
 
+  get conditions(): CommitConditions {
+    return this.options;
+  }
+
   /** Throws `conflict`, `fenced`, `denied`, `no_quorum` or `unknown_outcome`. */
   change(message: string | null, fill: (draft: OpSink) => void): Promise<CommitOutcome> {
     const { replica } = this.group.repository;
@@ -118,8 +123,9 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       const { strong } = outcome;
       return { ...outcome, ...(strong && { strong: { ...strong, undecided: saves.older } }) };
     } catch (error) {
-      if (!(error instanceof LostRaceError)) throw error;
-      const mine = await keepCountersAdvice(this.group, error.file);
+      if (!(error instanceof StrongCommitError)) throw error;
+      const isLost = error instanceof LostRaceError;
+      const mine = isLost ? await keepCountersAdvice(this.group, error.file) : undefined;
       const folder = orNull(() => this.group.repository.path('.')) ?? '';
       throw error.after({ ...this.options, folder, mine });
     } finally {

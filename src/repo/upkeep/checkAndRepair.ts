@@ -334,7 +334,7 @@ export async function gc(
 /** The names of saved files contain the time at which they were saved, in milliseconds. */
 async function dropSaved({ ports }: Replica, olderThanMs: number, bytesMax: number): Promise<void> {
   const { storage, clock } = ports;
-  const savedMs = (file: string): number => Number(/(\d+)-[0-9a-f]+$/.exec(file)?.[1] ?? Infinity);
+  const savedMs = (file: string): number => Number(/\/(\d+)-/.exec(file)?.[1] ?? Infinity);
   const newestFirst = (await storage.list('tree/saved')).toSorted(
     (a, b) => savedMs(b) - savedMs(a),
   );

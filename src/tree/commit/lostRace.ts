@@ -1,15 +1,22 @@
 /** The errors of a strong commit that has lost a race. Each names one command for each choice. */
-import { WnError, type WnErrorOptions } from '../../core/errors.js';
+import type { WnError, WnErrorOptions } from '../../core/errors.js';
 import { showWallTime } from '../../core/model/hlc.js';
 import { showDevice, showId, type NodeId } from '../../core/model/ids.js';
-import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { fieldsWithIgnoredWrites } from '../fields/overruled.js';
-import { parentPath } from '../paths/names.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { renderNode } from '../text/renderFile.js';
 import { isUpToDate } from '../write/upToDate.js';
+import {
+  AT_TOP,
+  pathArgument,
+  StrongCommitError,
+  strongCommitLine,
+  tokenFlagOf,
+  type FailedCommand,
+} from './failedCommand.js';
 
 export interface LostFile {
   readonly node: NodeId;
@@ -18,23 +25,8 @@ export interface LostFile {
   readonly saves?: readonly CommitRef[];
 }
 
-/** What the commands in a hint need to know of the command that has failed. */
-export interface FailedCommand {
-  /** Where it ran. Paths are relative to this folder. */
-  readonly folder: string;
-  /** Its `--token` and `--expect`. Without them, a new try could write after the claim has ended. */
-  readonly token?: number | undefined;
-  readonly expect?: readonly string[];
-  /** Replaces the advice to keep the user's version. */
-  readonly mine?: string | undefined;
-}
-
-const AT_TOP: FailedCommand = { folder: '' };
-
-/** Its hint has paths from the workspace's top and no conditions, until `after` adds them. */
-export class LostRaceError extends WnError {
+export class LostRaceError extends StrongCommitError {
   readonly file: LostFile;
-  readonly #choices: (command: FailedCommand) => string;
 
   constructor(
     replica: Replica,
@@ -43,16 +35,8 @@ export class LostRaceError extends WnError {
     options: WnErrorOptions = {},
     choices = (command: FailedCommand): string => lostRaceChoices(replica, file, command),
   ) {
-    super('conflict', message, { ...options, hint: `nothing was changed; ${choices(AT_TOP)}` });
+    super('conflict', message, choices, options);
     this.file = file;
-    this.#choices = choices;
-  }
-
-  /** The same error, with a hint that fits the command. */
-  after(command: FailedCommand): WnError {
-    const { code, message, details, cause } = this;
-    const hint = `nothing was changed; ${this.#choices(command)}`;
-    return new WnError(code, message, { hint, details, cause });
   }
 }
 
@@ -111,13 +95,7 @@ export function lostRaceChoices(replica: Replica, file: LostFile, command = AT_T
 }
 
 function forceCommand(path: string, command: FailedCommand): string {
-  const file = pathAsShellArgument(pathFrom(command.folder, path));
-  const expects = (command.expect ?? []).map((each) => ` --expect ${shellQuoteIfNeeded(each)}`);
-  return `wn commit --strong --force ${file}${tokenFlagOf(command)}${expects.join('')}`;
-}
-
-function tokenFlagOf({ token }: FailedCommand): string {
-  return token === undefined ? '' : ` --token ${token}`;
+  return strongCommitLine(command, '--force', pathArgument(command, path));
 }
 
 function choicesOf(
@@ -126,9 +104,7 @@ function choicesOf(
   command: FailedCommand,
 ): readonly [mine: string, theirs: string] {
   const { view, history } = replica;
-  const [{ folder }, token] = [command, tokenFlagOf(command)];
-  const argumentFor = (target: string): string => pathAsShellArgument(pathFrom(folder, target));
-  const path = argumentFor(file.path);
+  const [path, token] = [pathArgument(command, file.path), tokenFlagOf(command)];
   const force = forceCommand(file.path, command);
   const last = file.saves?.at(-1);
   if (view.entry(file.path) === null) {
@@ -138,17 +114,11 @@ function choicesOf(
   }
   // The winner's new file has taken the name.
   const shownAt = view.pathOf(file.node) ?? file.path;
-  if (shownAt !== file.path) return [force, `wn rm ${argumentFor(shownAt)}`];
+  if (shownAt !== file.path) return [force, `wn rm ${pathArgument(command, shownAt)}`];
   // An overruled save is listed as a conflict, which only the group can end.
   const overruled = last === undefined ? [] : [...fieldsWithIgnoredWrites(replica, file.node)];
   if (overruled.length === 0) return [force, `wn restore ${path} --discard`];
   const [name] = overruled.length === 1 ? (overruled[0]?.path ?? []) : [];
   const field = typeof name === 'string' ? ` --field ${shellQuoteIfNeeded(name)}` : '';
   return [force, `wn conflicts ${path}${field} --resolve theirs --strong${token}`];
-}
-
-function pathFrom(folder: string, path: string): string {
-  if (folder === '') return path;
-  if (path.startsWith(`${folder}/`)) return path.slice(folder.length + 1);
-  return `../${pathFrom(parentPath(folder), path)}`;
 }

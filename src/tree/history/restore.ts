@@ -20,9 +20,7 @@ import { howMemberGetsRight } from '../../repo/rights/api.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { missingContentHint, skippedAsMissing, type PastAndReplica } from './missingContent.js';
 import { keepingPrivate } from '../private/review.js';
-import type { TreeEntry } from '../snapshot/entry.js';
-import { savedCopyPath } from '../write/materialise.js';
-import { compareWithDisk, blockingPath, statOf } from '../write/onDisk.js';
+import { blockingPath, statOf } from '../write/onDisk.js';
 import { restoreHeldFile } from './restoreHeld.js';
 import { isUpToDate } from '../write/upToDate.js';
 import { isCommittedSideFile } from '../write/withheld.js';
@@ -35,6 +33,7 @@ import {
 } from '../text/renderFile.js';
 import { forgetReplacedVersions } from '../text/staleSave.js';
 import { changesNeedingStrong } from '../commit/boundFiles.js';
+import { strongCommitLine, tokenFlagOf, type CommitConditions } from '../commit/failedCommand.js';
 import { forgetGoneFiles, revivableEntries } from '../commit/revival.js';
 import { closeSaves } from '../commit/saveRecord.js';
 import type { TreeState } from '../snapshot/state.js';
@@ -45,7 +44,6 @@ import {
   type WorkCopy,
 } from '../commit/workCopy.js';
 import {
-  baseName,
   whyBadLinkTarget,
   matchesPathFilter,
   linkStaysInWorkspace,
@@ -55,11 +53,12 @@ import {
 import { whyCounterStays } from './decidedNumbers.js';
 import { findLaterFiles, removeLaterFiles, undeletedLaterFiles } from './laterFiles.js';
 import { isRestoredPrivately, restoreFolders, withRestoredPrivacy } from './restorePrivacy.js';
+import { isCommitted, prepareBackup, type SavedVersion } from './savedVersions.js';
 import type { BlobRef } from '../../repo/blobs/api.js';
 import { OmittedFolders, WITHOUT } from '../../repo/omittedFolders.js';
 
 /** Makes the commit of restored files: this device, or the consensus group on request. */
-type Committer = Pick<WorkCopy, 'commit'>;
+type Committer = Pick<WorkCopy, 'commit'> & { readonly conditions?: CommitConditions };
 
 export interface RestoreRequest {
   /** Files, or folders with all that was in them; '' is the workspace. None is below another. */
@@ -308,28 +307,6 @@ function transactKeepingPrivate<T>(
   return work.transact((state) => keepingPrivate({ replica, dir, state }, () => write(state)));
 }
 
-export interface SavedVersion {
-  readonly entry: ViewEntry;
-  readonly bytes: Uint8Array;
-  readonly savedMs: number;
-}
-
-/** The newest uncommitted version that a pull or a restore has replaced. Throws `not_found`. */
-export async function readSavedVersion(work: WorkCopy, path: string): Promise<SavedVersion> {
-  const { storage } = work.replica.ports;
-  const node = nodeAt(work.shown, path);
-  const saved = (await storage.list('tree/saved')).filter((file) => file.endsWith(`-${node}`));
-  const newest = saved.at(-1) ?? '';
-  const bytes = newest === '' ? null : await storage.read(newest);
-  const entry = work.shown.view.entry(path);
-  if (bytes === null || entry === null) {
-    throw new WnError('not_found', `no replaced version of ${path || '.'} is kept`, {
-      hint: 'what was committed comes back with: wn restore PATH --at REV',
-    });
-  }
-  return { entry, bytes, savedMs: parseInt(baseName(newest)) };
-}
-
 /** Throws `exists`. */
 export async function restoreSavedVersion(
   work: WorkCopy,
@@ -345,7 +322,7 @@ export async function restoreSavedVersion(
   if (commits) refuseLoss(await keepUncommitted(work, replica, [entry], under, onEditsCommitted));
   const isPrivate = statOf(dir, path) === null && isPrivateNode(replica.view, node);
   await transactKeepingPrivate(work, async (state) =>
-    dir.write(path, bytes, { ...backupOptions(work, state, entry), isPrivate }),
+    dir.write(path, bytes, { ...(await prepareBackup(work, state, entry)), isPrivate }),
   );
   if (!commits) return by.commit({ message, leavesAll: true, ...under });
   return commitRestored(by, replica, [entry], { message, ...under });
@@ -363,19 +340,25 @@ async function commitRestored(
     const restored = { paths, deleted: revivableEntries(replica, written) };
     return await by.commit({ ...options, restored, allowed: paths });
   } catch (error) {
-    if (!(error instanceof WnError) || !NEXT.has(error.code)) throw error;
-    const next = (error.code === 'denied' && howMemberGetsRight(replica)) || NEXT.get(error.code)!;
+    const next = error instanceof WnError ? nextStep(replica, error, by.conditions) : null;
+    if (!(error instanceof WnError) || next === null) throw error;
     throw withHint(error, `the files are as they were then, but that isn’t committed; ${next}`);
   }
 }
 
-/** Next steps by error code, for errors whose own hint says that nothing has changed. */
-const NEXT: ReadonlyMap<string, string> = new Map([
-  ['conflict', 'try again: wn commit --strong'],
-  ['no_quorum', 'try again: wn commit --strong'],
-  ['denied', 'ask a member with that right for a ticket: wn invite --act …'],
-  ['clock', 'once the clocks agree: wn commit'],
-]);
+/** For the errors whose own hint says that nothing has changed. Null for others. */
+function nextStep(
+  replica: Replica,
+  { code }: WnError,
+  given: CommitConditions = {},
+): string | null {
+  if (code === 'conflict' || code === 'no_quorum') return `try again: ${strongCommitLine(given)}`;
+  if (code === 'clock') return `once the clocks agree: wn commit${tokenFlagOf(given)}`;
+  if (code !== 'denied') return null;
+  return (
+    howMemberGetsRight(replica) ?? 'ask a member with that right for a ticket: wn invite --act …'
+  );
+}
 
 /** SQLite would apply an old journal to the present database, and so lose rows. */
 function isOldSideFile(work: WorkCopy, { type, path }: ViewEntry): boolean {
@@ -451,10 +434,6 @@ interface UncommittableFile {
   readonly isUnsynced: boolean;
 }
 
-function isCommitted(dir: WorkDir, known: TreeEntry | undefined): boolean {
-  return known !== undefined && compareWithDisk(dir, known).is === 'same';
-}
-
 /** Throws `exists` before anything is written. */
 function refuseLoss([lost]: readonly UncommittableFile[]): void {
   if (lost === undefined) return;
@@ -506,16 +485,15 @@ function isThere(dir: WorkDir, path: string, shown: RenderedNode | null): boolea
 }
 
 /** Writes an entry's past content to disk. Returns the entry if that isn't possible. */
-function writeOut(
+async function writeOut(
   work: WorkCopy,
   state: TreeState,
   past: FoldedState,
   entry: ViewEntry,
   isPrivate = isPrivateNode(past.view, entry.node),
 ): Promise<readonly SkippedPath[]> {
-  const options = () => ({ ...backupOptions(work, state, entry), isPrivate });
-  const held = restoreHeldFile(work, state, past, entry, options);
-  if (held !== null) return Promise.resolve(held);
+  const held = await restoreHeldFile(work, state, past, entry, isPrivate);
+  if (held !== null) return held;
   restoreFolders(work.dir, { past, present: work.replica }, parentPath(entry.path));
   const known = state.entries.get(entry.path);
   return withRestoredPrivacy(work.dir, entry, { known, isPrivate }, (isNewPrivate) =>
@@ -542,7 +520,7 @@ async function writeContent(
   const why = shown.type === 'symlink' ? whyNoLink(path, shown.target) : null;
   if (why !== null)
     return [{ path, why: `${why}; choose another version: wn log ${pathAsShellArgument(path)}` }];
-  const saved = await interruptiblyIfLarge(work, path, () => backupOptions(work, state, entry));
+  const saved = await prepareBackup(work, state, entry);
   // An incoming change may have waited for the edit that goes now.
   const known = state.entries.get(path);
   if (known?.node === node && !isUpToDate(work.replica, known)) work.replica.markOutdated(node);
@@ -577,19 +555,4 @@ function whyNoLink(path: string, target: string): string | null {
   return linkStaysInWorkspace(path, target)
     ? whyBadLinkTarget(target)
     : 'it is a link out of the workspace';
-}
-
-/**
- * Keeps a copy of the present file unless it is committed. This device may lack the right, or
- * somebody may have typed since.
- */
-function backupOptions(
-  { dir, replica }: WorkCopy,
-  { entries }: TreeState,
-  { node, path }: ViewEntry,
-): { readonly saveAs?: string } {
-  if (isCommitted(dir, entries.get(path))) return {};
-  const { storage, clock } = replica.ports;
-  const there = replica.view.entry(path)?.node ?? node;
-  return { saveAs: savedCopyPath(storage, clock.wallMs(), there) };
 }

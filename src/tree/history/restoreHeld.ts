@@ -1,6 +1,5 @@
 /** Keeps a restore of the newest version from bringing a disputed one into a copy that holds conflicts. */
 import { encodeText } from '../../core/text/textForm.js';
-import type { WriteOptions } from '../../core/ports.js';
 import type { FoldedState } from '../../repo/past/api.js';
 import type { ViewEntry } from '../../repo/view.js';
 import type { WorkCopy } from '../commit/workCopy.js';
@@ -9,19 +8,20 @@ import { unpackBase } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
 import { textOfEntry } from '../text/editedBase.js';
 import { fileHash, renderNode } from '../text/renderFile.js';
-import { compareWithDisk } from '../write/onDisk.js';
+import { isCommitted, prepareBackup } from './savedVersions.js';
 
 /**
  * Null unless `past` has the version that a conflict holds back. Then this writes the text that the
  * copy had instead, or returns the reason why the file stays.
  */
-export function restoreHeldFile(
+export async function restoreHeldFile(
   work: WorkCopy,
   state: TreeState,
   past: FoldedState,
-  { node, path }: ViewEntry,
-  options: () => WriteOptions,
-): readonly SkippedPath[] | null {
+  entry: ViewEntry,
+  isPrivate: boolean,
+): Promise<readonly SkippedPath[] | null> {
+  const { node, path } = entry;
   const { replica, dir } = work;
   if (state.pathOf(node) === path && !replica.index.isOutdated(node)) return null;
   if (replica.view.pathOf(node) !== path) return null;
@@ -35,7 +35,8 @@ export function restoreHeldFile(
   if (known?.path !== path || known.base === null) return [reason];
   const bytes = encodeText(textOfEntry(replica, known) ?? '', unpackBase(known.base).form);
   if (fileHash(bytes) !== known.hash) return [reason];
-  if (compareWithDisk(dir, known).is !== 'same')
-    dir.write(path, bytes, { executable: known.stamp?.executable === true, ...options() });
+  if (isCommitted(dir, known)) return [];
+  const backup = await prepareBackup(work, state, entry);
+  dir.write(path, bytes, { executable: known.stamp?.executable === true, isPrivate, ...backup });
   return [];
 }
