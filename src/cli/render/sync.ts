@@ -147,8 +147,8 @@ function renderWaiting(
   );
   for (const path of waiting) {
     if (crossed.has(path) || isBelowAnyFolder(path, crossed)) continue;
-    const next = hints.get(path) ?? ': wn commit';
-    out.prose`${mark} ${path} has arrived, but a file of yours stands there${next}`;
+    const next = hints.get(path) ?? '; to keep both: wn commit';
+    out.prose`${mark} ${path} has arrived, but a file of yours is in its way${next}`;
   }
 }
 
