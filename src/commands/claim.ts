@@ -52,8 +52,9 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     'was interrupted. Your earlier edits of other files stay uncommitted. If wn leaves out a ' +
     'file, such as a new one that looks like a key, it names the file and exits with 3. If it ' +
     'can’t commit at all, the claim stays until it expires.\n\n' +
-    'After Ctrl-C at a terminal, wn keeps the claim until the command has ended. A second Ctrl-C ' +
-    'kills the command. Other signals stop it: the command gets SIGINT for SIGINT, and SIGTERM for ' +
+    'After Ctrl-C at a terminal, wn keeps the claim until the command has ended. Another Ctrl-C, ' +
+    'a second or more later, kills the command. ' +
+    'Other signals stop it: the command gets SIGINT for SIGINT, and SIGTERM for ' +
     'SIGTERM, SIGHUP and SIGQUIT. SIGKILL follows after --kill-after. wn then releases the claim, and ' +
     'exits with 130. On Linux, it also does that if the shell that waits for it is killed. A claim ' +
     'that you start with nohup goes on.\n\n' +

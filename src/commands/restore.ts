@@ -410,12 +410,11 @@ export default class Restore extends CommitCommand<typeof Restore> {
       message: this.flags.message ?? null,
       onEditsCommitted: this.onEditsCommitted,
     };
-    return restoreSavedVersion(
-      work,
-      saved,
-      request,
-      committerOf(this.context, repository, this.flags),
-    );
+    const committer = committerOf(this.context, repository, this.flags);
+    const outcome = await restoreSavedVersion(work, saved, request, committer);
+    if (!hasCommitted(outcome) && outcome.refused.length > 0 && !this.context.json)
+      await this.notice(`${path} has the saved version again, as an uncommitted edit`);
+    return outcome;
   }
 
   /** Throws `not_found` if nothing was at one of the paths. */

@@ -97,7 +97,7 @@ export async function confirmLowering(
       });
   }
   return (warnsOfAnyNumber ? lowered : counters).map(({ file, field, from, to }) => {
-    const undo = `wn set ${pathAsShellArgument(file)} ${shellQuoteIfNeeded(`${field}+=${from - to}`)} --strong`;
+    const undo = `wn set ${pathAsShellArgument(repository.pathFromCurrentFolder(file))} ${shellQuoteIfNeeded(`${field}+=${from - to}`)} --strong`;
     return `${field} in ${file} goes back from ${from} to ${to}; if jobs draw from it, numbers go out twice, unless you run: ${undo}`;
   });
 }

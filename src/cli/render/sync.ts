@@ -142,13 +142,13 @@ function renderWaiting(
   const hints = new Map(
     blocked.map(({ path, hint, ignored }) => [
       path,
-      `, which ${ignored ? 'stays on this device' : 'this device may not commit'}; ${hint}`,
+      `a file of yours is in its way, which ${ignored ? 'stays on this device' : 'this device may not commit'}; ${hint}`,
     ]),
   );
   for (const path of waiting) {
     if (crossed.has(path) || isBelowAnyFolder(path, crossed)) continue;
-    const next = hints.get(path) ?? '; to keep both: wn commit';
-    out.prose`${mark} ${path} has arrived, but a file of yours is in its way${next}`;
+    const why = hints.get(path) ?? 'it waits until you commit your change: wn commit';
+    out.prose`${mark} ${path} has arrived, but ${why}`;
   }
 }
 

@@ -1,6 +1,6 @@
 /**
  * Keeps the uncommitted edits that a restore replaces, and reads them for `wn restore --saved`. A note
- * beside such a file has the hash of the committed version that was edited.
+ * beside such a file has the hash of the committed version, if the edit began from that version.
  */
 import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
@@ -13,6 +13,7 @@ import { interruptiblyIfLarge } from '../text/fileBytes.js';
 import { fileHash, renderNode } from '../text/renderFile.js';
 import { savedCopyPath } from '../write/materialise.js';
 import { compareWithDisk, statOf } from '../write/onDisk.js';
+import { isUpToDate } from '../write/upToDate.js';
 
 const NOTE_SUFFIX = '.from';
 
@@ -37,7 +38,9 @@ export async function prepareBackup(
   if (await interruptiblyIfLarge(work, path, () => isCommitted(dir, known))) return {};
   const { storage, clock } = replica.ports;
   const saveAs = savedCopyPath(storage, clock.wallMs(), replica.view.entry(path)?.node ?? node);
-  if (known !== undefined && statOf(dir, path)?.kind === 'file')
+  // After a lost race, the entry has the winner's hash, although the edited fields never showed that.
+  const isOfCurrent = known !== undefined && isUpToDate(work.shown, known);
+  if (isOfCurrent && statOf(dir, path)?.kind === 'file')
     await storage.replace(saveAs + NOTE_SUFFIX, utf8(known.hash), false);
   return { saveAs };
 }
