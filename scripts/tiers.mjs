@@ -70,8 +70,8 @@ export const TIERS = {
     moreWorkers: 0,
   },
   long: { files: LONG_FILES, moreWorkers: 1 },
-  // The two parts of the long tier. `.ci/run` gives the first the time that system tests leave.
-  simulated: { files: SIMULATED_FILES, moreWorkers: 0, isPatient: true },
+  // The two parts of the long tier. `.ci/run` gives the first the time that other tests leave.
+  simulated: { files: SIMULATED_FILES, moreWorkers: 1, isPatient: true },
   unsimulated: { files: OTHER_LONG_FILES, moreWorkers: 1 },
   system: {
     files: [

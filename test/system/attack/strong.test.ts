@@ -10,7 +10,7 @@ import { PRODUCT_TEST_MS } from '../../support/device.js';
 import { Flood, requests, TERMS } from './flood.js';
 import { Stage } from './stage.js';
 import { assertMemoryBelow } from '../../support/measured.js';
-import { rounds } from '../../support/seed.js';
+import { ALL_ROUNDS } from '../../support/seed.js';
 
 /** Allows for the greatest number of waiting requests, each with its proof and log entry. */
 const MEMORY_MAX = 512 * 2 ** 20;
@@ -19,7 +19,7 @@ const MEMORY_MAX = 512 * 2 ** 20;
 const LINES = (2 * STRONG_OPEN_REQUESTS_PER_DEVICE_MAX) / STRONG_FORWARDED_TOGETHER_MAX;
 
 /** The flood lasts until these are decided, which takes up to a minute for each. */
-const COMMITS = rounds(2, 1);
+const COMMITS = 2;
 
 describe('an anchor that votes, flooded with strong requests', function () {
   this.timeout(4 * PRODUCT_TEST_MS);
@@ -59,28 +59,31 @@ describe('an anchor that votes, flooded with strong requests', function () {
     );
   });
 
-  it('decides for another member meanwhile', async () => {
-    const { mallory, target, desk } = stage;
-    const indexes: number[] = [];
-    const times: number[] = [];
-    const flood = await Flood.begin(mallory, target);
-    try {
-      for (let at = 0; at < COMMITS; at++) {
-        const startedMs = performance.now();
-        const line = ['set', 'a.md', `n=${at}`, '--strong', '--timeout', '100s'];
-        indexes.push(Number((await desk.json(line)).result?.['index']));
-        times.push(Math.round(performance.now() - startedMs));
+  // On a busy machine, this takes minutes. `test/consensus/driver/shares.test.ts` tests each device’s share.
+  if (ALL_ROUNDS) {
+    it('decides for another member meanwhile', async () => {
+      const { mallory, target, desk } = stage;
+      const indexes: number[] = [];
+      const times: number[] = [];
+      const flood = await Flood.begin(mallory, target);
+      try {
+        for (let at = 0; at < COMMITS; at++) {
+          const startedMs = performance.now();
+          const line = ['set', 'a.md', `n=${at}`, '--strong', '--timeout', '300s'];
+          indexes.push(Number((await desk.json(line)).result?.['index']));
+          times.push(Math.round(performance.now() - startedMs));
+        }
+      } finally {
+        console.log(`      the flood: ${await flood.end()}`);
       }
-    } finally {
-      console.log(`      the flood: ${await flood.end()}`);
-    }
-    console.log(`      strong commits of another member: ${times.join(', ')} ms`);
-    assert.ok(indexes.every(Number.isInteger), `no entries: ${indexes.join(', ')}`);
-    assert.deepEqual(
-      indexes,
-      [...indexes].sort((a, b) => a - b),
-    );
-  });
+      console.log(`      strong commits of another member: ${times.join(', ')} ms`);
+      assert.ok(indexes.every(Number.isInteger), `no entries: ${indexes.join(', ')}`);
+      assert.deepEqual(
+        indexes,
+        [...indexes].sort((a, b) => a - b),
+      );
+    });
+  }
 
   it('has served the other member, in bounded memory', async () => {
     const { peak, text } = await stage.finish();
