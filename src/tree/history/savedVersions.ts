@@ -3,7 +3,7 @@
  * beside such a file has the hash of the committed version, if the edit began from that version.
  */
 import { utf8 } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
 import type { WorkDir, WriteOptions } from '../../core/ports.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { nodeAt, type WorkCopy } from '../commit/workCopy.js';
@@ -41,7 +41,7 @@ export async function prepareBackup(
   // After a lost race, the entry has the winner's hash, although the edited fields never showed that.
   const isOfCurrent = known !== undefined && isUpToDate(work.shown, known);
   if (isOfCurrent && statOf(dir, path)?.kind === 'file')
-    await storage.replace(saveAs + NOTE_SUFFIX, utf8(known.hash), false);
+    await storage.replace(saveAs + NOTE_SUFFIX, utf8(known.hash), false).catch(rethrowIfBug);
   return { saveAs };
 }
 
