@@ -96,7 +96,10 @@ describe('a login by ssh', function () {
     await serve();
     requireJumpHost(gate, server, [desk]);
     protectSshKey(desk);
-    const stopped = await typed('wn sync; e=$?; sleep 1; exit $e', { answer: '\x03' });
+    // An ssh that still asks for something would keep the terminal's session from ending.
+    const hasSsh = 'grep -qs "(ssh) [^Z] [0-9]* [0-9]* $$ " /proc/[0-9]*/stat';
+    const line = `wn sync; e=$?; while ${hasSsh}; do sleep 0.1; done; exit $e`;
+    const stopped = await typed(line, { answer: '\x03' });
     assert.deepEqual([stopped.exit, stopped.questions.length], [130, 1], stopped.screen);
     const inCi = await typed('CI=true wn sync');
     assert.deepEqual([inCi.exit, inCi.questions], [15, []]);

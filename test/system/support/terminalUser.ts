@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stripVTControlCharacters } from 'node:util';
 import type { Host } from './hosts.js';
+import { CTRL_C } from './shellWindow.js';
 
 export const SECRET = 'open sesame';
 const QUESTION = /(Enter passphrase for [^:\n]*|\S+'s password|Passphrase of this device’s key): /g;
@@ -45,7 +46,8 @@ export async function typeLine(host: Host, line: string, typing: Typing = {}): P
       if (keys[0] !== undefined && written.includes(keys[0][0]))
         child.stdin.write(keys.shift()![1]);
       const asked = [...written.matchAll(QUESTION)][questions.length];
-      if (asked === undefined) continue;
+      // The person waits after Ctrl-C, even if ssh begins another question before it has ended.
+      if (asked === undefined || (answer === CTRL_C && questions.length > 0)) continue;
       questions.push(asked[1]!);
       await sleep(thinkMs);
       const since = written.slice(asked.index + asked[0].length).replace(INSERTED_ROW, '');
