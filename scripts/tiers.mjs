@@ -55,6 +55,9 @@ const OTHER_LONG_FILES = [
 /** These need only Node.js, but take too long for the fast tier. */
 const LONG_FILES = [...SIMULATED_FILES, ...OTHER_LONG_FILES];
 
+/** Only `npm run soak -- system` has time for these. `test/world/group` simulates such repairs. */
+const SOAK_FILES = ['test/system/runbooks.test.ts'];
+
 /**
  * Each tier starts with its longest files, so that no core is idle at the end. It has `moreWorkers`
  * than there are cores, because tests also wait: system tests for leases and elections in real time.
@@ -70,7 +73,7 @@ export const TIERS = {
     moreWorkers: 0,
   },
   long: { files: LONG_FILES, moreWorkers: 1 },
-  // The two parts of the long tier. `.ci/run` gives the first the time that other tests leave.
+  // The two parts of the long tier. `.ci/run` gives the first the time that system tests leave.
   simulated: { files: SIMULATED_FILES, moreWorkers: 1, isPatient: true },
   unsimulated: { files: OTHER_LONG_FILES, moreWorkers: 1 },
   system: {
@@ -80,6 +83,7 @@ export const TIERS = {
       'test/system/@(schedule|copies)/*.test.ts',
       'test/system/!(attack|board|soak|schedule|copies)/**/*.test.ts',
     ],
+    except: process.env.ALL_ROUNDS === '1' ? [] : SOAK_FILES,
     moreWorkers: 2,
   },
 };

@@ -7,17 +7,14 @@ import { delimiter, dirname, join } from 'node:path';
 
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { environment, finished, ROOT } from '../support/program.js';
-import { ALL_ROUNDS } from '../support/seed.js';
+import { ALL_ROUNDS, sample } from '../support/seed.js';
 import { skip, whyNo } from '../support/skip.js';
 
 const NODE = process.env['NEWEST_NODE'] ?? '';
 /** These depend most on Node.js: signals, the loader, the addons, WebAssembly and both kinds of modules. */
 const USUAL_TESTS = '@(ctrlC|library|standalone)';
 /** The simulated world must know when Node's thread pool is idle. Storages in a folder use it most. */
-const SIMULATED_TESTS = [
-  'test/scenarios/remotes/remotes.test.ts',
-  ...(ALL_ROUNDS ? ['test/mainJob.test.ts'] : []),
-];
+const SIMULATED_TESTS = ['test/scenarios/remotes/remotes.test.ts', 'test/mainJob.test.ts'];
 
 describe('the newest Node.js', function () {
   this.timeout(900_000);
@@ -51,10 +48,11 @@ describe('the newest Node.js', function () {
     assert.match(warnings(), /Warning: seen/);
   });
 
-  for (const [what, files] of [
+  const SUITES = [
     ['smoke tests', [`test/smoke/${ALL_ROUNDS ? '*' : USUAL_TESTS}.test.ts`]],
     ['scenarios', SIMULATED_TESTS],
-  ] as const) {
+  ] as const;
+  for (const [what, files] of sample(SUITES, ([name]) => name === 'smoke tests')) {
     it(`passes ${what} without a warning`, async () => {
       // Not by `npm test`, which would build again while other tests use the build.
       const mocha = start('node_modules/mocha/bin/mocha.js', ...files);

@@ -7,7 +7,7 @@ import { needsSimulation, scenariosIn } from '../scenarios/runner/run.js';
 import { ALL_ROUNDS } from '../support/seed.js';
 
 /** Short scenarios with commands that few other tests of the built program run. */
-const USUAL = ['history/undo.txt', 'rights/requests.txt', 'typing/quoted-hints.txt'];
+const USUAL = ['history/undo.txt', 'rights/requests.txt'];
 
 describe('the built program in the scenario', () => {
   const paths = ALL_ROUNDS ? scenariosIn('.').filter((path) => !needsSimulation(path)) : USUAL;
