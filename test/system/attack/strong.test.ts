@@ -69,7 +69,7 @@ describe('an anchor that votes, flooded with strong requests', function () {
       try {
         for (let at = 0; at < COMMITS; at++) {
           const startedMs = performance.now();
-          const line = ['set', 'a.md', `n=${at}`, '--strong', '--timeout', '300s'];
+          const line = ['set', 'a.md', `n=${at}`, '--strong', '--timeout', '100s'];
           indexes.push(Number((await desk.json(line)).result?.['index']));
           times.push(Math.round(performance.now() - startedMs));
         }
