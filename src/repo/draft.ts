@@ -196,7 +196,9 @@ export class Draft implements OpSink {
 
   /** Frees the memory of a draft that was committed. Only its `targets` stay. */
   dropOps(): void {
-    this.full.length = this.ops.length = 0;
+    this.full.length = 0;
+    // The last group of `commits` shares the old array.
+    this.ops = [];
   }
 
   /** Inserts ops about the author before the draft's own control ops. */

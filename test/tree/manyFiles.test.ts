@@ -7,6 +7,7 @@ import { WnError } from '../../src/core/errors.js';
 import { FileSpool } from '../../src/node/disk/spool.js';
 import { timeline } from '../../src/app/results/timeline.js';
 import { commitsOfChange } from '../../src/repo/history/change.js';
+import { unpackBase } from '../../src/tree/snapshot/entry.js';
 import { FILES_PER_BATCH } from '../../src/tree/write/batches.js';
 import type { Device } from '../simulation/device.js';
 import { killedAt } from '../simulation/killedAt.js';
@@ -87,6 +88,19 @@ describe('tree, with a change of many files', () => {
     const { view } = ann.replica;
     assert.ok(texts.every((text, at) => view.text(view.entry(`${at}.txt`)!.node) === text));
     assert.deepEqual((await ann.work.status()).changes, []);
+  });
+
+  it('takes the next edit of a text as one of all that a large commit has added', async () => {
+    const world = await World.begin(1, 1);
+    const { files, work, replica } = world.device(0);
+    const lines = Array.from({ length: 50_000 }, (_, at) => `line ${at} of the log of today\n`);
+    for (const kept of [lines.slice(0, 1_000), lines, lines.slice(-100)]) {
+      files.save('report.txt', kept.join(''));
+      await work.commit({ message: null });
+      const { node, base } = (await work.treeState()).entries.get('report.txt')!;
+      assert.deepEqual(unpackBase(base!).heads, replica.view.record(node).document?.heads);
+      assert.ok(replica.view.text(node) === kept.join(''), `${kept.length} lines`);
+    }
   });
 
   it('records thousands of new files beside a move, an edit and a delete', async () => {
