@@ -12,7 +12,7 @@ import type { Schema } from '../fields/schema.js';
 import { matchesPathFilter } from '../paths/names.js';
 import { isUntouched, type TreeEntry } from '../snapshot/entry.js';
 import type { WritePlanInput } from '../write/plan.js';
-import { nearestReplacedVersion, recordedOrCurrentBase } from '../text/editedBase.js';
+import { nearestReplacedVersion, baseOfEntry } from '../text/editedBase.js';
 import { readForDecoding } from '../text/fileBytes.js';
 import {
   nodesWithReplacedVersions,
@@ -76,7 +76,7 @@ function oldBufferSave(
   const bytes = orNull(() => readForDecoding(dir, path));
   const saved = bytes && decodeText(bytes);
   if (saved?.ok !== true) return null;
-  const current = recordedOrCurrentBase(replica, node, base);
+  const current = baseOfEntry(replica, entry)!;
   const nearest = nearestReplacedVersion(replica, earlier, entry, current, saved.text);
   return nearest !== undefined && isOldBuffer(nearest) ? { path, ...lackedChanges(nearest) } : null;
 }

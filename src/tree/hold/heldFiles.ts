@@ -16,6 +16,7 @@ import { editsOnlyIn } from '../conflicts/conflictSides.js';
 import { baseName, isBelowAnyFolder, parentPath, skippedPath } from '../paths/names.js';
 import { unpackBase, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
+import { withCorrectedBase } from '../text/recordedBase.js';
 import { textHeadsOf } from '../text/renderFile.js';
 import { isPrivacyUpToDate } from '../write/applyPrivacy.js';
 import { NOTHING_HELD, type HeldFiles } from '../write/held.js';
@@ -106,7 +107,7 @@ function filesOnDisk(replica: Replica, state: TreeState): DeliveredFiles {
 
 /** The commits that have changed a worknode since the version that its entry records. */
 function commitsAfter(replica: Replica, state: TreeState, known: TreeEntry): readonly CommitRef[] {
-  const { node, path, base, hash } = known;
+  const { node, path, base, hash } = withCorrectedBase(replica, known);
   const heads = base === null ? null : unpackBase(base).heads;
   const folder = parentPath(path) === '' ? replica.root : state.entries.get(parentPath(path))?.node;
   const isOnDisk = ({ op, ref }: NodeOp): boolean => {

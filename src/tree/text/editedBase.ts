@@ -7,6 +7,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { unpackBase, withHeads, type BaseVersion, type TreeEntry } from '../snapshot/entry.js';
 import { bodyText } from './readFile.js';
+import { withCorrectedBase } from './recordedBase.js';
 import type { ReplacedVersion, ReplacedVersionsByNode } from './staleSave.js';
 import {
   isOldBuffer,
@@ -53,10 +54,24 @@ export function recordedOrCurrentBase(
   return isPending(replica, named) ? currentBase(replica, node) : named;
 }
 
+/** The version that an entry's file held, or the one shown if that is pending. Null if it isn't text. */
+export function baseOfEntry(replica: Replica, entry: TreeEntry): BaseVersion | null {
+  const { node, base } = withCorrectedBase(replica, entry);
+  return base && recordedOrCurrentBase(replica, node, base);
+}
+
 /** Text of a file that is unchanged since its entry was recorded; null if it isn't text. */
-export function textOfEntry(replica: Replica, { node, path, base }: TreeEntry): string | null {
-  if (base === null) return null;
-  const { heads, fields } = recordedOrCurrentBase(replica, node, base);
+export function textOfEntry(replica: Replica, entry: TreeEntry): string | null {
+  const base = baseOfEntry(replica, entry);
+  return base && textOfBase(replica, entry, base);
+}
+
+/** The text of a version, as the file at `path` shows it. */
+export function textOfBase(
+  replica: Replica,
+  { node, path }: Pick<TreeEntry, 'node' | 'path'>,
+  { heads, fields }: BaseVersion,
+): string {
   return renderDocumentAtPath(textAt(replica, node, heads), path, fields).text;
 }
 
@@ -76,8 +91,8 @@ export function editedVersion(
     text: textAt(replica, node, base.heads),
   });
   if (from === null) return versionAt(EMPTY_BASE);
-  if (from.base === null) return versionAt(currentBase(replica, node));
-  const current = recordedOrCurrentBase(replica, node, from.base);
+  const current = baseOfEntry(replica, from);
+  if (current === null) return versionAt(currentBase(replica, node));
   // An editor saves under the name that it has opened.
   const earlier = from.path === path ? (replaced.get(node) ?? []) : [];
   const opened =
@@ -119,8 +134,7 @@ export function nearestReplacedVersion(
   saved: string,
 ): (StaleSaveCandidate & { readonly base: BaseVersion }) | undefined {
   if (replaced.length === 0) return undefined;
-  const textOf = ({ heads, fields }: BaseVersion): string =>
-    renderDocumentAtPath(textAt(replica, node, heads), path, fields).text;
+  const textOf = (base: BaseVersion): string => textOfBase(replica, { path, node }, base);
   const now = textOf(current);
   const body = (text: string): string => bodyText(path, text);
   const bodyOf = ({ base }: ReplacedVersion): string =>

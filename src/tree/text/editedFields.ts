@@ -9,7 +9,7 @@ import type { Replica } from '../../repo/replica.js';
 import { changedFields } from '../fields/fieldOps.js';
 import type { Schema } from '../fields/schema.js';
 import { unpackBase, type TreeEntry } from '../snapshot/entry.js';
-import { recordedOrCurrentBase } from './editedBase.js';
+import { baseOfEntry } from './editedBase.js';
 import { readForDecoding } from './fileBytes.js';
 import { parseSavedFile } from './parseFile.js';
 import {
@@ -45,12 +45,13 @@ export function editedFields(
 /** Reads `saved` as an edit of a tracked file. Null if that file was no text. */
 export function readSavedEdit(
   { replica, schema }: Files,
-  { node, base: packed }: TreeEntry,
+  known: TreeEntry,
   path: string,
   saved: string,
 ) {
-  if (packed === null) return null;
-  const { heads, fields } = recordedOrCurrentBase(replica, node, packed);
+  const base = baseOfEntry(replica, known);
+  if (base === null) return null;
+  const [{ node }, { heads, fields }] = [known, base];
   const text = textAt(replica, node, heads);
   const types = withCurrentFieldTypes(replica, node, schema);
   const read = parseSavedFile(path, renderDocumentAtPath(text, path, fields), saved, types);

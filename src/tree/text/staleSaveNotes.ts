@@ -13,7 +13,13 @@ import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import type { Replica } from '../../repo/replica.js';
 import { packBase, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
-import { nearestReplacedVersion, recordedOrCurrentBase, textOfEntry } from './editedBase.js';
+import {
+  nearestReplacedVersion,
+  recordedOrCurrentBase,
+  textOfBase,
+  textOfEntry,
+} from './editedBase.js';
+import { withCorrectedBase } from './recordedBase.js';
 import { currentBase } from './renderFile.js';
 import {
   readReplacedVersions,
@@ -173,7 +179,8 @@ export async function noteStaleSaves(
   for (const entry of put) {
     const { node, path, base } = entry;
     if (base === null || !(notes.has(node) || isLate.has(path) || wasReplaced(entry))) continue;
-    const before = state.entryOf(node);
+    const recorded = state.entryOf(node);
+    const before = recorded && withCorrectedBase(replica, recorded);
     if (before?.base == null || before.hash === entry.hash) continue;
     const isAnswered = answers?.has(path) === true;
     const isDecided = isLate.has(path) || isAnswered || before.path !== path;
@@ -306,5 +313,5 @@ export function bytesOfOtherChoice(
 }
 
 function textOfVersion(replica: Replica, entry: TreeEntry, base: Uint8Array): string {
-  return textOfEntry(replica, { ...entry, base }) ?? '';
+  return textOfBase(replica, entry, recordedOrCurrentBase(replica, entry.node, base));
 }

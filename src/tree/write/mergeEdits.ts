@@ -29,7 +29,7 @@ import {
   lastTextOnDisk,
   withCurrentFieldTypes,
 } from '../text/renderFile.js';
-import { earlierEditedBase, recordedOrCurrentBase } from '../text/editedBase.js';
+import { baseOfEntry, earlierEditedBase } from '../text/editedBase.js';
 import type { ReplacedVersionsByNode } from '../text/staleSave.js';
 import { isUpToDate } from './upToDate.js';
 import { parseSavedFile } from '../text/parseFile.js';
@@ -68,8 +68,9 @@ export function mergeEdits(
 ): Merged | null {
   const { node, path } = entry;
   const decoded = decodeText(edited);
-  if (known.base === null || !decoded.ok || replica.view.content(node).kind !== 'text') return null;
-  const named = recordedOrCurrentBase(replica, node, known.base);
+  if (!decoded.ok || replica.view.content(node).kind !== 'text') return null;
+  const named = baseOfEntry(replica, known);
+  if (named === null) return null;
   // After a merge, the commit could no longer tell that the editor has overwritten an arrival.
   const earlier = replaced?.().get(node) ?? [];
   if (earlierEditedBase(replica, earlier, known, named, decoded.text) !== null) return null;

@@ -14,7 +14,7 @@ import { liveOpsOnNode } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Schema } from '../fields/schema.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { recordedOrCurrentBase } from '../text/editedBase.js';
+import { baseOfEntry } from '../text/editedBase.js';
 import { mergeBytes } from '../text/mergeBytes.js';
 import { renderDocumentAtPath, lastTextOnDisk, type RenderedFile } from '../text/renderFile.js';
 import { fileHashOfBodyValue } from './upToDate.js';
@@ -43,8 +43,8 @@ export function mergeWithWholeContent(
 
 /** The bytes on disk when the file last matched its worknode. */
 export function bytesBefore(replica: Replica, known: TreeEntry): Uint8Array | null {
-  if (known.base === null) return wholeContentWithHash(replica, known);
-  const base = recordedOrCurrentBase(replica, known.node, known.base);
+  const base = baseOfEntry(replica, known);
+  if (base === null) return wholeContentWithHash(replica, known);
   const text = lastTextOnDisk(replica, known, base);
   if (text === null) return null;
   return encodeText(renderDocumentAtPath(text, known.path, base.fields).text, base.form);

@@ -17,6 +17,7 @@ import { type SkippedPath, skippedPath } from '../paths/names.js';
 import { unsyncedTest } from '../scan/unsynced.js';
 import { isPrivacyUpToDate } from './applyPrivacy.js';
 import { statOf } from './onDisk.js';
+import { hasLaterOwnEdit, withCorrectedBase } from '../text/recordedBase.js';
 import { currentBase, fileHash, textHeadsOf, renderNode } from '../text/renderFile.js';
 import type { TreeState } from '../snapshot/state.js';
 import { writeTargetsOf, type WriteTargets } from './targets.js';
@@ -36,7 +37,12 @@ export function isUpToDate(replica: Replica, known: TreeEntry): boolean {
   if (!isText) return known.base === null && fileHashOfBodyValue(body) === known.hash;
   if (known.base === null) return false;
   const base = unpackBase(known.base);
-  if (!sameBase(base, replica, known.node)) return false;
+  if (!sameBase(base, replica, known.node)) {
+    // The hash comes first, because it costs less than the text of an earlier version.
+    const mayLag = hasLaterOwnEdit(replica, known, base) && rendersToRecordedHash(replica, known);
+    const corrected = mayLag ? withCorrectedBase(replica, known) : known;
+    return corrected !== known && isUpToDate(replica, corrected);
+  }
   // The strong log names its versions by their place in it, which changes when the log is
   // recovered.
   const isMerged = view.strongText(known.node) === null;
