@@ -82,8 +82,12 @@ export interface OpSink {
   setModifiedTime?(node: NodeId, ms: number): void;
   /** Only ordinary drafts have this method. Announces how many files the draft will create. */
   expectFiles?(count: number): void;
+  /** Only strong drafts have this method. Forgets all that was added. */
+  clear?(): void;
   /** Count of ops so far. */
   readonly size: number;
+  /** The ops so far. Those that create worknodes or change rights may be missing. */
+  planned(): Iterable<Op>;
   add(op: Op): void;
   create(parent: NodeId, name: string, type: NodeType): NodeId;
   /** Puts all further ops into a later commit of the same change, if a change may have several. */

@@ -8,6 +8,9 @@ import { closeRepositorySession } from '../../src/app/workspace/context.js';
 import { printCommandOutcome } from '../../src/cli/present.js';
 import { prepareCommand } from '../../src/cli/run.js';
 import { WnError } from '../../src/core/errors.js';
+import { openDiskStorage } from '../../src/node/disk/storage.js';
+import { withHeads } from '../../src/tree/snapshot/entry.js';
+import { TreeState } from '../../src/tree/snapshot/state.js';
 import { memorySink } from '../cli/memory.js';
 import { workspaceOfOne } from '../commands/machine.js';
 import { needs } from '../support/needs.js';
@@ -59,6 +62,23 @@ const TRIGGERS: Record<NoticeField, Trigger> = {
     now: (_, ben) =>
       ben.write('stale.md', `${NOTE}\nOne more. And another. A third. And the last of four.\n`),
     says: /stale\.md was saved without changes of another device/,
+  },
+  mismatched: {
+    async now(_, ben) {
+      // Records the empty text as the version on disk.
+      const storage = openDiskStorage(join(ben.folder, '.wn'));
+      const state = await TreeState.load(storage, () => true);
+      const entry = state.entries.get('bug.conf')!;
+      const put = [{ ...entry, base: withHeads(entry.base!, []) }];
+      await storage.appendAll([state.record({ put, removed: [] }, null)]);
+      storage.close();
+      ben.write('bug.conf', 'port = 81\n');
+    },
+    earlier(_, ben) {
+      ben.write('bug.conf', 'port = 80\n');
+      return ben.ok('commit', 'bug.conf', '-q');
+    },
+    says: /a bug in wn nearly changed bug\.conf/,
   },
   refused: { now: (_, ben) => ben.write('id_rsa', KEY), says: /id_rsa: looks like/ },
   ignored: { says: /draft\.txt: .*\.gitignore/ },

@@ -148,6 +148,18 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
     })),
     isMailed: true,
   },
+  mismatched: {
+    sentences: each((path) => ({
+      message: `a bug in wn nearly changed ${path}; the commit took the file as it is on disk`,
+      subject: path,
+      repair: 'please report this, with the output of: wn --version',
+    })),
+    more: (count) => `the same for ${countWithNoun(count, 'more file')}`,
+    quiet: 'stderr',
+    isMailed: true,
+    record: shared('mismatched', () => () => true),
+    untoldAs: 'healed',
+  },
   refused: { shape: WHY, sentences: withReason, mark: 'left out', quiet: 'failure' },
   ignored: { shape: WHY, only: 'commit', sentences: withReason, mark: 'left out' },
   keptBack: {

@@ -18,6 +18,8 @@ export interface Notices {
   readonly late?: readonly string[];
   /** Such files that were committed as they were saved. */
   readonly staleSaves?: readonly StaleSaveResult[];
+  /** Files that a bug would have changed. The commit took them as they are on disk. */
+  readonly mismatched?: readonly string[];
   /** Paths that weren't committed. */
   readonly refused?: readonly SkippedPath[];
   /** Named paths that a rule ignores. */

@@ -56,6 +56,7 @@ import { WorkCopy, type ScanGuard, type Update } from '../../tree/commit/workCop
 import type { TreeState } from '../../tree/snapshot/state.js';
 import { compareIfRestored } from '../../tree/restored/compareRestored.js';
 import { VoidedWork } from '../../tree/history/voidedWork.js';
+import { storeUntold } from './untoldFile.js';
 import { carryKey, restoreCarriedKey, unreachableHomeError } from './carriedKey.js';
 import { closeRepositorySession, type Context, type RepositorySession } from './context.js';
 import { afterPurge } from './afterPurge.js';
@@ -377,6 +378,7 @@ export function repositoryFromReplica(
     hooks: workCopyHooks(context, { location, replica }, replica, () => repository.arrivals),
     heldFiles: (state) => findHeldFiles(replica, state),
     onPurge: (step) => afterPurge(context, repository, step),
+    onMismatch: (paths) => storeUntold(replica, 'mismatched', paths),
     onAside: (paths, folder) => {
       const [first, ...more] = paths.toSorted();
       const which = more.length === 0 ? first : `${first} and ${more.length} more`;

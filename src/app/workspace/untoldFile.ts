@@ -6,7 +6,13 @@ import type { Replica } from '../../repo/replica.js';
 const PATH = 'untold.json';
 
 /** The fields that end in `Told` have what the user has heard, and no command must say again. */
-export type StoredField = 'claimed' | 'claimedTold' | 'unsynced' | 'unsyncedTold' | 'secrets';
+export type StoredField =
+  | 'claimed'
+  | 'claimedTold'
+  | 'unsynced'
+  | 'unsyncedTold'
+  | 'secrets'
+  | 'mismatched';
 export type StoredItem = string | { readonly path: string };
 type Entry = readonly [StoredField, StoredItem];
 

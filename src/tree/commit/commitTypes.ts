@@ -14,6 +14,9 @@ import type { RestoredFiles } from './revival.js';
 import type { SaveKind } from './saveRecord.js';
 import type { FieldOfNode } from './strongDraft.js';
 
+/** How a commit records a file that the usual way would change. */
+export type Fallback = 'whole text' | 'bytes' | 'left out';
+
 export interface CommitOptions extends ChangeSelection, Supervision {
   readonly message: string | null;
   /** Set if the user hasn't chosen an ordinary commit, so a strong one may still take the changes. */
@@ -29,6 +32,8 @@ export interface CommitOptions extends ChangeSelection, Supervision {
   readonly fieldsLeftOut?: readonly FieldOfNode[];
   /** If this device may change nothing, leaves out all changes instead of throwing `denied`. */
   readonly leavesAll?: boolean;
+  /** By path. Only `withFallbacks` sets it. */
+  readonly fallbacks?: ReadonlyMap<string, Fallback>;
   /** Called for each refused path. If it throws, nothing is committed. */
   readonly onRefused?: (refused: SkippedPath) => void;
   /** Called with the changed files that stay out because `.wnignore` names them. */

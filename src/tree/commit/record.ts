@@ -25,6 +25,7 @@ import { editedVersion, textOfEntry } from '../text/editedBase.js';
 import { fieldOps, makeFieldOp, registerWriteOp, wholeFieldOps } from '../fields/fieldOps.js';
 import type { WritePlanInput } from '../write/plan.js';
 import type { CommitOptions } from './commitTypes.js';
+import { isReplacedWhole, readContentToCommit } from './fallbacks.js';
 import { withoutFieldEdits, type ScannedText } from './fieldsLeftOut.js';
 import {
   changedMeanwhileError,
@@ -58,22 +59,25 @@ import {
   EMPTY_BASE,
   matchesEntryHash,
   renderDocumentAtPath,
-  renderNode,
   withCurrentFieldTypes,
   textWithFields,
 } from '../text/renderFile.js';
-import { textOfBytes } from '../text/mergeBytes.js';
 import { parseSavedFile } from '../text/parseFile.js';
 import {
   contentOf,
   isTextWrittenWhole,
   readNewFile,
-  readScannedContent,
   type ScannedContent,
 } from '../scan/readContent.js';
 import type { ScannedItem, ScanResult } from '../scan/scan.js';
 import type { TreeStateChanges } from '../snapshot/state.js';
-import { markedAsDeclared, textOps, textOpsVia } from '../text/textOps.js';
+import {
+  markedAsDeclared,
+  replacingRuns,
+  textOfWhole,
+  textOps,
+  textOpsVia,
+} from '../text/textOps.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 
 /**
@@ -203,12 +207,14 @@ function recordNew(recording: RecordState, item: ScannedItem): void | Promise<vo
     writeContent(recording, draft.create(parent, baseName(path), type), read, content, null);
   };
   if (item.isLeftToCommit !== true)
-    return Promise.resolve(readScannedContent(recording, item, null)).then((content) =>
+    return Promise.resolve(readContentToCommit(recording, item, null)).then((content) =>
       create(item, content),
     );
   const file = readNewFile(recording, item, recording.options);
   if (file === null) return;
-  const content = contentOf(recording, path, file.bytes, null);
+  const content = recording.options.fallbacks?.has(path)
+    ? readContentToCommit(recording, { ...file.item, bytes: file.bytes }, null)
+    : contentOf(recording, path, file.bytes, null);
   if (content instanceof Promise) return content.then((whole) => create(file.item, whole));
   create(file.item, content);
 }
@@ -236,7 +242,7 @@ async function recordOverDecided(
     return void recording.refused.push({ path, why });
   }
   if (!literal) throw lostToNewestError(replica, { node, path });
-  const content = await readScannedContent(recording, item, node);
+  const content = await readContentToCommit(recording, item, node);
   const isText = replica.view.content(node).kind === 'text';
   const base = isText ? packBase(currentBase(replica, node)) : null;
   const from = { path, node, type, hash: '', base, stamp: null, invalid: false };
@@ -271,7 +277,7 @@ function recordMove(
   } else if (isUnchanged(item, from)) {
     keep(recording, item, node, from.base, isInvalidAt(recording, item.path, from));
   } else {
-    const found = readScannedContent(recording, item, node);
+    const found = readContentToCommit(recording, item, node);
     if (!(found instanceof Promise)) return recordMovedContent(recording, item, from, found);
     return found.then((content) => recordMovedContent(recording, item, from, content));
   }
@@ -332,7 +338,7 @@ async function recordEdit(recording: RecordState, item: ScannedItem): Promise<vo
   if (strong?.deleted === true || created === null) return recordNew(recording, item);
   if (recording.draft.whole && !recording.literal) refuseUnseen(recording.replica, entry);
   if (refusesFormerText(recording, entry, path) || refusesDamagedText(recording, entry)) return;
-  const content = await readScannedContent(recording, item, node);
+  const content = await readContentToCommit(recording, item, node);
   if (content === null) return;
   const rewritten = content.kind !== 'text' && item.hash !== entry.hash;
   if (rewritten && refusesOwned(recording, node, path, [BODY_FIELD_PATH])) return;
@@ -455,7 +461,8 @@ function writeNewText(
 ): boolean {
   const { replica, schema, draft } = recording;
   const { path } = item;
-  const made = draft.whole ? null : newTextOps(replica, node, path, text, schema);
+  const isGeneral = draft.whole || recording.options.fallbacks?.has(path);
+  const made = isGeneral ? null : newTextOps(replica, node, path, text, schema);
   if (made === null) return false;
   if (form.eol !== EMPTY_BASE.form.eol) setAttribute(recording, node, ATTRIBUTE.eol, form.eol);
   if (form.bom) setAttribute(recording, node, ATTRIBUTE.bom, true);
@@ -477,11 +484,11 @@ function writeText(
   const { replica, schema, draft } = recording;
   const wasWhole = from !== null && from.base === null;
   const isValue = isTextWrittenWhole(recording, node);
-  const {
-    base,
-    text: docText,
-    rules,
-  } = editedVersion(recording, found.path, node, from, saved.text);
+  const isReplaced = isReplacedWhole(recording, found.path, from);
+  // Without a base, the edit is one of the current version.
+  const opened = isReplaced && from !== null ? { ...from, base: null } : from;
+  const version = editedVersion(recording, found.path, node, opened, saved.text);
+  const { base, text: docText, rules } = version;
   const { item, content } = withoutFieldEdits(recording.options, node, base, found, saved);
   const projection = renderDocumentAtPath(docText, item.path, base.fields);
   const types = withCurrentFieldTypes(replica, node, schema);
@@ -503,9 +510,9 @@ function writeText(
   if (edited && isValue && !wasWhole) {
     draft.add(registerWriteOp(replica, node, BODY_FIELD_PATH, read.docText, docText));
   } else if (edited && !isValue) {
-    const whole = wasWhole ? textOfWhole(replica, from, content.text) : null;
-    const typed = () =>
-      textOps(replica, node, base.heads, diffToTextRuns(docText, read.docText), rules);
+    const whole = wasWhole && !isReplaced ? textOfWhole(replica, from, content.text) : null;
+    const runsOf = isReplaced ? replacingRuns : diffToTextRuns;
+    const typed = () => textOps(replica, node, base.heads, runsOf(docText, read.docText), rules);
     const ops =
       whole === null
         ? markedAsDeclared(schema, item.path, typed())
@@ -537,16 +544,6 @@ function showsAsSaved(
   const isPlain =
     !supportsFields(path) && !affectsOtherFiles(path) && !affectsOtherFiles(from.path);
   return isOwn && shown && isPlain && fields.size === 0 && late.at(-1) !== path;
-}
-
-/**
- * The text of a file that was kept whole so far, as the start of its document. Null if the stored
- * content isn't what the file held, or isn't text.
- */
-function textOfWhole(replica: Replica, known: TreeEntry, saved: string): string | null {
-  const file = renderNode(replica, known.node, known.path);
-  const bytes = file?.type === 'file' && file.hash === known.hash ? file.read() : null;
-  return bytes && textOfBytes(bytes, saved);
 }
 
 /** Whether a text has changes that weren't on disk when its file was replaced. */

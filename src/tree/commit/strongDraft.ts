@@ -46,6 +46,7 @@ export class StrongDraft implements OpSink {
   private readonly relative = new Set<string>();
   private readonly given = new Map<string, FieldWrite>();
   private readonly seen = new Map<string, Frontier>();
+  private readonly ops: Op[] = [];
   private edits = 0;
   /** The names that this draft reserves for files that exist already. */
   readonly reserved: { readonly parent: NodeId; readonly name: string }[] = [];
@@ -131,6 +132,15 @@ export class StrongDraft implements OpSink {
     if (op.op === 'field') this.write(op);
     else if (op.op === 'delete') this.deletes.add(op.node);
     else throw notStrong();
+    this.ops.push(op);
+  }
+
+  planned(): Iterable<Op> {
+    return this.ops;
+  }
+
+  clear(): void {
+    Object.assign(this, new StrongDraft(this.replica, this.nonce));
   }
 
   private write({ node, path, type, arg }: Extract<Op, { op: 'field' }>): void {

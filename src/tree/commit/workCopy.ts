@@ -46,14 +46,16 @@ import {
   uncommittedChangesOf,
   type WorkDirStatus,
 } from '../scan/uncommitted.js';
-import { hadSeenCurrentVersion } from '../write/conflictingDeletes.js';
 import {
   NOTHING_MATERIALISED,
   withoutEarlierFailures,
   type MaterialiseResult,
 } from '../write/materialise.js';
 import type { DetectedMoves } from '../scan/moves.js';
-import { forbiddenChanges, withoutForbiddenChanges } from './forbidden.js';
+import { forbiddenChanges } from './forbidden.js';
+import { permittedChanges } from './permittedChanges.js';
+import { checkDraft } from './checkDraft.js';
+import { requireMatch, withFallbacks } from './fallbacks.js';
 import { withBasesAfterCommit } from '../text/editedBase.js';
 import { restorePurgedEntries, savePurgedEntries } from './purgedEntries.js';
 import { finishPurgedFiles, releasePurgedFiles } from './purgedFiles.js';
@@ -71,7 +73,6 @@ import { forgetReplacedVersions } from '../text/staleSave.js';
 import { noteStrongSentFiles } from '../text/strongSentFiles.js';
 import { reconcileExistingFiles } from './adoptFiles.js';
 import { rulesCheckFor } from './brokenRules.js';
-import type { TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
 import { type SkippedPath } from '../paths/names.js';
 import { explainIgnored } from '../scan/whyIgnored.js';
@@ -89,7 +90,6 @@ export type Update = () => Promise<MaterialiseResult>;
 type Paths = readonly string[];
 type Fill = (draft: Draft) => void;
 
-const NONE: ReadonlySet<string> = new Set();
 const NO_COMMIT = { last: null, ops: 0 } as const;
 
 /** Moves the changes that the user didn't mean from a scan's findings to its `refused`. */
@@ -107,6 +107,8 @@ export interface WorkCopyOptions {
   /** May commit this device's report of a purge. */
   readonly onPurge?: (step: PurgeStep) => Promise<void>;
   readonly onAside?: AsideListener;
+  /** Called with the files that a bug would have changed. The commit takes them as they are. */
+  readonly onMismatch?: (paths: Paths) => Promise<void>;
   /** Finds the files that stay as they are until a conflict is decided. */
   readonly heldFiles?: (state: TreeState) => HeldFiles;
   /** Wraps each update of the files, and may commit before it. */
@@ -334,9 +336,9 @@ export class WorkCopy {
 
   /** Commits changes on disk; durable when resolved. */
   commit(options: CommitOptions): Promise<CommitOutcome> {
-    return untilCheckedAsRead(() =>
-      commitDespiteIndexDamage(this, (beforeWrite) => this.commitOnce(options, beforeWrite)),
-    );
+    const attempt = (tried: CommitOptions): Promise<CommitOutcome> =>
+      commitDespiteIndexDamage(this, (beforeWrite) => this.commitOnce(tried, beforeWrite));
+    return untilCheckedAsRead(() => withFallbacks(options, attempt));
   }
 
   private async commitOnce(
@@ -427,7 +429,6 @@ export class WorkCopy {
     options: CommitOptions,
   ): Promise<ScanToDraftResult & Pick<CommitOutcome, 'heldBack'>> {
     const { replica, dir } = this;
-    const { force = false, restored, undeleted = NONE } = options;
     // Others rely on a strong commit, and nobody looks at the result of an automatic one.
     const isFull = draft.whole || options.save === 'automatic';
     const memory = options.under ? undefined : await this.keeper?.recall(state.entries, isFull);
@@ -440,20 +441,14 @@ export class WorkCopy {
     );
     await writePrivateRecord(replica.ports.storage, privateRecord);
     options.onUnsynced?.(unsynced);
-    const meant = force ? found : (this.options.guard?.(state, found, moves) ?? found);
-    // A restore must not fail because of files that it didn't write.
-    const leavesAll = options.leavesAll ?? (restored && !isAnyChanged(meant, restored.paths));
-    const places = { replica: this.shown, state };
-    const allowed = withoutForbiddenChanges(places, { found: meant, moves }, leavesAll);
-    const isLeft = ({ path }: TreeEntry): boolean => undeleted.has(path);
-    const isAsLeft = (entry: TreeEntry): boolean =>
-      hadSeenCurrentVersion({ replica, state }, entry) && !isElsewhere(replica, entry);
-    const isCrossed = allowed.vanished.some((entry) => isLeft(entry) && !isAsLeft(entry));
-    const vanished = allowed.vanished.filter((entry) => isCrossed || !isLeft(entry));
-    const findings = { found: { ...allowed, vanished }, moves };
+    const meant = options.force ? found : (this.options.guard?.(state, found, moves) ?? found);
+    const findings = permittedChanges(this, state, { found: meant, moves }, options);
     const taken = await withoutMassChange(replica.ports.storage, state.entries, findings, options);
     const recorded = await addScanToDraft(this.materialiseInput(state), draft, options, taken);
+    const faults = await checkDraft({ replica, dir, state }, draft, recorded);
+    const mismatched = requireMatch(options, faults);
     if (draft.size > 0 && !options.skipsCheck) await checkScan(this, taken.found, recorded.refused);
+    if (mismatched.length > 0) await this.options.onMismatch?.(mismatched);
     return { ...recorded, heldBack: taken.heldBack };
   }
 
@@ -470,7 +465,10 @@ export class WorkCopy {
     return this.transact(async (state) => {
       await this.replica.author.ownLog();
       if (typeof change === 'function') return (change(draft), []);
-      const { put, refused } = await this.record(state, draft, change);
+      const { put, refused } = await withFallbacks(change, (tried) => {
+        draft.clear?.();
+        return this.record(state, draft, tried);
+      });
       await finish?.();
       await noteStrongSentFiles(this.replica, state, put);
       // The request may outlive this process, and the next one must find its chunks.
@@ -571,15 +569,6 @@ export class WorkCopy {
     await this.syncGroup();
     await this.settled(() => Promise.resolve()).finally(() => this.endGroup());
   }
-}
-
-function isAnyChanged({ added, modified }: ScanResult, paths: ReadonlySet<string>): boolean {
-  return [...added, ...modified].some(({ path }) => paths.has(path));
-}
-
-/** Whether a worknode shows at another path than its entry's, as after a move of its folder. */
-function isElsewhere({ view }: Replica, { node, path }: TreeEntry): boolean {
-  return (view.pathOf(node) ?? path) !== path;
 }
 
 function hashOfSchema({ entries }: TreeState): string | undefined {

@@ -9,11 +9,14 @@ import {
   type TextMark,
   type TextRun,
 } from '../../core/model/op.js';
-import { unitsBefore } from '../../crdt/diff/codepoints.js';
+import { countCodePoints, unitsBefore } from '../../crdt/diff/codepoints.js';
 import { diffToTextRuns } from '../../crdt/diff/diff.js';
 import { sameHeads, type TextOpId } from '../../crdt/text/op.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Schema } from '../fields/schema.js';
+import type { TreeEntry } from '../snapshot/entry.js';
+import { textOfBytes } from './mergeBytes.js';
+import { renderNode } from './renderFile.js';
 
 /** Size of one text op that this program writes. */
 const TEXT_OP_BYTES_TARGET = 256 * 1024;
@@ -102,6 +105,22 @@ export function firstTextOps(node: NodeId, text: string): readonly Op[] {
 
 function endingOf(name = ''): string {
   return /\.[^.]*$/.exec(name)?.[0] ?? '';
+}
+
+/** Runs that delete all of `before` and insert all of `after`, without comparing them. */
+export function replacingRuns(before: string, after: string): readonly TextRun[] {
+  const runs: TextRun[] = before === '' ? [] : [[0, countCodePoints(before)]];
+  return after === '' ? runs : [...runs, [0, after]];
+}
+
+/**
+ * The text of a file that was kept whole so far, as the start of its document. Null if the stored
+ * content isn't what the file held, or isn't text.
+ */
+export function textOfWhole(replica: Replica, known: TreeEntry, saved: string): string | null {
+  const file = renderNode(replica, known.node, known.path);
+  const bytes = file?.type === 'file' && file.hash === known.hash ? file.read() : null;
+  return bytes && textOfBytes(bytes, saved);
 }
 
 /**
