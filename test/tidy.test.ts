@@ -64,7 +64,7 @@ const REPO_INTERFACE = `
   earlierDeps fold/api forkRepair forks/movesFile futureGenesis history/api historyTables
   indexQueries introduction lock log/api moveBranch omittedFolders openIndex openReplica
   past/api pendingRights purge/api replica replicaState restamp rights/api runs
-  startingPoint/api strong/api strongSyncPort tags/api trustedCommands upkeep/api view`
+  spelling startingPoint/api strong/api strongSyncPort tags/api trustedCommands upkeep/api view`
   .trim()
   .split(/\s+/);
 

@@ -13,7 +13,6 @@ import {
   type ServerOptions,
 } from 'node:https';
 import { isIPv6, type Socket } from 'node:net';
-import { resolve } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import { gzipSync } from 'node:zlib';
@@ -34,6 +33,7 @@ import { loadStaticAsset } from './pageFiles.js';
 import { RequestBody } from './requestBody.js';
 import { downloadOf, handleApiRequest } from './routes.js';
 import type { BrowserSessions } from './signIn.js';
+import { resolveTyped } from '../node/disk/nativePaths.js';
 
 /** The board of one workspace. */
 export interface WorkspaceSite {
@@ -63,7 +63,7 @@ export type TlsCertAndKey = Pick<ServerOptions, 'cert' | 'key'>;
 /** Reads the files that `--tls-cert` and `--tls-key` name. Null without them. */
 export function readTlsFiles(cwd: string, cert?: string, key?: string): TlsCertAndKey | null {
   if (cert === undefined || key === undefined) return null;
-  return readCertificateFiles(resolve(cwd, cert), resolve(cwd, key));
+  return readCertificateFiles(resolveTyped(cwd, cert), resolveTyped(cwd, key));
 }
 
 const LIMITS = {

@@ -1,7 +1,7 @@
 /** Gets the message of a commit from a file, from standard input, or from the user's editor. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { keyOf, syncedFileOf } from '../app/git/gitPrograms.js';
 import { notice, type Context } from '../app/workspace/context.js';
@@ -11,6 +11,7 @@ import { decodeSettingsFile } from '../core/text/encodings.js';
 import { GitConfig } from '../node/storage/git/gitConfig.js';
 import { outlivingKeys, spawnShell } from '../node/system/childProcess.js';
 import type { UncommittedChange } from '../tree/scan/uncommitted.js';
+import { resolveTyped } from '../node/disk/nativePaths.js';
 
 const CHANGES_SHOWN = 50;
 /** The exit code of a shell that didn't find the program. */
@@ -29,7 +30,7 @@ export async function readMessageFile(context: Context, file: string): Promise<s
     throw new WnError('usage', 'standard input has the lines of the batch', { hint });
   try {
     const bytes =
-      file === '-' ? await buffer(process.stdin) : readFileSync(resolve(context.cwd, file));
+      file === '-' ? await buffer(process.stdin) : readFileSync(resolveTyped(context.cwd, file));
     return cleaned(decodeSettingsFile(bytes));
   } catch (cause) {
     throw new WnError('usage', `wn can’t read the message in ${file}`, { hint, cause });

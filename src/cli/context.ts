@@ -1,11 +1,11 @@
 /** The context of a command, with its output streams and colours. */
 import { statSync } from 'node:fs';
-import { resolve } from 'node:path';
 import type { Context, OutputSink } from '../app/workspace/context.js';
 import { WnError } from '../core/errors.js';
 import type { GlobalFlags } from './flags.js';
 import type { CommandTable } from './table.js';
 import type { Style } from './output.js';
+import { resolveTyped } from '../node/disk/nativePaths.js';
 
 export interface CommandContext extends Context {
   readonly table: CommandTable;
@@ -49,7 +49,7 @@ export function withGlobalFlags(
     cwd:
       flags.directory === undefined
         ? context.cwd
-        : (allowsMissingFolder ? resolve : folder)(context.cwd, flags.directory),
+        : (allowsMissingFolder ? resolveTyped : folder)(context.cwd, flags.directory),
     json,
     quiet: context.quiet || flags.quiet,
     verbose: flags.verbose,
@@ -59,7 +59,7 @@ export function withGlobalFlags(
 }
 
 function folder(cwd: string, directory: string): string {
-  const path = resolve(cwd, directory);
+  const path = resolveTyped(cwd, directory);
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) {
     throw new WnError('usage', `no such folder: ${directory}`, { hint: '-C takes a folder' });
   }

@@ -2,13 +2,13 @@
  * Finds the command on a line. Global flags may precede its name (`wn -C dir status`), which has
  * one or two words. Translates Git's spellings, but doesn't parse the command's own arguments.
  */
-import { resolve } from 'node:path';
 import { WnError } from '../core/errors.js';
 import type { CommandTable } from './table.js';
 import { answerGitLine, hasGitSpellings } from './git/lookUp.js';
 import { GIT_FLAG_SYNONYMS, OTHER_WORDS } from './git/spellings.js';
 import { didYouMeanHint } from './suggest.js';
 import { hasFlag } from '../core/text/shellWords.js';
+import { resolveTyped } from '../node/disk/nativePaths.js';
 
 export interface LocatedCommand {
   /** A key of the table. Undefined if the line names no command. */
@@ -49,7 +49,7 @@ export function locateCommand(
     return isOwn ? locateOwn(argv, table) : { id: 'help', argv: [first] };
   }
   const { globals, words, directory } = splitGlobalFlags(argv.toSpliced(start, 1));
-  const answer = answerGitLine(first, words, resolve(cwd, directory));
+  const answer = answerGitLine(first, words, resolveTyped(cwd, directory));
   if (answer === null) return locateOwn(argv, table);
   if ('says' in answer) return { id: first, argv: [], says: answer.says };
   return { ...locateOwn([...globals, ...answer.runs], table), differs: answer.differs };

@@ -70,7 +70,7 @@ export default class Blame extends WnCommand<typeof Blame, BlameResult> {
     const { view } = at === undefined ? replica : await stateAtMoment(replica, moment);
     // A file that was renamed since can go by either name.
     const today = replica.view.entry(path);
-    const entry = view.entry(path) ?? (today && view.entryOf(today.node));
+    const entry = view.entry(repository.path(file, view)) ?? (today && view.entryOf(today.node));
     if (entry === null) {
       const when = at === undefined ? '' : ` at ${at}`;
       throw new WnError('not_found', `no committed file ${file}${when}`, {

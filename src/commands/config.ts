@@ -31,6 +31,7 @@ import {
 } from '../app/copies/deliverySettings.js';
 import { updateOmittedFiles } from '../app/copies/omitFolders.js';
 import { isSizeLimit, sizeLimitOf } from '../tree/scan/largeFiles.js';
+import { nameOmissionsByKey } from '../repo/upkeep/api.js';
 
 interface SettingResult {
   readonly key: string;
@@ -159,7 +160,9 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
     });
     if (name === 'core.keepWarm' && value === 0) await stopKeepingWarm(this.context, repository);
     if (name === 'hooks.arrived' && value === null) await repository.arrivals.forget();
-    if (name === 'receive.without') await this.notices(await updateOmittedFiles(repository));
+    if (name !== 'receive.without') return;
+    await nameOmissionsByKey(repository.replica);
+    await this.notices(await updateOmittedFiles(repository));
   }
 }
 

@@ -1,5 +1,4 @@
 /** Shows this device's id and name, imports its key, or changes the key's passphrase. */
-import { resolve } from 'node:path';
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { changePassphrase, type PassphraseChange } from '../app/copies/passphrase.js';
 import { deviceKey, keyUnlockerOf } from '../app/workspace/repository.js';
@@ -7,6 +6,7 @@ import { toHex } from '../core/bytes.js';
 import { showDevice } from '../core/model/ids.js';
 import { importDeviceKey, lastingHomeFolder } from '../node/home.js';
 import { deviceIdAndName } from '../app/results/authorship.js';
+import { resolveTyped } from '../node/disk/nativePaths.js';
 
 interface IdResult extends Partial<PassphraseChange> {
   readonly device: string;
@@ -62,7 +62,7 @@ export default class Id extends WnCommand<typeof Id, IdResult> {
     if (file !== undefined)
       await importDeviceKey(
         lastingHomeFolder(env),
-        resolve(cwd, file),
+        resolveTyped(cwd, file),
         keyUnlockerOf(this.context),
       );
     const wanted = this.flags.passphrase as boolean | undefined;

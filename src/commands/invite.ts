@@ -1,5 +1,5 @@
 /** Makes a ticket: one line that lets another device join. */
-import { basename, resolve } from 'node:path';
+import { basename } from 'node:path';
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import {
   adviceOnAddresses,
@@ -25,6 +25,7 @@ import { rightFlags } from '../cli/options/rightFlags.js';
 import { styleFor } from '../cli/output.js';
 import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
 import { showId } from '../core/model/ids.js';
+import { resolveTyped } from '../node/disk/nativePaths.js';
 
 const TICKET = 'the right that the ticket gives';
 
@@ -95,7 +96,7 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult | Invi
 
   private async makeTicket(repository: Repository): Promise<InviteResult> {
     const { act, path, expires, via, out, name } = this.flags;
-    const file = out === undefined ? null : resolve(this.context.cwd, out);
+    const file = out === undefined ? null : resolveTyped(this.context.cwd, out);
     const addresses = via ?? (await defaultFetchAddresses(repository));
     const options = {
       act,

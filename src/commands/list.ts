@@ -107,7 +107,7 @@ export default class List extends WnCommand<typeof List, ListResult> {
       at === undefined
         ? replica
         : await stateAtMoment(replica, await revisionUpTo(this.context, replica, at));
-    const top = words[0] === undefined ? '' : repository.printedPath(words[0]);
+    const top = words[0] === undefined ? '' : repository.printedPath(words[0], state.view);
     const keyOfFile = ({ path, node, deletedAt }: PastFile): Key => [
       false,
       deletedAt === undefined ? path : -Date.parse(deletedAt),

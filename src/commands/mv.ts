@@ -4,7 +4,7 @@ import { commitCommandResult, type CommitCommandResult } from '../app/results/co
 import { committerOf } from '../app/strong/commitLevel.js';
 import { moveWorknode } from '../tree/commit/edit.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
-import { baseName } from '../tree/paths/names.js';
+import { joinPath, parentPath, baseName } from '../tree/paths/names.js';
 
 export default class Mv extends CommitCommand<typeof Mv> {
   static override readonly summary = 'Move or rename a file or folder';
@@ -30,7 +30,10 @@ export default class Mv extends CommitCommand<typeof Mv> {
   protected async execute(): Promise<Outcome<CommitCommandResult>> {
     const repository = await this.repository();
     const from = this.args.from.map((each) => repository.path(each));
-    const to = repository.path(this.args.to);
+    const target = repository.newPath(this.args.to);
+    // A move onto itself can only be meant to change the form of its accents.
+    const name = baseName(repository.typed.path(this.args.to));
+    const to = from.includes(target) ? joinPath(parentPath(target), name) : target;
     if (from.length > 1) {
       const hint = 'nothing was moved; move them one at a time';
       if (to !== '' && repository.replica.view.entry(to)?.type !== 'folder')

@@ -74,7 +74,7 @@ export default class New extends CommitCommand<typeof New> {
           priority: undefined,
           blockedBy: [],
         })
-      : { path: repository.path(word), body };
+      : { path: repository.newPath(word), body };
     const folder = !task && word.endsWith('/');
     // Then a slash is rather part of a title, as in "Fix CI/CD".
     const parent = parentPath(path);

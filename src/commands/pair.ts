@@ -1,5 +1,4 @@
 /** Shows four words with which one other device can join, and waits for it. */
-import { resolve } from 'node:path';
 import {
   EXIT,
   Flags,
@@ -25,6 +24,7 @@ import { meetingFlags } from '../cli/options/meetingFlags.js';
 import { rightFlags } from '../cli/options/rightFlags.js';
 import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
 import { resolveFetchAddresses } from '../app/rights/fetchAddresses.js';
+import { resolveTyped } from '../node/disk/nativePaths.js';
 
 const OTHER_FILE = 'nothing was changed; name another file: wn pair --out FILE';
 
@@ -128,7 +128,7 @@ export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
   private async showWords(pairing: OpenPairing): Promise<void> {
     const { words, ways, expires } = pairing;
     const { out } = this.flags;
-    const file = out === undefined ? null : resolve(this.context.cwd, out);
+    const file = out === undefined ? null : resolveTyped(this.context.cwd, out);
     if (file !== null) await writeSecretFile(file, `${words}\n`, OTHER_FILE);
     const relay = relayOf(pairing);
     const flag = relay === null ? '' : ` --relay ${shellQuoteIfNeeded(showRelayLocation(relay))}`;

@@ -1,6 +1,5 @@
 /** Restores an earlier version of a path. */
 import { mkdirSync, readdirSync, statSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { Args, Flags, WnError, type Outcome, type TextOutput } from '../cli/command.js';
 import { filesWithPendingRequest } from '../app/group/pendingRequests.js';
 import { DeletedFiles, type RestoreTarget, matcherOf } from '../app/history/deletedFiles.js';
@@ -31,7 +30,7 @@ import { warnEvenIfQuiet } from '../app/workspace/context.js';
 import type { Repository } from '../app/workspace/repository.js';
 import type { WorkDir } from '../core/ports.js';
 import { openWorkDir } from '../node/workDir/workDir.js';
-import { stateAtMoment, type Moment } from '../repo/past/api.js';
+import { type FoldedState, stateAtMoment, type Moment } from '../repo/past/api.js';
 import { openTag } from '../tree/text/taggedFiles.js';
 import { nodeAt, type CommitOutcome } from '../tree/commit/workCopy.js';
 import { reviveFiles, type Deletion } from '../tree/versions/deleted.js';
@@ -43,6 +42,8 @@ import { renderDiscarded, renderUnchanged, type DiscardedChanges } from '../cli/
 import { laterEntries } from '../tree/history/laterFiles.js';
 import { isBelowAnyFolder, matchesPathFilter, type SkippedPath } from '../tree/paths/names.js';
 import type { UncommittedChange } from '../tree/scan/uncommitted.js';
+import { mayHaveOtherSpelling } from '../core/text/nameKey.js';
+import { resolveTyped } from '../node/disk/nativePaths.js';
 
 /** Git's name for the whole workspace, from any of its folders. */
 const TOP = ':/';
@@ -134,10 +135,14 @@ export default class Restore extends CommitCommand<typeof Restore> {
       ? sortCheckoutWords(repository, this.args.path, deleted)
       : { revision: undefined, words: this.args.path };
     this.#revision = rev;
-    const paths = words.map((each) => (each === TOP ? '' : repository.path(each)));
+    const pathsIn = (state?: FoldedState): readonly string[] =>
+      words.map((each) => (each === TOP ? '' : repository.path(each, state?.view)));
+    let paths = pathsIn();
     if (saved) return commitCommandResult(await this.restoreSaved(repository, paths));
-    const targets = paths.map((path) => ({ path, isPattern: isPattern(repository, path) }));
     const old = rev === undefined ? null : await this.revision(repository, rev);
+    if (old !== null && paths.some(mayHaveOtherSpelling))
+      paths = pathsIn(await stateAtMoment(repository.replica, old));
+    const targets = paths.map((path) => ({ path, isPattern: isPattern(repository, path) }));
     if (to !== undefined)
       return commitCommandResult(await this.writeTo(repository, to, paths, old, deleted));
     const watched = targets.some((each) => each.isPattern) ? [''] : paths;
@@ -479,7 +484,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
         paths: [...each.paths, ...each.moved.map(({ path }) => path)],
       })),
     ];
-    const root = resolve(this.context.cwd, folder);
+    const root = resolveTyped(this.context.cwd, folder);
     const there = statSync(root, { throwIfNoEntry: false });
     if (there !== undefined && (!there.isDirectory() || readdirSync(root).length > 0))
       throw new WnError('exists', `${folder} isn’t an empty folder`, {

@@ -50,6 +50,7 @@ import { tagDetails, type TagDetails } from '../app/history/tagStates.js';
 import { renderTagDetails } from '../cli/render/tag.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
 import { pathFromTop } from '../app/runnerHost/reading.js';
+import { entryByKey } from '../repo/spelling.js';
 
 type ShowResult = WorknodeResult | ShownCommit | TagDetails;
 
@@ -258,7 +259,8 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     const { replica, work } = repository;
     const { json, stdout } = this.context;
     const state = await stateAtMoment(replica, revision);
-    const [here, fromTop] = [nodeAtPath(repository, state, path), state.view.entry(path)?.node];
+    const here = nodeAtPath(repository, state, path);
+    const fromTop = entryByKey(state.view, path)?.node;
     const node = here ?? fromTop ?? (await this.otherNode(repository, path, false));
     if (node === null) {
       throw new WnError('not_found', `nothing was at ${path} in ${at}`, {
@@ -449,6 +451,6 @@ function tooManyWords(words: readonly string[]): WnError {
 }
 
 function nodeAtPath(repository: Repository, { view }: FoldedState, what: string): NodeId | null {
-  const path = repository.printedPath(what);
+  const path = repository.printedPath(what, view);
   return path === '' ? view.root : (view.entry(path)?.node ?? null);
 }

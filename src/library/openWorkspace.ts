@@ -52,13 +52,14 @@ import type { Notices } from '../app/results/notices.js';
 import { presentNotices } from '../app/findings/presentNotices.js';
 import { resultOf } from '../app/workspace/outcome.js';
 import type * as api from './api.js';
+import { resolveTyped } from '../node/disk/nativePaths.js';
 
 export const openWorkspace: api.OpenWorkspace = async (folder, options = {}) => {
   const { env = process.env, onWarning = (text): void => process.emitWarning(text, 'wn') } =
     options;
-  const { root, data, seenFrom } = findRepository(resolve(folder), env);
+  const { root, data, seenFrom } = findRepository(resolveTyped(folder), env);
   // Elsewhere in a Git checkout, the folder tells which worktree makes a claim. See `fromRoot`.
-  const cwd = seenFrom === undefined ? root : resolve(folder);
+  const cwd = seenFrom === undefined ? root : resolveTyped(folder);
   const context = contextIn(
     cwd,
     env['WN_DIR'] ? { ...env, WN_DIR: data } : env,
@@ -386,7 +387,7 @@ function fromRoot(repository: Repository, path: string): string {
   const absolute = resolve(location.root, path);
   const inside = orNull(() => repository.path(absolute));
   if (inside === null) return path;
-  const isThere = replica.view.entry(inside) !== null || existsSync(absolute);
+  const isThere = replica.view.entry(inside) !== null || existsSync(resolveTyped(absolute));
   return isThere || orNull(() => repository.path(path)) === null ? absolute : path;
 }
 

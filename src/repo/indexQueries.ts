@@ -9,7 +9,7 @@ import { declarationsFrom, strongIndexSeenAt } from './fold/seen.js';
 import type { CommitRef, History } from './history/history.js';
 import { autosavesNear, type Autosave } from './index/autosaves.js';
 import { childrenNamed, childrenOf, namesakeGroups, type Child } from './index/children.js';
-import { nodesEverBelow } from './index/places.js';
+import { namesEverIn, nodesEverBelow, nodesEverIn } from './index/places.js';
 import { key, type TableName, type Tables } from './index/tables.js';
 import {
   newestOpRefsOfNode,
@@ -95,6 +95,15 @@ export class IndexQueries {
 
   nodesEverBelow(tops: Iterable<NodeId>, isFolder: (node: NodeId) => boolean): Iterable<NodeId> {
     return nodesEverBelow(this.tables, tops, isFolder);
+  }
+
+  /** The worknodes that have or had this name in a folder. May repeat some. */
+  nodesEverNamed(folder: NodeId, name: string): Iterable<NodeId> {
+    return nodesEverIn(this.tables, folder, name);
+  }
+
+  namesEverIn(folder: NodeId): readonly string[] {
+    return namesEverIn(this.tables, folder);
   }
 
   summaries(

@@ -9,6 +9,8 @@ import { parseFolderList } from './config/folderList.js';
 import { settingOf } from './config/setting.js';
 import { key, type Tables } from './index/tables.js';
 import type { View } from './view.js';
+import { mayHaveOtherSpelling } from '../core/text/nameKey.js';
+import { spellingInView } from './spelling.js';
 
 export const WITHOUT = 'receive.without';
 
@@ -21,6 +23,17 @@ export const ALL_CONTENTS = '.wn';
 /** Also true while a removed setting has yet to be applied. */
 export function omitsFolders({ settings, omittedFolders }: Config): boolean {
   return Boolean(settings[WITHOUT]) || omittedFolders !== undefined;
+}
+
+/**
+ * True if an earlier version has found no folder for this path of the setting. It then stays an exact
+ * name until the user sets it again, or an upgrade would take a folder off the disk without a word.
+ */
+export function isNamedAsWritten({ omittedFolders = [] }: Config, folder: string): boolean {
+  return (
+    mayHaveOtherSpelling(folder) &&
+    omittedFolders.some(({ path, node, byKey }) => path === folder && node === null && !byKey)
+  );
 }
 
 /** Valid until the view or the configuration changes. */
@@ -37,7 +50,10 @@ export class OmittedFolders {
       const now = node !== null && named.includes(path) ? view.pathOf(node) : null;
       return now === null || named.some((folder) => isWithin(now, folder)) ? [] : [now];
     });
-    this.paths = [...new Set([...named, ...moved])];
+    const stored = named.map((path) =>
+      isNamedAsWritten(config, path) ? path : spellingInView(view, path),
+    );
+    this.paths = [...new Set([...stored, ...moved])];
   }
 
   get hasAllContents(): boolean {

@@ -1,6 +1,5 @@
 /** Writes a workspace's files with their history to a new Git repository. */
 import { chmodSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { nonEmpty } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import { hlcMs, type Hlc } from '../../core/model/hlc.js';
@@ -32,6 +31,7 @@ import { runGit } from './runGit.js';
 import { withOldVersionsLeftOut, type WithOldVersionsLeftOut } from '../results/oldVersions.js';
 import { oldVersionsNotHere } from '../../repo/upkeep/api.js';
 import { fetchBlobsOrThrow } from '../remotes/oldVersions.js';
+import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 /** The most Git commits that an export writes by default. It squashes a longer history to fit. */
 const GIT_EXPORTED_COMMITS_MAX = 500;
@@ -69,7 +69,7 @@ export async function exportGit(
   { keepsEach = false } = {},
 ): Promise<GitExportResult> {
   const [{ env, cwd }, { replica }] = [context, repository];
-  const folder = resolve(cwd, name);
+  const folder = resolveTyped(cwd, name);
   checkEmpty(folder);
   await fetchBlobsOrThrow(context, repository, await oldVersionsNotHere(replica));
   await runGit({ env, args: ['init', '--quiet', folder] });

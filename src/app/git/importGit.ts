@@ -1,10 +1,10 @@
 /** Creates a workspace from a Git repository's files and their history. */
 import { lutimesSync, rmSync } from 'node:fs';
-import { basename, join, resolve } from 'node:path';
+import { basename, join } from 'node:path';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { COMMIT_MESSAGE_BYTES_MAX } from '../../core/limits.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
-import { pathInside } from '../../node/disk/nativePaths.js';
+import { resolveTyped, pathInside } from '../../node/disk/nativePaths.js';
 import {
   openWithIsomorphicGit,
   type GitCommit,
@@ -57,9 +57,9 @@ export async function importGit(
   { from, folder }: ImportOptions,
 ): Promise<GitImportResult> {
   const { cwd, env } = context;
-  const root = resolve(cwd, folder ?? defaultFolder(cwd, from));
+  const root = resolveTyped(cwd, folder ?? defaultFolder(cwd, from));
   checkEmpty(root);
-  const git = await openSource(resolve(cwd, from), env);
+  const git = await openSource(resolveTyped(cwd, from), env);
   let made: CreatedWorkspace | undefined;
   let attributes: GitAttributes | null = null;
   try {
@@ -98,7 +98,7 @@ export async function importGit(
     ];
     return { path: root, commits: snapshots.length, refused, warnings, recoveryKey };
   } catch (error) {
-    if (made?.recoveryKey) rmSync(resolve(cwd, made.recoveryKey));
+    if (made?.recoveryKey) rmSync(resolveTyped(cwd, made.recoveryKey));
     // In a Git work tree, the data is outside of `root`.
     if (made) rmSync(made.location.data, { recursive: true, force: true });
     emptyFolder(root);
@@ -111,7 +111,7 @@ export async function importGit(
 
 /** Throws `usage` inside the checkout, because the new workspace would add to its `.git`. */
 function defaultFolder(cwd: string, from: string): string {
-  const source = resolve(cwd, from);
+  const source = resolveTyped(cwd, from);
   const name = basename(source).replace(/\.git$/, '');
   if (pathInside(gitWorkTreeRoot(source) ?? source, cwd) === null) return name;
   throw new WnError('usage', 'the new workspace would be inside the Git repository', {

@@ -9,6 +9,7 @@ import { matchesPathFilter } from '../../tree/paths/names.js';
 import { readFields } from '../../tree/text/readFields.js';
 import { bodyText, fileContentOf } from '../../tree/text/readFile.js';
 import type { ListItemResult } from '../results/listing.js';
+import { nameKey } from '../../core/text/nameKey.js';
 
 export interface PastFile {
   readonly node: NodeId;
@@ -37,8 +38,10 @@ export function filterPastFiles(
   const [candidates, wanted] = below.length > 0 ? [below, words.slice(1)] : [files, words];
   if (wanted.length === 0) return candidates;
   return candidates.filter(({ node, path }) => {
-    const text = `${path}\n${fileContentOf(state, node, path)?.text ?? ''}`.toLowerCase();
-    return wanted.every((word) => text.includes(word.replaceAll('"', '').toLowerCase()));
+    const text = `${nameKey(path)}\n${fileContentOf(state, node, path)?.text ?? ''}`.toLowerCase();
+    return wanted
+      .map((word) => word.replaceAll('"', '').toLowerCase())
+      .every((word) => text.includes(word) || text.includes(nameKey(word)));
   });
 }
 

@@ -38,6 +38,7 @@ import { folderTopic, makeSummary } from './summary/makeSummary.js';
 import { SlotPlanner } from './summary/planSlots.js';
 import { SummarisedStorage } from './summary/summarisedStorage.js';
 import { SummaryMiss } from './summary/summary.js';
+import { spellingInView } from '../../repo/spelling.js';
 
 type Answer<Call extends keyof RunnerAccess> = ReturnType<RunnerAccess[Call]>;
 type Plan<Result> = (
@@ -116,9 +117,10 @@ export class StorageAccess implements RunnerAccess {
     });
     if (done !== null) return commitCommandResult(done);
     const copy = await this.openCopy();
+    const { replica } = copy.repository;
     const noteFolder = (commit: Commit): void =>
       void this.missed?.folders.push(
-        folderTopic(copy.repository.replica, parentPath(file.path), commit),
+        folderTopic(replica, spellingInView(replica.view, parentPath(file.path)), commit),
       );
     return copy.create(file, noteFolder);
   }

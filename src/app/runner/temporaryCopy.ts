@@ -65,6 +65,7 @@ import {
 } from '../runnerHost/reservations.js';
 import { stateForRunner, tagRequestForRunner } from '../runnerHost/tags.js';
 import { fileOfTask, scopeOf, tryReserving } from './newTask.js';
+import { spellingInView } from '../../repo/spelling.js';
 
 type Answer<Call extends keyof RunnerAccess> = ReturnType<RunnerAccess[Call]>;
 
@@ -146,7 +147,8 @@ export class TemporaryCopy implements RunnerAccess {
   }
 
   async setFields(change: RunnerChange): Answer<'setFields'> {
-    const request = { ...change, assignments: change.assignments.map(parseAssignment) };
+    const path = spellingInView(this.repository.replica.view, change.path);
+    const request = { ...change, path, assignments: change.assignments.map(parseAssignment) };
     const commit = (): Promise<CommitOutcome> =>
       assignFields(this.context, this.repository, request, levelFlagsOf(change));
     return commitCommandResult(await this.commitAndSend(change, commit));
@@ -156,7 +158,14 @@ export class TemporaryCopy implements RunnerAccess {
   async create(file: RunnerNewFile, onStored?: (commit: Commit) => void): Answer<'create'> {
     const { context, repository } = this;
     const { title } = file;
-    const made = title === null ? await this.reservePath(file) : await this.nameTask(file, title);
+    const stored = (typed: RunnerNewFile): RunnerNewFile => ({
+      ...typed,
+      path: spellingInView(repository.replica.view, typed.path),
+    });
+    const made =
+      title === null
+        ? await this.reservePath(stored(file))
+        : stored(await this.nameTask(file, title));
     const commit = async (): Promise<CommitOutcome> =>
       createWorknode(repository.work, made, committerOf(context, repository, levelFlagsOf(file)));
     const outcome = await this.commitAndSend(file, commit);
@@ -168,9 +177,10 @@ export class TemporaryCopy implements RunnerAccess {
       : { ...result, path: made.path };
   }
 
-  async claim(path: string, options: RunnerClaimOptions): Answer<'claim'> {
+  async claim(typed: string, options: RunnerClaimOptions): Answer<'claim'> {
     const { group } = this;
     const { replica } = this.repository;
+    const path = spellingInView(replica.view, typed);
     nodeForRunner(replica, path);
     const { claimed, sinceMs } = await claimTask(group, { path }, options);
     const node = await requireClaimedNode(group, claimed.token, options.timeoutMs);

@@ -37,6 +37,7 @@ import type { CommitPlace, RunnerAnswer, RunnerQuestion } from './calls.js';
 import type { RunnerLog } from './logPool.js';
 import { nodeForRunner, pathFromTop } from './reading.js';
 import { NameReservations } from './reservations.js';
+import { entryByKey, spellingInView } from '../../repo/spelling.js';
 
 /** A place for a commit, and the log as it is once a commit there has named the deps. */
 export interface PlannedPlace {
@@ -69,7 +70,7 @@ export class RunnerPlanner {
     const { replica, work } = this;
     const { token, nonce, expect } = question;
     const change = {
-      path: question.path,
+      path: spellingInView(replica.view, question.path),
       assignments: question.assignments.map(parseAssignment),
       message: null,
     };
@@ -88,7 +89,9 @@ export class RunnerPlanner {
     // The job's temporary copy warns of that.
     if (loweredNumbers(replica, ledger, writes).some(({ isCounter }) => isCounter)) return null;
     checkStrongFieldCounts(replica, draft);
-    const files = { replica, work, path: pathFromTop };
+    const pathOf = (argument: string): string =>
+      spellingInView(replica.view, pathFromTop(argument));
+    const files = { replica, work, path: pathOf };
     const given = expect.map((text) => parseExpectation(files, text, NO_SAVES));
     const guarded = guardWrites(replica, draft, writes, given);
     const expects = [...claim, ...guarded.expects];
@@ -119,7 +122,7 @@ export class RunnerPlanner {
     const actions = [{ action: 'claim', nodes: [nodeForRunner(replica, path)], leaseMs } as const];
     return {
       draft: this.draft(ledger, { actions, expects: [], nonce }),
-      isDone: new TaskReadiness(replica, work.schema()).isDone(replica.view.entry(path)),
+      isDone: new TaskReadiness(replica, work.schema()).isDone(entryByKey(replica.view, path)),
     };
   }
 
@@ -159,9 +162,11 @@ export class RunnerPlanner {
         ? null
         : taskFileIn(work.schema(), title, {
             nextNumber: (type) => (number = nextTaskNumber(replica, work, type)),
-            isTaken: (path) => view.entry(path) !== null && ++taken > 0,
+            isTaken: (each) => view.entry(each) !== null && ++taken > 0,
+            stored: (each) => spellingInView(view, each),
           });
-    const file = { ...question, body: '', message: null, ...task };
+    const path = spellingInView(view, question.path);
+    const file = { ...question, path, body: '', message: null, ...task };
     const draft = new Draft(this.device, ports.rng, null);
     void createWorknode(work, file, fillerOf(draft));
     let [folder, missing] = [parentPath(file.path), 0];

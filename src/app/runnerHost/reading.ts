@@ -8,6 +8,7 @@ import type { Replica } from '../../repo/replica.js';
 import { committedSchema } from '../../tree/fields/committedSchema.js';
 import { renderNode, type RenderedFile } from '../../tree/text/renderFile.js';
 import { worknodeResult, type WorknodeResult } from '../results/worknode.js';
+import { entryByKey } from '../../repo/spelling.js';
 
 /** Converts an argument to a path in the workspace. The current folder plays no part. Throws `usage`. */
 export function pathFromTop(argument: string): string {
@@ -35,7 +36,7 @@ export function nodeForRunner(
   path: string,
   at: string | null = null,
 ): NodeId {
-  const node = path === '' ? view.root : view.entry(path)?.node;
+  const node = path === '' ? view.root : entryByKey(view, path)?.node;
   if (node !== undefined) return node;
   const message =
     at === null ? `nothing at ${path} in this workspace` : `nothing was at ${path} in ${at}`;

@@ -20,6 +20,7 @@ import type { WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
 import { baseName, parentPath } from '../../tree/paths/names.js';
 import { nextTaskNumber, taskFileIn } from '../../tree/tasks/newTask.js';
 import type { Proposal } from '../group/requests/requests.js';
+import { spellingInView } from '../../repo/spelling.js';
 
 /** No file can have this name, so its placeholder is free. */
 const PLACEHOLDER_NAME = '//new';
@@ -91,6 +92,7 @@ export class NameReservations {
         return number;
       },
       isTaken: (each) => (replica.view.entry(each) !== null || this.has(each)) && ++taken > 0,
+      stored: (each) => spellingInView(replica.view, each),
     });
     const names = number === 0 ? [path] : [path, `//${number}`];
     return { number, taken, proposal: this.proposalFor(names, TASK_RESERVED_MS) };

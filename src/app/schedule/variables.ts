@@ -14,6 +14,7 @@ import { readSettingsFile } from '../../node/disk/readFile.js';
 import { deviceHomeFolder } from '../../node/home.js';
 import type { Context } from '../workspace/context.js';
 import type { Env } from './systemJob.js';
+import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 type Variables = Readonly<Record<string, string>>;
 
@@ -127,7 +128,7 @@ export function readVariables(file: string): Variables | null {
 
 /** Throws `invalid`: without its variables, a run might log in as somebody else. */
 export function withStoredVariables(context: Context, file: string): Context {
-  const stored = readVariables(resolve(context.cwd, file));
+  const stored = readVariables(resolveTyped(context.cwd, file));
   if (stored === null) {
     throw new WnError('invalid', `the schedule’s variables can’t be read from ${file}`, {
       hint: 'nothing was synced; to store them again, run wn schedule as you did before',
@@ -136,7 +137,7 @@ export function withStoredVariables(context: Context, file: string): Context {
   const variables = withoutEndedAgent(stored);
   // Connections look for their proxy there.
   Object.assign(process.env, variables);
-  const keyFile = sshKeyFile(resolve(context.cwd, file));
+  const keyFile = sshKeyFile(resolveTyped(context.cwd, file));
   const env = { ...context.env, ...variables };
   return { ...context, env, ...(existsSync(keyFile) && { sshLogin: { keyFile } }) };
 }

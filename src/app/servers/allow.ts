@@ -4,7 +4,6 @@
  * capability.
  */
 import { closeSync, openSync, statSync, type Stats } from 'node:fs';
-import { resolve } from 'node:path';
 import { decodeTicket, redeemTicket, type Ticket } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
@@ -13,6 +12,7 @@ import { showId } from '../../core/model/ids.js';
 import { loadNativeCalls } from '../../node/disk/nativeCalls.js';
 import type { Context } from '../workspace/context.js';
 import { AnchorFolder } from './anchorFolder.js';
+import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 export interface AllowResult {
   readonly workspace: string;
@@ -32,7 +32,7 @@ export async function allowWorkspace(
   folder: string,
   ticketText: string,
 ): Promise<AllowResult> {
-  const root = resolve(context.cwd, folder);
+  const root = resolveTyped(context.cwd, folder);
   const ticket = decodeTicket(ticketText, context.clock.wallMs());
   const owner = statSync(root, { throwIfNoEntry: false });
   // Doesn't create the folder: a misspelt path would make an anchor that nobody runs.

@@ -2,7 +2,6 @@
  * `wn anchor`, as a process: its ports, its reload on SIGHUP, and its graceful shutdown.
  * `anchorHost.ts` serves the callers.
  */
-import { resolve } from 'node:path';
 import { toHex } from '../../core/bytes.js';
 import { nullOn, WnError } from '../../core/errors.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
@@ -32,6 +31,7 @@ import type { AnchorJobService } from './jobService.js';
 import { parseListenAddress, untilStopped } from './listen.js';
 import { describeError } from './log.js';
 import { BackgroundTask } from '../../core/backgroundTask.js';
+import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 /** When the anchor stops, running exchanges get this long to finish. */
 const ANCHOR_DRAIN_MS = 9_000;
@@ -96,7 +96,7 @@ export async function runAnchor(
   onReady: (ready: AnchorReadyResult) => Promise<void>,
 ): Promise<void> {
   const access = options.dht === true ? requireDht(context) : null;
-  const folder = new AnchorFolder(resolve(context.cwd, options.root));
+  const folder = new AnchorFolder(resolveTyped(context.cwd, options.root));
   const key = await folder.loadKey(context);
   const device = toHex(key.publicKey);
   const config = readAnchorConfig(folder.root, context.clock);

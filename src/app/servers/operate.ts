@@ -3,7 +3,7 @@
  * None of them opens a workspace, so they work on a damaged one and on a full disk.
  */
 import { existsSync, statSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { nullOn, orNull, WnError } from '../../core/errors.js';
 import { parseDevice, showDevice, showId, type WorkspaceId } from '../../core/model/ids.js';
 import { sleep } from '../../core/retry.js';
@@ -18,6 +18,7 @@ import { createDiskPorts } from '../workspace/repository.js';
 import { asOwner } from './allow.js';
 import { CONFIG_FILE, quotaOf, readAnchorConfig, type AnchorConfig } from './anchorConfig.js';
 import { AnchorFolder } from './anchorFolder.js';
+import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 /** A running anchor looks for removals every ten seconds, and then waits for the workspace's users. */
 const REMOVAL_WAIT_MS = 60_000;
@@ -158,7 +159,7 @@ function inAnchorFolder<T>(
   root: string,
   work: (folder: AnchorFolder) => Promise<T>,
 ): Promise<T> {
-  const folder = new AnchorFolder(resolve(cwd, root));
+  const folder = new AnchorFolder(resolveTyped(cwd, root));
   if (!existsSync(folder.home)) {
     throw new WnError('not_found', `no anchor has run in ${folder.root}`, {
       hint: 'nothing was changed; give the --root of wn anchor, as a user who may read it',

@@ -1,5 +1,5 @@
 /** `wn relay`: runs the relay on real sockets, with its log on standard error. */
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import type { SecureContext } from 'node:tls';
 import { WnError } from '../../core/errors.js';
 import { RELAY_DRAIN_MS } from '../../core/limits.js';
@@ -16,6 +16,7 @@ import { showHostPort, showRelayLocation } from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
 import { parseListenAddress, untilStopped } from './listen.js';
 import { LogRateLimiter, ServerLog, type LogFields } from './log.js';
+import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 const DAY_MS = 24 * 3_600_000;
 
@@ -44,7 +45,10 @@ export async function runRelay(
 ): Promise<void> {
   const load = (): SecureContext | null => {
     if (files === null) return null;
-    return loadTlsContext(resolve(context.cwd, files.cert), resolve(context.cwd, files.key));
+    return loadTlsContext(
+      resolveTyped(context.cwd, files.cert),
+      resolveTyped(context.cwd, files.key),
+    );
   };
   let tls = load();
   const log = new ServerLog(context);
@@ -93,7 +97,7 @@ export async function runRelay(
 }
 
 async function openBoxes(context: Context, root: string | undefined): Promise<MailboxStore> {
-  const folder = resolve(context.cwd, root ?? join(lastingHomeFolder(context.env), 'relay'));
+  const folder = resolveTyped(context.cwd, root ?? join(lastingHomeFolder(context.env), 'relay'));
   try {
     ensureFolderDurably(folder);
   } catch (error) {

@@ -2,7 +2,6 @@
  * `wn serve`: one session over standard input and output, or all callers on a port, in the local
  * network or through a relay.
  */
-import { resolve } from 'node:path';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { SERVE_DRAIN_MS } from '../../core/limits.js';
@@ -27,6 +26,7 @@ import {
 import { deviceKey, createDiskPorts, withRepositoryAt } from '../workspace/repository.js';
 import { WorkingCopyHost } from './copyHost.js';
 import { parseListenAddress, untilStopped } from './listen.js';
+import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 /** Throws the error that ended the session. */
 export async function serveStdio(context: Context, folder: string | undefined): Promise<void> {
@@ -129,7 +129,7 @@ export async function serveRelayed(
 function createCopyHost(context: Context, folder: string | undefined): WorkingCopyHost {
   if (folder === undefined)
     return new WorkingCopyHost(context, findRepository(context.cwd, context.env));
-  const location = repositoryLocationAt(resolve(context.cwd, folder));
+  const location = repositoryLocationAt(resolveTyped(context.cwd, folder));
   if (location !== null) return new WorkingCopyHost(context, location);
   throw new WnError('no_repository', `no wn repository at ${folder}`, {
     hint: 'correct the path in the address: wn remote add NAME ADDRESS',

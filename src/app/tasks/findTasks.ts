@@ -15,6 +15,7 @@ import type { QueryableFile } from '../results/listing.js';
 import { worknodeResult, type WorknodeResult } from '../results/worknode.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
+import { entryByKey } from '../../repo/spelling.js';
 
 export interface TaskSummary {
   readonly path: string;
@@ -40,7 +41,7 @@ export function taskNamedOrNull(repository: Repository, word: string): Task | nu
   const entry = path ? replica.view.entry(path) : null;
   // Inside the workspace, a path from its top could hit another file than the user means.
   const isOutside = orNull(() => repository.path('.')) === null;
-  const found = entry ?? (isOutside && word !== '' ? replica.view.entry(word) : null);
+  const found = entry ?? (isOutside && word !== '' ? entryByKey(replica.view, word) : null);
   if (found !== null || path === '') return found;
   const [task = null, other] = new TaskReferences(replica, work.schemaInForce()).calledBy(word);
   // A file at that path, which isn't committed yet, is what the user means.

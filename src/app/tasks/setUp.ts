@@ -1,10 +1,10 @@
 /** What `wn init --tasks` writes: the type of a task, and the instructions for coding agents. */
 import { existsSync, realpathSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
 import { ensureFolder, replaceFileAtomically } from '../../node/disk/durable.js';
 import { readSettingsFile } from '../../node/disk/readFile.js';
-import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
+import { resolveTyped, relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import { gitFolder, gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import { declareTypes } from '../../tree/fields/declareTypes.js';
 import { STATUS } from '../../tree/fields/taskRules.js';
@@ -40,7 +40,7 @@ export function existingWorkspace(
   { cwd, env }: Context,
   folder: string | undefined,
 ): RepositoryLocation | null {
-  if (folder !== undefined) return repositoryLocationAt(resolve(cwd, folder));
+  if (folder !== undefined) return repositoryLocationAt(resolveTyped(cwd, folder));
   return findRepositoryOrNull(cwd, env) ?? repositoryOfCheckout(cwd, env);
 }
 

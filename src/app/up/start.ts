@@ -1,5 +1,4 @@
 /** `wn up` and `wn down`: change the list of workspaces, and wait until the process has followed. */
-import { resolve } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { checkOwner } from '../../node/disk/trustedRoot.js';
 import { sleep } from '../../core/retry.js';
@@ -33,6 +32,7 @@ import {
 import { forgetUpState } from '../live/upState.js';
 import { warningsOfFirstLogins } from './firstLogins.js';
 import { previewFolder } from './allFiles.js';
+import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 const LOOK_MS = 50;
 /** After an upgrade, opening a large workspace may include rebuilding its index. */
@@ -169,7 +169,7 @@ export async function takeDown(
   const registry = new UpRegistry(context);
   const registered = await registry.list();
   const folderOf = (): string =>
-    which.folder === undefined ? findRepository(cwd, env).root : resolve(cwd, which.folder);
+    which.folder === undefined ? findRepository(cwd, env).root : resolveTyped(cwd, which.folder);
   const root = which.all ? null : registry.registrationOf(folderOf()).root;
   const chosen = registered.filter((each) => root === null || each.root === root);
   const isUp = (folder: string): boolean => chosen.some((each) => each.root === folder);

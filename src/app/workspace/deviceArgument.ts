@@ -1,5 +1,5 @@
 /** Reads arguments that name a device by its key: a request, a `did:key`, or an SSH public key. */
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { decodeCapRequest } from '../../caps/request.js';
 import { WnError } from '../../core/errors.js';
 import { whyBadPublicKey } from '../../core/model/crypto.js';
@@ -10,6 +10,7 @@ import { cleanDeviceName, userHomeFolder } from '../../node/home.js';
 import { parseSshPublicKey } from '../../node/sshPublicKey.js';
 import type { Context } from './context.js';
 import { readTextArgument } from './input.js';
+import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 const KEY_FILE_BYTES_MAX = 64 * 1024;
 
@@ -64,7 +65,9 @@ function keyIn(text: string): DeviceKeyArgument | null {
 
 /** Null unless the path leads to a file that could hold a key. Windows' shells don't expand `~`. */
 function smallFileAt({ cwd, env }: Pick<Context, 'cwd' | 'env'>, path: string): string | null {
-  const file = /^~[/\\]/.test(path) ? join(userHomeFolder(env), path.slice(2)) : resolve(cwd, path);
+  const file = /^~[/\\]/.test(path)
+    ? join(userHomeFolder(env), path.slice(2))
+    : resolveTyped(cwd, path);
   const bytes = path === '-' ? null : readRegularFile(file, KEY_FILE_BYTES_MAX);
   return bytes && decodeSettingsFile(bytes);
 }

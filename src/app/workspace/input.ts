@@ -2,7 +2,6 @@
  * Reads input: all of standard input, or a ticket or receipt from a file, a pipe or the argument.
  */
 import { existsSync, readFileSync, statSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { extractPastedWord } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { Context } from './context.js';
@@ -10,6 +9,7 @@ import { STDIN_BYTES_MAX } from '../../core/limits.js';
 import { interruptedError } from './failure.js';
 import { forbidRepeating } from './repeatAction.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
+import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 export interface TextArgument {
   readonly text: string;
@@ -57,7 +57,7 @@ async function read(
   }
   const word = extractPastedWord(argument);
   if (word.startsWith(prefix)) return { text: argument, literal: true };
-  const file = resolve(context.cwd, argument);
+  const file = resolveTyped(context.cwd, argument);
   if (argument === '' || !existsSync(file)) {
     const isOther = Object.keys(KINDS).some((kind) => word.startsWith(kind));
     if (isOther) return { text: argument, literal: true };

@@ -27,7 +27,7 @@ import {
 import { readText } from '../../node/disk/readFile.js';
 import { checkOwner } from '../../node/disk/trustedRoot.js';
 import { tryLock } from '../../node/disk/lock.js';
-import { pathInside, relativeWithSlashes } from '../../node/disk/nativePaths.js';
+import { resolveTyped, pathInside, relativeWithSlashes } from '../../node/disk/nativePaths.js';
 
 export interface RepositoryLocation {
   /** The tracked folder, absolute. */
@@ -141,7 +141,7 @@ const PRINTED_WORKSPACE_ID = /^[0-9a-z]{52}$/;
 /** The repository that `WN_DIR` names or that `cwd` is in. Null if there is none. */
 export function findRepositoryOrNull(cwd: string, env: Environment): RepositoryLocation | null {
   if (!env['WN_DIR']) return search(cwd);
-  const named = resolve(cwd, env['WN_DIR']);
+  const named = resolveTyped(cwd, env['WN_DIR']);
   return (
     repositoryLocationAt(named) ??
     (existsSync(join(named, 'format')) ? locationOfData(named) : null)

@@ -1,6 +1,5 @@
 /** Reads a recovery key, which has every right in its workspace. */
 import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { rootCap, type SignedCap } from '../../caps/cap.js';
 import { parseRecoveryKey } from '../../caps/recovery.js';
 import { capOfEnrolment } from '../../caps/roster/roster.js';
@@ -10,6 +9,7 @@ import { showId } from '../../core/model/ids.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Context } from './context.js';
+import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 export interface RecoveryKeyWithCap {
   readonly key: Signer;
@@ -23,7 +23,7 @@ export function readRecoveryKey(
   replica: Replica,
   file: string,
 ): RecoveryKeyWithCap {
-  const { ws, seed } = parseRecoveryKey(readText(resolve(context.cwd, file)));
+  const { ws, seed } = parseRecoveryKey(readText(resolveTyped(context.cwd, file)));
   const key = signerFromSeed(seed);
   const genesis = replica.authority.genesis();
   if (ws === replica.ws && genesis === null) {

@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Decider } from '../../consensus/driver/decider.js';
 import { utf8 } from '../../core/bytes.js';
 import { signerFromSeed, type Signer } from '../../core/model/crypto.js';
@@ -84,12 +84,13 @@ import { NO_PROGRESS } from '../../core/progress.js';
 import { cutHistoryError } from '../../repo/damage/record.js';
 import { openReplica } from '../../repo/openReplica.js';
 import { openDiskRoom } from '../../node/disk/room.js';
-
-const PATHS_CACHED_MAX = 1_000;
+import type { View } from '../../repo/view.js';
+import { entryByKey } from '../../repo/spelling.js';
+import { presentPath, storedPath } from '../../tree/paths/typedPath.js';
+import { TypedPaths } from './typedPaths.js';
 
 export class Repository implements RepositorySession {
-  /** A cache, because the lines of a batch repeat their arguments. */
-  private readonly paths = new Map<string, string>();
+  readonly typed: TypedPaths;
   readonly arrivals: Arrivals;
   readonly voided: VoidedWork;
   /** A second guard for commits, after that against Git's changes. */
@@ -108,6 +109,7 @@ export class Repository implements RepositorySession {
     /** Set for a guest, whose requests to the group are submitted by the device that hosts it. */
     readonly hostDecider: Decider | null = null,
   ) {
+    this.typed = new TypedPaths(location, context);
     this.arrivals = new Arrivals(context, this, own);
     this.voided = new VoidedWork(replica, signer);
   }
@@ -126,56 +128,27 @@ export class Repository implements RepositorySession {
   }
 
   /**
-   * Converts a path argument, relative to the user's folder, to a path in the workspace. Throws
-   * `usage`.
+   * Converts a path argument, relative to the user's folder, to a path in the workspace, spelled as it
+   * is stored. Names in the view `first` win, for a command that reads a revision. Throws `usage`.
    */
-  path(argument: string): string {
-    const known = this.paths.get(argument);
-    if (known !== undefined) return known;
-    if (argument === '') {
-      // An empty path usually comes from an unset variable in a script, so it mustn't mean
-      // everything.
-      throw new WnError('usage', 'the path is empty', {
-        hint: 'nothing was changed; is a variable not set? For everything here, write .',
-      });
-    }
-    const path = this.pathOrNull(argument);
-    if (path === null) {
-      throw new WnError('usage', `${argument} is outside the workspace`, {
-        hint: `paths are below ${this.location.root}`,
-      });
-    }
-    if (this.paths.size >= PATHS_CACHED_MAX) this.paths.clear();
-    this.paths.set(argument, path);
-    return path;
+  path(argument: string, first?: View): string {
+    return storedPath(this.own, this.typed.path(argument), first);
+  }
+
+  /** Like `path`, for something that is to be made. Deleted files and folders play no part. */
+  newPath(argument: string): string {
+    return presentPath(this.own, this.typed.path(argument));
   }
 
   /**
    * Like `path`, for commands on tasks. Outside the workspace, a path as `wn` prints it means that
    * task, even if the current folder has a file of the same name.
    */
-  printedPath(argument: string): string {
+  printedPath(argument: string, first?: View): string {
     const folder = this.location.seenFrom?.folder;
     const isOutside = folder !== undefined && pathInside(folder, this.context.cwd) === null;
-    const entry = isOutside && argument !== '' ? this.replica.view.entry(argument) : null;
-    return entry?.path ?? this.path(argument);
-  }
-
-  /**
-   * Elsewhere in a Git checkout, a path may also begin at the checkout's top or at the workspace's.
-   * But it must not name another file there, or `wn rm README.md` would hit the wrong one.
-   */
-  private pathOrNull(argument: string): string | null {
-    const { root, seenFrom } = this.location;
-    const absolute = resolve(this.context.cwd, argument);
-    const inside = pathInside(root, absolute);
-    if (inside !== null || seenFrom === undefined) return inside;
-    const { top, folder } = seenFrom;
-    const inCopy = pathInside(folder, absolute);
-    if (inCopy !== null) return inCopy;
-    if (absolute === top) return '';
-    if (existsSync(absolute)) return null;
-    return pathInside(folder, resolve(top, argument)) ?? pathInside(root, resolve(root, argument));
+    const entry = isOutside && argument !== '' ? entryByKey(this.replica.view, argument) : null;
+    return entry?.path ?? this.path(argument, first);
   }
 
   withPlaceHint(error: WnError): WnError {
@@ -190,8 +163,8 @@ export class Repository implements RepositorySession {
   pathAdvice(argv: readonly string[]): string | null {
     const { view } = this.replica;
     const fromTop = argv.find((argument) => {
-      const path = this.paths.get(argument);
-      return path !== undefined && view.entry(path) === null && view.entry(argument) !== null;
+      const path = this.typed.known(argument);
+      return path !== undefined && !entryByKey(view, path) && entryByKey(view, argument) !== null;
     });
     if (fromTop === undefined) return null;
     const meant = this.pathFromCurrentFolder(fromTop);

@@ -1,7 +1,8 @@
 /** Stores the notices that have no record of their own, until a command has written them. */
 import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
-import { rethrowIfBug } from '../../core/errors.js';
+import { orNull, rethrowIfBug } from '../../core/errors.js';
 import type { Replica } from '../../repo/replica.js';
+import { readPrivateRecord } from '../../tree/private/record.js';
 
 const PATH = 'untold.json';
 
@@ -19,10 +20,19 @@ type Entry = readonly [StoredField, StoredItem];
 export const pathOfItem = (item: StoredItem): string =>
   typeof item === 'string' ? item : item.path;
 
-export function readUntold({ ports }: Replica, field: StoredField): readonly StoredItem[] {
-  return readJsonList<Entry>(ports.storage, PATH).flatMap(([of, item]) =>
+export function readUntold(replica: Replica, field: StoredField): readonly StoredItem[] {
+  const stored = readJsonList<Entry>(replica.ports.storage, PATH).flatMap(([of, item]) =>
     of === field ? item : [],
   );
+  return field === 'unsynced' ? [...new Set([...stored, ...untoldSinceUpgrade(replica)])] : stored;
+}
+
+/** No update lists these files, because their rules have stayed the same. */
+function untoldSinceUpgrade(replica: Replica): readonly string[] {
+  const stopped = orNull(() => readPrivateRecord(replica.ports.storage))?.stoppedByUpgrade;
+  if (stopped === undefined) return [];
+  const told = new Set(readUntold(replica, 'unsyncedTold'));
+  return stopped.filter((path) => !told.has(path));
 }
 
 /**

@@ -8,6 +8,7 @@ import { isPathPattern, pathMatcher } from '../../core/text/pathPattern.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { CommandContext } from '../context.js';
 import { revisionArgument } from './revisionArgument.js';
+import { storedPath } from '../../tree/paths/typedPath.js';
 
 /** `REV` has only `to`, `^REV` only `from`, and a range both. */
 export type RevisionWord = Partial<RevisionRange>;
@@ -95,7 +96,9 @@ export function selectPaths(
     if (!isSpecial || (literal !== null && (isPresent(repository, literal) || wasPath(literal))))
       return { path: repository.path(word), isPattern: false, isExcluded: false };
     const rest = word.replace(EXCLUDED, '');
-    const path = FROM_TOP.test(rest) ? rest.replace(FROM_TOP, '') : repository.path(rest);
+    const path = FROM_TOP.test(rest)
+      ? storedPath(repository.own, rest.replace(FROM_TOP, ''))
+      : repository.path(rest);
     return { path, isPattern: isPathPattern(rest), isExcluded: rest !== word };
   });
   if (!parsed.some(({ isPattern, isExcluded }) => isPattern || isExcluded))

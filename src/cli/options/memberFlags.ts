@@ -1,5 +1,4 @@
 /** Flags that several commands below `wn member` share. */
-import { resolve } from 'node:path';
 import type { InferredFlags } from '@oclif/core/interfaces';
 import type { DecisionOptions } from '../../app/members/decide.js';
 import type { RosterEndingOptions } from '../../app/members/endings.js';
@@ -11,6 +10,7 @@ import type { CommandContext } from '../context.js';
 import { Args, Flags } from '../flags.js';
 import { timeoutFlag } from './groupFlags.js';
 import type { revokeFlags } from './revokeCommand.js';
+import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 export const MEMBER_SHAPE =
   '{name, kind, role, act, path, expires, state, self, devices: [{device, name}], invitations: [{made, expires}]}';
@@ -98,5 +98,5 @@ export function invitationOptionsOf(
 ): InvitationOptions {
   // Nobody could use an invitation that can't be printed.
   if (key === undefined && out === undefined) stdout.check?.();
-  return { key, via, validMs, file: out === undefined ? null : resolve(cwd, out) };
+  return { key, via, validMs, file: out === undefined ? null : resolveTyped(cwd, out) };
 }

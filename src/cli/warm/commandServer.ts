@@ -2,7 +2,7 @@
  * The part of the background process that answers commands, one at a time. A client that finds it busy
  * runs its command cold, so nothing waits for a slow sync.
  */
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join } from 'node:path';
 import { letGoOfWorkspaces } from '../../node/warm/letGo.js';
 import { WarmWorkspaces } from '../../app/warm/warmWorkspaces.js';
 import { lockForUp, UpRegistry } from '../../app/up/registry.js';
@@ -34,6 +34,7 @@ import { rerouteHelp } from '../run.js';
 import { streamSink } from '../sink.js';
 import { RemoteClient } from './remoteClient.js';
 import { ServedCommand, type ServedEnding } from './servedCommand.js';
+import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 /** These run until they are stopped, or use files and descriptors that only the caller may have. */
 const COLD_FLAGS = ['--follow', '--lan', '--ticket', '--file', '--edit'];
@@ -225,7 +226,7 @@ class CommandServer {
       const { id, argv: rest } = rerouteHelp(argv, this.context.table, cwd);
       if (!WARM_COMMANDS.includes(id) || hasFlag(rest, ...COLD_FLAGS)) return 'it is never warm';
       const named = rest.filter((_, at) => rest[at - 1] === '-C');
-      return findRepository(resolve(cwd, ...named), env);
+      return findRepository(resolveTyped(cwd, ...named), env);
     });
   }
 }

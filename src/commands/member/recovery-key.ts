@@ -1,5 +1,4 @@
 /** Replaces the recovery key. */
-import { resolve } from 'node:path';
 import { noteRecoveryKeyFile } from '../../app/copies/recoveryKeyPlace.js';
 import { endingOfVote } from '../../app/members/decide.js';
 import {
@@ -10,6 +9,7 @@ import {
 import { Flags, WnCommand, WnError, type Outcome, type TextOutput } from '../../cli/command.js';
 import { VOTE_SHAPE, decisionFlags, decisionOptionsOf } from '../../cli/options/memberFlags.js';
 import { renderNotDone } from '../../cli/render/members.js';
+import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 export default class MemberRecoveryKey extends WnCommand<
   typeof MemberRecoveryKey,
@@ -49,7 +49,7 @@ export default class MemberRecoveryKey extends WnCommand<
         hint: 'nothing was changed; name one outside of the workspace: wn member recovery-key --out FILE',
       });
     }
-    const file = resolve(context.cwd, flags.out);
+    const file = resolveTyped(context.cwd, flags.out);
     const made = await makeRecoveryKey(context, repository, file, options);
     await noteRecoveryKeyFile(repository.replica.ports.storage, file);
     return endingOfVote(made);

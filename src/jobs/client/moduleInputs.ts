@@ -18,6 +18,8 @@ import type { Repository } from '../../app/workspace/repository.js';
 import type { BytesOrPieces } from '../engine/fileContent.js';
 import { MODULE_FILES_BYTES_MAX, MODULE_FILES_MAX } from '../engine/limits.js';
 import { JOBS_FOLDER } from '../model/job.js';
+import { presentPath } from '../../tree/paths/typedPath.js';
+import { spellingInView } from '../../repo/spelling.js';
 
 /** How a module is called. */
 export interface ModuleCall {
@@ -91,8 +93,9 @@ export function readSavedInputs(
     dir.stat(path)?.kind === 'file' &&
     local.hasEditsOf(path) &&
     committedHash(replica, path) !== hashOfFile(dir, path);
+  const stored = (path: string): string => presentPath(repository.own, inWorkspace(call, path));
   const add = (path: string, isNamed: boolean): void => {
-    const whole = inWorkspace(call, path);
+    const whole = stored(path);
     const stat = dir.stat(whole);
     const isCommitted = whole === '' || replica.view.entry(whole) !== null;
     if (stat === null || (!isNamed && whole === JOBS_FOLDER)) return;
@@ -123,10 +126,10 @@ export function readSavedInputs(
     if (path !== null) {
       // The module may want to create this file, so it needs the folder.
       const parent = parentPath(path);
-      if (dir.stat(inWorkspace(call, parent))?.kind === 'folder') inputs.addFolder(parent);
+      if (dir.stat(stored(parent))?.kind === 'folder') inputs.addFolder(parent);
       add(path, true);
     }
-    if (path !== null && dir.stat(inWorkspace(call, path)) !== null) continue;
+    if (path !== null && dir.stat(stored(path)) !== null) continue;
     // An absolute path outside of the workspace may be just text, such as a pattern to search for.
     const file = resolve(location.root, call.folder, word);
     const isMeant = !isAbsolute(word) || pathInside(location.root, file) !== null;
@@ -170,7 +173,7 @@ export function withCommittedInputs(
   );
   for (const [path, content] of saved) inputs.add(path, content.byteLength, () => content);
   const add = (path: string): void => {
-    const whole = inWorkspace(call, path);
+    const whole = spellingInView(replica.view, inWorkspace(call, path));
     const children = replica.view.children(whole);
     if (children !== null) {
       if (mayRead(whole)) inputs.addFolder(path);

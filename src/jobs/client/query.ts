@@ -7,6 +7,7 @@ import { committedSchema } from '../../tree/fields/committedSchema.js';
 import type { Schema } from '../../tree/fields/schema.js';
 import { matchesQuery, parseQuery, type Query } from '../../tree/query/query.js';
 import { TaskReadiness } from '../../tree/tasks/readiness.js';
+import { entryByKey } from '../../repo/spelling.js';
 
 export interface ScriptQuery {
   /** The files below the query's path. */
@@ -24,8 +25,9 @@ export interface ScriptQuery {
 export function prepareScriptQuery(replica: Replica, text: string): ScriptQuery {
   const { view, ports } = replica;
   const { path, query } = splitQuery(view, text);
-  const top = view.entry(path);
-  const entries = path === '' || top?.type === 'folder' ? [...view.walk(path)] : top ? [top] : [];
+  const top = entryByKey(view, path);
+  const entries =
+    path === '' || top?.type === 'folder' ? [...view.walk(top?.path)] : top ? [top] : [];
   return {
     candidates: entries.filter(({ type }) => type !== 'folder'),
     dependsOnTime: query !== null && dependsOnTime(query, committedSchema(replica)),
@@ -65,7 +67,7 @@ function splitQuery(view: Replica['view'], given: string): PathAndQuery {
     return { path: pathOf(start), query: rest === '' ? null : parseQuery(rest) };
   };
   const parsesAfter = (start: string): boolean => orNull(() => splitAfter(start)) !== null;
-  const existing = [text, first].find((start) => view.entry(pathOf(start)) !== null);
+  const existing = [text, first].find((start) => entryByKey(view, pathOf(start)) !== null);
   if (existing !== undefined) return splitAfter(existing);
   const starts = [...MISSING_PATHS.flatMap((form) => form.exec(text)?.[0] ?? []), ''];
   const start = starts.find(parsesAfter);

@@ -22,6 +22,7 @@ import { piecesOf, type BytesOrPieces } from '../engine/fileContent.js';
 import { JOBS_FOLDER } from '../model/job.js';
 import type { WorkerContext } from './workerContext.js';
 import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
+import { presentPath } from '../../tree/paths/typedPath.js';
 
 interface OutputFile extends ModuleOutputFile {
   /** The file that the module got at this path, if it got one. */
@@ -40,7 +41,7 @@ export async function commitModuleOutputs(
 ): Promise<readonly string[]> {
   const inputs = new Map(Object.entries(program.files));
   const outputs = written.map((file): OutputFile => {
-    const path = joinPath(program.folder ?? '', file.path);
+    const path = presentPath(repository.own, joinPath(program.folder ?? '', file.path));
     return { ...file, path, input: inputs.get(file.path) };
   });
   const paths = outputs.map(({ path }) => path);

@@ -32,6 +32,7 @@ import {
 } from './stepArguments.js';
 import { SYSTEM } from '../../node/system/current.js';
 import { JOBS_FOLDER } from '../model/job.js';
+import { presentPath } from '../../tree/paths/typedPath.js';
 
 /** The worker and the job for which a step runs. */
 export interface StepContext {
@@ -51,7 +52,7 @@ const STEPS: Readonly<Record<string, StepAction>> = {
   run: runCommand,
   http: (scope, args, step) =>
     runHttpStep(args, scope.stepKey(step), scope.worker.context, scope.signal),
-  read: (scope, [path]) => Promise.resolve(readSaved(scope.worker, expectPath(path))),
+  read: (scope, [path]) => Promise.resolve(readSaved(scope.worker, expectPath(scope, path))),
   list: (scope, [query]) =>
     scope.worker.live.read(() =>
       queryCommittedFiles(scope.worker, expectText(query ?? '', 'a query')),
@@ -175,10 +176,10 @@ async function runCommand(
   }
 }
 
-function expectPath(path: unknown): string {
+function expectPath({ worker }: StepContext, path: unknown): string {
   const text = expectText(path, 'a path');
   const why = whyUnsafePath(text);
-  if (why === null) return text;
+  if (why === null) return presentPath(worker.repository.own, text);
   throw badArgumentError(`${text} is no path in the workspace: ${why}`);
 }
 
@@ -208,7 +209,7 @@ export function queryCommittedFiles(
 }
 
 async function setFile(scope: StepContext, [path, argument]: readonly unknown[]): Promise<unknown> {
-  const name = expectPath(path);
+  const name = expectPath(scope, path);
   const fields = Object.entries(expectObject(argument, 'the fields'));
   const { own, replica } = scope.worker.repository;
   const texts = fields.map(([key, value]) => [key, valueText(value)] as const);
@@ -234,7 +235,7 @@ async function writeFile(
   scope: StepContext,
   [path, content]: readonly unknown[],
 ): Promise<unknown> {
-  const name = expectPath(path);
+  const name = expectPath(scope, path);
   const bytes = expectContent(content);
   const { own } = scope.worker.repository;
   const { refused } = await scope.worker.live.commit(() => {

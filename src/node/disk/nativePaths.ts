@@ -1,7 +1,8 @@
 /** Converts between the system's own paths and relative paths with forward slashes. */
-import { realpathSync } from 'node:fs';
-import { dirname, isAbsolute, relative, sep } from 'node:path';
+import { existsSync, readdirSync, realpathSync } from 'node:fs';
+import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { tryOr } from '../../core/errors.js';
+import { mayHaveOtherSpelling, nameKey } from '../../core/text/nameKey.js';
 
 /** Like `relative`, but in the form that every system and shell reads. */
 export function relativeWithSlashes(from: string, to: string): string {
@@ -21,6 +22,18 @@ export function pathInside(folder: string, absolute: string): string | null {
   const same =
     real === null ? undefined : lineage(absolute).find((at) => realPathOrNull(at) === real);
   return same === undefined ? null : relativeWithSlashes(same, absolute);
+}
+
+/** Like `resolve`, for a path that the user typed: a missing name means the one with its key. */
+export function resolveTyped(...paths: readonly string[]): string {
+  const absolute = resolve(...paths);
+  const above = dirname(absolute);
+  if (!mayHaveOtherSpelling(absolute) || above === absolute || existsSync(absolute))
+    return absolute;
+  const [folder, name] = [resolveTyped(above), basename(absolute)];
+  const names = mayHaveOtherSpelling(name) ? tryOr([], () => readdirSync(folder)) : [];
+  const other = names.includes(name) ? name : names.find((each) => nameKey(each) === nameKey(name));
+  return join(folder, other ?? name);
 }
 
 function withSlashes(path: string): string {

@@ -49,7 +49,12 @@ export interface Config {
   /** Old versions of large files that were committed up to this time may be at remotes only. */
   readonly oldVersionsUpToMs?: number;
   /** The paths of `receive.without` when the files were last updated, with the folders then there. */
-  readonly omittedFolders?: readonly { readonly path: string; readonly node: NodeId | null }[];
+  readonly omittedFolders?: readonly {
+    readonly path: string;
+    readonly node: NodeId | null;
+    /** For a missing folder with accents. Earlier versions took only the exact name. */
+    readonly byKey?: true;
+  }[];
   /**
    * The addresses of the group's anchors when `remotes` was last adjusted to them, and of the user's
    * own remotes that have decided as storages since.

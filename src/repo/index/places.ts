@@ -29,6 +29,14 @@ export function* nodesEverIn(tables: Tables, folder: NodeId, name?: string): Ite
     yield at.slice(-folder.length);
 }
 
+/** The names that worknodes have or had in a folder. May repeat some. */
+export function namesEverIn(tables: Tables, folder: NodeId): readonly string[] {
+  const former = tables
+    .suffixes(key.placesIn(folder))
+    .map((rest) => Buffer.from(rest.slice(0, -'00'.length - folder.length), 'hex').toString());
+  return [...Array.from(childrenOf(tables, folder), ({ name }) => name), ...former];
+}
+
 /** `tops`, and all that is or was below them, each once. */
 export function* nodesEverBelow(
   tables: Tables,

@@ -1,6 +1,6 @@
 /** What other layers may use of checks, repairs and clean-ups. */
 export { acceptLoss } from './acceptLoss.js';
-export { applyOmissions } from './applyOmissions.js';
+export { applyOmissions, nameOmissionsByKey } from './applyOmissions.js';
 export { UpkeepBudget } from './budget.js';
 export { fsck, gc, type CompactionResult } from './checkAndRepair.js';
 export { checkOwnSignature } from '../badSignatures.js';

@@ -3,9 +3,10 @@ import { LARGE_FILE_BYTES } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { folderListText } from '../config/folderList.js';
 import { key } from '../index/tables.js';
-import { omitsFolders, OmittedFolders, WITHOUT } from '../omittedFolders.js';
+import { isNamedAsWritten, omitsFolders, OmittedFolders, WITHOUT } from '../omittedFolders.js';
 import type { Replica } from '../replica.js';
 import { allBlobWrites } from './largeFiles.js';
+import { mayHaveOtherSpelling } from '../../core/text/nameKey.js';
 
 /**
  * Marks the files that have to go or come back as changed. Needs the writer lock. The configuration
@@ -17,7 +18,9 @@ export async function applyOmissions(replica: Replica): Promise<void> {
   const omitted = new OmittedFolders(replica);
   const folders = omitted.paths.map((path) => {
     const entry = view.entry(path);
-    return { path, node: entry?.type === 'folder' ? entry.node : null };
+    const node = entry?.type === 'folder' ? entry.node : null;
+    const byKey = node === null && mayHaveOtherSpelling(path) && !isNamedAsWritten(config, path);
+    return { path, node, ...(byKey && { byKey }) };
   });
   if (JSON.stringify(folders) === JSON.stringify(config.omittedFolders))
     return markSwitched(replica, omitted, replica.dirtyNodes());
@@ -36,6 +39,21 @@ export async function applyOmissions(replica: Replica): Promise<void> {
     return { ...rest, settings: named, oldVersionsUpToMs, omittedFolders: folders };
   });
   await markSwitched(replica, omitted, replica.dirtyNodes());
+}
+
+/** For a setting that the user has just given. Its paths count by key, whichever version stored them. */
+export async function nameOmissionsByKey(replica: Replica): Promise<void> {
+  const isOld = ({ path }: { readonly path: string }): boolean =>
+    isNamedAsWritten(replica.config, path);
+  if (replica.config.omittedFolders?.some(isOld) !== true) return;
+  await replica.transact(() =>
+    replica.configure((config) => ({
+      ...config,
+      omittedFolders: (config.omittedFolders ?? []).map((each) =>
+        isOld(each) ? { ...each, byKey: true } : each,
+      ),
+    })),
+  );
 }
 
 async function markSwitched(

@@ -121,8 +121,9 @@ function takesLatest(folded: FoldedState, node: NodeId, name: string): boolean {
   const { view } = folded;
   const { strong } = view.record(node);
   if (strong !== null && isOwned(strong, [name])) return false;
-  const declared = committedSchema(folded).fieldOf(lastKnownPath(view, node), null, name)?.latest;
-  return declared ?? isModifiedTimeField(name);
+  // Each device computes the value that a file shows, so this must not differ between versions.
+  const type = committedSchema(folded).typeAsWritten(lastKnownPath(view, node));
+  return type?.fields.get(name)?.latest ?? isModifiedTimeField(name);
 }
 
 /** The last value that all the writers had seen; undefined if it can't be determined. */

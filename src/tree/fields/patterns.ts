@@ -4,6 +4,7 @@
  */
 import ignore, { type Ignore } from 'ignore';
 import { IGNORE_GLOBSTARS_MAX, IGNORE_PATTERN_CHARS_MAX } from '../../core/limits.js';
+import { nameKey } from '../../core/text/nameKey.js';
 
 /** The most paths whose results one matcher caches. */
 const IGNORE_CACHED_PATHS_MAX = 10_000;
@@ -18,14 +19,23 @@ export interface PathMatcher {
   patternFor(path: string, isFolder: boolean): string | undefined;
 }
 
+export interface PatternOptions {
+  readonly caseInsensitive?: boolean;
+  /** Compares characters instead of keys (`nameKey`), as earlier versions do. */
+  readonly asWritten?: boolean;
+}
+
 /** `lines` in the order of the file; those that `isPatternWithinLimits` refuses must be left out. */
 export function compilePatterns(
   lines: readonly string[],
-  { caseInsensitive = false }: { readonly caseInsensitive?: boolean } = {},
+  { caseInsensitive = false, asWritten = false }: PatternOptions = {},
 ): PathMatcher {
   const options = { ignorecase: caseInsensitive };
-  let rules: Ignore = ignore(options).add(lines);
+  const keyOf = asWritten ? (text: string): string => text : nameKey;
+  let rules: Ignore = ignore(options).add(lines.map(keyOf));
   let cached = 0;
+  const test = (path: string, isFolder: boolean): ReturnType<Ignore['test']> =>
+    rules.test(isFolder ? `${keyOf(path)}/` : keyOf(path));
   return {
     match(path, isFolder) {
       // The library remembers every path for ever; compiled patterns are carried over.
@@ -33,10 +43,13 @@ export function compilePatterns(
         rules = ignore(options).add(rules);
         cached = 0;
       }
-      const { ignored, unignored } = rules.test(isFolder ? `${path}/` : path);
+      const { ignored, unignored } = test(path, isFolder);
       return ignored ? true : unignored ? false : null;
     },
-    patternFor: (path, isFolder) => rules.test(isFolder ? `${path}/` : path).rule?.pattern,
+    patternFor(path, isFolder) {
+      const pattern = test(path, isFolder).rule?.pattern;
+      return lines.findLast((line) => keyOf(line) === pattern) ?? pattern;
+    },
   };
 }
 

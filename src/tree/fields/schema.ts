@@ -4,6 +4,7 @@
  * op carries its own meaning, so devices with different schemas agree on state. `parseSchema.ts`
  * reads `wn.yaml`.
  */
+import { getOrInsert } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { asField, type CrdtName, type Field, type FieldOrUnset, type FieldValue } from './field.js';
 import {
@@ -13,9 +14,10 @@ import {
   type FieldKind,
   type FieldSpec,
 } from './fieldSpec.js';
-import type { PathMatcher } from './patterns.js';
+import { compilePatterns, type PathMatcher } from './patterns.js';
 import { defaultTaskRules, type TaskRules } from './taskRules.js';
 import { valueForMessage } from './yamlText.js';
+import { mayHaveOtherSpelling, nameKey } from '../../core/text/nameKey.js';
 
 export interface WorknodeTypeSpec {
   readonly name: string;
@@ -28,6 +30,8 @@ export interface WorknodeTypeSpec {
 
 /** How a file merges for which `wn.yaml` has no `merge`. */
 export type DefaultMerge = (path: string) => 'whole' | 'union' | undefined;
+
+const AS_WRITTEN = new WeakMap<WorknodeTypeSpec, PathMatcher>();
 
 const UNDECLARED_TASK = defaultTaskRules([]);
 
@@ -51,10 +55,24 @@ export class Schema {
     return new Schema(this.types, this.keepJobsMs, defaultMergeOf);
   }
 
-  /** The first type whose pattern matches a path. */
+  /** The first type whose pattern matches a path. Of two spellings of one pattern, the exact one wins. */
   typeOf(path: string): WorknodeTypeSpec | null {
     if (path === '') return null;
-    return this.types.find((type) => type.patterns.match(path, false) === true) ?? null;
+    const first = this.types.find((type) => type.patterns.match(path, false) === true) ?? null;
+    if (first === null || !mayHaveOtherSpelling(path)) return first;
+    const exact = this.typeAsWritten(path);
+    const isTwin = exact !== null && nameKey(String(exact.match)) === nameKey(String(first.match));
+    return isTwin ? exact : first;
+  }
+
+  /** Like `typeOf`, but compares characters instead of keys. All versions of `wn` agree on this type. */
+  typeAsWritten(path: string): WorknodeTypeSpec | null {
+    const matches = (type: WorknodeTypeSpec): boolean =>
+      getOrInsert(AS_WRITTEN, type, () => compilePatterns(type.match, { asWritten: true })).match(
+        path,
+        false,
+      ) === true;
+    return path === '' ? null : (this.types.find(matches) ?? null);
   }
 
   /** Throws `not_found` for a name that the schema doesn't have. */

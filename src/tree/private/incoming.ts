@@ -9,8 +9,9 @@ import { IgnoreRules } from '../scan/ignore.js';
 import { IGNORE_FILES, RulesSeen } from '../scan/ruleFiles.js';
 import { unsyncedTest } from '../scan/unsynced.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { readPrivateRecord } from './record.js';
+import { readPrivateRecord, wereSeenAsWritten } from './record.js';
 import type { ReviewInput } from './review.js';
+import { mayHaveOtherSpelling } from '../../core/text/nameKey.js';
 
 /** True for a copy that has no file, and no record of one. */
 export function isEmptyCopy({ state, dir }: Pick<ReviewInput, 'state' | 'dir'>): boolean {
@@ -29,6 +30,7 @@ export function mayChangeRules(
   const isEmpty = (): boolean => isEmptyCopy({ dir, state });
   if (nodes.length > ITEMS_PER_STEP && isEmpty()) return false;
   const { rules } = readPrivateRecord(replica.ports.storage);
+  if (wereSeenAsWritten(rules)) return true;
   // The user may have added an include or a link since the last review.
   const top = new RulesSeen(dir);
   orNull(() => top.enter('', IgnoreRules.root()));
@@ -37,11 +39,14 @@ export function mayChangeRules(
   const holdsRules = (path: string | null): boolean =>
     path !== null && (IGNORE_FILES.includes(baseName(path)) || others.has(path));
   const [isUnsynced, omitted] = [unsyncedTest(dir), new OmittedFolders(replica)];
+  // A copy that has only received files has had no review, which names what an upgrade has stopped.
+  const mayHaveStopped = (entry: TreeEntry): boolean =>
+    rules === null && mayHaveOtherSpelling(entry.path) && isUnsynced(entry);
   const touchesRules = nodes.some((node) => {
     const [from, to] = [state.pathOf(node), replica.view.pathOf(node)];
     const entry = from === null ? undefined : state.entries.get(from);
     if (entry !== undefined && from === to && !omitted.hasNode(node))
-      return holdsRules(from) && !isUpToDate(entry);
+      return (holdsRules(from) || mayHaveStopped(entry)) && !isUpToDate(entry);
     if (holdsRules(from) || holdsRules(to)) return true;
     if (entry === undefined) return false;
     return entry.type === 'folder' || (to !== null && isUnsynced(entry));

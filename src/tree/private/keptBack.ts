@@ -15,12 +15,15 @@ export function keptBackIn(
   return kept
     .filter(({ inode, pin }) => inode !== undefined && pin === undefined)
     .filter(({ path }) => overlapsPathFilter(path, under))
-    .map(({ path, node }) => {
+    .map(({ path, node, isByUpgrade = false }) => {
+      const cause = isByUpgrade
+        ? 'ignore rules now match accents in either form, which lets it in'
+        : 'its ignore rule is gone';
       const [what, it] =
-        node === undefined ? ['it stays', 'it'] : ['your edits of it stay', 'them'];
+        node === undefined || isByUpgrade ? ['it stays', 'it'] : ['your edits of it stay', 'them'];
       const repair = `to sync ${it}: ${forceCommand(path)}; or name it in .wnignore`;
       return skippedPath(path, {
-        message: `its ignore rule is gone, but ${what} on this device`,
+        message: `${cause}, but ${what} on this device`,
         repair,
       });
     })

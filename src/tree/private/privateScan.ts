@@ -9,6 +9,7 @@ import {
   keptNewPathTest,
   keptNodes,
   readPrivateRecord,
+  wereSeenAsWritten,
   type KeptPath,
   type KnownRules,
   type PrivateRecord,
@@ -71,6 +72,7 @@ function haveRulesChanged(
   under?: readonly string[],
 ): boolean {
   if (known === null) return texts.size + outerRules.length > 0;
+  if (wereSeenAsWritten(known)) return true;
   if (JSON.stringify(outerRules) !== JSON.stringify(known.outer)) return true;
   if (known.caseInsensitive !== dir.rulesIgnoreCase()) return true;
   const old = new Map(known.texts);
@@ -86,11 +88,11 @@ function haveRulesChanged(
 /** Whether a kept path has come, gone, moved or been committed since the last review. */
 function isStale({ dir, state }: ReviewInput, { kept }: PrivateRecord, found: ScanResult): boolean {
   const edited = new Set(found.modified.map(({ path }) => path));
-  return kept.some(({ path, node, inode, pin }) => {
+  return kept.some(({ path, node, inode, pin, isByUpgrade }) => {
     if (pin !== undefined || inodeAt(dir, path).inode !== inode) return true;
     const entry = state.entries.get(path);
     if (entry === undefined || inode === undefined) return node !== undefined;
     if (entry.node !== node) return true;
-    return !edited.has(path) && !isEdited(dir, entry);
+    return isByUpgrade !== true && !edited.has(path) && !isEdited(dir, entry);
   });
 }

@@ -19,6 +19,8 @@ export interface KeptPath {
    * After the user's `save` of an ignore file, that file decides.
    */
   readonly pin?: 'write' | 'save';
+  /** Set if only the comparison by key has let the path in. A committed file then stays even unedited. */
+  readonly isByUpgrade?: true;
 }
 
 export interface KnownRules {
@@ -28,6 +30,8 @@ export interface KnownRules {
   readonly linked: readonly string[];
   readonly outer: readonly OuterIgnoreFile[];
   readonly caseInsensitive: boolean;
+  /** Absent if an earlier version has seen the rules, which compared names as they are written. */
+  readonly byKey?: true;
   /** `GitCheckout.position` at that time. */
   readonly checkout: string;
 }
@@ -38,6 +42,8 @@ export interface PrivateRecord {
   readonly kept: readonly KeptPath[];
   /** Committed paths that got an ignored name, as the last commit has reported them. */
   readonly renamed: readonly string[];
+  /** Committed files that `.wnignore` has only named since the comparison by key. Absent if none. */
+  readonly stoppedByUpgrade?: readonly string[] | undefined;
 }
 
 export const PRIVATE_RECORD_PATH = 'tree/private';
@@ -48,14 +54,25 @@ export function readPrivateRecord(storage: Storage): PrivateRecord {
   const bytes = storage.readSync(PRIVATE_RECORD_PATH);
   if (bytes === null) return EMPTY;
   try {
-    const { rules, kept, renamed } = JSON.parse(bufferOf(bytes).toString()) as PrivateRecord;
-    return { rules, kept: [...kept], renamed: [...renamed] };
+    const stored = JSON.parse(bufferOf(bytes).toString()) as PrivateRecord;
+    const { rules, kept, renamed, stoppedByUpgrade } = stored;
+    return {
+      rules,
+      kept: [...kept],
+      renamed: [...renamed],
+      ...(stoppedByUpgrade && { stoppedByUpgrade: [...stoppedByUpgrade] }),
+    };
   } catch {
     throw new WnError('damage', `the list of files that stay on this device is damaged`, {
       hint: 'nothing was committed; to keep all that is uncommitted on this device until you name it: wn fsck --repair',
       details: { file: PRIVATE_RECORD_PATH },
     });
   }
+}
+
+/** True until the first review after an upgrade to a version that compares names by key. */
+export function wereSeenAsWritten(rules: KnownRules | null): boolean {
+  return rules !== null && rules.byKey !== true;
 }
 
 export function isPrivateRecordDamaged(storage: Storage): boolean {

@@ -63,7 +63,16 @@ export function review(input: ReviewInput, record: PrivateRecord, pin?: Pin): Pr
   visitFolder(walk, '', false, 0);
   if (walk.versions.isUnsettled && pin === undefined) return review(input, record, 'save');
   const kept = [...walk.kept, ...record.kept.flatMap((each) => ifUnseen(walk, each))];
-  return { rules: walk.versions.summary, kept, renamed: record.renamed };
+  const { now, summary } = walk.versions;
+  const stopped = [...(record.stoppedByUpgrade ?? []), ...walk.stopped].filter((path) =>
+    now.isUnsynced({ path, type: 'file' }),
+  );
+  return {
+    rules: summary,
+    kept,
+    renamed: record.renamed,
+    ...(stopped.length > 0 && { stoppedByUpgrade: stopped }),
+  };
 }
 
 type Pin = KeptPath['pin'];
@@ -89,6 +98,7 @@ function begin(input: ReviewInput, { rules, kept: all }: PrivateRecord, pin: Pin
     byNode: by(({ node }) => node),
     byInode: by(({ inode }) => inode),
     kept: [] as KeptPath[],
+    stopped: [] as string[],
     /** The entries of the old record that this review has met, and so replaces. */
     met: new Set<KeptPath | undefined>(),
     /** The folders that weren't entered, since they are kept or ignored as a whole. */
@@ -123,17 +133,27 @@ function visitFolder(walk: Walk, folder: string, isInKept: boolean, depth: numbe
 /** Returns whether the path stays on this device. */
 function visitNew(walk: Walk, path: string, kind: DirEntry['kind'], isInKept: boolean): boolean {
   const { dir, versions, byPath, byInode } = walk;
-  const { before, started, now } = versions;
+  const { before, beforeUpgrade, started, now } = versions;
   const isFolder = kind === 'folder';
   const old = byPath.get(path) ?? (byInode.size > 0 ? movedTo(walk, path) : undefined);
   walk.met.add(old);
   const isIgnored = now.ignores(path, isFolder);
+  const isByUpgrade =
+    old?.isByUpgrade ??
+    (beforeUpgrade?.ignores(path, isFolder) === true && !before.ignores(path, isFolder));
   const isKept = isIgnored
     ? walk.pin !== undefined
     : isInKept ||
+      isByUpgrade ||
       old !== undefined ||
       (before.ignores(path, isFolder) && !started.ignores(path, isFolder));
-  if (isKept) walk.kept.push({ path, ...inodeAt(dir, path), ...(isIgnored && pinOf(walk, old)) });
+  if (isKept)
+    walk.kept.push({
+      path,
+      ...inodeAt(dir, path),
+      ...(isIgnored && pinOf(walk, old)),
+      ...(isByUpgrade && { isByUpgrade }),
+    });
   return isIgnored || isKept;
 }
 
@@ -145,7 +165,7 @@ function movedTo({ dir, byInode }: Walk, path: string): KeptPath | undefined {
 }
 
 function visitCommitted(walk: Walk, entry: TreeEntry): void {
-  const { before, started, now } = walk.versions;
+  const { before, beforeUpgrade, started, now } = walk.versions;
   const { path, node } = entry;
   const old = walk.byNode.get(node) ?? walk.byPath.get(path);
   walk.met.add(old);
@@ -153,6 +173,12 @@ function visitCommitted(walk: Walk, entry: TreeEntry): void {
   const wasKept =
     old !== undefined && (old.node === node || !IGNORE_FILES.includes(baseName(path)));
   const isUnsynced = now.isUnsynced(entry);
+  if (isUnsynced && walk.versions.wasUnsyncedAsWritten?.(entry) === false) walk.stopped.push(path);
+  const isLetIn = beforeUpgrade?.isUnsynced(entry) === true && !before.isUnsynced(entry);
+  if (!isUnsynced && (isLetIn || (old?.isByUpgrade === true && old.node === node))) {
+    walk.kept.push({ path, node, ...inodeAt(walk.dir, path), isByUpgrade: true });
+    return;
+  }
   const isKept = isUnsynced
     ? walk.pin !== undefined
     : wasKept || (before.isUnsynced(entry) && !started.isUnsynced(entry));

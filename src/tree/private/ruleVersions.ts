@@ -12,7 +12,7 @@ import { baseName, joinPath, parentPath } from '../paths/names.js';
 import { IgnoreRules } from '../scan/ignore.js';
 import { enterFolder, IGNORE_FILES, RulesSeen, type RuleReader } from '../scan/ruleFiles.js';
 import { unsyncedTest, type UnsyncedTest } from '../scan/unsynced.js';
-import type { KnownRules } from './record.js';
+import { wereSeenAsWritten, type KnownRules } from './record.js';
 
 /** One version of all rules of a workspace. Reads a folder's files when a path first needs them. */
 export class RuleVersion {
@@ -24,8 +24,9 @@ export class RuleVersion {
     dir: WorkDir,
     private readonly read: RuleReader,
     private readonly root: () => IgnoreRules,
+    asWritten = false,
   ) {
-    this.isUnsynced = unsyncedTest(dir, read);
+    this.isUnsynced = unsyncedTest(dir, read, asWritten);
   }
 
   /** Judges a new path, whose folders aren't ignored. */
@@ -44,6 +45,10 @@ export class RuleVersion {
 
 export class RuleVersions {
   readonly before: RuleVersion;
+  /** The known rules as an earlier version applied them. Null unless it was the last to see them. */
+  readonly beforeUpgrade: RuleVersion | null;
+  /** Like its `isUnsynced`. A copy that has only received files knows no rules, so the present ones count. */
+  readonly wasUnsyncedAsWritten: UnsyncedTest | undefined;
   readonly started: RuleVersion;
   readonly now: RuleVersion;
   /** True once a file was read that a program seems to be writing. Its known text counts for now. */
@@ -72,6 +77,13 @@ export class RuleVersions {
       (path) => this.known.get(path),
       () => rootOf(rules?.outer ?? [], rules?.caseInsensitive),
     );
+    const asWritten = { caseInsensitive: rules?.caseInsensitive ?? false, asWritten: true };
+    const oldRoot = (): IgnoreRules => IgnoreRules.root(asWritten, rules?.outer);
+    this.beforeUpgrade = wereSeenAsWritten(rules)
+      ? new RuleVersion(dir, (path) => this.known.get(path), oldRoot, true)
+      : null;
+    this.wasUnsyncedAsWritten =
+      rules === null ? unsyncedTest(dir, this.readNow, true) : this.beforeUpgrade?.isUnsynced;
     this.started = new RuleVersion(
       dir,
       (path) => this.startingText(path, this.known.get(path), this.readNow(path)),
@@ -86,7 +98,14 @@ export class RuleVersions {
     );
     const { outer, checkout } = this;
     const linked = [...this.seen.linked];
-    return { texts, linked, outer, caseInsensitive: this.dir.rulesIgnoreCase(), checkout };
+    return {
+      texts,
+      linked,
+      outer,
+      caseInsensitive: this.dir.rulesIgnoreCase(),
+      checkout,
+      byKey: true,
+    };
   }
 
   /** Reads a folder's rules. Returns its ignore files that can't be read. */

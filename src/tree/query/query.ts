@@ -28,6 +28,7 @@ import { numericValueOf, parsePlainScalar } from '../fields/yaml.js';
 import { STATUS } from '../fields/taskRules.js';
 import { parseSpanInWords } from '../../core/text/gitTime.js';
 import { isNamedDay, localDay, startOfNamedDay } from '../../core/text/localTime.js';
+import { nameKey } from '../../core/text/nameKey.js';
 
 const STATES = ['ready', 'blocked', 'claimed', 'conflicted'] as const;
 const OPERATORS = ['<=', '>=', '!=', '!~', '=', '<', '>', '~'] as const;
@@ -258,10 +259,23 @@ export function matchesQuery(query: Query, item: QueryItem, nowMs: number): bool
     case 'state':
       return item[query.state];
     case 'text':
-      return holds(item.name, query.lowerText) || holds(item.text(), query.lowerText);
+      return (
+        holds(nameKey(item.name), nameKey(query.lowerText)) || holds(item.text(), query.lowerText)
+      );
     case 'compare':
-      return compare(valueOf(item, query.key), query.operator, query.literal, nowMs);
+      return matchesComparison(query, item, nowMs);
   }
+}
+
+function matchesComparison(
+  { key, operator, literal }: Extract<Query, { readonly kind: 'compare' }>,
+  item: QueryItem,
+  nowMs: number,
+): boolean {
+  const value = valueOf(item, key);
+  if ((key !== 'path' && key !== 'name') || typeof value !== 'string')
+    return compare(value, operator, literal, nowMs);
+  return compare(nameKey(value), operator, { ...literal, text: nameKey(literal.text) }, nowMs);
 }
 
 /**

@@ -13,7 +13,12 @@ import {
 } from '../../core/limits.js';
 import type { OuterIgnoreFile } from '../../core/ports.js';
 import { baseName, isGitOrWnName, splitPath } from '../paths/names.js';
-import { compilePatterns, isPatternWithinLimits, type PathMatcher } from '../fields/patterns.js';
+import {
+  compilePatterns,
+  isPatternWithinLimits,
+  type PathMatcher,
+  type PatternOptions,
+} from '../fields/patterns.js';
 import { isNasFolder, isTemporaryName } from './temporaryNames.js';
 import { compileStignore } from './stignore.js';
 
@@ -22,7 +27,7 @@ const TEMPORARY_PREFIX = '.wn-tmp-';
 /** Shows the open conflicts to the user, at the top of the folder. Each copy has its own. */
 export const CONFLICTS_FILE = 'WN-CONFLICTS.md';
 /** Increase this when the meaning of ignore rules changes, so that scans list all folders again. */
-const RULES_VERSION = 4;
+const RULES_VERSION = 5;
 /** The digest of the built-in rules alone, in this version. */
 const NO_RULES = String(RULES_VERSION).padStart(64, '0');
 
@@ -42,9 +47,7 @@ interface Level {
   readonly isSyncthing?: true;
 }
 
-export interface IgnoreOptions {
-  /** Whether patterns match names in any letter case. */
-  readonly caseInsensitive?: boolean;
+export interface IgnoreOptions extends PatternOptions {
   /** Called for each pattern that is skipped, since it would take too long. */
   readonly onSkipped?: (folder: string, pattern: string) => void;
 }

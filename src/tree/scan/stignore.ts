@@ -4,8 +4,14 @@
  * in a matching folder, and `!` reaches into ignored folders.
  */
 import { IGNORE_PATTERNS_MAX } from '../../core/limits.js';
-import { compilePatterns, isPatternWithinLimits, type PathMatcher } from '../fields/patterns.js';
+import {
+  compilePatterns,
+  isPatternWithinLimits,
+  type PathMatcher,
+  type PatternOptions,
+} from '../fields/patterns.js';
 import { joinPath, parentPath } from '../paths/names.js';
+import { nameKey } from '../../core/text/nameKey.js';
 
 export const ST_IGNORE = '.stignore';
 
@@ -35,12 +41,14 @@ export function readStignore(
 /** The matcher only ignores. Otherwise `!notes` would let in the swap files and keys in `notes`. */
 export function compileStignore(
   rules: readonly string[],
-  options: { readonly caseInsensitive?: boolean },
+  options: PatternOptions,
   onSkipped: (rule: string) => void,
 ): PathMatcher {
   const ruleOf = new Map<string, string>();
   for (const rule of rules) {
-    const patterns = ruleOf.size < IGNORE_PATTERNS_MAX ? gitPatternsOf(rule) : null;
+    // `(?i)` would part a letter from its accent.
+    const whole = options.asWritten === true ? rule : nameKey(rule);
+    const patterns = ruleOf.size < IGNORE_PATTERNS_MAX ? gitPatternsOf(whole) : null;
     if (patterns?.every(isPatternWithinLimits) !== true) onSkipped(rule);
     else for (const pattern of patterns) if (!ruleOf.has(pattern)) ruleOf.set(pattern, rule);
   }

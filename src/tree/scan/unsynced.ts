@@ -18,6 +18,7 @@ export type UnsyncedTest = (item: { readonly path: string; readonly type: string
 export function unsyncedTest(
   dir: WorkDir,
   read = (path: string): string | undefined => readRuleFile(dir, path).text,
+  asWritten = false,
 ): UnsyncedTest {
   /** The rules inside each folder; null if the folder is ignored. */
   const rulesIn = memoize(Infinity, (folder: string): IgnoreRules | null => enter(folder));
@@ -28,6 +29,7 @@ export function unsyncedTest(
     const above =
       folder === ''
         ? IgnoreRules.root({
+            asWritten,
             // Asked only if there are rules, since the answer needs a probe of the disk.
             get caseInsensitive() {
               return dir.rulesIgnoreCase();

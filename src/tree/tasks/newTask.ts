@@ -10,6 +10,7 @@ import { joinPath } from '../paths/names.js';
 import { readField } from '../text/readFields.js';
 import type { Task } from './references.js';
 import { PRIORITY } from './urgency.js';
+import { presentPath } from '../paths/typedPath.js';
 
 export interface NewTask {
   readonly title: string;
@@ -42,6 +43,7 @@ export function newTaskFile(
   const file = taskFileIn(work.schema(), title, {
     nextNumber: (type) => nextTaskNumber(replica, work, type),
     isTaken: (path) => replica.view.entry(path) !== null || work.dir.stat(path) !== null,
+    stored: (path) => presentPath({ replica, dir: work.dir }, path),
     blockers: (idField) =>
       blockedBy.map(
         ({ node, path }) => (idField && readField(replica, node, path, idField)) ?? path,
@@ -55,6 +57,8 @@ export function newTaskFile(
 interface TaskLookUps {
   readonly nextNumber: (type: WorknodeTypeSpec) => number;
   readonly isTaken: (path: string) => boolean;
+  /** The spelling that a path or its folders have already. */
+  readonly stored?: (path: string) => string;
   /** The names of the tasks that block it. */
   readonly blockers?: (idField: string | null) => readonly FieldValue[];
 }
@@ -63,7 +67,7 @@ interface TaskLookUps {
 export function taskFileIn(
   schema: Schema,
   title: string,
-  { nextNumber, isTaken, blockers }: TaskLookUps,
+  { nextNumber, isTaken, stored = (path) => path, blockers }: TaskLookUps,
 ): { readonly path: string; readonly body: string } {
   if (title.trim() === '')
     throw new WnError('usage', 'the title is empty', { hint: 'nothing was changed' });
@@ -72,8 +76,8 @@ export function taskFileIn(
   const words = title.toLowerCase().match(/[\p{L}\p{M}\p{N}]+/gu) ?? ['task'];
   const slug = [...words.join('-')].slice(0, NAME_CHARS_MAX).join('');
   const stem = joinPath(folder.replace(/\/$/, ''), id === null ? prefix + slug : `${id} - ${slug}`);
-  let path = `${stem}.md`;
-  for (let count = 2; isTaken(path); count++) path = `${stem}-${count}.md`;
+  let path = stored(`${stem}.md`);
+  for (let count = 2; isTaken(path); count++) path = stored(`${stem}-${count}.md`);
   const rules = schema.taskRulesOf(path);
   const spec = schema.fieldOf(path, null, STATUS);
   const status = spec?.default ?? (rules.open === 'any' ? spec?.values : rules.open)?.[0] ?? 'todo';

@@ -19,6 +19,7 @@ import { FormerPaths, placementsOf } from '../history/formerPath.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import { baseName, joinPath, parentPath } from '../paths/names.js';
 import { fieldOfFile, readField, type SummarisedFile } from '../text/readFields.js';
+import { nameKey } from '../../core/text/nameKey.js';
 
 /** `[[api]]`, or `[[api#Plan|The API]]`. */
 const LINK = /^\[\[([^\]|#]+)[^\]]*\]\]$/;
@@ -181,8 +182,10 @@ export class TaskReferences {
 
   /** Links in notes name a file without its folder. */
   private onlyOneNamed(path: string): Task | null {
-    this.named ??= groupBy([...this.replica.view.walk()], ({ name }) => name.toLowerCase());
-    const [only = null, other] = this.named.get(baseName(path).toLowerCase()) ?? [];
+    this.named ??= groupBy([...this.replica.view.walk()], ({ name }) =>
+      nameKey(name.toLowerCase()),
+    );
+    const [only = null, other] = this.named.get(nameKey(baseName(path).toLowerCase())) ?? [];
     return other === undefined ? only : null;
   }
 

@@ -399,3 +399,28 @@ describe('the guide’s recipe for a release', () => {
       assert.equal(await desk.text('show', 'live:builds/7.txt'), 'two\n');
     }));
 });
+
+describe('a job that types accents in another form', () => {
+  const [typed, stored] = ['Geh\u00e4lter', 'Geha\u0308lter'];
+  for (const route of ROUTES) {
+    it(`finds the stored folder, by ${route}`, () =>
+      inWorld(async (world) => {
+        const { desk, ok } = await onRoute(world, route);
+        desk.write(`${stored}/t.md`, '---\nn: 0\n---\n');
+        await desk.ok('sync', '-m', 'pay');
+        // The second round meets the summary that the first has left.
+        for (const n of [1, 2]) {
+          await ok('set', `${typed}/t.md`, 'n++', '--strong');
+          await ok('new', `${typed}/${n}.txt`, '--body', 'paid');
+        }
+        assert.equal((await ok('show', `${typed}/t.md`)).result.fields.n, 2);
+        await ok('claim', `${typed}/t.md`);
+        await desk.ok('sync');
+        const { items } = await desk.ok('list', 'path~lter');
+        assert.deepEqual(
+          items.map(({ path }) => path),
+          ['1.txt', '2.txt', 't.md'].map((name) => `${stored}/${name}`),
+        );
+      }));
+  }
+});

@@ -35,6 +35,7 @@ import type { Context } from '../../workspace/context.js';
 import type { PlannedSlot, SlotTime } from './appendSlot.js';
 import type { FollowedSummary } from './followSummary.js';
 import { mayHaveName, nextPosition, SummaryMiss, type FileInSummary } from './summary.js';
+import { usualSpellings } from '../../../core/text/nameKey.js';
 
 interface Count {
   readonly path: string;
@@ -157,7 +158,7 @@ export class SlotPlanner {
     const { signer, summary } = this;
     const { state, base } = summary;
     const [folder, name] = [summary.folderAt(parentPath(path)), baseName(path)];
-    if (folder === undefined || mayHaveName(folder, name))
+    if (folder === undefined || usualSpellings(name).some((each) => mayHaveName(folder, each)))
       throw new SummaryMiss(`it can’t tell whether ${path} is new`);
     if (orNull(() => parseSchema(base.schema).defaultsOf(path, null).size) !== 0)
       throw new SummaryMiss('wn.yaml gives the file fields');

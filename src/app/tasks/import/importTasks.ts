@@ -1,6 +1,5 @@
 /** Brings the tasks of another program into a folder, or updates them there, in one commit. */
 import { readFileSync, statSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { utf8 } from '../../../core/bytes.js';
 import { WnError } from '../../../core/errors.js';
 import { TASK_EXPORT_BYTES_MAX } from '../../../core/limits.js';
@@ -20,6 +19,7 @@ import { readStdin } from '../../workspace/input.js';
 import type { Repository } from '../../workspace/repository.js';
 import { recordsIn, textOf, type ImportedTask, type TaskSource } from './exported.js';
 import { fileStemOf, importedFile, isImportedFile } from './importedFile.js';
+import { resolveTyped } from '../../../node/disk/nativePaths.js';
 
 export interface TaskImportResult {
   readonly folder: string;
@@ -137,7 +137,7 @@ function refuseFolder({ work }: Repository, folder: string): void {
 
 async function readExport(context: Context, file: string, source: TaskSource): Promise<string> {
   if (file === '-') return decodeSettingsFile(await readStdin(context, TASK_EXPORT_BYTES_MAX));
-  const path = resolve(context.cwd, file);
+  const path = resolveTyped(context.cwd, file);
   const stat = statSync(path, { throwIfNoEntry: false });
   if (stat === undefined || stat.isDirectory()) {
     throw new WnError('not_found', `no such file: ${file}`, {
