@@ -4,6 +4,7 @@ import { checkIsFolder } from '../app/copies/folderArgument.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { makeWorkspace, replaceWorkspace, type CreatedWorkspace } from '../app/copies/create.js';
 import { prepareForNotesPrograms, type PreparedFolder } from '../app/copies/notesPrograms.js';
+import { outsideCommit, type PathOutsideCommit } from '../app/findings/outsideCommit.js';
 import { countWithNoun, firstFew } from '../app/results/counted.js';
 import { FORMER_FOLDER } from '../app/workspace/purgeLeftovers.js';
 import { declareBacklog } from '../app/tasks/backlog.js';
@@ -32,6 +33,8 @@ interface InitResult extends PreparedFolder {
   /** Files that the first commit would include. */
   readonly tracked: { readonly files: number; readonly bytes: number };
   readonly refused: readonly SkippedPath[];
+  /** `refused`, and all else that the first commit would leave out. Absent if there is nothing. */
+  readonly leftOut?: readonly PathOutsideCommit[];
   /** The path of the recovery key. Null if there is none. */
   readonly recoveryKey: string | null;
   /** Present if it is a folder of Backlog.md, or has one. `wn.yaml` then describes its tasks. */
@@ -92,7 +95,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{workspace, device, name, path, tracked, refused, ignored, programs: [{name, what, patterns}], recoveryKey, backlog?, instructions?, existed?, data?, note?}';
+    '{workspace, device, name, path, tracked, refused, leftOut?: [{path, kind, why}], ignored, programs: [{name, what, patterns}], recoveryKey, backlog?, instructions?, existed?, data?, note?}';
 
   protected async execute(): Promise<InitResult> {
     const { name, here, tasks, sandbox, fresh, 'recovery-key': recoveryKey } = this.flags;
@@ -154,6 +157,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
       path: made.location.root,
       tracked: { files: status.files, bytes: status.bytes },
       refused: status.refused,
+      ...outsideCommit(repository, status),
       ...prepared,
       ignored: prepared.ignored.filter((path) => !path.startsWith(`${FORMER_FOLDER}/`)),
       recoveryKey: made.recoveryKey,
@@ -171,6 +175,8 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     const parts = [`${countWithNoun(tracked.files, 'file')}, ${sizeText(tracked.bytes)}`];
     if (refused.length > 0) parts.push(`refused: ${refused.map(({ path }) => path).join(', ')}`);
     out.line`${out.style.bold(name)}: ${result.existed ? 'a workspace already' : parts.join('; ')}`;
+    for (const { path, kind, why } of result.leftOut ?? [])
+      if (kind !== 'left_out') out.line`left out ${path}: ${why}`;
     if (result.note !== undefined) out.line`${result.note}`;
     if (result.data !== undefined)
       out.line`its data is in ${result.data}; git clean -dx would delete it`;
@@ -195,7 +201,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
 
   private renderScreen(result: InitResult, out: TextOutput): void {
     const { style } = out;
-    const { tracked, refused, recoveryKey, name, programs, ignored, instructions } = result;
+    const { tracked, leftOut = [], recoveryKey, name, programs, ignored, instructions } = result;
     const files = `${countWithNoun(tracked.files, 'file')} (${sizeText(tracked.bytes)})`;
     const state = instructions === undefined ? ' Nothing is committed yet.' : '';
     if (result.existed) out.prose`${style.bold(name)} is a workspace already.`;
@@ -203,10 +209,10 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     if (result.note !== undefined) out.prose`Note: ${result.note}.`;
     if (result.data !== undefined)
       out.prose`Its data is in ${style.folder(result.data)}, where git clean -dx would delete it.`;
-    for (const { path, why } of refused.slice(0, IGNORED_SHOWN))
+    for (const { path, why } of leftOut.slice(0, IGNORED_SHOWN))
       out.prose`${style.yellow('Left out')} ${path}: ${why}`;
-    if (refused.length > IGNORED_SHOWN)
-      out.nextStep(`${refused.length - IGNORED_SHOWN} more are left out`, 'wn status');
+    if (leftOut.length > IGNORED_SHOWN)
+      out.nextStep(`${leftOut.length - IGNORED_SHOWN} more are left out`, 'wn status');
     for (const program of programs)
       out.prose`.wnignore keeps the ${program.what} of ${program.name} on this device.`;
     if (result.backlog !== undefined) out.line('wn.yaml describes the tasks of Backlog.md.');

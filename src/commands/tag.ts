@@ -30,8 +30,9 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     'A tag is a signed name for exactly the files that this copy shows, merged work included. It ' +
     'syncs, means the same files on every copy, and works wherever a revision does. Without a ' +
     'name, wn lists the tags.\n\n' +
-    'wn refuses to tag while there are uncommitted changes or open conflicts. To tag the committed ' +
-    'files anyway, give @ as the revision.\n\n' +
+    'wn refuses to tag while there are uncommitted changes or open conflicts. It names the files that ' +
+    'commits leave out, except ignored ones, and asks at a terminal. To tag the committed files as ' +
+    'they are, give @ as the revision.\n\n' +
     'With --force, wn moves a tag. NAME@{1} is the tag’s previous place, so a rollback is: wn tag ' +
     '--force NAME NAME@{1}\n\n' +
     'Before a move to the place of a tag, wn pulls from the remotes, and names those that don’t answer.\n\n' +
@@ -80,7 +81,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     'wn tag --force live staging --ticket env:WN_TICKET',
   ];
   static override readonly result =
-    '{name, state, previous, changed, commit, device, deviceName, time, msg, level, index?, unchecked?}; a list is {items: [{name, state, commit, …, rivals}]}; --show adds {files, problem?, missing, revoked, purged, moves} to such an item';
+    '{name, state, previous, changed, commit, device, deviceName, time, msg, level, index?, unchecked?, leftOut?: [{path, kind, why}]}; a list is {items: [{name, state, commit, …, rivals}]}; --show adds {files, problem?, missing, revoked, purged, moves} to such an item';
 
   protected async execute(): Promise<TagCommandResult> {
     const { name, rev } = this.args;

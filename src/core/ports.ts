@@ -202,6 +202,8 @@ export interface FileStat {
    * neither, as 640 does, or means nothing, as for a link or on FAT.
    */
   readonly isPrivate?: boolean | undefined;
+  /** The permission bits if they keep others out without being private, and the umask doesn't explain that. */
+  readonly closedMode?: number | undefined;
   /** Set for a file with several hard links. */
   readonly hasOtherNames?: true | undefined;
 }
@@ -316,6 +318,20 @@ export interface OuterIgnoreFile {
   readonly file?: string;
 }
 
+/** A file of Git's attributes outside the working directory. */
+export interface OuterAttributesFile extends Pick<OuterIgnoreFile, 'place' | 'text'> {
+  /** True if it is stronger than the files inside the working directory. */
+  readonly overrides: boolean;
+}
+
+/** What Git's files outside the working directory say about its filters. */
+export interface GitSettings {
+  /** The weakest first. Empty outside a work tree. */
+  attributes(): readonly OuterAttributesFile[];
+  /** The commands of the filter of that name, as one text. */
+  filterCommands(name: string): string;
+}
+
 /** The Git work tree that the working directory may be in. */
 export interface GitCheckout {
   /** Changes when Git switches branches, pulls or resets. '' outside a work tree. */
@@ -346,6 +362,7 @@ export interface WorkDir {
   /** Whether ignore rules match names in any letter case. */
   rulesIgnoreCase(): boolean;
   readonly checkout?: GitCheckout;
+  readonly gitSettings?: GitSettings | undefined;
   readonly mounts?: MountPoints;
   /**
    * Entries of a folder in no particular order, without our own temporary files. Null if it isn't a

@@ -152,7 +152,8 @@ export const DATA_FILES: readonly DataFileRow[] = [
   ...rows(
     { holds: 'names', purge: 'remove by name', damage: 'harmless' },
     {
-      'held-back holds.json commit-failed': 'what automatic commits have left out, and why',
+      'held-back holds.json commit-failed tree/open-files.json':
+        'what automatic commits have left out, and why',
       'up.json problems-*.json remotes/*.failed':
         'the state of `wn up`, and the problems of the last runs',
       'untold.json reported-conflicts reminded-conflicts tree/taken-in tree/taken-out tree/private-told tree/unwritten':

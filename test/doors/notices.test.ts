@@ -94,6 +94,17 @@ const TRIGGERS: Record<NoticeField, Trigger> = {
     },
     says: /private\.conf has become private/,
   },
+  temporaryNames: {
+    now: (_, ben) => ben.write('.zshrc.CentOS', 'set -o vi\n'),
+    says: /\.zshrc\.CentOS: has a name that programs use/,
+  },
+  closedModes: {
+    now(_, ben) {
+      ben.write('group.conf', 'port = 81\n');
+      fs.chmodSync(join(ben.folder, 'group.conf'), 0o640);
+    },
+    says: /group\.conf has the mode 640/,
+  },
   secrets: {
     earlier(_, ben) {
       ben.write('id_ed25519', KEY);

@@ -7,6 +7,7 @@ import { ConflictWatch } from '../../src/app/trouble/watchTrouble.js';
 import { closeRepositorySession } from '../../src/app/workspace/context.js';
 import { openCurrentRepository } from '../../src/app/workspace/repository.js';
 import { WnError } from '../../src/core/errors.js';
+import { SILENT_WAIT_MS } from '../../src/tree/scan/openPrograms.js';
 import { memoryContext } from '../cli/memory.js';
 import { workspaceOfOne } from '../commands/machine.js';
 import { settle, SimClock } from '../sim/clock.js';
@@ -203,6 +204,29 @@ describe('a live workspace', () => {
     assert.deepEqual([has('new/b.md'), filesWatch().folders], [true, ['', 'new']]);
     await finish(live.close());
     assert.equal(filesWatch().isClosed, true);
+  });
+
+  it('commits an open settings file once it is closed, and reports a long wait', async () => {
+    const { live, desk, clock, finish, has, filesWatch } = await open();
+    let isOpen = true;
+    live.repository.own.dir.openForWriting = (paths) => new Set(isOpen ? paths : []);
+    const reported: string[] = [];
+    autoCommitSavedFiles(live, new ConflictWatch(live), async ({ subject }) => {
+      reported.push(subject);
+    });
+    await clock.advance(1_000);
+    for (const path of ['site.conf', 'site.log']) {
+      desk.write(path, 'port = 80\n');
+      filesWatch().notify(path);
+    }
+    await clock.advance(SILENT_WAIT_MS - 5_000);
+    assert.deepEqual([has('site.conf'), has('site.log'), reported], [false, true, []]);
+    await clock.advance(10_000);
+    assert.deepEqual(reported, ['site.conf']);
+    isOpen = false;
+    await clock.advance(3_000);
+    assert.deepEqual([has('site.conf'), live.problems.all], [true, []]);
+    await finish(live.close());
   });
 
   it('commits a save within a second where the system can’t watch', async () => {

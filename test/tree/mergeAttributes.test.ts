@@ -1,7 +1,7 @@
 /** Which files `.gitattributes` keeps from merging. */
 import assert from 'node:assert/strict';
 import type { FileStat } from '../../src/core/ports.js';
-import { mergeByGitAttributes } from '../../src/tree/scan/mergeAttributes.js';
+import { mergeByGitAttributes } from '../../src/tree/scan/gitAttributes.js';
 
 const stat = () => ({ kind: 'file' }) as FileStat;
 

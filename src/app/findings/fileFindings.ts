@@ -22,8 +22,9 @@ import { readFailedCommit, readHeldBackCommit, type FailedCommit } from '../work
 import type { Repository } from '../workspace/repository.js';
 import { finding, findingOfAdvice, type CopyFinding, type FindingKind } from './finding.js';
 import { NAMES_SHOWN } from './mergeEqual.js';
+import { outsideCommit, type PathOutsideCommit } from './outsideCommit.js';
 
-export interface FilesStatus extends Omit<WorkDirStatus, 'files' | 'bytes'> {
+export interface FilesStatus extends Omit<WorkDirStatus, 'files' | 'bytes' | 'lookalikes'> {
   readonly clean: boolean;
   /** Paths with received changes that aren't written to disk yet. */
   readonly waiting: readonly string[];
@@ -39,6 +40,8 @@ export interface FilesStatus extends Omit<WorkDirStatus, 'files' | 'bytes'> {
   readonly heldBack?: string;
   /** Changes that an ordinary commit leaves out. Absent if there are none. */
   readonly needStrong?: readonly SkippedPath[];
+  /** All that is on disk, but wouldn't get into an ordinary commit. Absent if there is nothing. */
+  readonly leftOut?: readonly PathOutsideCommit[];
 }
 
 /** Scans the paths `under`, or all. With `isFull`, the scan doesn't rely on file notifications. */
@@ -49,7 +52,8 @@ export async function readFilesStatus(
 ): Promise<FilesStatus> {
   const { replica, work } = repository;
   const state = await work.treeStateForScan(under);
-  const { files: _files, bytes: _bytes, ...tree } = await work.status(under, state, isFull);
+  const status = await work.status(under, state, isFull);
+  const { files: _files, bytes: _bytes, lookalikes: _lookalikes, ...tree } = status;
   const shown = work.followed.shown();
   const unwritten = shown ? await unwrittenPathsComparedOnce(shown, state, work.dir) : [];
   // An anchor writes no files, so it only waits for their content.
@@ -72,25 +76,21 @@ export async function readFilesStatus(
     ...(disputed.length > 0 && { disputed }),
     ...(heldBack !== null && { heldBack }),
     ...(needStrong.length > 0 && { needStrong }),
+    ...outsideCommit(repository, status, needStrong),
   };
 }
 
 export function fileFindings(repository: Repository, files: FilesStatus): readonly CopyFinding[] {
   const { replica, work } = repository;
-  const { changes, denied, refused, needStrong = [], ambiguous, invalid, skippedPatterns } = files;
-  const leftOut = new Set(refused.map(({ path }) => path));
+  const { changes, refused, leftOut = [], ambiguous, invalid, skippedPatterns } = files;
+  const refusedPaths = new Set(refused.map(({ path }) => path));
   const failure = files.clean ? null : readFailedCommit(replica);
   // Without any right, one finding about the right explains all changes.
   const hasRight = replica.author.held.length > 0;
   return [
     ...(changes.length > 0 ? changeFindings(files, work.followed.name === null) : []),
     ...(failure === null ? [] : [failedCommitFinding(failure)]),
-    ...(hasRight ? denied : []).map((each) =>
-      pathFinding('denied', each, 'wn request', ' can’t be committed: '),
-    ),
-    ...refused.map((each) => pathFinding('left_out', each, LEFT_OUT_REPAIR)),
-    ...(files.keptBack ?? []).map((each) => pathFinding('kept_back', each, LEFT_OUT_REPAIR)),
-    ...needStrong.map((each) => pathFinding('needs_strong', each, 'wn commit --strong')),
+    ...leftOut.filter(({ kind }) => hasRight || kind !== 'denied').map(outsideCommitFinding),
     ...ambiguous.map((path) =>
       finding('ambiguous_move', {
         subject: path,
@@ -98,7 +98,7 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
         repair: 'wn mv moves a file for certain',
       }),
     ),
-    ...invalid.filter(({ path }) => !leftOut.has(path)).map(invalidFinding),
+    ...invalid.filter(({ path }) => !refusedPaths.has(path)).map(invalidFinding),
     ...skippedPatterns.map(({ folder, first, count }) => {
       const which = count === 1 ? first : `${first} and ${count - 1} more`;
       const message = `${folder}/: ignore patterns not applied, too slow or too many: ${which}`;
@@ -111,6 +111,16 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
 
 const LEFT_OUT_REPAIR = 'remove that cause and run wn commit, or name the path in .wnignore';
 const AMBIGUOUS = 'could be any of several moved files, so wn takes it as new';
+
+function outsideCommitFinding(outside: PathOutsideCommit): CopyFinding {
+  const { kind } = outside;
+  if (kind === 'denied') return pathFinding(kind, outside, 'wn request', ' can’t be committed: ');
+  return pathFinding(
+    kind,
+    outside,
+    kind === 'needs_strong' ? 'wn commit --strong' : LEFT_OUT_REPAIR,
+  );
+}
 
 function pathFinding(
   kind: FindingKind,

@@ -39,6 +39,7 @@ const KINDS = {
   published_added: { check: 'files', level: 'warning', holdsWork: false },
   edits_aside: { check: 'files', level: 'warning', holdsWork: false },
   kept_back: { check: 'files', level: 'warning', holdsWork: false },
+  temporary_name: { check: 'files', level: 'warning', holdsWork: false },
   privacy_change: { check: 'files', level: 'warning', holdsWork: false },
   ambiguous_move: { check: 'files', level: 'warning', holdsWork: false },
   invalid: { check: 'files', level: 'warning', holdsWork: false },
@@ -54,6 +55,7 @@ const KINDS = {
   // Notices that no command has written yet. `noticeTable.ts` has their sentences.
   changed_claimed: { check: 'files', level: 'warning', holdsWork: false },
   committed_secret: { check: 'files', level: 'warning', holdsWork: false },
+  closed_mode: { check: 'files', level: 'warning', holdsWork: false },
   stopped_syncing: { check: 'files', level: 'warning', holdsWork: false },
   purged_edits: { check: 'files', level: 'warning', holdsWork: false },
   healed: { check: 'disk', level: 'warning', holdsWork: false },

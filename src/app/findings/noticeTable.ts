@@ -1,8 +1,9 @@
 /** The table of notices: for each JSON field its sentence, who gets it, and where it waits until then. */
 import type { SkippedPath } from '../../tree/paths/names.js';
-import type { Advice } from '../../core/errors.js';
+import { orNull, type Advice } from '../../core/errors.js';
 import { pathAsShellArgument, withPathArgument } from '../../core/text/shellQuote.js';
 import { claimedByOthers, type ClaimedFile } from '../../tree/commit/claimedFiles.js';
+import { closedPathAdvice } from '../../tree/commit/closedModes.js';
 import {
   markPrivacyChangesTold,
   privacyChanges,
@@ -25,8 +26,8 @@ import { markConflictsTold, untoldConflicts } from '../trouble/newConflicts.js';
 import { markPurgeNoticesTold, readPurgeNotices } from '../workspace/afterPurge.js';
 import { markHealingTold } from '../workspace/healing.js';
 import type { Repository } from '../workspace/repository.js';
-import { pathOfItem, readUntold, storeUntold } from '../workspace/untoldFile.js';
-import type { StoredField, StoredItem } from '../workspace/untoldFile.js';
+import { markToldOnce, pathOfItem, readUntold, storeUntold } from '../workspace/untoldFile.js';
+import type { OnceField, StoredField, StoredItem } from '../workspace/untoldFile.js';
 import type { FindingKind } from './finding.js';
 
 /** Turns a path of the workspace into one that works in the current folder. */
@@ -92,6 +93,17 @@ function shared<Item extends StoredItem>(
   };
 }
 
+/** Like `shared`, for a cause that lasts, and that later commits must not store again. */
+function oncePerPath<Item extends StoredItem>(
+  field: OnceField,
+  stillTrue: (repository: Repository) => (path: string) => boolean,
+): NoticeRecord<readonly Item[]> {
+  return {
+    ...shared<Item>(field, stillTrue),
+    markTold: ({ replica }, told) => markToldOnce(replica, field, told),
+  };
+}
+
 /** Remembers a told path until no rule names it, so that a later rule is news again. */
 function unsyncedRecord(): NoticeRecord<readonly string[]> {
   const record = shared<string>('unsynced', ({ work }) => {
@@ -123,7 +135,7 @@ const withReason = each<SkippedPath>((skipped, here) => ({
   message: `${skipped.path}: ${whyFromHere(skipped, here)}`,
 }));
 
-function whyFromHere({ path, why }: SkippedPath, here: PathFromHere): string {
+export function whyFromHere({ path, why }: SkippedPath, here: PathFromHere): string {
   return here(path) === path ? why : withPathArgument(why, path, pathAsShellArgument(here(path)));
 }
 
@@ -173,6 +185,19 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
       markTold: ({ replica }, told) => markKeptBackTold(replica.ports.storage, told),
     },
   },
+  temporaryNames: {
+    shape: WHY,
+    sentences: withReason,
+    mark: 'left out',
+    more: (count) => `the same for ${countWithNoun(count, 'more path')}`,
+    isMailed: true,
+    record: oncePerPath(
+      'temporaryNames',
+      ({ replica, work }) =>
+        (path) =>
+          replica.view.entry(path) === null && orNull(() => work.dir.stat(path)) !== null,
+    ),
+  },
   privacyChanges: {
     shape: '[{path, isPrivate, hint}]',
     sentences: each(privacyAdvice),
@@ -182,6 +207,23 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
       untold: (copy) => privacyChanges(copy.replica, (path) => copy.pathFromCurrentFolder(path)),
       markTold: ({ replica }, told) => markPrivacyChangesTold(replica, told),
     },
+  },
+  closedModes: {
+    shape: '[{path, mode}]',
+    sentences: each((closed, here) => ({
+      subject: closed.path,
+      ...closedPathAdvice(closed, here(closed.path)),
+    })),
+    more: (count) => `the same for ${countWithNoun(count, 'more path')}`,
+    isMailed: true,
+    record: oncePerPath(
+      'closedModes',
+      ({ replica, work }) =>
+        (path) =>
+          replica.view.entry(path) !== null &&
+          orNull(() => work.dir.stat(path))?.closedMode !== undefined,
+    ),
+    untoldAs: 'closed_mode',
   },
   secrets: {
     shape: '[{path, looksLike}]',

@@ -22,6 +22,7 @@ import {
   type TagState,
 } from '../../repo/tags/api.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
+import type { PathOutsideCommit } from '../findings/outsideCommit.js';
 import { ConsensusClient } from '../group/client.js';
 import { newNonce, type Proposal } from '../group/requests/requests.js';
 import { sendStrongRequest } from '../group/send.js';
@@ -55,6 +56,8 @@ export interface MovedTag extends TagMoveResult {
   readonly changed: boolean;
   /** The remotes that couldn't be asked for newer moves, each with the reason. */
   readonly unchecked?: readonly string[];
+  /** Without a revision: what is on disk, but not in the tagged state. */
+  readonly leftOut?: readonly PathOutsideCommit[];
 }
 
 /** Throws `denied`, `exists`, `not_found`, and for a strong move `conflict` or `no_quorum`. */

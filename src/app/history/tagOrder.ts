@@ -2,14 +2,27 @@
  * Moves a tag as `wn tag` does. A revision such as `live@{1}` means other files after each release, so
  * a copy that has missed one would ship the wrong state. Such a move asks the remotes first.
  */
+import { nonEmpty } from '../../core/collections.js';
+import { WnError } from '../../core/errors.js';
 import { isTagName } from '../../core/text/tagName.js';
 import type { Replica } from '../../repo/replica.js';
 import { movesOfTag, placesOfTag, type TagMove, type TagState } from '../../repo/tags/api.js';
+import type { SkippedPath } from '../../tree/paths/names.js';
+import { whyFromHere } from '../findings/noticeTable.js';
 import { ConsensusClient } from '../group/client.js';
 import { catchUpFully } from '../remotes/catchUp.js';
+import { countWithNoun } from '../results/counted.js';
 import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
-import { capForTags, movedMeanwhile, moveTag, type MovedTag, type TagRequest } from './moveTag.js';
+import {
+  capForTags,
+  checkMove,
+  movedMeanwhile,
+  moveTag,
+  needsGroup,
+  type MovedTag,
+  type TagRequest,
+} from './moveTag.js';
 import { shownState } from './tagStates.js';
 
 /** A move with its revisions as the user has typed them. */
@@ -46,11 +59,39 @@ export async function carryOutTagOrder(
     if (expect === null) refuseUnseenMove(replica, order, rev, seen);
   }
   const expected = expect === null ? undefined : (seenState ?? (await stateOf(expect))).id;
-  const state = order.isDelete
-    ? null
-    : await (rev === null ? shownState(repository, order) : stateOf(rev));
-  const moved = await moveTag(context, repository, { ...order, state, expected });
-  return unchecked.length === 0 ? moved : { ...moved, unchecked };
+  const shown = rev === null && !order.isDelete ? await shownState(repository, order) : null;
+  const state = shown?.state ?? (rev === null ? null : await stateOf(rev));
+  const [request, leftOut] = [{ ...order, state, expected }, shown?.leftOut ?? []];
+  if (leftOut.length > 0) await confirmLeftOut(context, repository, request, leftOut);
+  const moved = await moveTag(context, repository, request);
+  return { ...moved, ...nonEmpty({ unchecked, leftOut }) };
+}
+
+const LEFT_OUT_SHOWN_MAX = 10;
+
+/** Names the files that the tag will lack, also in a quiet job. Throws `interrupted` after a no. */
+async function confirmLeftOut(
+  context: Context,
+  repository: Repository,
+  request: TagRequest,
+  leftOut: readonly SkippedPath[],
+): Promise<void> {
+  const { replica } = repository;
+  const [last] = movesOfTag(replica, request.name);
+  // A move that fails anyway is worth no question.
+  if (!needsGroup(request, last)) checkMove(replica, request, last);
+  const here = (path: string): string => repository.pathFromCurrentFolder(path);
+  const lines = leftOut.slice(0, LEFT_OUT_SHOWN_MAX).map((each) => {
+    const changes = replica.view.entry(each.path) === null ? '' : 'your changes of ';
+    return `warning: the tag lacks ${changes}${each.path}: ${whyFromHere(each, here)}`;
+  });
+  const more = leftOut.length - lines.length;
+  if (more > 0)
+    lines.push(`the same for ${countWithNoun(more, 'more path')}; to list all: wn status --all`);
+  for (const line of lines) await warnEvenIfQuiet(context, line);
+  if (!context.interactive) return;
+  if (await context.prompter.confirm(context, { text: 'Tag anyway', flag: '@' })) return;
+  throw new WnError('interrupted', 'nothing was tagged');
 }
 
 /**

@@ -14,6 +14,7 @@ import {
 } from '../../repo/tags/api.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import { hashOfFiles, missingBlobs, openTag } from '../../tree/text/taggedFiles.js';
+import { outsideCommit, type PathOutsideCommit } from '../findings/outsideCommit.js';
 import { countWithNoun, firstFew } from '../results/counted.js';
 import { isTimeRevision, noSuchTag, type Revision } from '../results/revision.js';
 import { tagMoveResult, tagResult, type TagMoveResult, type TagResult } from '../results/tag.js';
@@ -48,11 +49,18 @@ export function commandForCommittedFiles(order: TagFlags): string {
     .join(' ');
 }
 
+export interface StateOnDisk {
+  readonly state: TagState;
+  /** What is on disk, but not in the state. Absent if there is nothing. */
+  readonly leftOut?: readonly PathOutsideCommit[];
+}
+
 /**
  * The state of the files on disk, which the user may have tested. Throws `conflict` if they aren't
  * the committed ones, or have open conflicts.
  */
-export function shownState({ own, replica }: Repository, order: TagFlags): Promise<TagState> {
+export function shownState(repository: Repository, order: TagFlags): Promise<StateOnDisk> {
+  const { own, replica } = repository;
   const refuse = (message: string, next: string): never => {
     throw new WnError('conflict', message, {
       hint: `nothing was tagged; ${next}, or tag the committed files as they are with ${commandForCommittedFiles(order)}`,
@@ -60,7 +68,8 @@ export function shownState({ own, replica }: Repository, order: TagFlags): Promi
   };
   // Under the lock, so that nothing arrives between the checks and the description.
   return own.transact(async (treeState, written) => {
-    const { changes } = await own.status(undefined, treeState);
+    const status = await own.status(undefined, treeState);
+    const { changes } = status;
     if (changes.length > 0)
       refuse(`${listed(changes.map(({ path }) => path))} uncommitted changes`, 'run wn commit');
     const behind = [
@@ -71,7 +80,8 @@ export function shownState({ own, replica }: Repository, order: TagFlags): Promi
     if (behind.length > 0)
       refuse(`${listed(behind)} changes that aren’t on this disk`, 'see wn status');
     const followed = own.followed.name === null ? null : findTag(replica, own.followed.name);
-    if (followed !== null) return followed.state;
+    const outside = outsideCommit(repository, status);
+    if (followed !== null) return { state: followed.state, ...outside };
     const conflicts = countConflicts(replica);
     if (conflicts > 0)
       refuse(`the files have ${countWithNoun(conflicts, 'open conflict')}`, 'see wn conflicts');
@@ -79,8 +89,8 @@ export function shownState({ own, replica }: Repository, order: TagFlags): Promi
     const now = currentStateOf(replica);
     const moment = { ...now, time: 0n, strong: null };
     return replica.progress.interruptible(() => ({
-      id: hashOfFiles(now),
-      ...describeMoment(replica, moment),
+      state: { id: hashOfFiles(now), ...describeMoment(replica, moment) },
+      ...outside,
     }));
   });
 }

@@ -21,6 +21,7 @@ import { changeKindAt, foldersToWatch } from './savedPaths.js';
 import { keptBackIn } from '../../tree/private/keptBack.js';
 import { RULES_SETTLE_MS } from '../../tree/private/review.js';
 import { readPrivateRecord } from '../../tree/private/record.js';
+import { hasLasted, readOpenFileWaits, type OpenFileWait } from '../../tree/scan/openPrograms.js';
 import { SaveQueue } from './saveQueue.js';
 import { settingOf } from '../../repo/config/api.js';
 
@@ -72,7 +73,7 @@ class SaveCommitter {
   private scanIntervalMs = SCAN_MS.first;
   private nextScanMs = -Infinity;
   private failure: WnError | null = null;
-  /** Databases that were left out because a program was changing them. */
+  /** Databases, code and settings that were left out because a program was changing them. */
   private readonly inUse = new Set<string>();
   /** True if an ignore file seemed half written at the last commit. */
   private hasUnsettledRules = false;
@@ -101,9 +102,16 @@ class SaveCommitter {
     });
     const retry: BackgroundTask = live.start(() => {
       const { dir } = repository.own;
-      const isReady = (path: string): boolean => orNull(() => dir.whyInconsistent(path)) === null;
-      // A full scan, because the database may also have been renamed.
-      if ([...this.inUse].some(isReady)) {
+      const waits = readOpenFileWaits(repository.replica.ports.storage);
+      const open = dir.openForWriting(waits.map(([path]) => path));
+      const isReady = (path: string): boolean =>
+        !open.has(path) && orNull(() => dir.whyInconsistent(path)) === null;
+      // The next commit reports a wait that has become long.
+      const isUnreported = (wait: OpenFileWait): boolean =>
+        hasLasted(wait, context.clock.wallMs()) &&
+        !live.problems.subjectsOf('left_out').includes(wait[0]);
+      // A full scan, because the file may also have been renamed.
+      if ([...this.inUse].some(isReady) || waits.some(isUnreported)) {
         this.inUse.clear();
         task.schedule(queue.note(''));
       }
@@ -196,7 +204,9 @@ class SaveCommitter {
     this.live.files.retryIfInUse(outcome.materialised);
     for (const path of under ?? this.inUse) this.inUse.delete(path);
     for (const { path } of outcome.refused.filter(isInUse)) this.inUse.add(path);
-    const record = readPrivateRecord(repository.replica.ports.storage);
+    const { storage } = repository.replica.ports;
+    for (const [path] of readOpenFileWaits(storage)) this.inUse.add(path);
+    const record = readPrivateRecord(storage);
     this.hasUnsettledRules = record.kept.some(({ pin }) => pin !== undefined);
     const skipped = [...outcome.refused, ...keptBackIn(record)];
     const leftOut = new Map(skipped.map(({ path, why }) => [path, why]));

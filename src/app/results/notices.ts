@@ -4,6 +4,7 @@
  */
 import type { HealedCounts } from '../../repo/damage/record.js';
 import type { ClaimedFile } from '../../tree/commit/claimedFiles.js';
+import type { ClosedPath } from '../../tree/commit/closedModes.js';
 import type { PrivacyChange } from '../../tree/commit/privacyChanges.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import type { CommittedSecret } from '../../tree/scan/accidents.js';
@@ -26,7 +27,11 @@ export interface Notices {
   readonly ignored?: readonly SkippedPath[];
   /** Paths that stay on this device although their ignore rule is gone. */
   readonly keptBack?: readonly SkippedPath[];
+  /** New paths that are ignored only because their names resemble those of temporary files. */
+  readonly temporaryNames?: readonly SkippedPath[];
   readonly privacyChanges?: readonly PrivacyChange[];
+  /** Committed paths that other accounts can't read here, but can on other machines. */
+  readonly closedModes?: readonly ClosedPath[];
   /** The new files that `--force` has let in although they look like secrets. */
   readonly secrets?: readonly CommittedSecret[];
   /** Paths that can't be written or removed on this machine yet. */

@@ -40,7 +40,8 @@ export async function commitFiles(
   const under = repository.under(request.paths);
   const remade = trustsClock ? await restampFutureCommits(repository.own, true) : 0;
   const committer = committerOf(context, repository, request);
-  const secrets: CommittedSecret[] = [];
+  // The scan and the reading of a file may each find a reason.
+  const secrets = new Map<string, CommittedSecret>();
   let unsynced: readonly string[] = [];
   const isLiteral = force || request.strong === true;
   const options = {
@@ -50,7 +51,7 @@ export async function commitFiles(
     force,
     named: true,
     unattended: !context.interactive && !allowsMassChange,
-    onSecret: (secret: CommittedSecret) => void secrets.push(secret),
+    onSecret: (secret: CommittedSecret) => void secrets.set(secret.path, secret),
     onUnsynced: (paths: readonly string[]) => void (unsynced = paths),
   };
   const saved = message && !request.strong ? undescribedFiles(repository, under) : [];
@@ -69,7 +70,7 @@ export async function commitFiles(
   const untold = await untoldNotices(repository, ({ only }) => only !== 'exchange');
   return commitCommandResult(
     { ...committed, ...(remade > 0 && { remade }) },
-    mergeNotices({ clashing, secrets, ignored }, untold, { keptBack }),
+    mergeNotices({ clashing, secrets: [...secrets.values()], ignored }, untold, { keptBack }),
   );
 }
 

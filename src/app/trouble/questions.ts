@@ -11,7 +11,7 @@ import {
   listStaleSaves,
   type StaleSaveNote,
 } from '../../tree/text/staleSaveNotes.js';
-import { describeLikelySecret } from '../../tree/scan/secrets.js';
+import { secretTest } from '../../tree/scan/secrets.js';
 import { statOf, unlessPathFault } from '../../tree/write/onDisk.js';
 import { readHolds, type ChangeHold, type FileHold, type Hold } from '../workspace/heldBack.js';
 import type { Repository } from '../workspace/repository.js';
@@ -84,7 +84,7 @@ function aboutFile(
     return [];
   // The answer lets the file in, so the question must name a secret that another guard has held first.
   const head = orNull(() => dir.read(path, SECRET_SCAN_BYTES));
-  const secret = head && describeLikelySecret(path, head);
+  const secret = secretTest(dir)(path, head);
   const text = [
     'It is only on this device.',
     guard === 'size' ? 'It is over the size limit for new files.' : [],

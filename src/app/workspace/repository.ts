@@ -15,7 +15,7 @@ import { nodeDeflate } from '../../node/deflate.js';
 import { deviceMark } from '../../node/deviceMark.js';
 import { readText } from '../../node/disk/readFile.js';
 import { gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
-import { gitIgnoresCase } from '../../node/workDir/gitRules.js';
+import { gitIgnoresCase, gitSettingsAt } from '../../node/workDir/gitRules.js';
 import {
   hasDeviceKey,
   isDeviceKeyProtected,
@@ -56,12 +56,12 @@ import { WorkCopy, type ScanGuard, type Update } from '../../tree/commit/workCop
 import type { TreeState } from '../../tree/snapshot/state.js';
 import { compareIfRestored } from '../../tree/restored/compareRestored.js';
 import { VoidedWork } from '../../tree/history/voidedWork.js';
-import { storeUntold } from './untoldFile.js';
 import { carryKey, restoreCarriedKey, unreachableHomeError } from './carriedKey.js';
 import { closeRepositorySession, type Context, type RepositorySession } from './context.js';
 import { afterPurge } from './afterPurge.js';
 import { withoutChangesByGit } from './changesByGit.js';
 import { Arrivals } from './arrivals.js';
+import { storeScanNotices } from './scanNotices.js';
 import { workCopyHooks } from './workCopyHooks.js';
 import { LedgerStore } from './ledger.js';
 import { readStrongChangesAfter } from './ledgerChanges.js';
@@ -322,6 +322,7 @@ export function openFolder(
 ): ReturnType<typeof openWorkDir> {
   return openWorkDir(root, {
     outerRules: () => outerIgnoreRules(root, env),
+    gitSettings: gitSettingsAt(root, env),
     rulesIgnoreCase: (onDisk) => gitIgnoresCase(root, env, onDisk),
     ...options,
   });
@@ -349,9 +350,9 @@ export function repositoryFromReplica(
       return repository.extraGuard?.(state, found, moves) ?? found;
     },
     hooks: workCopyHooks(context, { location, replica }, replica, () => repository.arrivals),
+    onRecorded: (scan) => storeScanNotices(work, scan),
     heldFiles: (state) => findHeldFiles(replica, state),
     onPurge: (step) => afterPurge(context, repository, step),
-    onMismatch: (paths) => storeUntold(replica, 'mismatched', paths),
     onAside: (paths, folder) => {
       const [first, ...more] = paths.toSorted();
       const which = more.length === 0 ? first : `${first} and ${more.length} more`;

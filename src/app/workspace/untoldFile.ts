@@ -5,6 +5,8 @@ import type { Replica } from '../../repo/replica.js';
 import { readPrivateRecord } from '../../tree/private/record.js';
 
 const PATH = 'untold.json';
+/** Every commit reads the file. Beyond this number of told paths, the oldest may be told again. */
+const TOLD_ONCE_MAX = 2_000;
 
 /** The fields that end in `Told` have what the user has heard, and no command must say again. */
 export type StoredField =
@@ -13,7 +15,11 @@ export type StoredField =
   | 'unsynced'
   | 'unsyncedTold'
   | 'secrets'
-  | 'mismatched';
+  | 'mismatched'
+  | OnceField
+  | `${OnceField}Told`;
+/** Each commit finds the cause of these again, but the user hears of a path only once. */
+export type OnceField = 'temporaryNames' | 'closedModes';
 export type StoredItem = string | { readonly path: string };
 type Entry = readonly [StoredField, StoredItem];
 
@@ -48,6 +54,28 @@ export async function storeUnsynced(
   const news = paths.filter((path) => !told.has(path) || replica.view.entry(path) === null);
   await storeUntold(replica, 'unsynced', news);
   return news;
+}
+
+export function withoutTold<Item extends StoredItem>(
+  replica: Replica,
+  field: OnceField,
+  items: readonly Item[],
+): readonly Item[] {
+  if (items.length === 0) return items;
+  const told = new Set(readUntold(replica, `${field}Told`));
+  return items.filter((item) => !told.has(pathOfItem(item)));
+}
+
+export async function markToldOnce(
+  replica: Replica,
+  field: OnceField,
+  told: readonly StoredItem[],
+): Promise<void> {
+  const before = readUntold(replica, `${field}Told`);
+  const all = [...new Set([...before, ...told.map(pathOfItem)])];
+  const kept = all.slice(-Math.max(TOLD_ONCE_MAX, told.length));
+  await storeUntold(replica, `${field}Told`, kept, all);
+  await storeUntold(replica, field, [], told);
 }
 
 /** A full disk is no error here, because the commit or exchange has happened. */

@@ -11,7 +11,7 @@ import { pathInside } from '../../node/disk/nativePaths.js';
 import type { Replica } from '../../repo/replica.js';
 import { joinPath, parentPath, whyUnsafePath } from '../../tree/paths/names.js';
 import { LocalPaths } from '../../tree/private/localPaths.js';
-import { describeLikelySecret } from '../../tree/scan/secrets.js';
+import { secretTest } from '../../tree/scan/secrets.js';
 import { hashOfFile, readFileBytes } from '../../tree/text/fileBytes.js';
 import { renderNode } from '../../tree/text/renderFile.js';
 import type { Repository } from '../../app/workspace/repository.js';
@@ -89,6 +89,7 @@ export function readSavedInputs(
       }),
   );
   const local = new LocalPaths(replica.ports.storage, dir);
+  const describeSecret = secretTest(dir);
   const hasLocalEdits = (path: string): boolean =>
     dir.stat(path)?.kind === 'file' &&
     local.hasEditsOf(path) &&
@@ -109,7 +110,7 @@ export function readSavedInputs(
     } else if (stat.kind === 'file') {
       inputs.add(path, stat.size, () => savedContent(dir, whole, stat.size));
       const head = isCommitted ? null : dir.read(whole, SECRET_SCAN_BYTES);
-      const secret = head && describeLikelySecret(whole, head);
+      const secret = head && describeSecret(whole, head);
       if (secret !== null && isNamed) throw notShared(path, `looks like ${secret}`);
       if (isLocal) call.onIgnored?.(path);
       const isReadLater =

@@ -1,26 +1,73 @@
 /**
  * Collects Git's ignore rules for a folder that are stored elsewhere: in the folders above, in
  * `.git/info/exclude`, and in the file of `core.excludesFile`. `IgnoreRules` adds the folder's own
- * `.gitignore`, and matches. `core.ignoreCase` applies to all of them.
+ * `.gitignore`, and matches. `core.ignoreCase` applies to all of them. Git's attributes have the same
+ * three places.
  */
 import { lstatSync, realpathSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { WORKDIR_READ_BYTES_MAX } from '../../core/limits.js';
-import type { Environment, OuterIgnoreFile } from '../../core/ports.js';
+import type { Environment, GitSettings, OuterIgnoreFile } from '../../core/ports.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
 import { gitOutputOrNull, gitFolder, gitWorkTreeRoot, sharedGitFolder } from './gitCheckout.js';
 import { readRegularFile, readText } from '../disk/readFile.js';
 
 /** The weakest rules come first, as in Git. Empty if `root` is in no checkout. */
 export function outerGitIgnoreRules(root: string, env: Environment): readonly OuterIgnoreFile[] {
+  return outerFiles(root, env, IGNORE_FILES);
+}
+
+export function gitSettingsAt(root: string, env: Environment): GitSettings {
+  return {
+    attributes: () =>
+      outerFiles(root, env, ATTRIBUTE_FILES).map(({ file, place, text }) => ({
+        place,
+        text,
+        overrides: file.endsWith(join('info', ATTRIBUTE_FILES.inInfo)),
+      })),
+    filterCommands: (name) =>
+      ['clean', 'process']
+        .map((key) => gitOutputOrNull(root, ['config', '--get', `filter.${name}.${key}`], env))
+        .join('\n'),
+  };
+}
+
+/** The names under which Git looks for one kind of rules. */
+interface RuleFileNames {
+  /** In the section `core`. It names the user's file. */
+  readonly setting: string;
+  /** The user's file without that setting. */
+  readonly ofUser: string;
+  readonly inInfo: string;
+  readonly inFolder: string;
+}
+
+const IGNORE_FILES: RuleFileNames = {
+  setting: 'excludesFile',
+  ofUser: 'ignore',
+  inInfo: 'exclude',
+  inFolder: '.gitignore',
+};
+const ATTRIBUTE_FILES: RuleFileNames = {
+  setting: 'attributesFile',
+  ofUser: 'attributes',
+  inInfo: 'attributes',
+  inFolder: '.gitattributes',
+};
+
+function outerFiles(
+  root: string,
+  env: Environment,
+  names: RuleFileNames,
+): readonly Required<OuterIgnoreFile>[] {
   const folder = realpathSync(root);
   const top = gitWorkTreeRoot(folder);
   const git = top === null ? null : gitFolder(top);
   if (top === null || git === null) return [];
   const files = [
-    [top, excludesFile(top, git, env)],
-    [top, join(sharedGitFolder(git), 'info', 'exclude')],
-    ...foldersBetween(top, folder).map((above) => [above, ownIgnoreFile(above)] as const),
+    [top, userFile(top, git, env, names)],
+    [top, join(sharedGitFolder(git), 'info', names.inInfo)],
+    ...foldersBetween(top, folder).map((above) => [above, fileIn(above, names.inFolder)] as const),
   ] as const;
   return files.flatMap(([from, file]) => {
     const bytes = file === null ? null : readRegularFile(file, WORKDIR_READ_BYTES_MAX);
@@ -35,7 +82,8 @@ export function unusedGlobalIgnoreFile(
   root: string,
   env: Environment,
 ): Required<OuterIgnoreFile> | null {
-  const file = gitWorkTreeRoot(realpathSync(root)) === null ? excludesFile(root, null, env) : null;
+  const file =
+    gitWorkTreeRoot(realpathSync(root)) === null ? userFile(root, null, env, IGNORE_FILES) : null;
   const bytes = file === null ? null : readRegularFile(file, WORKDIR_READ_BYTES_MAX);
   if (file === null || bytes === null) return null;
   return { folder: dirname(file), place: '', text: decodeSettingsFile(bytes), file };
@@ -58,17 +106,26 @@ function foldersBetween(top: string, folder: string): readonly string[] {
 }
 
 /** Git doesn't follow a symlink of this name. */
-function ownIgnoreFile(folder: string): string | null {
-  const file = join(folder, '.gitignore');
+function fileIn(folder: string, name: string): string | null {
+  const file = join(folder, name);
   return lstatSync(file, { throwIfNoEntry: false })?.isFile() === true ? file : null;
 }
 
-/** The file of `core.excludesFile`, or its default place; null if the setting is empty. */
-function excludesFile(top: string, git: string | null, env: Environment): string | null {
+/** The file that the setting names, or its default place; null if the setting is empty. */
+function userFile(
+  top: string,
+  git: string | null,
+  env: Environment,
+  names: RuleFileNames,
+): string | null {
   const ofUser = userConfigFolder(env);
-  const byDefault = ofUser === null ? null : join(ofUser, 'git', 'ignore');
-  if (!maySet(/excludesfile/i, git, env)) return byDefault;
-  const answer = gitOutputOrNull(top, ['config', '--type=path', '--get', 'core.excludesFile'], env);
+  const byDefault = ofUser === null ? null : join(ofUser, 'git', names.ofUser);
+  if (!maySet(new RegExp(names.setting, 'i'), git, env)) return byDefault;
+  const answer = gitOutputOrNull(
+    top,
+    ['config', '--type=path', '--get', `core.${names.setting}`],
+    env,
+  );
   if (answer === null) return byDefault;
   const named = answer.replace(/\n$/, '');
   return named === '' ? null : resolve(top, named);

@@ -15,6 +15,7 @@ import type {
   FileWrite,
   FolderOptions,
   GitCheckout,
+  GitSettings,
   LookAheadOptions,
   ParallelStatCheck,
   OuterIgnoreFile,
@@ -37,6 +38,7 @@ import { keepsPermissions, probeTraits, type Traits } from '../disk/probes.js';
 import { removeFilesTogether, type BegunRemoval } from './removeFiles.js';
 import { giveName, isOneName, makeLink, namesStream } from './createName.js';
 import { removeStaleSideFiles } from './databaseState.js';
+import { withMeaningOfMode, type ModeOptions } from './fileModes.js';
 import { whyInconsistent, whyInUse } from './filesInUse.js';
 import { gitCheckoutAt } from './gitMoves.js';
 import { copyFolderAttributes } from './localAttributes.js';
@@ -63,17 +65,14 @@ import {
 import * as workfile from './workFile.js';
 import { SYSTEM } from '../system/current.js';
 
-export interface WorkDirOptions {
+export interface WorkDirOptions extends ModeOptions {
   /** The repository's storage; paths of `saveAs` are relative to it. */
   readonly savedRoot?: string;
   /** Ignore rules from outside of the folder; none if left out. */
   readonly outerRules?: () => readonly OuterIgnoreFile[];
+  readonly gitSettings?: GitSettings;
   /** Whether ignore rules match any letter case, given whether the disk does. Default: as the disk. */
   readonly rulesIgnoreCase?: (onDisk: boolean) => boolean;
-  /** Returns a file's recorded executable bit. Used on disks without permissions, such as FAT. */
-  readonly wasExecutable?: (path: Path) => boolean;
-  /** False if `stat` is to leave `isPrivate` undefined. */
-  readonly readsPrivacy?: () => boolean;
 }
 
 /** The working directory `root`. Opening touches nothing. */
@@ -88,6 +87,7 @@ class DiskWorkDir implements WorkDir {
   readonly outerRules: () => readonly OuterIgnoreFile[];
   readonly rulesIgnoreCase: () => boolean;
   readonly checkout: GitCheckout;
+  readonly gitSettings: GitSettings | undefined;
   readonly mounts: DiskMountPoints;
   readonly #checked = new Set<Path>();
   /** New folders whose names aren't durable yet. */
@@ -100,6 +100,7 @@ class DiskWorkDir implements WorkDir {
     this.#root = root;
     this.#options = options;
     this.checkout = gitCheckoutAt(root);
+    this.gitSettings = options.gitSettings;
     this.mounts = new DiskMountPoints(root);
     this.#savedRoot = savedRoot ?? null;
     this.outerRules = outerRules ?? (() => []);
@@ -124,17 +125,10 @@ class DiskWorkDir implements WorkDir {
   #toFileStat(path: Path, stat: fs.Stats): FileStat {
     const found = withoutUnreliableTimes(toFileStat(stat));
     if (found.kind === 'folder') this.mounts.noteFolder(path, stat);
-    const { wasExecutable, readsPrivacy } = this.#options;
-    if (wasExecutable === undefined) return found;
-    if (this.#keepsModes())
-      return readsPrivacy?.() === false ? { ...found, isPrivate: undefined } : found;
-    const executable = found.kind === 'file' ? wasExecutable(path) : found.executable;
-    return { ...found, executable, isPrivate: undefined };
+    return withMeaningOfMode(found, { path, mode: stat.mode }, this.#options, this.#keepsModes);
   }
 
-  #keepsModes(): boolean {
-    return (this.#hasModes ??= keepsPermissions(this.#probed()));
-  }
+  readonly #keepsModes = (): boolean => (this.#hasModes ??= keepsPermissions(this.#probed()));
 
   list(path: Path): readonly DirEntry[] | null {
     if (this.stat(path)?.kind !== 'folder') return null;

@@ -18,7 +18,7 @@ import { whyFieldsInvalid } from '../text/invalid.js';
 import { IGNORE_FILES, isIgnored } from '../scan/ruleFiles.js';
 import { keptNewPathTest, readPrivateRecord } from '../private/record.js';
 import { keepingPrivate } from '../private/review.js';
-import { describeLikelySecret } from '../scan/secrets.js';
+import { secretTest } from '../scan/secrets.js';
 import { savedCopyPath } from '../write/materialise.js';
 import { whyUnsafePath, baseName, joinPath, parentPath } from '../paths/names.js';
 import { statOf, unlessPathFault } from '../write/onDisk.js';
@@ -164,7 +164,7 @@ function compareWithLocal(input: WritePlanInput, entry: ViewEntry, name: string)
   const isFile = shown.type === 'file' && stat.kind === 'file';
   const local = isFile ? readFileBytes(dir, path, stat.size) : null;
   const isSecret = (): boolean =>
-    describeLikelySecret(path, dir.read(path, SECRET_SCAN_BYTES) ?? new Uint8Array()) !== null;
+    secretTest(dir)(path, dir.read(path, SECRET_SCAN_BYTES) ?? new Uint8Array()) !== null;
   // An ignore file has to stay in place, or its rules would stop.
   const isPrivate = (): boolean =>
     !IGNORE_FILES.includes(baseName(path)) &&

@@ -4,7 +4,9 @@ import type { Hlc } from '../../core/model/hlc.js';
 import type { Value } from '../../crdt/value.js';
 import type { SkippedPath } from '../paths/names.js';
 import type { HeldChange, Supervision } from '../scan/massChange.js';
+import type { Findings } from '../scan/moves.js';
 import type { ChangeSelection } from '../scan/selection.js';
+import type { TreeState } from '../snapshot/state.js';
 import type { FileWithInvalidFields } from '../text/invalid.js';
 import type { StaleSave } from '../text/staleSaveNotes.js';
 import type { MaterialiseResult } from '../write/materialise.js';
@@ -38,6 +40,15 @@ export interface CommitOptions extends ChangeSelection, Supervision {
   readonly onRefused?: (refused: SkippedPath) => void;
   /** Called with the changed files that stay out because `.wnignore` names them. */
   readonly onUnsynced?: (paths: readonly string[]) => void;
+}
+
+/** The changes on disk that a draft has taken. `state` doesn't have them yet. */
+export interface RecordedScan {
+  readonly state: TreeState;
+  readonly taken: Findings;
+  readonly refused: readonly SkippedPath[];
+  /** The files that a bug would have changed. The commit takes them as they are. */
+  readonly mismatched: readonly string[];
 }
 
 /** The part of a commit that the consensus group decided. */

@@ -18,12 +18,19 @@ import type { ScanResult } from '../scan/scan.js';
 import type { ScanMemory } from '../scan/scanMemory.js';
 import { unsyncedTest, withoutUnsynced } from '../scan/unsynced.js';
 import { withoutOmitted } from '../scan/omitted.js';
+import {
+  hasLasted,
+  readOpenFileWaits,
+  withoutOpenPrograms,
+  type OpenFileWait,
+} from '../scan/openPrograms.js';
 import { namedPathTest, type ChangeSelection } from '../scan/selection.js';
 import type { WritePlanInput } from '../write/plan.js';
 import { isCreatedOrOwnedByStrongLog } from '../../repo/fold/api.js';
 import { affectsOtherFiles } from '../write/batches.js';
 import type { Schema } from '../fields/schema.js';
 import type { RestoredFiles } from './revival.js';
+import type { SaveKind } from './saveRecord.js';
 import { withoutUnreadable } from './unreadableFiles.js';
 
 type Places = Pick<WritePlanInput, 'replica' | 'dir' | 'state' | 'commitsEachSave'>;
@@ -35,6 +42,14 @@ interface FindOptions extends ChangeSelection {
   /** If set, files are left out that other devices couldn't read. It says which keys are fields. */
   readonly schema?: Schema;
   readonly memory?: ScanMemory | undefined;
+  readonly save?: SaveKind;
+}
+
+export interface FoundChanges extends Findings {
+  readonly unsynced: readonly string[];
+  readonly privateRecord: PrivateRecord;
+  /** The open files that an automatic commit leaves out. `refused` has only the long waits. */
+  readonly waits: readonly OpenFileWait[];
 }
 
 export function findChanges(
@@ -42,7 +57,7 @@ export function findChanges(
   selection: FindOptions,
   isForCommit = false,
   exposed: readonly KeptPath[] = [],
-): Findings & { readonly unsynced: readonly string[]; readonly privateRecord: PrivateRecord } {
+): FoundChanges {
   const { replica, dir, state } = places;
   const { under, force = false, allowed, schema, memory } = selection;
   const options = {
@@ -58,7 +73,17 @@ export function findChanges(
   const isMeant = (path: string): boolean => allowed?.has(path) === true || isNamed(path);
   const own = withoutVersionCopies(replica, withoutCaseCollisions(places, scanned));
   const all = withoutUnsynced(dir, state, withoutOmitted(replica, own), isMeant);
-  const paired = movesIn(places, all, selection);
+  const { nowMs } = options;
+  const { found: closed, waits } =
+    selection.save === 'automatic' && schema !== undefined
+      ? withoutOpenPrograms(
+          { ...places, schema },
+          all,
+          readOpenFileWaits(replica.ports.storage),
+          nowMs,
+        )
+      : { found: all, waits: [] };
+  const paired = movesIn(places, closed, selection);
   const toKeep =
     exposed.length > 0 ? [] : exposedByMoves(places, paired.found, paired.moves, selection);
   if (toKeep.length > 0) return findChanges(places, selection, isForCommit, toKeep);
@@ -71,8 +96,10 @@ export function findChanges(
     (rest) => movesIn(places, rest, selection).moves,
   );
   const { refused, renamed } = markReportedRenames(findings.found.refused, record.renamed, under);
+  const silent = new Set(waits.flatMap((wait) => (hasLasted(wait, nowMs) ? [] : wait[0])));
   return {
-    found: { ...findings.found, refused },
+    found: { ...findings.found, refused: refused.filter(({ path }) => !silent.has(path)) },
+    waits,
     moves: findings.moves,
     unsynced: all.unsynced,
     privateRecord: { ...record, renamed },

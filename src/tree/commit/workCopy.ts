@@ -16,7 +16,7 @@ import { keepingPrivate } from '../private/review.js';
 import type { WritePlanInput } from '../write/plan.js';
 import { claimedInDraft } from './claimedFiles.js';
 import { restampFutureCommits } from './clockAhead.js';
-import type { CommitOptions, CommitOutcome } from './commitTypes.js';
+import type { CommitOptions, CommitOutcome, RecordedScan } from './commitTypes.js';
 import { refuseWhileDeciding } from './decidingLock.js';
 import { closeSaves, noteSave } from './saveRecord.js';
 import { commitDespiteIndexDamage, type BeforeWrite } from './indexDamage.js';
@@ -31,7 +31,7 @@ import { awaitedKeptFiles } from '../follow/awaitKeptFiles.js';
 import { stayBehind, writeTagged } from '../follow/writeTagged.js';
 import type { AsideListener } from '../write/editsInTheWay.js';
 import { NOTHING_HELD, type HeldFiles } from '../write/held.js';
-import { mergeByGitAttributes } from '../scan/mergeAttributes.js';
+import { mergeByGitAttributes } from '../scan/gitAttributes.js';
 import { withoutMassChange } from '../scan/massChange.js';
 import {
   committedSchema,
@@ -68,6 +68,7 @@ import { checkAfterNewIndex } from './repairTreeState.js';
 import { TreeStateCache, type ScanKeeper } from './treeStateCache.js';
 import { reviveInDraft } from './revival.js';
 import type { ScanResult } from '../scan/scan.js';
+import { storeOpenFileWaits } from '../scan/openPrograms.js';
 import type { Schema } from '../fields/schema.js';
 import { forgetReplacedVersions } from '../text/staleSave.js';
 import { noteStrongSentFiles } from '../text/strongSentFiles.js';
@@ -107,8 +108,7 @@ export interface WorkCopyOptions {
   /** May commit this device's report of a purge. */
   readonly onPurge?: (step: PurgeStep) => Promise<void>;
   readonly onAside?: AsideListener;
-  /** Called with the files that a bug would have changed. The commit takes them as they are. */
-  readonly onMismatch?: (paths: Paths) => Promise<void>;
+  readonly onRecorded?: (scan: RecordedScan) => Promise<void>;
   /** Finds the files that stay as they are until a conflict is decided. */
   readonly heldFiles?: (state: TreeState) => HeldFiles;
   /** Wraps each update of the files, and may commit before it. */
@@ -323,6 +323,7 @@ export class WorkCopy {
         ...unreadableFiles({ replica, dir, state, schema }, { found: limited, moves }),
       ],
       denied: forbiddenChanges({ replica: shown, state }, { found: limited, moves }),
+      lookalikes: found.lookalikes,
       ambiguous: moves.ambiguous,
       invalid: isLong ? await progress.interruptible(findInvalid) : findInvalid(),
       skippedPatterns: found.skippedPatterns,
@@ -432,14 +433,13 @@ export class WorkCopy {
     // Others rely on a strong commit, and nobody looks at the result of an automatic one.
     const isFull = draft.whole || options.save === 'automatic';
     const memory = options.under ? undefined : await this.keeper?.recall(state.entries, isFull);
-    const { found, moves, unsynced, privateRecord } = await replica.progress.interruptible(() =>
-      findChanges(
-        { replica, dir, state, commitsEachSave: this.commitsEachSave },
-        { ...options, keepsPaths: draft.whole, schema: this.schemaInForce(), memory },
-        true,
-      ),
+    const places = { replica, dir, state, commitsEachSave: this.commitsEachSave };
+    const selection = { ...options, keepsPaths: draft.whole, schema: this.schemaInForce(), memory };
+    const { found, moves, unsynced, privateRecord, waits } = await replica.progress.interruptible(
+      () => findChanges(places, selection, true),
     );
     await writePrivateRecord(replica.ports.storage, privateRecord);
+    await storeOpenFileWaits(replica.ports.storage, waits, options.under);
     options.onUnsynced?.(unsynced);
     const meant = options.force ? found : (this.options.guard?.(state, found, moves) ?? found);
     const findings = permittedChanges(this, state, { found: meant, moves }, options);
@@ -448,7 +448,7 @@ export class WorkCopy {
     const faults = await checkDraft({ replica, dir, state }, draft, recorded);
     const mismatched = requireMatch(options, faults);
     if (draft.size > 0 && !options.skipsCheck) await checkScan(this, taken.found, recorded.refused);
-    if (mismatched.length > 0) await this.options.onMismatch?.(mismatched);
+    await this.options.onRecorded?.({ state, taken, refused: recorded.refused, mismatched });
     return { ...recorded, heldBack: taken.heldBack };
   }
 

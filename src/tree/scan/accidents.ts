@@ -8,7 +8,7 @@ import type { Config } from '../../repo/config/api.js';
 import { whyTooLarge } from './largeFiles.js';
 import type { DetectedMoves } from './moves.js';
 import type { ScannedItem, ScanResult } from './scan.js';
-import { describeLikelySecret, isPasswordDatabase } from './secrets.js';
+import { isPasswordDatabase, secretTest, type SecretTest } from './secrets.js';
 import { type SkippedPath, skippedPath } from '../paths/names.js';
 import { forceCommand } from './forceCommand.js';
 
@@ -43,9 +43,10 @@ export function withoutLargeOrSecret(
   consent: NewFileConsent,
 ): ScanResult {
   const refused: SkippedPath[] = [...found.refused];
+  const describe = secretTest(input.dir);
   const added = found.added.filter((item) => {
     const isTracked = moved.has(item.path) || item.isAtKnownPath === true;
-    const refusal = isTracked ? null : refusalOf(input, item, consent);
+    const refusal = isTracked ? null : refusalOf(input, item, consent, describe);
     if (refusal !== null) refused.push(refusal);
     return refusal === null;
   });
@@ -56,24 +57,25 @@ function refusalOf(
   { replica, dir }: GuardInput,
   { path, type, stat, isLeftToCommit }: ScannedItem,
   consent: NewFileConsent,
+  describe: SecretTest,
 ): SkippedPath | null {
   if (type !== 'file') return null;
   const why = isAllowed(path, consent)
     ? null
     : whyTooLarge(replica.config, path, stat.size, consent.allFiles);
   if (why !== null) return { ...skippedPath(path, why), guard: 'size' };
-  const bytes = isLeftToCommit === true ? null : dir.read(path, SECRET_SCAN_BYTES);
-  return bytes && secretRefusal(path, bytes, consent);
+  // The commit checks the content of a file that is left to it, when it reads the file.
+  const head = isLeftToCommit === true ? null : dir.read(path, SECRET_SCAN_BYTES);
+  return secretRefusal(path, describe(path, head), consent);
 }
 
+/** `looksLike` is null for an ordinary file. */
 export function secretRefusal(
   path: string,
-  bytes: Uint8Array,
+  looksLike: string | null,
   consent: NewFileConsent,
 ): SkippedPath | null {
-  if (consent.allFiles === true && isPasswordDatabase(path)) return null;
-  const looksLike = describeLikelySecret(path, bytes);
-  if (looksLike === null) return null;
+  if (looksLike === null || (consent.allFiles === true && isPasswordDatabase(path))) return null;
   if (isAllowed(path, consent)) {
     consent.onSecret?.({ path, looksLike });
     return null;

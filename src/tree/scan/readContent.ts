@@ -20,6 +20,7 @@ import { isDatabaseFile } from '../text/fileBytes.js';
 import { fileHash } from '../text/renderFile.js';
 import { secretRefusal, type NewFileConsent } from './accidents.js';
 import type { ScannedItem } from './scan.js';
+import { describeLikelySecret } from './secrets.js';
 import type { Schema } from '../fields/schema.js';
 import { BODY_FIELD_PATH } from '../../core/model/op.js';
 import type { SkippedPath } from '../paths/names.js';
@@ -74,7 +75,7 @@ export function readNewFile(
 ): { readonly item: ScannedItem; readonly bytes: Uint8Array } | null {
   const { path, type, stat } = item;
   const bytes = readUnchanged(reading, item);
-  const refusal = bytes && secretRefusal(path, bytes, consent);
+  const refusal = bytes && secretRefusal(path, describeLikelySecret(path, bytes), consent);
   if (refusal !== null) {
     reading.refused.push(refusal);
     return null;

@@ -35,7 +35,7 @@ import {
   skippedPath,
 } from '../paths/names.js';
 import { ICLOUD_ADVICE, nameBehindPlaceholder } from './placeholders.js';
-import { isSideFile, isVimProbe } from './temporaryNames.js';
+import { isLookalike, isSideFile, isVimProbe } from './temporaryNames.js';
 import type { TreeState } from '../snapshot/state.js';
 import { hashOfFile } from '../text/fileBytes.js';
 import { newBytesBudget, LazilyHashedFile } from './lazilyHashedFile.js';
@@ -80,6 +80,8 @@ export interface ScanResult {
   readonly refused: readonly SkippedPath[];
   /** The ignored paths in the folders that were listed. */
   readonly ignored: readonly string[];
+  /** The part of `ignored` that only has a name like a temporary file's. Complete in every scan. */
+  readonly lookalikes: readonly string[];
   readonly skippedPatterns: readonly SkippedIgnorePatterns[];
   /** Folders that need no listing any more once their new names are tracked. */
   readonly listed: readonly ListedFolder[];
@@ -132,6 +134,7 @@ function begin(dir: WorkDir, state: TrackedPaths, options: ScanOptions) {
     restamped: [] as TreeEntry[],
     refused: [] as SkippedPath[],
     ignored: [] as string[],
+    lookalikes: [] as string[],
     skippedPatterns: new Map<string, SkippedIgnorePatterns>(),
     listed: [] as ListedFolder[],
     rules: new RulesSeen(dir),
@@ -161,6 +164,7 @@ export function scan(dir: WorkDir, state: TrackedPaths, options: ScanOptions): S
     restamped,
     refused,
     ignored,
+    lookalikes: walk.lookalikes,
     skippedPatterns,
     listed,
     rules,
@@ -309,7 +313,7 @@ interface FolderScan {
 /**
  * What a scan found for a name. `open`: neither tracked nor permanently ignored, so the next scan
  * must check it again. `idle`: a folder with only ignored content, such as the remains of a moved
- * folder, an ignored ignore file, or a kept path. It isn't new, but is checked again, too.
+ * folder, an ignored ignore file, a lookalike, or a kept path. It isn't new, but is checked again, too.
  */
 export type NameState = 'tracked' | 'ignored' | 'new' | 'open' | 'idle';
 
@@ -328,7 +332,7 @@ function visitName(
   const isNamed = known < 0 && walk.options.under?.includes(path) === true;
   if (known < 0) {
     if (rules.ignores(path, kind === 'folder', isNamed))
-      return visitIgnored(walk, path, name, inside);
+      return visitIgnored(walk, path, { name, kind }, inside, rules);
     if (walk.options.isKept?.(path) === true) return (walk.ignored.push(path), 'idle');
     const original = kind === 'file' ? nameBehindPlaceholder(name) : null;
     if (original !== null) return visitPlaceholder(walk, joinPath(folder, original), rules);
@@ -354,12 +358,20 @@ function visitName(
   return known < 0 ? 'new' : 'tracked';
 }
 
-function visitIgnored(walk: Walk, path: string, name: string, inside: boolean): NameState {
+function visitIgnored(
+  walk: Walk,
+  path: string,
+  { name, kind }: DirEntry,
+  inside: boolean,
+  rules: IgnoreRules,
+): NameState {
   if (isOddSpelling(name)) {
     if (inside) refuse(walk, path, 'is reserved for Git or wn');
     return 'open';
   }
   walk.ignored.push(path);
+  if (isLookalike(name, kind === 'folder') && !rules.ignores(path, kind === 'folder', true))
+    return (walk.lookalikes.push(path), 'idle');
   // The rules of an ignored ignore file can change. A folder with nothing else, such as a cache
   // that ignores itself, isn't new.
   return IGNORE_FILES.includes(name) ? 'idle' : 'ignored';

@@ -6,6 +6,8 @@
 import { bufferOf } from '../../core/bytes.js';
 import { groupBy } from '../../core/collections.js';
 import { SECRET_SCAN_BYTES } from '../../core/limits.js';
+import type { WorkDir } from '../../core/ports.js';
+import { encryptingFilters } from './gitAttributes.js';
 
 type SecretPattern = readonly [pattern: RegExp, what: string];
 
@@ -79,4 +81,18 @@ export function describeLikelySecret(path: string, content: Uint8Array): string 
   if (!ANY_MARK.test(text)) return null;
   for (const [pattern, what] of SECRET_CONTENTS) if (pattern.test(text)) return what;
   return null;
+}
+
+/** Like `describeLikelySecret`. Without `content`, only Git's attributes count. */
+export type SecretTest = (path: string, content: Uint8Array | null) => string | null;
+
+/** For the files of a working directory, which Git may encrypt. Make a new one for each commit. */
+export function secretTest(dir: WorkDir): SecretTest {
+  let filterOf: ReturnType<typeof encryptingFilters> | undefined;
+  return (path, content) => {
+    const byContent = content && describeLikelySecret(path, content);
+    if (byContent !== null) return byContent;
+    const filter = (filterOf ??= encryptingFilters(dir))(path);
+    return filter === null ? null : `a secret that Git encrypts (filter=${filter})`;
+  };
 }

@@ -1,23 +1,25 @@
 /**
  * Recognises files that programs write for themselves: swap files, locks, half-written copies,
  * downloads, and the notes of desktops and other sync programs. The names come from the programs'
- * documentation or source. No commit takes such files unless the user names them.
+ * documentation or source. No commit takes such files unless the user names them. A commit names
+ * those once that may be the user's own.
  */
 import { orNull } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
 import { isSqliteSideFile, SQLITE_HEAD_BYTES, type HeadReader } from '../../core/sqliteFiles.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { skippedPath, type SkippedPath } from '../paths/names.js';
 
 const MACOS_SAVE = /\.sb-[0-9a-f]{8}-[A-Za-z0-9]{6}$/;
 
 const FILES: readonly (readonly [program: string, pattern: RegExp])[] = [
-  ['Vim: swap file', /^\.(?:.*\.)?sw[a-px]$/],
+  ['Vim: swap file', /^\.(?:.*\.)?sw[m-px]$/],
   ['Emacs: lock, unsaved text', /^(?:\.#.*|#.*#)$/],
   ['Vim, Emacs, Kate, gedit: the version before', /~$/],
   ['Kate: swap file', /^\..*\.kate-swp$/],
   ['GNOME programs: a file that is being saved', /^\.goutputstream-/],
-  ['LibreOffice: lock, a file that is being saved', /^(?:\.~lock\..*#|lu[0-9a-z]{6,}\.tmp)$/],
+  ['LibreOffice: lock', /^\.~lock\..*#$/],
   ['Microsoft Office: owner file, temporary files', /^(?:~\$.*|~.*\.tmp)$/],
-  ['PowerPoint, Excel: a file that is being saved', /^(?:ppt[0-9A-F]{1,4}|[0-9A-F]{6,8})\.tmp$/],
   ['Sublime Text: atomic save', /^\.subl[0-9a-f]+\.tmp$/],
   ['Kakoune: a file that is being saved', /\.kak\.[A-Za-z0-9]{6}$/],
   ['Jupyter: the version before, during a save', /^\.~./],
@@ -29,7 +31,7 @@ const FILES: readonly (readonly [program: string, pattern: RegExp])[] = [
   ],
   ['macOS: safe save', MACOS_SAVE],
   ['Chrome: a file that a page is saving', /\.crswap$/],
-  ['Chrome, Firefox, Edge, Opera: downloads', /\.(?:crdownload|part|partial|opdownload)$/],
+  ['Chrome, Opera: downloads', /\.(?:crdownload|opdownload)$/],
   ['macOS: Finder, and what other disks have no room for', /^(?:\.DS_Store|\.localized|\._.*)$/],
   ['Windows: Explorer', /^(?:ehthumbs|Thumbs)\.db$|^desktop\.ini$/i],
   ['KDE: how a folder is shown', /^\.directory$/],
@@ -46,10 +48,21 @@ const FILES: readonly (readonly [program: string, pattern: RegExp])[] = [
   ['Resilio Sync: a file that is arriving', /\.!sync$/i],
   ['FreeFileSync: database, lock, a file that is arriving', /\.ffs_(?:db|lock|tmp)$/],
   ['WinSCP: a file that is arriving', /\.filepart$/],
+];
+
+/** A person might choose such a name, too, as for `.zshrc.CentOS` or `10-main.part`. */
+const DOUBTFUL_FILES: readonly (readonly [program: string, pattern: RegExp])[] = [
+  ['Firefox, Edge: downloads', /\.(?:part|partial)$/],
+  ['Vim: further swap files, after .swp to .swm', /^\.(?:.*\.)?sw[a-l]$/],
+  ['LibreOffice: a file that is being saved', /^lu[0-9a-z]{6,}\.tmp$/],
+  ['PowerPoint, Excel: a file that is being saved', /^(?:ppt[0-9A-F]{1,4}|[0-9A-F]{6,8})\.tmp$/],
   // Six random characters follow the name. A word, as in `.env.sample`, or a date is a person's.
   ['rsync: a file that is arriving', /^\..+\.(?![A-Z]?[a-z]+\d*$|\d+$)[A-Za-z0-9]{6}$/],
   ['rsync: the same for a name with an ending', /^\..+\.\w{1,4}\.(?![a-z]+$|\d+$)[A-Za-z0-9]{6}$/],
 ];
+
+/** Resilio Sync's folder, and two of a NAS. */
+const DOUBTFUL_FOLDER = /^\.(?:sync|recycle|snapshot)$/;
 
 const FOLDERS: readonly (readonly [program: string, pattern: RegExp])[] = [
   ['macOS: safe save', MACOS_SAVE],
@@ -92,8 +105,25 @@ export function isInRecycleBin(path: string): boolean {
 
 /** Whether a new file or folder of this name belongs to a program. */
 export function isTemporaryName(name: string, isFolder: boolean): boolean {
-  if (isFolder && isNasFolder(name)) return true;
-  return (isFolder ? FOLDERS : FILES).some(([, pattern]) => pattern.test(name));
+  if (isFolder) return isNasFolder(name) || matchesAny(FOLDERS, name);
+  return matchesAny(FILES, name) || matchesAny(DOUBTFUL_FILES, name);
+}
+
+/** Whether `isTemporaryName` may have taken one of the user's names for a program's. */
+export function isLookalike(name: string, isFolder: boolean): boolean {
+  if (isFolder) return DOUBTFUL_FOLDER.test(name);
+  return matchesAny(DOUBTFUL_FILES, name) && !matchesAny(FILES, name);
+}
+
+export function explainLookalike(path: string): SkippedPath {
+  return skippedPath(path, {
+    message: 'has a name that programs use for their own files, so it doesn’t sync',
+    repair: `if it is yours: wn commit ${pathAsShellArgument(path)}`,
+  });
+}
+
+function matchesAny(table: readonly (readonly [string, RegExp])[], name: string): boolean {
+  return table.some(([, pattern]) => pattern.test(name));
 }
 
 /**

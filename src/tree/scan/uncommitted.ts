@@ -37,6 +37,8 @@ export interface WorkDirStatus {
   readonly ignored?: readonly SkippedPath[];
   /** Paths that stay on this device although their ignore rule is gone. Absent if none. */
   readonly keptBack?: readonly SkippedPath[];
+  /** New paths that are ignored only because their names resemble those of temporary files. */
+  readonly lookalikes: readonly string[];
   /** The number of new files that a commit takes. */
   readonly files: number;
   readonly bytes: number;

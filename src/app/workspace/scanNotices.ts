@@ -1,0 +1,25 @@
+/** Stores what the scan of a commit has found to tell the user, whichever way the commit was started. */
+import type { WorkDir } from '../../core/ports.js';
+import type { Replica } from '../../repo/replica.js';
+import { closedPathsAmong } from '../../tree/commit/closedModes.js';
+import type { RecordedScan } from '../../tree/commit/commitTypes.js';
+import { explainLookalike } from '../../tree/scan/temporaryNames.js';
+import { storeUntold, withoutTold } from './untoldFile.js';
+
+export async function storeScanNotices(
+  { replica, dir }: { readonly replica: Replica; readonly dir: WorkDir },
+  { state, taken: { found, moves }, refused, mismatched }: RecordedScan,
+): Promise<void> {
+  await storeUntold(replica, 'mismatched', mismatched);
+  const lookalikes = withoutTold(replica, 'temporaryNames', found.lookalikes);
+  // A file that a program is writing is what its name says.
+  const open = dir.openForWriting(lookalikes);
+  const doubtful = lookalikes.filter((path) => !open.has(path));
+  await storeUntold(replica, 'temporaryNames', doubtful.map(explainLookalike));
+  const left = new Set(refused.map(({ path }) => path));
+  const taken = [...found.added, ...found.modified].filter(
+    ({ path }) => !left.has(path) && !moves.moved.has(path),
+  );
+  const closed = closedPathsAmong(dir, state.entries, taken);
+  await storeUntold(replica, 'closedModes', withoutTold(replica, 'closedModes', closed));
+}

@@ -1,0 +1,29 @@
+/** Decides what the permissions of a file in the working directory mean for a commit. */
+import { constants } from 'node:fs';
+import type { FileStat, Path } from '../../core/ports.js';
+
+export interface ModeOptions {
+  /** Returns a file's recorded executable bit. Used on disks without permissions, such as FAT. */
+  readonly wasExecutable?: (path: Path) => boolean;
+  /** False if `stat` is to leave `isPrivate` and `closedMode` undefined. */
+  readonly readsPrivacy?: () => boolean;
+}
+
+/** `keepsModes` says whether the disk stores permissions. */
+export function withMeaningOfMode(
+  found: FileStat,
+  { path, mode }: { readonly path: Path; readonly mode: number },
+  { wasExecutable, readsPrivacy }: ModeOptions,
+  keepsModes: () => boolean,
+): FileStat {
+  if (wasExecutable === undefined) return found;
+  if (!keepsModes()) {
+    const executable = found.kind === 'file' ? wasExecutable(path) : found.executable;
+    return { ...found, executable, isPrivate: undefined };
+  }
+  if (readsPrivacy?.() === false) return { ...found, isPrivate: undefined };
+  const { S_IROTH, S_IRUSR } = constants;
+  const isClosed = found.isPrivate === undefined && (mode & (S_IRUSR | S_IROTH)) === S_IRUSR;
+  const isUnexplained = isClosed && found.kind !== 'symlink' && (process.umask() & S_IROTH) === 0;
+  return isUnexplained ? { ...found, closedMode: mode & 0o777 } : found;
+}

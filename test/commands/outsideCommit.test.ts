@@ -1,0 +1,218 @@
+/** What a commit leaves on this device, or can't pass on as it is, and who is told. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { SILENT_WAIT_MS } from '../../src/tree/scan/openPrograms.js';
+import { needs } from '../support/needs.js';
+import { skip } from '../support/skip.js';
+import { sharedClock } from './clock.js';
+import { type Machine, workspaceOfTwo } from './machine.js';
+
+const pathsOf = (items: readonly { path: string }[] = []) => items.map(({ path }) => path).sort();
+
+describe('outside of a commit', () => {
+  let desk: Machine;
+  let lap: Machine;
+  const cleanUps: (() => unknown)[] = [];
+  beforeEach(async () => {
+    const made = await workspaceOfTwo({ 'deny.conf': 'deny 1;\ndeny 2;\n', 'old/a.md': 'a\n' });
+    ({ desk, lap } = made);
+    cleanUps.push(made.dispose);
+  });
+  afterEach(() =>
+    cleanUps
+      .splice(0)
+      .reverse()
+      .forEach((cleanUp) => cleanUp()),
+  );
+
+  function openOn(machine: Machine, path: string, text: string, flags = 'w') {
+    let fd: number | null = fs.openSync(join(machine.folder, path), flags);
+    const close = (rest = '') => {
+      if (fd === null) return;
+      fs.writeSync(fd, rest);
+      fs.closeSync(fd);
+      fd = null;
+    };
+    fs.writeSync(fd, text);
+    cleanUps.push(close);
+    return close;
+  }
+
+  describe('a name like a temporary file’s', () => {
+    const NAMES = ['.sync', '.zshrc.CentOS', 'old/10-main.part', 'old/12345678.tmp'];
+    const writeAll = () => {
+      for (const name of [...NAMES, 'a.md~', '.a.md.swp', '.DS_Store'])
+        desk.write(name === '.sync' ? '.sync/files.yml' : name, name);
+    };
+
+    it('is listed until one commit has named it, and syncs after its hint', async () => {
+      writeAll();
+      await desk.ok('commit', 'deny.conf');
+      const { leftOut } = await desk.ok('status', '--check');
+      assert.deepEqual(pathsOf(leftOut), NAMES);
+      assert.deepEqual(pathsOf((await desk.ok('commit')).temporaryNames), NAMES);
+      assert.equal((await desk.ok('commit')).temporaryNames, undefined);
+      assert.equal((await desk.ok('status')).leftOut, undefined);
+      for (const { repair } of leftOut) await desk.ok(...repair.split('wn ')[1].split(' '));
+      await lap.ok('sync');
+      assert.ok(NAMES.every((name) => lap.has(name)) && lap.has('.sync/files.yml'));
+    });
+
+    it('isn’t named if a rule ignores it', async () => {
+      writeAll();
+      desk.write('.wnignore', '*.part\n.sync/\n');
+      const { temporaryNames } = await desk.ok('commit');
+      assert.deepEqual(pathsOf(temporaryNames), ['.zshrc.CentOS', 'old/12345678.tmp']);
+    });
+
+    it('isn’t named while a program is writing the file', async function () {
+      needs(this, 'Linux');
+      openOn(desk, 'film.mp4.part', 'half');
+      assert.equal((await desk.ok('commit')).temporaryNames, undefined);
+    });
+  });
+
+  describe('a file that Git encrypts', () => {
+    const git = (...args: string[]) =>
+      execFileSync('git', args, { cwd: desk.root, stdio: 'ignore' });
+    async function refusedOf(...paths: string[]) {
+      for (const path of paths) desk.write(path, 'password: tulip\n');
+      const listed = pathsOf((await desk.ok('status')).refused);
+      assert.deepEqual(pathsOf((await desk.run('commit')).result.refused), listed);
+      return listed;
+    }
+
+    it('stays out, unlike files with other filters, until it is forced', async () => {
+      desk.write(
+        '.gitattributes',
+        '[attr]hidden filter=crypt -diff\r\n*.yml filter=git-crypt-ops\r\nopen.yml !filter\r\n' +
+          'vault/** hidden\r\n*.psd filter=lfs\r\n*.ipynb filter=nbstripout\r\n*.png filter=image\r\n',
+      );
+      desk.write('sub/.gitattributes', '*.yml -filter\n');
+      const others = ['open.yml', 'sub/b.yml', 'a.psd', 'a.ipynb', 'a.png'];
+      assert.deepEqual(await refusedOf('a.yml', 'vault/in/x', ...others), ['a.yml', 'vault/in/x']);
+      const { secrets } = await desk.ok('commit', 'a.yml', '--force');
+      const looksLike = 'a secret that Git encrypts (filter=git-crypt-ops)';
+      assert.deepEqual(secrets, [{ path: 'a.yml', looksLike }]);
+    });
+
+    it('is found by Git’s files outside of the workspace, and by a filter’s command', async function () {
+      try {
+        git('init');
+      } catch {
+        skip(this, 'needs git');
+      }
+      git('config', 'filter.mine.clean', 'openssl aes-256-cbc -nosalt');
+      git('config', 'filter.tidy.clean', 'indent');
+      const above = '/desk/above.yml filter=mine\n/b.yml filter=mine\n*.c filter=tidy\n';
+      fs.writeFileSync(join(desk.root, '.gitattributes'), above);
+      fs.mkdirSync(join(desk.root, '.git/info'), { recursive: true });
+      fs.writeFileSync(join(desk.root, '.git/info/attributes'), 'info.yml filter=sops\n');
+      desk.write('.gitattributes', 'info.yml -filter\n');
+      const refused = await refusedOf('above.yml', 'info.yml', 'b.yml', 'a.c');
+      assert.deepEqual(refused, ['above.yml', 'info.yml']);
+    });
+
+    it('goes on syncing if it was committed before', async () => {
+      desk.write('.gitattributes', '*.conf filter=git-crypt\n');
+      assert.deepEqual(await refusedOf('deny.conf'), []);
+    });
+  });
+
+  describe('a file that a program is writing', () => {
+    before(function () {
+      needs(this, 'Linux');
+    });
+    const cron = () => lap.run('schedule', 'run', '--commit');
+
+    it('waits for a later scheduled run if it is code or settings', async () => {
+      const closes = ['deny.conf', 'new.json', 'run'].map((path) =>
+        openOn(lap, path, path === 'run' ? '#!/bin/sh\n' : ''),
+      );
+      const others = ['app.log', 'access_log', 'nohup.out', 'notes.md', 'rows.csv', 'trace.dat'];
+      for (const path of others) openOn(lap, path, '12:00 started, pid 7\n');
+      const { exit, result } = await cron();
+      assert.deepEqual([exit, result.refused], [0, []]);
+      assert.deepEqual(desk.files(), [...others, 'deny.conf', 'old/a.md'].sort());
+      assert.equal(desk.read('deny.conf'), 'deny 1;\ndeny 2;\n');
+      for (const close of closes) close('end\n');
+      await cron();
+      assert.deepEqual([desk.read('deny.conf'), desk.read('new.json')], ['end\n', 'end\n']);
+    });
+
+    it('stays at its place elsewhere if the script has moved the old version away', async () => {
+      lap.rename('deny.conf', 'deny.old');
+      openOn(lap, 'deny.conf', 'deny 3;\n');
+      await cron();
+      assert.equal(desk.read('deny.conf'), 'deny 1;\ndeny 2;\n');
+    });
+
+    it('isn’t deleted elsewhere if it is renamed meanwhile', async () => {
+      const close = openOn(lap, 'deny.conf', 'deny 3;\n', 'a');
+      lap.rename('deny.conf', 'block.conf');
+      await cron();
+      assert.deepEqual(desk.files(), ['deny.conf', 'old/a.md']);
+      close();
+      await cron();
+      assert.deepEqual(desk.files(), ['block.conf', 'old/a.md']);
+    });
+
+    it('is reported if that lasts, and a typed commit takes it', async () => {
+      openOn(lap, 'deny.conf', 'deny 3;\n');
+      await cron();
+      assert.equal((await lap.ok('status')).leftOut, undefined);
+      sharedClock(lap).aheadMs += SILENT_WAIT_MS;
+      const { exit, result } = await cron();
+      assert.deepEqual([exit, pathsOf(result.refused)], [3, ['deny.conf']]);
+      assert.match(
+        await lap.text('status'),
+        /deny\.conf: .*open for writing.*wn commit deny\.conf/,
+      );
+      await lap.ok('sync', '-m', 'as it is');
+      assert.equal(desk.read('deny.conf'), 'deny 3;\n');
+      assert.equal((await lap.ok('status', '--check')).leftOut, undefined);
+    });
+  });
+
+  describe('a mode that keeps others out', () => {
+    before(function () {
+      needs(this, 'file modes');
+    });
+    function withUmask(mask: number) {
+      const before = process.umask(mask);
+      cleanUps.push(() => process.umask(before));
+    }
+    function writeWithModes(modes: Record<string, number>) {
+      for (const [path, mode] of Object.entries(modes)) {
+        if (!desk.has(path)) desk.write(path, `${path}\n`);
+        fs.chmodSync(join(desk.folder, path), mode);
+      }
+    }
+
+    it('is named once, by its outermost folder, unless the path is private', async () => {
+      withUmask(0o022);
+      writeWithModes({ 'db.yml': 0o640, 'own.yml': 0o600, 'old/b.yml': 0o660, old: 0o750 });
+      writeWithModes({ 'keys/c.yml': 0o640, keys: 0o700 });
+      assert.deepEqual((await desk.ok('commit')).closedModes, [
+        { path: 'db.yml', mode: '640' },
+        { path: 'old', mode: '750' },
+      ]);
+      writeWithModes({ 'own.yml': 0o640 });
+      for (const path of ['db.yml', 'own.yml', 'old/c.yml']) desk.write(path, 'edited\n');
+      assert.equal((await desk.ok('commit')).closedModes, undefined);
+      await lap.ok('sync');
+      assert.equal(fs.statSync(join(lap.folder, 'own.yml')).mode & 0o777, 0o600);
+    });
+
+    it('isn’t named if the umask explains it, or if the commit leaves the file out', async () => {
+      withUmask(0o027);
+      writeWithModes({ 'db.yml': 0o640 });
+      assert.equal((await desk.ok('commit')).closedModes, undefined);
+      withUmask(0o022);
+      writeWithModes({ '.env': 0o640 });
+      assert.equal((await desk.partly('commit')).closedModes, undefined);
+    });
+  });
+});
