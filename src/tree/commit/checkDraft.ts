@@ -3,16 +3,20 @@
  * the bytes on disk. Otherwise the update after the commit would write other bytes over them. So the
  * ops are applied on trial before anything is signed, and `fallbacks.ts` deals with each mismatch.
  *
- * Only front matter may differ by design: counters and sets are written in their own form, and
- * fields come and go by other rules while front matter is invalid or has a key twice.
+ * Only front matter may differ by design, and only if it doesn't parse, has a key twice, or was invalid
+ * before. Fields that were set meanwhile then show in it.
  */
+import { utf8 } from '../../core/bytes.js';
 import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { WorkDir } from '../../core/ports.js';
 import { ITEMS_PER_STEP } from '../../core/progress.js';
 import { decodeText } from '../../core/text/textForm.js';
+import { register } from '../../crdt/register.js';
+import { set } from '../../crdt/set.js';
 import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
+import { asShown, equalFieldsOrUnset } from '../fields/field.js';
 import { parseFrontMatterFields } from '../fields/frontMatter.js';
 import { unpackBase, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
@@ -21,7 +25,7 @@ import { hashOfFile, readForDecoding } from '../text/fileBytes.js';
 import { bodyText } from '../text/readFile.js';
 import { withCorrectedBase } from '../text/recordedBase.js';
 import { supportsFields } from '../text/renderFields.js';
-import { matchesEntryHash, renderDocumentAtPath, textAt } from '../text/renderFile.js';
+import { fileHash, matchesEntryHash, renderDocumentAtPath, textAt } from '../text/renderFile.js';
 import { fileHashOfBodyValue, isUpToDate, rendersToRecordedHash } from '../write/upToDate.js';
 import { contentOpsByFile, plannedFile, type ContentOp, type PlannedText } from './plannedFile.js';
 import type { ScanToDraftResult } from './record.js';
@@ -60,6 +64,7 @@ function findFaults(places: Places, draft: OpSink, { put, late }: ScanToDraftRes
     if (entry.type === 'file' && !isLate.has(entry.path)) unchecked.set(entry.node, entry);
   const check = (entry: TreeEntry, ops: readonly ContentOp[]): void => {
     const before = state.entryOf(entry.node);
+    if (before === undefined && !draft.whole && isPlainNewText(replica, entry, ops)) return;
     if (before !== undefined) {
       if (ops.length === 0 && before.hash === entry.hash) return;
       if (withCorrectedBase(replica, before) !== before) corrected.push(entry.path);
@@ -86,6 +91,27 @@ function findFaults(places: Places, draft: OpSink, { put, late }: ScanToDraftRes
   return { mismatched, corrected };
 }
 
+/**
+ * A short way for most new files, which saves two thirds of the time: one op has all bytes, and the
+ * others give fields the values that were read from them. False if the file needs the general way.
+ */
+function isPlainNewText(replica: Replica, entry: TreeEntry, ops: readonly ContentOp[]): boolean {
+  const [first, ...others] = ops;
+  const [run, ...more] = first?.op === 'text' ? first.runs : [];
+  if (run?.[0] !== 0 || typeof run[1] !== 'string' || more.length > 0) return false;
+  if (entry.base === null || fileHash(utf8(run[1])) !== entry.hash) return false;
+  if (others.length === 0) return true;
+  const [{ fields }, own] = [unpackBase(entry.base), replica.author.writingLog()];
+  return others.every((op) => {
+    if (op.op !== 'field' || typeof op.path[0] !== 'string') return false;
+    const read = fields.get(op.path[0]);
+    if (op.type === register.number)
+      return equalFieldsOrUnset(read, asShown({ type: register, ...register.decode(op.arg, own) }));
+    if (op.type !== set.number) return false;
+    return equalFieldsOrUnset(read, asShown({ type: set, value: set.decode(op.arg, own).adds }));
+  });
+}
+
 /** Whether the workspace has changes of a file that weren't on disk when the user edited it. */
 function isChangedByOthers(replica: Replica, before: TreeEntry): boolean {
   const { node } = before;
@@ -101,15 +127,10 @@ function isChangedByOthers(replica: Replica, before: TreeEntry): boolean {
 function differsByDesign(
   { dir }: Places,
   planned: PlannedText,
-  entry: TreeEntry,
+  { path }: TreeEntry,
   before: TreeEntry | undefined,
 ): boolean {
-  const { path, base } = entry;
-  if (base === null || !supportsFields(path)) return false;
-  const fields = new Map(planned.fields);
-  for (const [name, typed] of unpackBase(base).fields)
-    if (typed !== 'unset' && typed.crdt !== 'register') fields.set(name, typed);
-  if (matchesEntryHash(entry, { fields, form: planned.form }, planned.text)) return true;
+  if (!supportsFields(path)) return false;
   const bytes = orNull(() => readForDecoding(dir, path));
   const saved = bytes && decodeText(bytes);
   if (saved?.ok !== true) return false;
