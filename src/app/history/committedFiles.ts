@@ -11,14 +11,19 @@ const FILES_NAMED_MAX = 10;
 export const FILES_COUNTED_MAX = 2_000;
 
 export interface CommittedFiles {
-  /** The first files by path. A folder is listed if it has moved, or if no file has changed. */
+  /** The first changed files by path. A folder is listed if it has moved, or if no file has changed. */
   readonly named: readonly ChangedLineCounts[];
   /** The number of further files. */
   readonly more: number;
   /** True if the commit has more than `FILES_COUNTED_MAX` files and folders, so `more` is too low. */
   readonly isCut: boolean;
-  /** Paths that the commit concerns without changing them, as when it keeps one side of a conflict. */
+  /**
+   * Paths that the commit concerns without changing them, as when it keeps one side of a conflict. They
+   * get the rows that `named` leaves.
+   */
   readonly unchanged: readonly string[];
+  /** The number of files that weren't found unchanged. */
+  readonly changed: number;
 }
 
 /** `index` is that of a strong commit's entry. All commits made here must be flushed first. */
@@ -37,13 +42,20 @@ export function committedFiles(replica: Replica, commit: string, index?: number)
     .sort((a, b) => (a.path < b.path ? -1 : 1));
   const named: ChangedLineCounts[] = [];
   const unchanged: string[] = [];
-  for (const { node, path } of sorted.slice(0, FILES_NAMED_MAX)) {
+  for (const { node, path } of sorted) {
+    if (named.length === FILES_NAMED_MAX) break;
     const diffs = byNode.get(node)!.flatMap((one) => diffOfStretch(versions, one) ?? []);
     const [counts] = countChangedLines(diffs);
     if (counts === undefined) unchanged.push(path);
     else named.push(isFolder(node) ? asFolder(counts) : counts);
   }
-  return { named, more: Math.max(0, sorted.length - FILES_NAMED_MAX), isCut, unchanged };
+  return {
+    named,
+    more: Math.max(0, sorted.length - FILES_NAMED_MAX),
+    isCut,
+    unchanged: unchanged.slice(0, FILES_NAMED_MAX - named.length),
+    changed: sorted.length - unchanged.length,
+  };
 }
 
 /** Under a claim, a command may change one file in an ordinary commit and then in a strong one. */

@@ -3,11 +3,13 @@ import { getOrInsert } from '../../core/collections.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import {
   commitKey,
+  commitOfStamp,
   commitsInRange,
   includes,
   type CommitRef,
   type Frontier,
 } from '../../repo/history/api.js';
+import type { FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { comparedFileIn } from '../../tree/history/changes.js';
 import { compareFiles } from '../../tree/history/compare.js';
@@ -67,41 +69,77 @@ export function combinedPaths(replica: Replica, nodes: Iterable<NodeId>): readon
 export interface ReceivedFiles {
   /** The names of the authors. */
   readonly from: readonly string[];
-  /** The first files by path, compared with their state before the sync. */
+  /** The first changed files by path, compared with their state before the sync. */
   readonly files: readonly DiffWithVersions[];
-  /** The number of further files. */
-  readonly more: number;
+  /** The paths of further files. */
+  readonly more: readonly string[];
+  /** False if some of those weren't compared, and may be as they were. */
+  readonly isMoreExact: boolean;
 }
 
 const FILES_NAMED_MAX = 20;
+/** Of the files that are only counted. A comparison computes the old version, which takes time. */
+const FILES_COMPARED_MAX = 100;
 
 export function receivedFiles(
   replica: Replica,
   { nodes, authors }: NodesWithAuthors,
   { frontier, strong }: ReplicaPosition,
 ): ReceivedFiles {
+  const { history, view } = replica;
   const moment = { frontier, time: 0n, strong: null, strongIndex: strong };
   const earlier = new Versions(replica).stateAt(moment);
-  const diffs = byPath(replica, nodes)
-    .slice(0, FILES_NAMED_MAX)
-    .flatMap(({ node }) => {
+  const isNew = (node: NodeId): boolean => {
+    const { created } = view.record(node);
+    const commit = created === null ? null : commitOfStamp(history, created.at);
+    return commit !== null && !includes(frontier, commit);
+  };
+  const files: DiffWithVersions[] = [];
+  const more: string[] = [];
+  let toCompare = 0;
+  for (const { node, path } of byPath(replica, nodes)) {
+    if (files.length < FILES_NAMED_MAX) {
       const [before, after] = [comparedFileIn(earlier, node), comparedFileIn(replica, node)];
       const diff = compareFiles(before, after);
-      return diff === null ? [] : [{ node, diff, before, after }];
-    });
+      if (diff !== null) files.push({ node, diff, before, after });
+    } else if (isNew(node)) {
+      if (view.entryOf(node) !== null) more.push(path);
+    } else {
+      toCompare += 1;
+      if (toCompare > FILES_COMPARED_MAX || differs(earlier, replica, node)) more.push(path);
+    }
+  }
   return {
     from: [...new Set([...authors].map((one) => authorText(deviceAndMember(replica, one))))].sort(),
-    files: diffs,
-    more: Math.max(0, nodes.size - FILES_NAMED_MAX),
+    files,
+    more,
+    isMoreExact: toCompare <= FILES_COMPARED_MAX,
   };
 }
 
-/** The paths that this copy's commits after `seq` changed. */
+/**
+ * The paths that this copy's commits after `seq` changed. Files that are as before don't take the first
+ * places, and are listed only if there are no others.
+ */
 export function ownPathsAfter(replica: Replica, seq: number): readonly string[] {
   const { log } = replica.author;
   if (log === null) return [];
-  const logs = [{ log, first: seq + 1, last: replica.history.log(log)?.folded ?? -1 }];
-  return byPath(replica, changedNodes(replica, { logs, strong: [] }).nodes).map(({ path }) => path);
+  const { firstSeq = 0, folded: last = -1 } = replica.history.log(log) ?? {};
+  const first = Math.max(seq + 1, firstSeq);
+  const { nodes } = changedNodes(replica, { logs: [{ log, first, last }], strong: [] });
+  const all = byPath(replica, nodes);
+  if (all.length <= 1) return all.map(({ path }) => path);
+  const versions = new Versions(replica);
+  const before = versions.stateAt(versions.before({ log, seq: first }));
+  const changed: string[] = [];
+  for (const { node, path } of all)
+    if (changed.length >= FILES_NAMED_MAX || differs(before, replica, node)) changed.push(path);
+  return changed.length > 0 ? changed : all.map(({ path }) => path);
+}
+
+function differs(earlier: FoldedState, later: FoldedState, node: NodeId): boolean {
+  const [before, after] = [comparedFileIn(earlier, node), comparedFileIn(later, node)];
+  return before?.file?.hash !== after?.file?.hash || compareFiles(before, after) !== null;
 }
 
 function byPath(

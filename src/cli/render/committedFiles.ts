@@ -16,11 +16,11 @@ export function renderCommittedFiles(commit: string, files: CommittedFiles, out:
 }
 
 /** Sums up lines only if those of all files are counted. */
-function summaryOf({ named, unchanged, more, isCut }: CommittedFiles): string {
+function summaryOf({ named, unchanged, changed, more, isCut }: CommittedFiles): string {
   if (isCut) return `more than ${FILES_COUNTED_MAX} files and folders changed`;
-  if (more > 0) return `${named.length + unchanged.length + more} files changed`;
+  if (changed > named.length) return `${changed} files changed`;
   if (named.length === 0 && unchanged.length > 0)
-    return `${countWithNoun(unchanged.length, 'file')} confirmed`;
+    return `${countWithNoun(unchanged.length + more, 'file')} confirmed`;
   const folders = named.filter(isFolder).length;
   const added = named.reduce((sum, file) => sum + file.added, 0);
   const removed = named.reduce((sum, file) => sum + file.removed, 0);

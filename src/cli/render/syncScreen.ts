@@ -44,7 +44,7 @@ function unlisted({ waiting, crossings = [], blocked = [] }: SyncResult): readon
 
 function renderReceived(result: SyncResult, summary: SyncSummary, out: TextOutput): void {
   const { combined = [], conflicted = [], merged, waiting } = result;
-  const { from, files, more } = summary.received;
+  const { from, files, more, isMoreExact } = summary.received;
   const rows = new Map<string, FileRow>(
     countChangedLines(files).map((counts) => [counts.path, { path: counts.path, counts }]),
   );
@@ -60,8 +60,8 @@ function renderReceived(result: SyncResult, summary: SyncSummary, out: TextOutpu
     [...rows.values()].sort((a, b) => (a.path < b.path ? -1 : 1)),
     out,
   );
-  const rest = more - (rows.size - files.length);
-  if (rest > 0) out.line`  … and ${rest} more`;
+  const rest = more.filter((path) => !rows.has(path)).length;
+  if (rest > 0) out.line`  … and ${isMoreExact ? '' : 'up to '}${rest} more`;
 }
 
 /** Remotes that failed for the same cause share a line. */
