@@ -58,6 +58,8 @@ export default class Restore extends CommitCommand<typeof Restore> {
     'With --at, wn writes the files as they were at that revision, also deleted ones, and commits ' +
     'them. wn first commits your uncommitted edits and says so, so nothing is lost. To take the ' +
     'restore back, run wn undo. With --source, or --at and --discard, wn commits nothing.\n\n' +
+    'To choose a version in a conflict, use wn conflicts. A restore replaces the whole file, so wn names ' +
+    'the other lines that it takes back there, and asks at a terminal.\n\n' +
     'Deleted files and folders need no revision. If the delete is committed, wn brings them back in a ' +
     'new commit, with their history. To find their names, run wn list --deleted. If you name a folder ' +
     'without edits, its last deleted files come back in two cases: the folder is empty, or your last ' +
@@ -366,7 +368,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     // Also checks all paths, so that a misspelled one changes nothing.
     await this.fetchOldVersions(repository, paths, old);
     own.followed.refuseOtherVersions();
-    await confirmRestoreOverOthers(this.context, replica, old, { paths, isExact }, this.flags);
+    await confirmRestoreOverOthers(this.context, repository, old, { paths, isExact }, this.flags);
     if (commits) {
       if (isExact) await this.confirmExact(repository, paths, old);
       return this.commitOld(repository, paths, old);
@@ -409,7 +411,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
       });
     }
     const saved = await readSavedVersion(repository.own, path);
-    await confirmSavedOverLater(this.context, repository.replica, saved, this.flags);
+    await confirmSavedOverLater(this.context, repository, saved, this.flags);
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const request = {
       message: this.flags.message ?? null,

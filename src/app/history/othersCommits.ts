@@ -4,9 +4,15 @@
  */
 import { orNull, WnError } from '../../core/errors.js';
 import { stampTime, type Stamp } from '../../core/model/hlc.js';
+import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { commitKey, frontierNow, type CommitRef } from '../../repo/history/api.js';
 import { stateAtMoment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
+import {
+  beyondConflictsAt,
+  beyondConflictsOf,
+  type BeyondConflicts,
+} from '../../tree/conflicts/beyondConflicts.js';
 import type { SavedVersion } from '../../tree/history/savedVersions.js';
 import { newestUndoableChange, type UndoOutcome } from '../../tree/history/undo.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
@@ -24,7 +30,9 @@ import {
 } from '../results/timeline.js';
 import { newerOwnStrongCommit } from '../strong/undoHint.js';
 import { messageLine, notice, warnEvenIfQuiet, type Context } from '../workspace/context.js';
+import type { Repository } from '../workspace/repository.js';
 import { touchedText } from './changes.js';
+import { conflictWarnings } from './conflictWarnings.js';
 
 const SUBJECT_CHARS_MAX = 60;
 const COMMITS_NAMED_MAX = 3;
@@ -189,43 +197,61 @@ interface RestoredPaths {
 
 /**
  * Call this before files go back to a revision. Says so if they lose commits that a Git user wouldn't
- * expect to go. Throws `conflict` if the user then says no.
+ * expect to go, or lines that have merged beside a conflict. Throws `conflict` if the user then says no.
  */
 export async function confirmRestoreOverOthers(
   context: Context,
-  replica: Replica,
+  repository: Repository,
   revision: PastRevision,
   restored: RestoredPaths,
   { yes }: { readonly yes: boolean },
 ): Promise<void> {
+  const { replica } = repository;
   const warn = revision.isByPosition === true ? othersWorkWarning : concurrentWorkWarning;
-  await confirmWarning(context, await warn(replica, revision, restored), yes);
+  const warning = await warn(replica, revision, restored);
+  const conflicted = await beyondConflictsAt(replica, restored.paths, revision);
+  await confirmWarnings(context, repository, { warning, conflicted }, yes);
 }
 
 /** The same for `wn restore --saved`, which replaces the whole file. */
 export async function confirmSavedOverLater(
   context: Context,
-  replica: Replica,
+  repository: Repository,
   saved: SavedVersion,
   { yes }: { readonly yes: boolean },
 ): Promise<void> {
   if (!saved.lacksChanges) return;
+  const { replica } = repository;
   const [later = null] = listedCommits(replica, { path: saved.entry.path, foldsRuns: true });
   const warning =
     later &&
     `this takes back changes that the saved version lacks; the file’s last commit is ${labelText(commitLabel(replica, later))}`;
-  await confirmWarning(context, warning, yes);
+  const conflicted = beyondConflictsOf(replica, saved.entry.path, saved.bytes);
+  await confirmWarnings(context, repository, { warning, conflicted }, yes);
 }
 
-async function confirmWarning(
+interface RestoreLosses {
+  readonly warning: string | null;
+  readonly conflicted: readonly BeyondConflicts[];
+}
+
+async function confirmWarnings(
   context: Context,
-  warning: string | null,
+  repository: Repository,
+  { warning, conflicted }: RestoreLosses,
   yes: boolean,
 ): Promise<void> {
-  if (warning === null) return;
-  if (yes || !context.interactive) return warnEvenIfQuiet(context, warning);
-  await say(context, warning);
-  if (!(await ask(context, 'Go on'))) throw new WnError('conflict', 'nothing was changed');
+  const shown = (path: string): string => repository.pathFromCurrentFolder(path);
+  const warnings = [...(warning === null ? [] : [warning]), ...conflictWarnings(conflicted, shown)];
+  const asks = !yes && context.interactive;
+  for (const each of warnings) await (asks ? say : warnEvenIfQuiet)(context, each);
+  if (warnings.length === 0 || !asks || (await ask(context, 'Go on'))) return;
+  const [first, second] = conflicted;
+  if (first === undefined) throw new WnError('conflict', 'nothing was changed');
+  const path = second === undefined ? ` ${pathAsShellArgument(shown(first.path))}` : '';
+  throw new WnError('conflict', 'nothing was changed', {
+    hint: `to choose a version and keep those lines: wn conflicts${path}`,
+  });
 }
 
 /** For a revision such as `HEAD~1`: the later commits of other people. */
