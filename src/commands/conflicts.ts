@@ -39,8 +39,10 @@ import { resolveWithTool } from '../app/git/resolveWithTool.js';
 import { committerOf } from '../app/strong/commitLevel.js';
 import { answerStaleSaves, STALE_SAVE_ANSWERS } from '../app/trouble/answerSaves.js';
 import { readTypedOverConflicts, refreshConflictsFile } from '../app/trouble/conflictsFile.js';
+import { choiceAtTerminal, placeOfValue } from '../app/trouble/typedAnswer.js';
 import { countConflicts, listConflicts, type Conflict } from '../tree/conflicts/conflicts.js';
 import {
+  conflictsForChoice,
   parseChoice,
   resolveConflicts,
   type ConflictChoice,
@@ -61,6 +63,8 @@ import { NOTHING_COMMITTED } from '../app/strong/strongCommit.js';
 interface ResolvedResult extends CommitCommandResult {
   readonly resolved: number;
   readonly remaining: number;
+  /** The typed value that has replaced the versions. */
+  readonly wrote?: string;
   /** Parts of late work that were changed again since, and stay. */
   readonly notUndone?: readonly NotUndonePartResult[];
   /** The files that a merge tool didn't resolve, each with the reason. */
@@ -89,7 +93,9 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'what this device wrote, theirs to keep the other version, and both to keep the two versions ' +
     'of a text, or of a whole file as two files. kept chooses the version in the file, ' +
     'and lost the other one. ' +
-    'Any other value replaces them; for a name conflict, it is the new name. For a ' +
+    'At a terminal, you can also name a version as the list does: by its text, by its author, or as first or other. ' +
+    'Any other value replaces the versions, and keeps the space around them; for a name conflict, it is the new name. ' +
+    'At a terminal, wn asks before it writes such a value. For a ' +
     'field, ours and both are values, too, and so are kept and lost if one of the versions or ' +
     'wn.yaml has that value. With --literal, every word is a value. The conflict is then gone on every device.\n\n' +
     'While a file of code or settings has a conflict, it is the one author’s whole version that ' +
@@ -119,7 +125,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     }),
     literal: Flags.boolean({
       dependsOn: ['resolve'],
-      description: 'Take the word after --resolve as a value.',
+      description: 'Take the word after --resolve as a value, and don’t ask.',
     }),
     mergetool: Flags.boolean({
       exclusive: NOT_WITH_TOOL,
@@ -153,7 +159,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'wn conflicts nginx.conf --tool meld',
   ];
   static override readonly result =
-    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit}], reason?, waiting?: [{line, shown, value, by, byName, hlc, time, commit}], isWaiting?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items], staleSaves?: [{path, kind, added, removed, hint?}]}; with --resolve or --stale-save {commit, hlc, ops, level, resolved, remaining}; with a merge tool also unresolved?: [{path, why}]';
+    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit}], reason?, waiting?: [{line, shown, value, by, byName, hlc, time, commit}], isWaiting?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items], staleSaves?: [{path, kind, added, removed, hint?}]}; with --resolve or --stale-save {commit, hlc, ops, level, resolved, remaining, wrote?}; with a merge tool also unresolved?: [{path, why}]';
   static override readonly paged = true;
 
   /** Turns a path of the workspace into an argument for a command in the current folder. */
@@ -215,21 +221,30 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     const path = this.requiredPath(repository, '--resolve');
     const matches = (conflict: Conflict): boolean => this.isMeant(conflict);
     const conflicts = listConflicts(repository.replica, [path]).filter(matches);
-    const choice: ConflictChoice = this.flags.literal
+    const { context, flags } = this;
+    const typed: ConflictChoice = flags.literal
       ? { take: 'value', text: answer }
       : parseChoice(answer, conflicts, repository.work.schema());
+    const choice =
+      typed.take === 'value' && context.interactive && !flags.literal
+        ? await choiceAtTerminal(context, repository, { path, conflicts }, typed)
+        : typed;
     const request: ResolveRequest = { path, matches, choice };
-    const committer = committerOf(this.context, repository, this.flags);
-    const { strong, token, timeout } = this.flags;
-    const ordinary = strong ? committerOf(this.context, repository, { token, timeout }) : committer;
+    const committer = committerOf(context, repository, flags);
+    const { strong, token, timeout } = flags;
+    const ordinary = strong ? committerOf(context, repository, { token, timeout }) : committer;
     const resolved = await resolveConflicts(repository.work, request, committer, ordinary);
     await refreshConflictsFile(repository);
 
+    const [replaced] = choice.take === 'value' ? conflictsForChoice(choice, conflicts) : [];
+    const where = replaced === undefined ? null : placeOfValue(repository, replaced);
+    if (where !== null && !context.json) await this.notice(`wrote "${answer}" ${where}`);
     const notUndone = resolved.notUndone.map(notUndonePartResult);
     const result = {
       ...commitResult(resolved),
       resolved: resolved.resolved,
       remaining: resolved.remaining,
+      ...(choice.take === 'value' && { wrote: answer }),
       ...(notUndone.length > 0 && { notUndone }),
     };
     const isWhole = skippedPathsMessage(result.refused, result.unwritten ?? []) === null;

@@ -16,6 +16,7 @@ import { makesCycle } from '../../crdt/tree.js';
 import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
+import { conflictsOfAuthor, sideOfAuthor, type AuthorChoice } from './authorsSide.js';
 import { chooseSide, type SideName } from './chooseSide.js';
 import { listConflicts, type Conflict } from './conflicts.js';
 import { bothVersions } from './keepBoth.js';
@@ -32,6 +33,7 @@ import { whyBadName, baseName, joinPath, parentPath } from '../paths/names.js';
 import { addOpsUnlessOwned } from '../fields/owned.js';
 import { fieldsShown } from '../text/renderFile.js';
 import { chosenClashText } from './textClashes.js';
+import { withSpaceOfPlace } from './typedText.js';
 import { decisionOps } from './waitingChanges.js';
 import { endWaitingOps } from '../text/hiddenWaiting.js';
 import type { Value } from '../../crdt/value.js';
@@ -84,7 +86,7 @@ export interface ResolveRequest {
   readonly path: string;
   /** Selects among the conflicts at the path. */
   readonly matches: (conflict: Conflict) => boolean;
-  readonly choice: ConflictChoice;
+  readonly choice: ConflictChoice | AuthorChoice;
   /** Leaves each text as it is, because its author has seen the changes that wait. */
   readonly dropsWaiting?: boolean;
 }
@@ -112,8 +114,12 @@ export async function resolveConflicts(
 ): Promise<ResolveOutcome> {
   const { replica } = work;
   const { path, choice } = options;
-  const matching = (): readonly Conflict[] =>
-    conflictsForChoice(choice, listConflicts(replica, [path]).filter(options.matches));
+  const matching = (): readonly Conflict[] => {
+    const listed = listConflicts(replica, [path]).filter(options.matches);
+    return choice.take === 'author'
+      ? conflictsOfAuthor(replica, listed, choice)
+      : conflictsForChoice(choice, listed);
+  };
   let resolved = 0;
   let notUndone: readonly NotUndonePart[] = [];
   const committer = matching().every(({ kind }) => kind === 'late') ? ordinary : by;
@@ -133,10 +139,15 @@ export async function resolveConflicts(
     }
     // Conflicts in one text are settled in one edit, since each moves the text after it.
     // A text that the group has decided has no such conflicts.
-    const textOps = textOpsOf(work, conflicts, options);
+    const decisions = conflicts.map((conflict) =>
+      choice.take === 'author'
+        ? sideOfAuthor(replica, conflict, choice)
+        : ([conflict, choice] as const),
+    );
+    const textOps = textOpsOf(work, decisions, options);
     refuseIfStrong(draft, path, textOps);
     for (const op of textOps) draft.add(op);
-    for (const conflict of conflicts) {
+    for (const [conflict, choice] of decisions) {
       if (conflict.kind === 'edit')
         inOrdinaryCommit(draft, (sink) =>
           settleLostEdits(replica, sink, conflict.node, takesOtherSide(choice)),
@@ -150,7 +161,7 @@ export async function resolveConflicts(
         addFileBeside(replica, draft, copy.node, baseName(copy.path), copy.value);
       const ops = resolutionOps(work, conflict, choice, path);
       refuseIfStrong(draft, path, ops);
-      addOpsUnlessOwned(draft, replica, ops, strongResolutionHint(conflict, choice));
+      addOpsUnlessOwned(draft, replica, ops, strongResolutionHint(conflict, options.choice));
     }
   });
   // Resolving can cause a new conflict: a renamed folder may reappear when its last file is
@@ -183,8 +194,8 @@ function inOrdinaryCommit(draft: OpSink, fill: (draft: OpSink) => void): void {
   else draft.afterwards(fill);
 }
 
-function isSide(choice: ConflictChoice): choice is { readonly take: SideName } {
-  return choice.take !== 'both' && choice.take !== 'value';
+function isSide(choice: ResolveRequest['choice']): choice is { readonly take: SideName } {
+  return choice.take !== 'both' && choice.take !== 'value' && choice.take !== 'author';
 }
 
 /** Late work has no labels. */
@@ -198,7 +209,7 @@ function takesOtherSide({ take }: ConflictChoice): boolean {
 }
 
 /** A typed value, a label and `both` apply only to the conflicts that can take them, if there are any. */
-function conflictsForChoice(
+export function conflictsForChoice(
   { take }: ConflictChoice,
   conflicts: readonly Conflict[],
 ): readonly Conflict[] {
@@ -213,7 +224,7 @@ function conflictsForChoice(
 
 function checkMatches(
   path: string,
-  { take }: ConflictChoice,
+  { take }: ResolveRequest['choice'],
   conflicts: readonly Conflict[],
 ): void {
   if (conflicts.length === 0) {
@@ -231,8 +242,8 @@ function checkMatches(
 }
 
 /** Only the group can settle conflicts about its own decisions. */
-function strongResolutionHint(conflict: Conflict, choice: ConflictChoice): string {
-  const answer = shellQuoteIfNeeded(choice.take === 'value' ? choice.text : choice.take);
+function strongResolutionHint(conflict: Conflict, choice: ResolveRequest['choice']): string {
+  const answer = shellQuoteIfNeeded('text' in choice ? choice.text : choice.take);
   const key = 'field' in conflict ? conflict.field.path : [];
   const field = typeof key[0] === 'string' ? ` --field ${shellQuoteIfNeeded(key.join('.'))}` : '';
   return `nothing was changed; let the consensus group decide: wn conflicts ${pathAsShellArgument(conflict.path)}${field} --resolve ${answer} --strong`;
@@ -272,11 +283,11 @@ function resolutionOps(
 
 function textOpsOf(
   work: WorkCopyWithoutCommit,
-  conflicts: readonly Conflict[],
-  { choice, dropsWaiting = false }: ResolveRequest,
+  decisions: readonly (readonly [Conflict, ConflictChoice])[],
+  { dropsWaiting = false }: ResolveRequest,
 ): readonly Op[] {
   const { replica } = work;
-  const chosen = conflicts.flatMap((conflict) => {
+  const chosen = decisions.flatMap(([conflict, choice]) => {
     const { node, path } = conflict;
     if (conflict.kind === 'text') {
       const version = textChosen(replica, conflict, choice);
@@ -305,11 +316,9 @@ function textChosen(
       hint: 'nothing was changed; choose mine or theirs, or edit the file and commit',
     });
   }
-  if (choice.take !== 'value') return chosenClashText(replica, node, place, choice.take);
-  // Adds the newline that a value typed in a shell lacks, if the value replaces whole lines.
-  return place.kept.endsWith('\n') && !choice.text.endsWith('\n')
-    ? `${choice.text}\n`
-    : choice.text;
+  return choice.take === 'value'
+    ? withSpaceOfPlace(choice.text, place)
+    : chosenClashText(replica, node, place, choice.take);
 }
 
 function noValue(what: string): WnError {
