@@ -48,8 +48,9 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     'in your shell’s history.\n\n' +
     'If the copy isn’t whole, wn says what it lacks and exits with 3. Then, or if a join with a ' +
     'ticket was stopped, run it again: wn keeps what has arrived.\n\n' +
-    'If this device already has a copy, joining again renews its membership or adds rights. With a ' +
-    'ticket, wn then fetches no commits; run wn sync afterwards.\n\n' +
+    'If this device already has a copy, joining again renews its membership or adds rights, and ' +
+    'brings the files up to date. Your edits and unsent commits stay. If no address answers, the ' +
+    'right is still renewed, and wn exits with 3.\n\n' +
     'After a new installation without the old key, name the old folder. This device takes that ' +
     'copy over, with its history, its unsent commits and your edits.';
   static override readonly args = {

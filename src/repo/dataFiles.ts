@@ -224,7 +224,9 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'git-head': 'in a Git work tree: Git’s `HEAD` at the last full commit',
       'strong/deadlines claim-queue worktree-claims/ skipped-tasks skipped-jobs':
         'notes on claims, tasks and jobs',
-      'unfinished-join recovery-key-path schedule.begun': 'notes of single commands',
+      'unfinished-join void-reminder recovery-key-path schedule.begun': 'notes of single commands',
+      'tree/folder':
+        'in a Git work tree: `marker` if the folder has one, or else its time of birth',
       'tree/place.json':
         'the ctime that `lock` had when the files were last compared with the history',
       'tree/held.json tree/late-edits tree/privacy-changes.json tree/revocations tree/told':

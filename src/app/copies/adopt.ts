@@ -7,7 +7,7 @@ import { RIGHT_BITS } from '../../caps/acts.js';
 import type { SignedCap } from '../../caps/cap.js';
 import { decodeTicket, isInvitation, redeemTicket, type Ticket } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
-import { hasCode, orNull, withHint, WnError, rethrowIfBug } from '../../core/errors.js';
+import { hasCode, withHint, WnError, rethrowIfBug } from '../../core/errors.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import { SSH_LOGIN_MS } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
@@ -26,12 +26,7 @@ import {
 import { discoverWorkspace } from '../../sync/handover.js';
 import { beginReconcilingFiles } from '../../tree/commit/adoptFiles.js';
 import { saveStorageState } from '../../sync/storage/memory.js';
-import {
-  defaultFolderName,
-  isWnUrl,
-  normaliseAddress,
-  parseAddressOfKind,
-} from '../remotes/connect/address.js';
+import { defaultFolderName } from '../remotes/connect/address.js';
 import { lastEnd } from '../results/grantEnd.js';
 import {
   checkEmpty,
@@ -42,7 +37,6 @@ import {
 } from './create.js';
 import { notice, type Context } from '../workspace/context.js';
 import { retryBrokenLogin } from '../remotes/connect/logins.js';
-import { checkServeCommand } from '../remotes/connect/dialSsh.js';
 import { memberResult } from '../members/list.js';
 import { ownMember } from '../members/names.js';
 import { checkDeviceName } from '../rights/devices.js';
@@ -80,25 +74,29 @@ import {
 } from '../remotes/gaps.js';
 import { missingContentCauses } from '../remotes/noRoom.js';
 import { oldVersionsNotes } from '../results/oldVersions.js';
-import { currentRemotes, withLearnedRemotes } from '../remotes/learnedRemotes.js';
+import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { WITHOUT } from '../../repo/omittedFolders.js';
 import { pullFromAnySource, type CopySource, type FirstPull } from './firstPull.js';
 import { asInvited, checkNoRunner, enrolDevice } from './joinAsMember.js';
 import { isJoinUnfinished, noteJoinBegun, noteJoinFinished } from './unfinishedJoin.js';
 import { needsTakeOver, syncWithSources, takeOverCopy } from './takeOver.js';
+import { addSettings, fetchCurrentFiles } from './secondJoin.js';
+import {
+  originRemote,
+  remotesOfTicket,
+  sourceOfTicket,
+  type AddressOptions,
+} from './ticketSources.js';
 import { withDataSetAside } from './setDataAside.js';
 import { mergeIntoOtherHint } from '../remotes/twoWorkspaces.js';
 
-export interface JoinOrCloneOptions {
+export interface JoinOrCloneOptions extends AddressOptions {
   /**
    * The folder, whose existing files join the workspace. Default: a new folder with the workspace's
    * name.
    */
   readonly dir: string | undefined;
-  readonly serveCommand: string | undefined;
-  /** The address to fetch from, instead of the ticket's. */
-  readonly via?: string | undefined;
   /** Joins as a runner with this name. */
   readonly runnerName?: string | undefined;
   readonly settings?: Config['settings'];
@@ -107,7 +105,7 @@ export interface JoinOrCloneOptions {
 }
 
 /**
- * Joins with a ticket. If this device already has a copy, it renews that copy's membership instead.
+ * Joins with a ticket. If this device already has a copy, it renews that copy's membership, and pulls.
  * After a failure before any data arrived, it removes everything that it made.
  */
 export async function joinWorkspace(
@@ -152,34 +150,30 @@ async function joinWith(
   context: Context,
   ticket: Ticket,
   copy: RepositoryLocation | null,
-  { dir, serveCommand, via, runnerName, settings = {} }: JoinOrCloneOptions,
+  options: JoinOrCloneOptions,
 ): Promise<JoinResult | MembershipRenewalResult> {
+  const { dir, runnerName, settings = {} } = options;
   const { ws, name } = ticket;
-  const folder = safeFolderName(name);
-  const isOwn = copy !== null && !(await needsTakeOver(context, copy));
+  const isOwn = copy !== null && !(await needsTakeOver(context, copy, runnerName !== undefined));
+  if (copy !== null) await addSettings(context, copy, settings);
   if (isOwn && !(await isJoinUnfinished(createDiskPorts(context, copy).storage, ticket))) {
     const renewed = await renewMembership(context, copy, ticket, runnerName);
-    // An invitation only lets the device in. It must still fetch, and ask for its enrolment.
-    if (!isInvitation(ticket)) return renewed;
+    // An invitation only lets the device in. It must still ask for its enrolment.
+    if (!isInvitation(ticket))
+      return { ...renewed, ...(await fetchCurrentFiles(context, copy, ticket, options)) };
   }
-  const [address, ...others] = via === undefined ? ticket.addresses : [via];
-  if (address === undefined) {
+  const remotes = remotesOfTicket(context, ticket, options);
+  const [origin] = remotes;
+  if (origin === undefined) {
     throw new WnError('invalid_ticket', 'the ticket names no address to fetch from', {
       hint: 'nothing was changed; ask for one with an address: wn invite --via ADDRESS',
     });
   }
-  const first = originRemote(context, address, serveCommand);
-  const origin: Remote = via === undefined ? { ...first, learned: true } : first;
-  // A newer wn may know more kinds of addresses.
-  const urls = others.flatMap((url) => orNull(() => normaliseAddress(url, context.cwd)) ?? []);
-  const root = copy?.root ?? targetFolder(context, dir, folder);
+  const root = copy?.root ?? targetFolder(context, dir, safeFolderName(name));
   const sources: CopySource[] = [];
   try {
-    for (const remote of withLearnedRemotes([origin], urls)) {
-      const isSsh = parseAddressOfKind('ssh', remote.url, context.cwd) !== null;
-      const served = { ...remote, ...(isSsh && checkServeCommand(serveCommand, remote.url)) };
-      sources.push(await sourceOfTicket(context, served, ticket, settings));
-    }
+    for (const remote of remotes)
+      sources.push(await sourceOfTicket(context, remote, ticket, settings));
     if (isOwn) return await resumeJoin(context, copy, ticket, sources);
     if (copy !== null) return await joinWithCopy(context, copy, ticket, sources, runnerName);
     const hasStorage = sources.some(({ memory }) => memory !== undefined);
@@ -241,21 +235,6 @@ async function joinWithCopy(
   return { workspace, name, path, device, ...synced, note: [...notes, note].join('; ') };
 }
 
-/** Gets the keys to a storage now, even if another source fills the copy: only the ticket opens them. */
-async function sourceOfTicket(
-  context: Context,
-  remote: Remote,
-  { seed, ws }: Ticket,
-  settings: Config['settings'],
-): Promise<CopySource> {
-  const { storage } = endpointOf(remote, context.cwd);
-  if (storage === null) return { remote };
-  const found = await findWorkspaceInStorage(context, storage, seed, ws, WITHOUT in settings).catch(
-    rethrowIfBug,
-  );
-  return found instanceof WnError ? { remote, error: found } : { remote, ...found };
-}
-
 /**
  * Pulls from a storage that decides although it wasn't the copy's source, and from its successors.
  * Their keys may be sealed for a ticket, which later commands lack. Returns a note if one fails.
@@ -306,20 +285,6 @@ export async function cloneWorkspace(
     await opened?.channel.close();
     await openedStorage?.closeUnlessTaken();
   }
-}
-
-export function originRemote(
-  context: Context,
-  address: string,
-  serveCommand: string | undefined,
-): Remote {
-  const url = normaliseAddress(address, context.cwd);
-  return {
-    name: 'origin',
-    url,
-    ...checkServeCommand(serveCommand, url),
-    ...(isWnUrl(url) && { learned: true }),
-  };
 }
 
 /** Existing files join the workspace only if the user named their folder. */

@@ -18,7 +18,7 @@ import type { Context } from '../workspace/context.js';
 import {
   locationInGitFolder,
   assignWorktreeDataFolder,
-  repositoryLocationAt,
+  madeRepositoryAt,
   type RepositoryLocation,
 } from '../workspace/location.js';
 import {
@@ -28,6 +28,7 @@ import {
   deviceSigner,
   type DiskPorts,
 } from '../workspace/repository.js';
+import { FOLDER_MARKER } from '../workspace/markedCopy.js';
 import { announceDataBesideFiles, isWriteRefused } from '../workspace/sandbox.js';
 import { writeSecretFile } from '../workspace/secretFile.js';
 import { pathInside, relativeWithSlashes } from '../../node/disk/nativePaths.js';
@@ -124,9 +125,11 @@ export function checkLocation(
   here: boolean,
   advice: string,
 ): { readonly git: string | null; readonly there: RepositoryLocation | null } {
-  if (repositoryLocationAt(root) !== null) {
+  if (madeRepositoryAt(root) !== null) {
+    const removed =
+      'its folder was removed, but its history is kept; to get its files back, run in this Git checkout: wn status';
     throw new WnError('exists', `${root} is a wn workspace already`, {
-      hint: `nothing was changed; ${advice}`,
+      hint: `nothing was changed; ${existsSync(root) ? advice : removed}`,
     });
   }
   if (gitDataAround(root) === root) {
@@ -162,6 +165,7 @@ export async function prepareLocation(
 ): Promise<NewLocation> {
   const { git, there } = checkLocation(root, here, 'see: wn status');
   const made = makeRoot(root);
+  const hadMarker = existsSync(join(root, FOLDER_MARKER));
   const discardFolders = (): void => {
     if (made.length > 0) removeAfterFailure(root);
     removeEmptyFolders(made.slice(1));
@@ -180,6 +184,7 @@ export async function prepareLocation(
       // FUSE and NFS keep an open file under a hidden name, so its folder can't be removed.
       ports?.storage.close();
       removeAfterFailure(data);
+      if (!hadMarker) removeAfterFailure(join(root, FOLDER_MARKER));
       discardFolders();
     };
     return { root, data, openPorts, discard };

@@ -16,7 +16,7 @@ import { readConfig, writeJoinCredentials, type JoinCredentials } from '../../re
 import type { Context } from '../workspace/context.js';
 import {
   findRepositoryOrNull,
-  repositoryLocationAt,
+  madeRepositoryAt,
   type RepositoryLocation,
 } from '../workspace/location.js';
 import {
@@ -30,7 +30,7 @@ import type { MemberResult } from '../members/list.js';
 import type { AdoptedFilesResult } from '../results/adoptedFiles.js';
 import type { GrantEnd } from '../results/grantEnd.js';
 import type { WithRefusedCommits } from '../results/refusedCommits.js';
-import { gapsOfRight, withGaps, type WithGaps } from '../remotes/gaps.js';
+import type { WithGaps } from '../remotes/gaps.js';
 import { loadStorageState, saveStorageState } from '../../sync/storage/memory.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
 import { loadMissingKeySince } from '../remotes/remotes.js';
@@ -93,7 +93,7 @@ export async function findExistingCopy(
 ): Promise<RepositoryLocation | null> {
   const around = dir === undefined ? findRepositoryOrNull(context.cwd, context.env) : null;
   if (around !== null && (await workspaceAt(context, around)) === ws) return around;
-  const there = repositoryLocationAt(resolve(context.cwd, dir ?? name));
+  const there = madeRepositoryAt(resolve(context.cwd, dir ?? name));
   if (there === null || replacesOther || (await workspaceAt(context, there)) === ws) return there;
   throw new WnError('exists', `${there.root} is a copy of another workspace`, {
     hint: `nothing was changed; to make a copy of your own, name a new folder: wn join TICKET DIR; ${mergeIntoOtherHint(there.root, null)}`,
@@ -140,7 +140,6 @@ export async function renewMembership(
       renewed: own.id === given.id,
       ...showRight(replica, own),
       besides: besides.map((one) => showRight(replica, one)),
-      ...withGaps(gapsOfRight(replica)),
     };
   });
 }

@@ -3,11 +3,14 @@
  * somebody copied a folder with its data. History and tree state stay. So edits keep their base,
  * unsent commits still arrive, and files that others have deleted meanwhile don't come back.
  */
+import { isRunnerCap } from '../../caps/cap.js';
+import { nonEmpty } from '../../core/collections.js';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import {
   readConfig,
   readCopyIdentity,
+  readJoinCredentials,
   removeCopyIdentity,
   writeJoinCredentials,
   type Remote,
@@ -31,13 +34,22 @@ import {
 import type { CopySource } from './firstPull.js';
 import type { JoinResult } from './renewal.js';
 
-/** True if the copy is another device's. Throws `exists` if that device can still work there. */
-export async function needsTakeOver(context: Context, copy: RepositoryLocation): Promise<boolean> {
+/**
+ * True if the copy is another device's. Throws `exists` if that device can still work there, unless
+ * both are runners: each job may have a new home, while nobody removes the earlier ones.
+ */
+export async function needsTakeOver(
+  context: Context,
+  copy: RepositoryLocation,
+  isRunner = false,
+): Promise<boolean> {
   const { storage, placeMark } = createDiskPorts(context, copy);
   const { device: owner } = await readConfig(storage);
   const isOwner = async (user: Context): Promise<boolean> =>
     toHex((await deviceKey(user, copy)).publicKey) === owner;
   if (await isOwner(context)) return false;
+  const ownersCap = isRunner ? (await readJoinCredentials(storage))?.caps.at(-1) : undefined;
+  if (ownersCap !== undefined && isRunnerCap(ownersCap.cap)) return true;
   const wasCopied = ((await readCopyIdentity(storage))?.mark ?? placeMark) !== placeMark;
   if (wasCopied || !(await isOwner(contextAsDeviceOf(context, copy)))) return true;
   throw new WnError('exists', `${copy.root} is another device’s copy of this workspace`, {
@@ -71,12 +83,14 @@ export function syncWithSources(
   copy: RepositoryLocation,
   sources: readonly CopySource[],
 ): Promise<
-  Pick<JoinResult, 'commits' | 'refusedCommits' | 'gaps'> & { readonly notes: readonly string[] }
+  Pick<JoinResult, 'commits' | 'unwritten' | 'refusedCommits' | 'gaps'> & {
+    readonly notes: readonly string[];
+  }
 > {
   return withRepositoryAt(context, copy, async (repository) => {
     const remotes = await addSources(repository.replica, sources);
     const synced = await exchangeWithRemotes(context, repository, remotes, 'sync');
-    const { ends, notes, refusedCommits, gaps = [] } = synced;
+    const { ends, notes, unwritten, refusedCommits, gaps = [] } = synced;
     const failures = ends.flatMap(({ name, error }) => (error ? `${name}: ${error.message}` : []));
     const unsynced =
       failures.length < ends.length
@@ -87,6 +101,7 @@ export function syncWithSources(
       commits: ends.reduce((sum, { received }) => sum + received, 0),
       notes: withoutGapNotes(notes, gaps),
       ...withGaps([...gaps, ...(refusals.length > 0 ? refusals : gapsOfKind('commits', unsynced))]),
+      ...nonEmpty({ unwritten }),
       ...(refusedCommits && { refusedCommits }),
     };
   });

@@ -52,6 +52,7 @@ import { SharedReplica } from '../../sync/shared.js';
 import { missingContentCauses } from './noRoom.js';
 import { endpointOrNull } from './endpoint.js';
 import { exchangeThroughNearest } from './throughNearest.js';
+import { takeVoidReminder } from './voidReminder.js';
 
 /**
  * Files are written once, after all exchanges, unless a remote takes this much longer than another.
@@ -166,7 +167,7 @@ export async function exchangeWithRemotes(
   const lost = quarantineCountIfGrown(here.replica, voided);
   const missing = missingContentCauses(here, files.incomplete);
   const gaps = ends.some(({ error }) => error === null)
-    ? gapsAfterExchange(here, mode, gapsOfRemotes, missing, lost > 0)
+    ? await gapsAfterExchange(here, mode, gapsOfRemotes, missing, lost > 0)
     : [];
   const refused = ends.flatMap((end) => refusedInExchange(here.replica, end.name, end));
   return {
@@ -283,17 +284,18 @@ function notesAfterExchange(
 }
 
 /** A push promises only that the work was accepted, and not that this copy is whole. */
-function gapsAfterExchange(
+async function gapsAfterExchange(
   { replica }: Repository,
   mode: SyncMode,
   ofRemotes: readonly Gap[],
   missing: readonly string[],
   hasVoided: boolean,
-): readonly Gap[] {
+): Promise<readonly Gap[]> {
+  const isReminded = await takeVoidReminder(replica.ports.storage);
   const ofCopy = mode === 'push' ? gapsOfUnsentCommits(replica) : gapsOfCopy(replica, missing);
   return [
     ...gapsOfRight(replica),
-    ...(hasVoided ? gapsOfVoidChanges(replica) : []),
+    ...(hasVoided || isReminded ? gapsOfVoidChanges(replica) : []),
     ...ofRemotes,
     ...ofCopy,
   ];

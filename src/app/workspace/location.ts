@@ -163,6 +163,16 @@ export function repositoryLocationAt(folder: string): RepositoryLocation | null 
   }
 }
 
+/**
+ * Like `repositoryLocationAt`, but null for the empty data that a killed `wn join` has left in Git's
+ * folder. Removing the workspace's folder wouldn't remove that, so it would block every later join.
+ */
+export function madeRepositoryAt(folder: string): RepositoryLocation | null {
+  const found = repositoryLocationAt(folder);
+  if (found === null || found.data === join(found.root, '.wn')) return found;
+  return ['format', 'logs'].some((name) => existsSync(join(found.data, name))) ? found : null;
+}
+
 /** The repository of a Git work tree. */
 export function locationInGitFolder(top: string, git: string): RepositoryLocation | null {
   return linkedData(top, git) ?? locationOfData(join(git, 'wn'));

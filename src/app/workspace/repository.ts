@@ -67,6 +67,7 @@ import { LedgerStore } from './ledger.js';
 import { readStrongChangesAfter } from './ledgerChanges.js';
 import { forkStoreOf, recordsForSync, takeFromSync } from './ledgerSync.js';
 import { LinkPublisher } from './linkPublisher.js';
+import { canDataOutliveFiles, MarkedCopy } from './markedCopy.js';
 import { purgeLedgerOf } from './purgeLedger.js';
 import { openForReading } from './readOnly.js';
 import { forbidRepeating } from './repeatAction.js';
@@ -269,13 +270,23 @@ async function openHere(context: Context, heals: boolean): Promise<Repository> {
   await context.warm?.noteOpened();
   const { purges, strong } = repository.replica;
   if (!purges.isEmpty || strong.unreadOrders.length > 0) await resumePurges(repository);
+  await refillRemovedFolder(repository);
   return repository;
+}
+
+/** Comes before a command reads files such as `wn.yaml`. If it fails, the command must still run. */
+async function refillRemovedFolder({ own }: Repository): Promise<void> {
+  if (own instanceof MarkedCopy && own.wasRemoved) await tryUpdateFiles(own);
+}
+
+async function tryUpdateFiles(work: WorkCopy): Promise<void> {
+  await work.updateFiles().catch(nullOn('damage', 'busy', 'read_only', 'disk_full', 'unsafe_mode'));
 }
 
 /** Goes on with a purge that was interrupted. If that can't be done now, the command must still run. */
 async function resumePurges({ replica, own }: Repository): Promise<void> {
   if (!hasUnfinishedPurges(replica) && !replica.purges.isDue('files')) return;
-  await own.updateFiles().catch(nullOn('damage', 'busy', 'read_only', 'disk_full', 'unsafe_mode'));
+  await tryUpdateFiles(own);
 }
 
 /** Opens a repository at a known location. The caller closes it. For `heals`, see `ReplicaPorts`. */
@@ -308,6 +319,7 @@ export async function withRepositoryAt<T>(
 ): Promise<T> {
   const repository = await openRepositoryAt({ ...context, inBatch: false }, location);
   try {
+    await refillRemovedFolder(repository);
     return await work(repository);
   } finally {
     await repository.close();
@@ -340,11 +352,13 @@ export function repositoryFromReplica(
   });
   const signer = replica.ports.signer ?? deviceSigner(context, location);
   const hasNoFiles = replica.ports.isBare || settingOf(replica.config, WITHOUT) === ALL_CONTENTS;
-  const Copy = hasNoFiles ? FilelessCopy : WorkCopy;
+  const WithFiles = canDataOutliveFiles(location) ? MarkedCopy.bind(null, location) : WorkCopy;
+  const Copy = hasNoFiles ? FilelessCopy : WithFiles;
   const work: WorkCopy = new Copy(replica, dir, signer, context.lockTimeoutMs, {
     grouped: context.inBatch,
     aroundUpdate: (state, update) => repository.aroundUpdate(state, update),
-    guard: (state, all, moves) => {
+    guard: (state, scanned, moves) => {
+      const all = work instanceof MarkedCopy ? work.withoutRemovedFiles(scanned, moves) : scanned;
       const isInGit = gitWorkTreeRoot(location.root) !== null;
       const found = isInGit ? withoutChangesByGit({ location, work, state }, all, moves) : all;
       return repository.extraGuard?.(state, found, moves) ?? found;

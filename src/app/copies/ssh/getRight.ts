@@ -11,7 +11,6 @@ import { repositoryLocationAt } from '../../workspace/location.js';
 import { deviceKey } from '../../workspace/repository.js';
 import {
   cloneWorkspace,
-  originRemote,
   safeFolderName,
   targetFolder,
   warnIfNested,
@@ -20,6 +19,7 @@ import {
 import { catchUpWithAnchors } from '../catchUpWithAnchors.js';
 import type { JoinResult } from '../renewal.js';
 import { withDataSetAside } from '../setDataAside.js';
+import { originRemote } from '../ticketSources.js';
 import { runOnHost, type SshLogin } from './runOnHost.js';
 
 /** The values of `--act`, `--path` and `--for`. */

@@ -1,0 +1,134 @@
+/** Ends a `wn join` in an existing copy like a first one: with the current files. */
+import type { Ticket } from '../../caps/ticket.js';
+import { nonEmpty } from '../../core/collections.js';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
+import type { Config, Remote } from '../../repo/config/api.js';
+import { WITHOUT } from '../../repo/omittedFolders.js';
+import { saveStorageState } from '../../sync/storage/memory.js';
+import { gapsOfKind, gapsOfRefusal, gapsOfRight, withGaps, type Gap } from '../remotes/gaps.js';
+import { currentRemotes } from '../remotes/learnedRemotes.js';
+import { changeRemotes, deleteRemoteState, withRemote } from '../remotes/remotes.js';
+import { leaveVoidReminder } from '../remotes/voidReminder.js';
+import { adoptedFilesResult } from '../results/adoptedFiles.js';
+import type { Context } from '../workspace/context.js';
+import type { RepositoryLocation } from '../workspace/location.js';
+import { withRepositoryAt, type Repository } from '../workspace/repository.js';
+import { storeSettings } from './deliverySettings.js';
+import { pullFromAnySource, type CopySource, type FirstPull } from './firstPull.js';
+import type { JoinResult } from './renewal.js';
+import { remotesOfTicket, sourceOfTicket, type AddressOptions } from './ticketSources.js';
+
+type Fetched = Pick<
+  JoinResult,
+  'commits' | 'folder' | 'unwritten' | 'refusedCommits' | 'gaps' | 'note'
+>;
+
+/**
+ * Stores the settings that decide what the pull writes. The end of the command adds to the copy's
+ * omitted folders, and sets `receive.conflicts`, which `settings` may only have as a default.
+ */
+export async function addSettings(
+  context: Context,
+  copy: RepositoryLocation,
+  { [WITHOUT]: _omitted, ...settings }: Config['settings'],
+): Promise<void> {
+  if (Object.keys(settings).length === 0) return;
+  await withRepositoryAt(context, copy, (repository) => {
+    const conflicts = repository.replica.config.settings['receive.conflicts'];
+    const kept = conflicts !== undefined && { 'receive.conflicts': conflicts };
+    return storeSettings(repository, { ...settings, ...kept });
+  });
+}
+
+/** Only pulls, so unsent commits stay here. The renewed right holds even if no remote answers. */
+export function fetchCurrentFiles(
+  context: Context,
+  copy: RepositoryLocation,
+  ticket: Ticket,
+  options: AddressOptions,
+): Promise<Fetched> {
+  return withRepositoryAt(context, copy, async (repository) => {
+    const { replica, work } = repository;
+    const pulled = await pullAgain(context, repository, ticket, options).catch(rethrowIfBug);
+    if (pulled instanceof WnError && pulled.code === 'interrupted') throw pulled;
+    if (pulled === null || pulled instanceof WnError) {
+      const { unwritten } = await work.updateFiles();
+      const ofRight = gapsOfRight(replica);
+      const gaps = ofRight.length > 0 || pulled === null ? ofRight : gapsOfFailure(pulled);
+      return { commits: 0, ...nonEmpty({ unwritten }), ...withGaps(gaps) };
+    }
+    await currentRemotes(replica);
+    const { received, takenIn, unwritten, refusedCommits, gaps = [] } = pulled;
+    // A device that returns after a revocation may learn of it only now. Its join has still succeeded.
+    const note = gaps.find(({ kind }) => kind === 'void')?.message;
+    if (note !== undefined) await leaveVoidReminder(replica.ports.storage);
+    return {
+      commits: received,
+      ...(takenIn && { folder: await adoptedFilesResult(work, takenIn) }),
+      ...nonEmpty({ unwritten }),
+      ...(refusedCommits && { refusedCommits }),
+      ...withGaps(gaps.filter(({ kind }) => kind !== 'void')),
+      ...(note !== undefined && { note }),
+    };
+  });
+}
+
+/**
+ * Tries the ticket's addresses, then the copy's other remotes. A new address becomes a remote only if
+ * it has answered, or later syncs would fail at it. Null if there is no address at all.
+ */
+async function pullAgain(
+  context: Context,
+  repository: Repository,
+  ticket: Ticket,
+  options: AddressOptions,
+): Promise<FirstPull | null> {
+  const { replica } = repository;
+  const { remotes: known, settings } = replica.config;
+  const given = remotesOfTicket(context, ticket, options);
+  const all = given.reduce(withRemote, known);
+  const named = given.flatMap(({ url, servePath }): Remote[] => {
+    const remote = all.find((each) => each.url === url);
+    return remote === undefined ? [] : [{ ...remote, ...(servePath && { servePath }) }];
+  });
+  const others = known.filter(({ url }) => named.every((remote) => remote.url !== url));
+  const remotes = options.via === undefined ? [...named, ...others] : named;
+  if (remotes.length === 0) return null;
+  const isNew = ({ url }: Remote): boolean => known.every((remote) => remote.url !== url);
+  const sources: CopySource[] = [];
+  let answered: Remote | undefined;
+  try {
+    for (const remote of remotes) {
+      const source: CopySource = isNew(remote)
+        ? await sourceOfTicket(context, remote, ticket, settings)
+        : { remote };
+      sources.push(source);
+      if (source.memory) await saveStorageState(replica.ports.storage, remote.name, source.memory);
+    }
+    const pulled = await pullFromAnySource(context, repository, sources);
+    answered = pulled.remote;
+    if (isNew(answered)) await changeRemotes(replica, (now) => withNamedRemote(now, pulled.remote));
+    return pulled;
+  } finally {
+    for (const { remote, openedStorage } of sources) {
+      await openedStorage?.closeUnlessTaken();
+      if (isNew(remote) && remote.name !== answered?.name)
+        await deleteRemoteState(replica, remote.name);
+    }
+  }
+}
+
+/** Keeps the name, under which the pull has stored the remote's state. */
+function withNamedRemote(remotes: readonly Remote[], added: Remote): readonly Remote[] {
+  const isThere = remotes.some(({ name, url }) => name === added.name || url === added.url);
+  return isThere ? remotes : [...remotes, added];
+}
+
+function gapsOfFailure(error: WnError): readonly Gap[] {
+  const refusal = gapsOfRefusal('the remote', error).map(({ kind, message }) => ({
+    kind,
+    message,
+  }));
+  const message = `the files may be out of date, because nothing was fetched: ${error.message}; later, run there: wn sync`;
+  return refusal.length > 0 ? refusal : gapsOfKind('commits', [message]);
+}
