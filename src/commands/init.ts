@@ -24,6 +24,7 @@ import { showDevice, showId } from '../core/model/ids.js';
 import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
 import { sizeText } from '../core/text/sizes.js';
 import type { SkippedPath } from '../tree/paths/names.js';
+import { resolveTyped } from '../node/disk/nativePaths.js';
 
 interface InitResult extends PreparedFolder {
   readonly workspace: string;
@@ -222,7 +223,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     }
     if (recoveryKey !== null) {
       out.line('If you lose all devices, you need this recovery key. Move it to a safe place:');
-      out.line`  ${style.folder(resolve(this.context.cwd, recoveryKey))}`;
+      out.line`  ${style.folder(resolveTyped(this.context.cwd, recoveryKey))}`;
     } else if (!result.existed && !this.flags['no-recovery-key'])
       out.prose('Made no recovery key, so if you lose all devices, a backup can only be read.');
     const { dir } = this.args;

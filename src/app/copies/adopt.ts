@@ -2,7 +2,7 @@
  * Makes copies of a workspace that exists elsewhere: `wn join` with a ticket, `wn clone` for a
  * device that is already a member.
  */
-import { dirname, resolve } from 'node:path';
+import { dirname } from 'node:path';
 import { RIGHT_BITS } from '../../caps/acts.js';
 import type { SignedCap } from '../../caps/cap.js';
 import { decodeTicket, isInvitation, redeemTicket, type Ticket } from '../../caps/ticket.js';
@@ -90,6 +90,7 @@ import {
 } from './ticketSources.js';
 import { withDataSetAside } from './setDataAside.js';
 import { mergeIntoOtherHint } from '../remotes/twoWorkspaces.js';
+import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 export interface JoinOrCloneOptions extends AddressOptions {
   /**
@@ -289,7 +290,7 @@ export async function cloneWorkspace(
 
 /** Existing files join the workspace only if the user named their folder. */
 export function targetFolder(context: Context, dir: string | undefined, byDefault: string): string {
-  const root = resolve(context.cwd, dir ?? byDefault);
+  const root = resolveTyped(context.cwd, dir ?? byDefault);
   // Fails before another device grants a right. A user may be repeating a clone that was killed.
   const advice = `name another folder, or finish a clone that was stopped there: wn -C ${shellQuoteIfNeeded(root)} pull; if it is another workspace, add --fresh to merge its files into this one`;
   checkLocation(root, isNonEmptyFolder(root), advice);

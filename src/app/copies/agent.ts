@@ -1,5 +1,4 @@
 /** Makes copies for agents: on this machine, each with its own device and limited rights. */
-import { resolve } from 'node:path';
 import { redeemTicket } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
@@ -15,7 +14,7 @@ import { planDelegation } from '../rights/delegation.js';
 import { commitTicketCap, makeUncommittedTicket } from '../rights/tickets.js';
 import { contextAsDeviceOf, deviceKeyIn, withRepositoryAt } from '../workspace/repository.js';
 import { deviceHomeFolder } from '../../node/home.js';
-import { pathInside } from '../../node/disk/nativePaths.js';
+import { pathInside, resolveTyped } from '../../node/disk/nativePaths.js';
 
 export interface AgentCloneOptions {
   /** The new device's name. */
@@ -53,7 +52,7 @@ export async function cloneForAgent(
   }
   const root = targetFolder(context, dir, as);
   // Outside the workspace, the user may name a folder by its path inside.
-  const isOutside = pathInside(from.root, resolve(context.cwd, path ?? '.')) === null;
+  const isOutside = pathInside(from.root, resolveTyped(context.cwd, path ?? '.')) === null;
   const there = contextAsDeviceOf({ ...context, cwd: isOutside ? from.root : context.cwd }, from);
   const { ticket, end } = await withRepositoryAt(there, from, async (repository) => {
     const folderPath = path === undefined ? null : repository.path(path);

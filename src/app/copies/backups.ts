@@ -4,7 +4,7 @@
  * original copy may still exist and write to the old one.
  */
 import { createReadStream, statSync } from 'node:fs';
-import { basename, resolve } from 'node:path';
+import { basename } from 'node:path';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { showDevice, showId } from '../../core/model/ids.js';
@@ -36,7 +36,7 @@ import {
   refusedHere,
   withRefusedCommits,
 } from '../results/refusedCommits.js';
-import { pathInside } from '../../node/disk/nativePaths.js';
+import { pathInside, resolveTyped } from '../../node/disk/nativePaths.js';
 import { writeWholeHistory } from './wholeHistory.js';
 import { contentsNotHereText, type WithOldVersionsLeftOut } from '../results/oldVersions.js';
 import type { JoinResult } from './renewal.js';
@@ -62,7 +62,7 @@ export interface BackupResult extends WithOldVersionsLeftOut {
 export async function backUp(context: Context, name: string): Promise<Outcome<BackupResult>> {
   const repository = await openCurrentRepository(context);
   const { replica, location } = repository;
-  const file = resolve(context.cwd, name);
+  const file = resolveTyped(context.cwd, name);
   if (pathInside(location.root, file) !== null) {
     throw new WnError('usage', 'the backup would be inside the workspace', {
       hint: 'nothing was written; name a file outside of it, best on another disk',
@@ -95,13 +95,13 @@ export async function restoreBackup(
   name: string,
   dir: string | null,
 ): Promise<RestoreBackupResult> {
-  const file = resolve(context.cwd, name);
+  const file = resolveTyped(context.cwd, name);
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) {
     throw new WnError('not_found', `no such file: ${name}`, { hint: 'nothing was written' });
   }
   try {
     const head = await checkBackup(createReadStream(file, { signal: context.interruption.signal }));
-    const root = resolve(context.cwd, dir ?? safeFolderName(head.config.name));
+    const root = resolveTyped(context.cwd, dir ?? safeFolderName(head.config.name));
     checkEmpty(root);
     return await restoreInto(context, root, file, head);
   } catch (error) {

@@ -1,7 +1,7 @@
 /** Writes bundles to files atomically, and reads them as streams. */
 import { once } from 'node:events';
 import { createReadStream, createWriteStream, renameSync, rmSync, statSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { WnError, adviceText } from '../../core/errors.js';
 import { retryWhileHeld } from '../../node/disk/heldFiles.js';
@@ -30,6 +30,7 @@ import type { Outcome } from '../workspace/outcome.js';
 import { partlyIfDamaged, writeWholeHistory } from './wholeHistory.js';
 import type { WithOldVersionsLeftOut } from '../results/oldVersions.js';
 import { checkBeforeSync } from '../sync/healStep.js';
+import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 export interface BundleFileResult extends WithOldVersionsLeftOut {
   readonly file: string;
@@ -47,7 +48,7 @@ export async function writeBundleFile(
 ): Promise<Outcome<BundleFileResult>> {
   const repository = await openCurrentRepository(context);
   const { replica } = repository;
-  const file = resolve(context.cwd, name);
+  const file = resolveTyped(context.cwd, name);
   const memory = remote === null ? null : await loadRemoteState(replica.ports.storage, remote);
   if (remote !== null && memory === null) {
     throw new WnError('not_found', `this copy doesn’t know yet what ${remote} holds`, {
@@ -122,7 +123,7 @@ export async function importBundleFile(context: Context, name: string): Promise<
   const { replica, work } = repository;
   await checkBeforeSync(context, repository);
   const { voided } = replica.history;
-  const file = resolve(context.cwd, name);
+  const file = resolveTyped(context.cwd, name);
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) {
     throw new WnError('not_found', `no such file: ${name}`, { hint: 'nothing was changed' });
   }

@@ -3,7 +3,7 @@
  * failure, it removes what it made.
  */
 import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { encodeRecoveryKey } from '../../caps/recovery.js';
 import { utf8 } from '../../core/bytes.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
@@ -31,7 +31,7 @@ import {
 import { FOLDER_MARKER } from '../workspace/markedCopy.js';
 import { announceDataBesideFiles, isWriteRefused } from '../workspace/sandbox.js';
 import { writeSecretFile } from '../workspace/secretFile.js';
-import { pathInside, relativeWithSlashes } from '../../node/disk/nativePaths.js';
+import { pathInside, relativeWithSlashes, resolveTyped } from '../../node/disk/nativePaths.js';
 import { newRecoveryKeyFile, noteRecoveryKeyFile } from './recoveryKeyPlace.js';
 import { withDataSetAside } from './setDataAside.js';
 
@@ -72,7 +72,7 @@ export async function makeWorkspace(
   context: Context,
   options: InitOptions,
 ): Promise<CreatedWorkspace> {
-  const root = resolve(context.cwd, options.folder);
+  const root = resolveTyped(context.cwd, options.folder);
   const location = await prepareLocation(context, root, options.here, options.sandbox);
   try {
     const recovery = prepareRecoveryKey(context, root, options);
@@ -263,7 +263,7 @@ function prepareRecoveryKey(
   const file =
     options.recoveryKey === undefined
       ? newRecoveryKeyFile(root, context.env)
-      : resolve(context.cwd, options.recoveryKey);
+      : resolveTyped(context.cwd, options.recoveryKey);
   if (file === null) {
     throw new WnError('usage', 'wn can’t write a recovery key beside the folder or in your home', {
       hint: 'nothing was made; add --recovery-key FILE, or --no-recovery-key',

@@ -2,7 +2,6 @@
  * Renews the membership of an existing copy with a new ticket. Commits made under the earlier
  * capability stay valid, and the next exchange sends them.
  */
-import { resolve } from 'node:path';
 import { formatRights } from '../../caps/acts.js';
 import { capCovers } from '../../caps/attenuate.js';
 import type { SignedCap } from '../../caps/cap.js';
@@ -37,6 +36,7 @@ import { loadMissingKeySince } from '../remotes/remotes.js';
 import { findWorkspaceInStorage } from './stored.js';
 import { mergeIntoOtherHint } from '../remotes/twoWorkspaces.js';
 import { learnAnchorsOfTicket } from '../remotes/learnedRemotes.js';
+import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 export interface RightSummary {
   readonly act: string;
@@ -93,7 +93,7 @@ export async function findExistingCopy(
 ): Promise<RepositoryLocation | null> {
   const around = dir === undefined ? findRepositoryOrNull(context.cwd, context.env) : null;
   if (around !== null && (await workspaceAt(context, around)) === ws) return around;
-  const there = madeRepositoryAt(resolve(context.cwd, dir ?? name));
+  const there = madeRepositoryAt(resolveTyped(context.cwd, dir ?? name));
   if (there === null || replacesOther || (await workspaceAt(context, there)) === ws) return there;
   throw new WnError('exists', `${there.root} is a copy of another workspace`, {
     hint: `nothing was changed; to make a copy of your own, name a new folder: wn join TICKET DIR; ${mergeIntoOtherHint(there.root, null)}`,

@@ -170,7 +170,7 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
     quiet: 'stderr',
     isMailed: true,
     record: shared('mismatched', () => () => true),
-    untoldAs: 'healed',
+    untoldAs: 'caught_bug',
   },
   refused: { shape: WHY, sentences: withReason, mark: 'left out', quiet: 'failure' },
   ignored: { shape: WHY, only: 'commit', sentences: withReason, mark: 'left out' },

@@ -1,6 +1,5 @@
 /** The joiner's side of a pairing: gets its right, fetches the workspace, and keeps the way there. */
 import { countFiles } from '../results/fileCount.js';
-import { resolve } from 'node:path';
 import { orNull, withHint, WnError, rethrowIfBug } from '../../core/errors.js';
 import { CHANNEL_LINGER_MS } from '../../core/limits.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
@@ -40,6 +39,7 @@ import { lastEnd } from '../results/grantEnd.js';
 import { withInviter, type InviterConnection } from './findInviter.js';
 import type { MeetingWay } from './meetingWays.js';
 import { needsTakeOver, takeOverCopy } from '../copies/takeOver.js';
+import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 export interface PairedJoinResult extends JoinResult {
   readonly files: number;
@@ -61,7 +61,7 @@ export async function joinByWords(
   { dir, ways, settings = {} }: CopyOptions & { readonly ways: readonly MeetingWay[] },
 ): Promise<PairedJoinResult> {
   // A bad folder or an unreadable key must not cost a try.
-  if (dir !== undefined) isNonEmptyFolder(resolve(context.cwd, dir));
+  if (dir !== undefined) isNonEmptyFolder(resolveTyped(context.cwd, dir));
   await deviceKey(context, null);
   return withInviter(context, words, ways, async (inviter) => {
     const offer = await inviter.channel.receive('offer');

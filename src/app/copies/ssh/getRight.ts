@@ -1,5 +1,4 @@
 /** `wn clone HOST:DIR` on a new device: gets a right through the SSH login, then makes the copy. */
-import { resolve } from 'node:path';
 import { encodeCapRequest } from '../../../caps/request.js';
 import { toHex } from '../../../core/bytes.js';
 import { WnError, rethrowIfBug } from '../../../core/errors.js';
@@ -21,6 +20,7 @@ import type { JoinResult } from '../renewal.js';
 import { withDataSetAside } from '../setDataAside.js';
 import { originRemote } from '../ticketSources.js';
 import { runOnHost, type SshLogin } from './runOnHost.js';
+import { resolveTyped } from '../../../node/disk/nativePaths.js';
 
 /** The values of `--act`, `--path` and `--for`. */
 export interface RightLimits {
@@ -55,7 +55,7 @@ export async function cloneAndGetRight(
       hint: 'nothing was changed; name the folder after the address, or . for this one',
     });
   }
-  const former = isFresh ? repositoryLocationAt(resolve(context.cwd, dir ?? '.')) : null;
+  const former = isFresh ? repositoryLocationAt(resolveTyped(context.cwd, dir ?? '.')) : null;
   if (former !== null) {
     const fresh = await withDataSetAside(context, former, (kept) =>
       cloneWithRight(context, source, { ...options, settings: { ...kept, ...options.settings } }),

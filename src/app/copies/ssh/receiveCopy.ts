@@ -1,10 +1,9 @@
 /** The host's side of `wn clone . HOST:DIR`. The history itself arrives by an ordinary sync. */
-import { resolve } from 'node:path';
 import { encodeCapRequest } from '../../../caps/request.js';
 import { toHex } from '../../../core/bytes.js';
 import { WnError } from '../../../core/errors.js';
 import type { WorkspaceId } from '../../../core/model/ids.js';
-import { pathInside } from '../../../node/disk/nativePaths.js';
+import { pathInside, resolveTyped } from '../../../node/disk/nativePaths.js';
 import { deviceHomeFolder, userHomeFolder } from '../../../node/home.js';
 import { settingOf } from '../../../repo/config/api.js';
 import { createEmptyReplica } from '../../../repo/create.js';
@@ -35,7 +34,7 @@ export async function receiveCopy(
   dir: string,
   options: ReceiveOptions,
 ): Promise<ReceivedCopy> {
-  const root = resolve(context.cwd, dir);
+  const root = resolveTyped(context.cwd, dir);
   const location = repositoryLocationAt(root) ?? (await createEmptyCopy(context, root, options));
   return withRepositoryAt(context, location, async (repository) => {
     const { ws, device } = repository.replica;
