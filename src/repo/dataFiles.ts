@@ -152,7 +152,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
   ...rows(
     { holds: 'names', purge: 'remove by name', damage: 'harmless' },
     {
-      'held-back holds.json commit-failed tree/open-files.json':
+      'held-back holds.json commit-failed tree/open-files.json tree/encrypted.json':
         'what automatic commits have left out, and why',
       'up.json problems-*.json remotes/*.failed':
         'the state of `wn up`, and the problems of the last runs',

@@ -78,7 +78,8 @@ describe('outside of a commit', () => {
     const git = (...args: string[]) =>
       execFileSync('git', args, { cwd: desk.root, stdio: 'ignore' });
     async function refusedOf(...paths: string[]) {
-      for (const path of paths) desk.write(path, 'password: tulip\n');
+      for (const path of paths)
+        desk.write(path, `password: ${/^(db|copy)/.test(path) ? 'tulip' : path}\n`);
       const listed = pathsOf((await desk.ok('status')).refused);
       assert.deepEqual(pathsOf((await desk.run('commit')).result.refused), listed);
       return listed;
@@ -115,9 +116,25 @@ describe('outside of a commit', () => {
       assert.deepEqual(refused, ['above.yml', 'info.yml']);
     });
 
-    it('goes on syncing if it was committed before', async () => {
+    it('stays out under another name, and so does its copy', async () => {
+      desk.write('.gitattributes', 'db.yml filter=git-crypt\n');
+      assert.deepEqual(await refusedOf('db.yml', 'db.bak'), ['db.bak', 'db.yml']);
+      desk.rename('db.yml', 'prod.yml');
+      desk.write('prod.yml', 'password: rose\n');
+      desk.write('plain.yml', 'password: other\n');
+      assert.deepEqual(await refusedOf('copy.yml'), ['copy.yml', 'db.bak', 'prod.yml']);
+      await desk.ok('commit', '--force');
+      assert.deepEqual(await refusedOf(), []);
+    });
+
+    it('goes on syncing if it was committed before, with one warning', async () => {
       desk.write('.gitattributes', '*.conf filter=git-crypt\n');
-      assert.deepEqual(await refusedOf('deny.conf'), []);
+      desk.write('deny.conf', 'deny 3;\n');
+      assert.deepEqual(pathsOf((await desk.ok('commit')).secrets), ['deny.conf']);
+      desk.write('deny.conf', 'deny 4;\n');
+      assert.equal((await desk.ok('commit')).secrets, undefined);
+      await lap.ok('sync');
+      assert.equal(lap.read('deny.conf'), 'deny 4;\n');
     });
   });
 

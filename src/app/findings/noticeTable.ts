@@ -188,7 +188,7 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
   temporaryNames: {
     shape: WHY,
     sentences: withReason,
-    mark: 'left out',
+    mark: 'ignored',
     more: (count) => `the same for ${countWithNoun(count, 'more path')}`,
     isMailed: true,
     record: oncePerPath(
@@ -233,7 +233,7 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
       repair: 'to erase it, see: wn purge --help',
     })),
     // A delete leaves the secret in the history, and a purge clears the record.
-    record: shared('secrets', () => () => true),
+    record: oncePerPath('secrets', () => () => true),
     untoldAs: 'committed_secret',
   },
   unwritten: {

@@ -32,7 +32,7 @@ export interface Notices {
   readonly privacyChanges?: readonly PrivacyChange[];
   /** Committed paths that other accounts can't read here, but can on other machines. */
   readonly closedModes?: readonly ClosedPath[];
-  /** The new files that `--force` has let in although they look like secrets. */
+  /** The new files that `--force` has let in although they look like secrets, and edited ones that Git encrypts. */
   readonly secrets?: readonly CommittedSecret[];
   /** Paths that can't be written or removed on this machine yet. */
   readonly unwritten?: readonly SkippedPath[];

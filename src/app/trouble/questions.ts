@@ -84,7 +84,7 @@ function aboutFile(
     return [];
   // The answer lets the file in, so the question must name a secret that another guard has held first.
   const head = orNull(() => dir.read(path, SECRET_SCAN_BYTES));
-  const secret = secretTest(dir)(path, head);
+  const secret = secretTest(dir, replica.ports.storage)(path, head);
   const text = [
     'It is only on this device.',
     guard === 'size' ? 'It is over the size limit for new files.' : [],

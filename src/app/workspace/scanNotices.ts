@@ -3,6 +3,9 @@ import type { WorkDir } from '../../core/ports.js';
 import type { Replica } from '../../repo/replica.js';
 import { closedPathsAmong } from '../../tree/commit/closedModes.js';
 import type { RecordedScan } from '../../tree/commit/commitTypes.js';
+import { rememberEncryptedFiles } from '../../tree/scan/encryptedFiles.js';
+import { encryptingFilters } from '../../tree/scan/gitAttributes.js';
+import { describeEncrypted } from '../../tree/scan/secrets.js';
 import { explainLookalike } from '../../tree/scan/temporaryNames.js';
 import { storeUntold, withoutTold } from './untoldFile.js';
 
@@ -22,4 +25,15 @@ export async function storeScanNotices(
   );
   const closed = closedPathsAmong(dir, state.entries, taken);
   await storeUntold(replica, 'closedModes', withoutTold(replica, 'closedModes', closed));
+  const secrets = refused.flatMap(({ path, guard }) => (guard === 'secret' ? path : []));
+  await rememberEncryptedFiles(replica.ports.storage, dir, secrets, taken);
+  // A committed file goes on syncing if Git begins to encrypt it, so the user must learn that.
+  const edited = found.modified.filter(({ path, type }) => type === 'file' && !left.has(path));
+  if (edited.length === 0) return;
+  const filterOf = encryptingFilters(dir);
+  const encrypted = edited.flatMap(({ path }) => {
+    const filter = filterOf(path);
+    return filter === null ? [] : { path, looksLike: describeEncrypted(filter) };
+  });
+  await storeUntold(replica, 'secrets', withoutTold(replica, 'secrets', encrypted));
 }

@@ -14,12 +14,11 @@ export type StoredField =
   | 'claimedTold'
   | 'unsynced'
   | 'unsyncedTold'
-  | 'secrets'
   | 'mismatched'
   | OnceField
   | `${OnceField}Told`;
 /** Each commit finds the cause of these again, but the user hears of a path only once. */
-export type OnceField = 'temporaryNames' | 'closedModes';
+export type OnceField = 'temporaryNames' | 'closedModes' | 'secrets';
 export type StoredItem = string | { readonly path: string };
 type Entry = readonly [StoredField, StoredItem];
 

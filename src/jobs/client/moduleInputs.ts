@@ -89,7 +89,7 @@ export function readSavedInputs(
       }),
   );
   const local = new LocalPaths(replica.ports.storage, dir);
-  const describeSecret = secretTest(dir);
+  const describeSecret = secretTest(dir, replica.ports.storage);
   const hasLocalEdits = (path: string): boolean =>
     dir.stat(path)?.kind === 'file' &&
     local.hasEditsOf(path) &&

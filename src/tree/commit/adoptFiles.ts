@@ -164,7 +164,10 @@ function compareWithLocal(input: WritePlanInput, entry: ViewEntry, name: string)
   const isFile = shown.type === 'file' && stat.kind === 'file';
   const local = isFile ? readFileBytes(dir, path, stat.size) : null;
   const isSecret = (): boolean =>
-    secretTest(dir)(path, dir.read(path, SECRET_SCAN_BYTES) ?? new Uint8Array()) !== null;
+    secretTest(dir, replica.ports.storage)(
+      path,
+      dir.read(path, SECRET_SCAN_BYTES) ?? new Uint8Array(),
+    ) !== null;
   // An ignore file has to stay in place, or its rules would stop.
   const isPrivate = (): boolean =>
     !IGNORE_FILES.includes(baseName(path)) &&

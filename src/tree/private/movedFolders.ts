@@ -4,13 +4,14 @@
  */
 import { orNull } from '../../core/errors.js';
 import { baseName, joinPath, parentPath } from '../paths/names.js';
+import { inodeAt } from '../scan/inodeAt.js';
 import { IgnoreRules } from '../scan/ignore.js';
 import type { DetectedMoves } from '../scan/moves.js';
 import { readRuleFile } from '../scan/ruleFiles.js';
 import type { ScanResult } from '../scan/scan.js';
 import type { ChangeSelection } from '../scan/selection.js';
 import { readPrivateRecord, type KeptPath } from './record.js';
-import { inodeAt, type ReviewInput } from './review.js';
+import { type ReviewInput } from './review.js';
 import { RuleVersion } from './ruleVersions.js';
 
 /** A path that the user has named isn't among them. */

@@ -2,6 +2,7 @@
 import { orNull } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
 import { baseName, parentPath, overlapsPathFilter } from '../paths/names.js';
+import { inodeAt } from '../scan/inodeAt.js';
 import { IGNORE_FILES, readRuleFile } from '../scan/ruleFiles.js';
 import { scan, type ScanOptions, type ScanResult } from '../scan/scan.js';
 import type { ChangeSelection } from '../scan/selection.js';
@@ -14,7 +15,7 @@ import {
   type KnownRules,
   type PrivateRecord,
 } from './record.js';
-import { inodeAt, isEdited, review, type ReviewInput } from './review.js';
+import { isEdited, review, type ReviewInput } from './review.js';
 import { withoutUnknownRules } from './unknownRules.js';
 
 export interface PrivateScan {

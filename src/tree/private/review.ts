@@ -9,6 +9,7 @@ import { TREE_DEPTH_MAX } from '../../core/limits.js';
 import type { DirEntry, WorkDir } from '../../core/ports.js';
 import type { Replica } from '../../repo/replica.js';
 import { baseName, isBelowAnyFolder, isGitOrWnName, joinPath, parentPath } from '../paths/names.js';
+import { inodeAt } from '../scan/inodeAt.js';
 import { IGNORE_FILES } from '../scan/ruleFiles.js';
 import { isUntouched, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
@@ -207,12 +208,4 @@ function ifUnseen({ dir, met, covered }: Walk, old: KeptPath): readonly KeptPath
   const inode = inodeAt(dir, path);
   if (inode.inode === undefined && (pin !== undefined || node !== undefined)) return [];
   return [{ path, ...(node && { node }), ...inode }];
-}
-
-/** Inodes are reused, so the time of birth must match too, or the name where there is none. */
-export function inodeAt(dir: WorkDir, path: string): Pick<KeptPath, 'inode'> {
-  const stat = orNull(() => dir.stat(path));
-  if (stat === null) return {};
-  const hasBirth = stat.birthtimeMs > 0 && stat.ino > 0;
-  return { inode: `${stat.ino} ${hasBirth ? stat.birthtimeMs : baseName(path)}` };
 }

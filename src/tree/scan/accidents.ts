@@ -3,7 +3,7 @@
  * They need `--force`.
  */
 import { SECRET_SCAN_BYTES } from '../../core/limits.js';
-import type { WorkDir } from '../../core/ports.js';
+import type { Storage, WorkDir } from '../../core/ports.js';
 import type { Config } from '../../repo/config/api.js';
 import { whyTooLarge } from './largeFiles.js';
 import type { DetectedMoves } from './moves.js';
@@ -13,7 +13,10 @@ import { type SkippedPath, skippedPath } from '../paths/names.js';
 import { forceCommand } from './forceCommand.js';
 
 interface GuardInput {
-  readonly replica: { readonly config: Pick<Config, 'settings'> };
+  readonly replica: {
+    readonly config: Pick<Config, 'settings'>;
+    readonly ports?: { readonly storage: Storage };
+  };
   readonly dir: WorkDir;
 }
 
@@ -43,7 +46,9 @@ export function withoutLargeOrSecret(
   consent: NewFileConsent,
 ): ScanResult {
   const refused: SkippedPath[] = [...found.refused];
-  const describe = secretTest(input.dir);
+  const describe = secretTest(input.dir, input.replica.ports?.storage, () =>
+    found.added.map(({ path }) => path),
+  );
   const added = found.added.filter((item) => {
     const isTracked = moved.has(item.path) || item.isAtKnownPath === true;
     const refusal = isTracked ? null : refusalOf(input, item, consent, describe);

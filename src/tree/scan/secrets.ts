@@ -6,8 +6,8 @@
 import { bufferOf } from '../../core/bytes.js';
 import { groupBy } from '../../core/collections.js';
 import { SECRET_SCAN_BYTES } from '../../core/limits.js';
-import type { WorkDir } from '../../core/ports.js';
-import { encryptingFilters } from './gitAttributes.js';
+import type { Storage, WorkDir } from '../../core/ports.js';
+import { encryptionTest, readEncryptedFiles } from './encryptedFiles.js';
 
 type SecretPattern = readonly [pattern: RegExp, what: string];
 
@@ -86,13 +86,22 @@ export function describeLikelySecret(path: string, content: Uint8Array): string 
 /** Like `describeLikelySecret`. Without `content`, only Git's attributes count. */
 export type SecretTest = (path: string, content: Uint8Array | null) => string | null;
 
-/** For the files of a working directory, which Git may encrypt. Make a new one for each commit. */
-export function secretTest(dir: WorkDir): SecretTest {
-  let filterOf: ReturnType<typeof encryptingFilters> | undefined;
+/** For the files of a working directory; see `encryptionTest`. Make a new one for each commit. */
+export function secretTest(
+  dir: WorkDir,
+  storage: Storage | undefined,
+  newFiles?: () => readonly string[],
+): SecretTest {
+  let filterOf: ReturnType<typeof encryptionTest> | undefined;
   return (path, content) => {
     const byContent = content && describeLikelySecret(path, content);
     if (byContent !== null) return byContent;
-    const filter = (filterOf ??= encryptingFilters(dir))(path);
-    return filter === null ? null : `a secret that Git encrypts (filter=${filter})`;
+    filterOf ??= encryptionTest(dir, storage ? readEncryptedFiles(storage) : [], newFiles?.());
+    const filter = filterOf(path);
+    return filter === null ? null : describeEncrypted(filter);
   };
+}
+
+export function describeEncrypted(filter: string): string {
+  return `a secret that Git encrypts (filter=${filter})`;
 }
