@@ -132,3 +132,26 @@ describe('tree/conflicts: a field in conflict', function () {
     }
   });
 });
+
+describe('tree/conflicts: a conflict in a text', () => {
+  it('comes back with the undo of an edit that decided it, if that edit took several ops', async () => {
+    const world = await World.begin(1, 2);
+    const { files, work, replica } = world.first;
+    const note = (day: string): string => `The party is on ${day}.\n\nGuests:\n\n`;
+    files.save('party.md', note('Monday'));
+    await settle(world);
+    for (const [at, day] of ['Friday', 'Sunday'].entries()) {
+      world.device(at).files.overwrite('party.md', note(day));
+      await world.device(at).work.commit({ message: null });
+    }
+    await settle(world);
+    const open = listConflicts(replica);
+    assert.equal(open.length, 1);
+    const guests = Array.from({ length: 20_000 }, (_, n) => `- guest ${n}\n`).join('');
+    files.overwrite('party.md', note('Tuesday') + guests);
+    await work.commit({ message: null });
+    assert.deepEqual(listConflicts(replica), []);
+    await undo(work, null);
+    assert.deepEqual(listConflicts(replica), open);
+  });
+});

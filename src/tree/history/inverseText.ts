@@ -45,7 +45,13 @@ export function inverseText(
   if (document === null) return { ops: [], isPartial: false };
   const now = replica.fold.documents.textAt(node, document, document.heads);
   const standing = changes.filter(({ ref }) => !undone.isCancelled(ref));
-  const conflicts = conflictsOfUndo(replica, node, textEdits(replica, node, standing));
+  const unmarked = standing.filter(({ op }) => op.op === 'text' && op.rules === undefined);
+  const conflicts = conflictsOfUndo(
+    replica,
+    node,
+    textEdits(replica, node, standing),
+    unmarked.map(headOf),
+  );
   const without = (edits: readonly NodeOp[]) =>
     textWithout(replica, node, { now, withdrawn: conflicts.withdrawn }, edits, undone);
   let result;

@@ -31,13 +31,15 @@ interface UndoneOp {
   readonly hasOpened: boolean;
 }
 
+/** `unmarked`: the ops of `edits` that name no merge rules. */
 export function conflictsOfUndo(
   replica: Replica,
   node: NodeId,
   edits: readonly TextEdit[],
+  unmarked: readonly TextOpId[],
 ): ConflictsOfUndo {
   const { fold, history, view, author } = replica;
-  const ops = edits.flatMap((edit) => undoneOpsOf(replica, node, edit));
+  const ops = edits.flatMap((edit) => undoneOpsOf(replica, node, edit, unmarked));
   const open = fold.documents.clashes(node);
   // If the rival hadn't seen all earlier work, an earlier version would have to take the place.
   const editOf = ({ keptBy, lostBy }: OpenClash): TextEdit | undefined =>
@@ -67,18 +69,26 @@ export function conflictsOfUndo(
   };
 }
 
-/** The last op of each change stands for it, since only that one is sure to have a mark. */
+/**
+ * A large change has several ops, and each may decide conflicts. Readers count an unmarked op as a
+ * part of the op after it.
+ */
 function undoneOpsOf(
   { fold, view, history }: Replica,
   node: NodeId,
   { base, ops }: TextEdit,
+  unmarked: readonly TextOpId[],
 ): readonly UndoneOp[] {
   const clashesAt = (heads: readonly TextOpId[]): readonly OpenClash[] =>
     fold.documents.clashesAt(node, view.record(node).document, heads);
   let before = clashesAt(base);
   const isPlain = before.length === 0 && clashesAt(ops.slice(-1)).length === 0;
+  const isPartOfNext = (op: TextOpId, next: TextOpId | undefined): boolean =>
+    next !== undefined &&
+    belongToSameChange(history, op, next) &&
+    unmarked.some((each) => sameTextOpId(each, op));
   return ops
-    .filter((op, at) => at === ops.length - 1 || !belongToSameChange(history, op, ops[at + 1]!))
+    .filter((op, at) => !isPartOfNext(op, ops[at + 1]))
     .map((name) => {
       const after = isPlain ? [] : clashesAt([name]);
       const [closed, opened] = [clashesNotIn(before, after), clashesNotIn(after, before)];
