@@ -175,9 +175,12 @@ async function checkTexts(device: Device, voided: Voided): Promise<void> {
     const gone = new Set(live.flatMap(({ deleted }) => deleted));
     const expected = live.flatMap(({ inserted }) => inserted).filter((token) => !gone.has(token));
     const shown = tokensOf(replica.view.text(node));
+    // Of two concurrent edits of one place, a conflict lists the one that the text doesn't show.
+    const listed = replica.fold.documents.clashes(node).flatMap(({ lost }) => tokensOf(lost));
+    const isHidden = (token: string): boolean => listed.includes(token) && !shown.includes(token);
     assert.deepEqual(
       shown.filter(isSure).sort(),
-      expected.filter(isSure).sort(),
+      expected.filter((token) => isSure(token) && !isHidden(token)).sort(),
       `text of ${node}`,
     );
   }
