@@ -10,6 +10,7 @@ import { createWriteStream } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { runTraced } from '../test/consensus/driver/traced.js';
 import { runHistory, type HistoryCounts } from '../test/consensus/driver/history.js';
+import { withThresholds } from '../test/support/thresholds.js';
 
 const HISTORY_MINUTES = 3;
 const PROGRESS_EVERY_MS = 10_000;
@@ -76,7 +77,9 @@ async function simulate(): Promise<number> {
 async function simulateOne(seed: number): Promise<HistoryCounts | null> {
   const story: string[] = [];
   try {
-    return await runHistory(seed, { minutes: HISTORY_MINUTES, nodes }, story);
+    return await withThresholds(seed, () =>
+      runHistory(seed, { minutes: HISTORY_MINUTES, nodes }, story),
+    );
   } catch (error) {
     console.log([`FAILED seed ${seed}`, ...story.slice(-STORY_LINES)].join('\n'));
     console.log(error);

@@ -50,6 +50,7 @@ import { runUnderWine } from '../test/system/soak/wine.js';
 import { purgeBetweenFolders, purgeEverywhere } from '../test/system/support/purgeEverywhere.js';
 import { discard, scratch } from '../test/support/device.js';
 import { buildRelease, FIRST_RELEASE, RELEASE_BEFORE_PURGE } from '../test/support/release.js';
+import { withThresholds } from '../test/support/thresholds.js';
 import { runPurgeKill } from '../test/world/purge/kills.js';
 import { runFleetFaults } from '../test/world/simulation/fleetFaults.js';
 import {
@@ -78,12 +79,16 @@ import {
 import { findStaffFault, STAFF_FAULTS } from '../test/world/simulation/staff/plantedFaults.js';
 import { countsText, runStaff } from '../test/world/simulation/staff/run.js';
 import { runAccidents } from '../test/world/folders/accidents.js';
+import { runSizes } from '../test/world/folders/sizes.js';
 import { findUndoneRepair, UNDONE_REPAIRS } from '../test/world/together/plantedFaults.js';
 import { runTogether } from '../test/world/together/run.js';
 
 /** Stops after this many failures. */
 const FAILURES_MAX = 20;
 const PROGRESS_EVERY_MS = 10_000;
+/** The simulations that draw small thresholds from each seed. */
+const VARIED =
+  /^(application.*|accidents.*|sizes|together|converge|moves|verdicts|deps|revoking|strong|storage|crash)$/;
 
 interface Soak {
   readonly what: string;
@@ -153,6 +158,11 @@ const SOAKS: Readonly<Record<string, Soak>> = {
     what: 'people, anchors, workers and a bucket under partitions, crashes and wrong clocks',
     n: 1000,
     run: async (seed) => void (await runApplication(seed)),
+  },
+  sizes: {
+    what: 'histories of two devices that take turns, in which each commit must hold what is on disk',
+    n: 300,
+    run: runSizes,
   },
   accidents: {
     what: 'histories of a folder whose devices are rolled back and cloned',
@@ -558,8 +568,9 @@ async function soak({ what, run, end }: Soak): Promise<number> {
   let toldMs = startedMs;
   let figures: unknown;
   for (let seed = first; seed < first + n && failed.length < FAILURES_MAX; seed++) {
+    const once = (): Promise<unknown> => run(seed, steps);
     try {
-      figures = await run(seed, steps);
+      figures = await (VARIED.test(name) ? withThresholds(seed, once) : once());
     } catch (error) {
       failed.push(seed);
       console.log(`FAILED seed ${seed}: ${error instanceof Error ? error.message : String(error)}`);

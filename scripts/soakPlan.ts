@@ -55,7 +55,7 @@ export const SOAK_PLAN = {
       application application-storage application-operator application-damage application-runners
       application-upgrade application-purge application-staff accidents accidents-upgrade together
       purge-kills fleet-simulated model replays converge moves verdicts deps revoking strong storage
-      crash`),
+      crash sizes`),
     // Real processes.
     ...whole(`
       kill ctrl-c damage claims lock storage-lock runners runnersatonce ticket-jobs scripts jobs fleet

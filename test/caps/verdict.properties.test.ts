@@ -21,8 +21,11 @@ import {
   outcome,
   ops,
 } from './fixtures.js';
+import { varyThresholds } from '../support/thresholds.js';
 
 describe('caps/verdict, properties', () => {
+  varyThresholds();
+
   /** Paths at or below `top`, found by walking down the tree. */
   function subtree(top: string): readonly string[] {
     const children = TREE.filter((path) => path !== '' && parentOf(path) === top);

@@ -20,6 +20,7 @@ import {
   SCHEMA,
   type Step,
 } from './undoModel.js';
+import { varyThresholds } from '../support/thresholds.js';
 
 const SEEDS = Array.from(
   { length: rounds(Number(process.env['UNDO_SEEDS'] ?? 9)) },
@@ -142,6 +143,8 @@ async function damagedOffice(seed: number) {
 }
 
 describe('the undo of a script’s work, on histories at random', function () {
+  varyThresholds();
+
   for (const seed of SEEDS) {
     it(`in one commit leaves what the others did, and can be undone (seed ${seed})`, async () => {
       const { office, undoAll } = await damagedOffice(seed);

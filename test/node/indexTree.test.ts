@@ -10,6 +10,7 @@ import { bytes, rejects, text, throws } from '../conform/expect.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { SimKeyValue } from '../sim/keyvalue.js';
 import { Seeded } from '../sim/random.js';
+import { varyThresholds } from '../support/thresholds.js';
 
 const ALL = { from: Uint8Array.of(0), to: Uint8Array.of(255) };
 const SEED = Number(process.env['SEED'] ?? 1);
@@ -29,6 +30,8 @@ function randomChanges(random: Seeded, removedShare = 0.2) {
 }
 
 describe('the index’s tree', () => {
+  varyThresholds();
+
   let folder: string;
   let dir: string;
   let file: string;

@@ -15,6 +15,7 @@ import { itemsBelow } from '../simulation/user.js';
 import { checkScratch } from '../simulation/verdicts.js';
 import { World } from '../simulation/world.js';
 import { rounds } from '../support/seed.js';
+import { varyThresholds } from '../support/thresholds.js';
 
 const SEEDS = rounds(4);
 const STEPS = 40;
@@ -76,6 +77,8 @@ async function keptFolder(): Promise<readonly [World, Device, Device]> {
 }
 
 describe('deletes of folders', function () {
+  varyThresholds();
+
   it('leave what was in a folder where it has gone since', async () => {
     const [world, ann, bea] = await keptFolder();
     bea.files.move('e/a', 'a');

@@ -17,6 +17,7 @@ import { Ledger } from '../simulation/ledger.js';
 import { User } from '../simulation/user.js';
 import { World } from '../simulation/world.js';
 import { firstSeeds } from '../support/seed.js';
+import { varyThresholds } from '../support/thresholds.js';
 
 const SEEDS = firstSeeds([1, 2, 3, 4, 5, 6]);
 const STEPS = 30;
@@ -48,6 +49,8 @@ function remember(snapshots: Snapshot[], { name, replica }: Device): void {
 }
 
 describe('repo/past', function () {
+  varyThresholds();
+
   for (const seed of SEEDS) {
     it(`shows what every device saw at every moment, on every device (seed ${seed})`, async () => {
       const { world, snapshots } = await liveThrough(seed);

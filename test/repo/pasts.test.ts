@@ -5,8 +5,11 @@ import { key, Tables } from '../../src/repo/index/tables.js';
 import { SimKeyValue } from '../sim/keyvalue.js';
 import { Seeded } from '../sim/random.js';
 import { SEED } from '../support/seed.js';
+import { varyThresholds } from '../support/thresholds.js';
 
 describe('the index of pasts', () => {
+  varyThresholds();
+
   it('equals plain vectors while its trees grow to their greatest height', () => {
     const [random, tables] = [new Seeded(SEED), new Tables(new SimKeyValue())];
     const index = new PastIndex(tables);

@@ -5,6 +5,7 @@ import { ID_PREFIX_CHARS_MIN, ID_PREFIX_MATCHES_MAX } from '../../src/core/limit
 import { key, Tables } from '../../src/repo/index/tables.js';
 import { isIdPrefix, nodeByPrefix } from '../../src/repo/history/idPrefix.js';
 import { SimKeyValue } from '../sim/keyvalue.js';
+import { varyThresholds } from '../support/thresholds.js';
 
 const NODE = fc
   .uint8Array({ minLength: 16, maxLength: 16 })
@@ -17,6 +18,8 @@ function tablesOf(nodes: readonly string[]): Tables {
 }
 
 describe('repo/prefix', () => {
+  varyThresholds();
+
   it('finds what one id begins with, however much of it is given', () => {
     fc.assert(
       fc.property(

@@ -33,6 +33,7 @@ export async function settle(world: World): Promise<void> {
       world.passTime();
       const { refused } = await device.work.commit({ message: null });
       assert.deepEqual(refused, [], `${device.name}: a file was refused`);
+      assert.deepEqual(device.mismatched, [], `${device.name}: a commit has reported a bug`);
     }
     for (const [near, far] of pairs(world.devices)) await world.sync(near, far);
     if (round > 0 && stateOf(world) === before) return;

@@ -68,6 +68,8 @@ export class Device {
   private readonly strongLog: StrongChange[] = [];
   private readonly rosterLog: RosterEntry[] = [];
   private clashesSeen: readonly ShownClash[] = [];
+  /** The files at which a commit has noticed a bug, and has made up for it. */
+  readonly mismatched: string[] = [];
   private storage: SimStorage;
   private dir: SimWorkDir;
   private opened: { readonly replica: Replica; readonly work: WorkCopy } | null = null;
@@ -190,6 +192,7 @@ export class Device {
     const signer = (): Promise<Signer> => Promise.resolve(this.signer);
     const work = new WorkCopy(replica, this.dir, signer, LOCK_TIMEOUT_MS, {
       heldFiles: (state) => findHeldFiles(replica, state),
+      onRecorded: async ({ mismatched }) => void this.mismatched.push(...mismatched),
     });
     this.opened = { replica, work };
   }

@@ -24,8 +24,7 @@ export class PastOracle {
   /** Checks each commit that a process makes from now on. */
   watch({ intake, history }: Replica): void {
     for (const { ref } of foldedIn(history)) this.add(history.commit(ref));
-    const accept = intake.accept.bind(intake);
-    intake.accept = (commit) => {
+    const checked = (accept: (commit: Commit) => void) => (commit: Commit) => {
       const { past, prev, deps } = this.add(commit);
       const missed = foldedIn(history).filter(({ id }) => !past.has(id));
       assert.deepEqual(missed, [], 'a commit’s past lacks what its author had');
@@ -37,6 +36,8 @@ export class PastOracle {
       }
       accept(commit);
     };
+    intake.accept = checked(intake.accept.bind(intake));
+    intake.acceptUnfolded = checked(intake.acceptUnfolded.bind(intake));
   }
 
   /** Checks a copy's answers about each pair of its commits. */

@@ -7,6 +7,8 @@
  */
 import module from 'node:module';
 import { isMainThread } from 'node:worker_threads';
+// The loaded files call it on this thread, whereas the hooks may run on another.
+import './assignable.mjs';
 
 // The product's worker threads inherit Node's options, but run the built program.
 if (isMainThread) {

@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from '
 import { basename, join } from 'node:path';
 import { fileURLToPath, URL } from 'node:url';
 import { transform, transformSync, version } from 'esbuild';
+import { withAssignableThresholds } from './assignable.mjs';
 
 const TYPESCRIPT = /^file:.*\.ts(\?|$)/;
 const CACHE = join(import.meta.dirname, '../../node_modules/.cache/wn-tests');
@@ -43,7 +44,8 @@ export async function compileAhead(files) {
 }
 
 function compilationOf(file) {
-  const source = file === PLANTED?.path ? PLANTED.contents : readFileSync(file, 'utf8');
+  const written = file === PLANTED?.path ? PLANTED.contents : readFileSync(file, 'utf8');
+  const source = withAssignableThresholds(file, written);
   const options = {
     loader: 'ts',
     target: 'node20',

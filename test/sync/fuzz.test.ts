@@ -11,6 +11,7 @@ import { exchange, linked, seededRng, settle, TestClock } from './channels.js';
 import type { MemoryStore } from './memory-store.js';
 import { workspaceOf } from './workspace.js';
 import { SEED } from '../support/seed.js';
+import { varyThresholds } from '../support/thresholds.js';
 
 type Chance = ReturnType<typeof seededRng>;
 
@@ -98,6 +99,8 @@ async function playedOut(
 }
 
 describe('fuzzed sessions', () => {
+  varyThresholds();
+
   const rounds = Number(process.env['ROUNDS'] ?? 150);
 
   it(`never crash, let nothing wrong in, and recover (SEED=${SEED}, ${rounds} rounds)`, async () => {

@@ -15,6 +15,7 @@ import type { Device } from '../simulation/device.js';
 import { World } from '../simulation/world.js';
 import { firstSeeds } from '../support/seed.js';
 import { openReplica, reindexReplica } from '../../src/repo/openReplica.js';
+import { varyThresholds } from '../support/thresholds.js';
 
 const REMOTES = 3;
 const COMMITS_MAX = 6;
@@ -88,6 +89,8 @@ const heads = (replica: Replica): readonly string[] =>
     .sort();
 
 describe('many sessions over one replica', function () {
+  varyThresholds();
+
   for (const seed of firstSeeds([1, 2, 3, 4, 5, 6, 7, 8])) {
     it(`take in all that each remote holds (seed ${seed})`, async () => {
       const { world, near, reports } = await meetAll(seed, 0);

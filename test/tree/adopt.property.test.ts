@@ -16,6 +16,7 @@ import { Ledger } from '../simulation/ledger.js';
 import { User } from '../simulation/user.js';
 import { World } from '../simulation/world.js';
 import { firstSeeds } from '../support/seed.js';
+import { varyThresholds } from '../support/thresholds.js';
 
 const SEEDS = firstSeeds([21, 22, 23, 24, 25, 26]);
 const STEPS = 24;
@@ -82,6 +83,8 @@ async function loseWork(seed: number, alone = true): Promise<{ world: World; has
 }
 
 describe('tree/adopt, on histories at random', function () {
+  varyThresholds();
+
   for (const seed of SEEDS) {
     it(`brings all back at once (seed ${seed})`, async () => {
       const { world, hashes } = await loseWork(seed);

@@ -7,6 +7,7 @@ import { TreeEntries } from '../../src/tree/snapshot/entries.js';
 import { packEntry, type TreeEntry } from '../../src/tree/snapshot/entry.js';
 import { baseName, parentPath } from '../../src/tree/paths/names.js';
 import { PackedEntries } from '../../src/tree/snapshot/packedEntries.js';
+import { varyThresholds } from '../support/thresholds.js';
 
 const hex = (bytes: number): fc.Arbitrary<string> =>
   fc
@@ -75,6 +76,8 @@ function entryAt(path: string): TreeEntry {
 }
 
 describe('tree/entries', () => {
+  varyThresholds();
+
   it('tells the same of packed entries as of plain ones', () => {
     fc.assert(
       fc.property(ENTRIES, (entries) => {

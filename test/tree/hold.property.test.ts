@@ -14,6 +14,7 @@ import { settle, treeOf } from '../simulation/agreement.js';
 import type { Device } from '../simulation/device.js';
 import { World } from '../simulation/world.js';
 import { firstSeeds } from '../support/seed.js';
+import { varyThresholds } from '../support/thresholds.js';
 
 const SEEDS = Array.from({ length: 9 }, (_, at) => at + 2);
 const STEPS = 24;
@@ -121,6 +122,8 @@ class Link {
 }
 
 describe('a copy that holds conflicts', () => {
+  varyThresholds();
+
   for (const seed of firstSeeds(SEEDS)) {
     it(`loses no line to a conflict, and has everybody’s files in the end (seed ${seed})`, async () => {
       const random = new Seeded(seed);

@@ -9,6 +9,7 @@ import { Ledger } from '../simulation/ledger.js';
 import { User } from '../simulation/user.js';
 import { World } from '../simulation/world.js';
 import { firstSeeds } from '../support/seed.js';
+import { varyThresholds } from '../support/thresholds.js';
 
 const SEEDS = firstSeeds([21, 22, 23, 24, 25, 26, 27, 28]);
 const STEPS = 40;
@@ -28,6 +29,8 @@ async function withConflicts(seed: number): Promise<World> {
 const everything = { path: '', matches: () => true };
 
 describe('tree/conflicts, on histories at random', function () {
+  varyThresholds();
+
   const kinds = new Set<string>();
 
   for (const seed of SEEDS) {

@@ -5,6 +5,7 @@ import type { TreeEntry } from '../../src/tree/snapshot/entry.js';
 import { TreeState } from '../../src/tree/snapshot/state.js';
 import { SimDisk } from '../sim/disk.js';
 import { Seeded } from '../sim/random.js';
+import { varyThresholds } from '../support/thresholds.js';
 
 const PATHS = ['a', 'b', 'c'];
 const STEP = fc.record({
@@ -24,6 +25,8 @@ function shown({ entries, intents }: TreeState): unknown {
 }
 
 describe('tree/state', () => {
+  varyThresholds();
+
   it('is the same after catching up as after loading, and knows its invalid files without the snapshot', async () => {
     let caughtUp = 0;
     const property = fc.asyncProperty(fc.array(STEP, { maxLength: 40 }), async (steps) => {

@@ -8,6 +8,7 @@ import { Ledger } from '../simulation/ledger.js';
 import { User } from '../simulation/user.js';
 import { World } from '../simulation/world.js';
 import { firstSeeds } from '../support/seed.js';
+import { varyThresholds } from '../support/thresholds.js';
 
 const SEEDS = firstSeeds([11, 12, 13, 14, 15, 16]);
 const STEPS = 24;
@@ -28,6 +29,8 @@ function commitsOf({ replica }: Device): number {
 const hashOf = ({ replica }: Device): string => replica.view.hash();
 
 describe('tree/undo, on histories at random', function () {
+  varyThresholds();
+
   for (const seed of SEEDS) {
     it(`of the last commit restores what was before, and redo what was then (seed ${seed})`, async () => {
       const { world, users } = await begin(seed);

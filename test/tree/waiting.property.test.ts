@@ -10,6 +10,7 @@ import { checkFromScratch, settle } from '../simulation/agreement.js';
 import type { Device } from '../simulation/device.js';
 import { World } from '../simulation/world.js';
 import { firstSeeds } from '../support/seed.js';
+import { varyThresholds } from '../support/thresholds.js';
 
 interface Format {
   readonly path: string;
@@ -83,6 +84,8 @@ class Authors {
 }
 
 describe('files for programs, changed at random', () => {
+  varyThresholds();
+
   for (const seed of firstSeeds([1, 2, 3, 4, 5, 6])) {
     it(`are one author’s version while in conflict, and get all other changes afterwards (seed ${seed})`, async () => {
       const random = new Seeded(seed);
@@ -142,6 +145,8 @@ describe('files for programs, changed at random', () => {
 });
 
 describe('files in which three authors have made conflicts', () => {
+  varyThresholds();
+
   const NOTE: Format = { path: 'note.md', line: (key, value) => `- ${key}: ${value}.\n` };
 
   function stateOf({ files, replica }: Device, path: string) {

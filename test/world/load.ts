@@ -11,6 +11,8 @@ import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { compileFunction } from 'node:vm';
 import { build, type Plugin } from 'esbuild';
+import { withAssignableThresholds } from '../support/assignable.mjs';
+import { THRESHOLDS } from '../support/thresholdTable.mjs';
 import type { SimWorld, WorldOptions } from './world.js';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -86,22 +88,24 @@ export function sourceWithFault({ file, pattern, replacement }: PlantedFault): C
   return { path, contents };
 }
 
-function plant(fault?: PlantedFault): readonly Plugin[] {
-  const changed = fault
+/** Loads the files of `src` with their planted fault, and with assignable thresholds. */
+function changeSources(fault?: PlantedFault): Plugin {
+  const planted = fault
     ? sourceWithFault(fault)
     : (JSON.parse(process.env['PLANTED'] ?? 'null') as ChangedSource | null);
-  if (changed === null) return [];
-  const plugin: Plugin = {
-    name: 'planted fault',
+  const files = [...Object.keys(THRESHOLDS), ...(planted ? [planted.path] : [])];
+  const filter = new RegExp(files.map((file) => `${basename(file)}$`).join('|'));
+  return {
+    name: 'changed sources',
     setup: (builder) =>
-      builder.onLoad({ filter: /\.ts$/ }, ({ path }) =>
-        path === changed.path ? { contents: changed.contents, loader: 'ts' } : null,
-      ),
+      builder.onLoad({ filter }, ({ path }) => {
+        const source = path === planted?.path ? planted.contents : readFileSync(path, 'utf8');
+        return { contents: withAssignableThresholds(path, source), loader: 'ts' };
+      }),
   };
-  return [plugin];
 }
 
-async function bundle(plugins: readonly Plugin[]): Promise<WorldFactory> {
+async function bundle(fault?: PlantedFault): Promise<WorldFactory> {
   const { outputFiles } = await build({
     entryPoints: [join(ROOT, 'test/world/world.ts')],
     bundle: true,
@@ -116,7 +120,7 @@ async function bundle(plugins: readonly Plugin[]): Promise<WorldFactory> {
       'import.meta.dirname': JSON.stringify(join(ROOT, 'dist')),
       'import.meta.url': JSON.stringify(pathToFileURL(join(ROOT, 'dist/wn.cjs')).href),
     },
-    plugins: [...plugins, useStandIns],
+    plugins: [changeSources(fault), useStandIns],
     logLevel: 'error',
   });
   const module = { exports: {} as typeof import('./world.js') };
@@ -130,7 +134,7 @@ const loaded = new Map<PlantedFault | undefined, Promise<WorldFactory>>();
 
 /** Takes about a second at the first call, and for each planted fault. */
 export function loadWorld(fault?: PlantedFault): Promise<WorldFactory> {
-  const factory = loaded.get(fault) ?? bundle(plant(fault));
+  const factory = loaded.get(fault) ?? bundle(fault);
   loaded.set(fault, factory);
   return factory;
 }

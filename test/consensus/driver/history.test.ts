@@ -1,8 +1,11 @@
 /** Short form of `npm run sim`: random histories of whole consensus groups. */
 import { runHistory } from './history.js';
 import { SEED } from '../../support/seed.js';
+import { varyThresholds } from '../../support/thresholds.js';
 
 describe('a consensus group', function () {
+  varyThresholds();
+
   for (const [seed, nodes] of [
     [1, 3],
     [2, 5],

@@ -9,6 +9,7 @@ import { decodeState, encodeState } from '../../../src/consensus/ledger/snapshot
 import type { StrongState } from '../../../src/consensus/strong/state.js';
 import type { Action, Effect, Expectation } from '../../../src/consensus/strong/types.js';
 import { A, add, ALICE, B, BOB, C, CREATOR, GROUP, set, TestLog, word } from './fixtures.js';
+import { varyThresholds } from '../../support/thresholds.js';
 
 const node = fc.constantFrom(A, B, C);
 const path = fc.constantFrom<FieldPath>(['status'], ['title'], [0]);
@@ -137,6 +138,8 @@ function sorted(facts: ReadonlyMap<string, unknown>): unknown {
 const RUNS = { numRuns: 150 };
 
 describe('evaluation, properties', () => {
+  varyThresholds();
+
   const seen = new Map<string, number>();
   const count = (what: string): void => void seen.set(what, (seen.get(what) ?? 0) + 1);
 

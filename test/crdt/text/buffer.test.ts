@@ -4,10 +4,13 @@ import fc from 'fast-check';
 import { WnError } from '../../../src/core/errors.js';
 import { TextBuffer } from '../../../src/crdt/text/buffer.js';
 import { FUZZ_RUNS } from './histories.js';
+import { varyThresholds } from '../../support/thresholds.js';
 
 const piece = fc.constantFrom('a', 'bcd', '漢字', '🙂', '👩‍👩‍👧', 'e\u0301', '\n', 'x'.repeat(300));
 
 describe('TextBuffer', () => {
+  varyThresholds();
+
   it('edits by code point', () => {
     const buffer = new TextBuffer('a🙂b');
     buffer.insert(2, '漢🇩🇪');

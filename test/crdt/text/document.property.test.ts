@@ -7,6 +7,7 @@ import type { DiamondTypes } from '../../../src/crdt/text/diamond.js';
 import { TextDocument } from '../../../src/crdt/text/document.js';
 import type { TextRun, TextOp } from '../../../src/crdt/text/op.js';
 import { arrivals, FUZZ_RUNS, headsOf, histories, type History } from './histories.js';
+import { varyThresholds } from '../../support/thresholds.js';
 
 const require = createRequire(import.meta.url);
 const diamondTypes = () => require('diamond-types-node') as DiamondTypes;
@@ -27,6 +28,7 @@ function merged(ops: readonly TextOp[], engine: (typeof ENGINES)[number]): TextD
 
 describe('text documents, random histories', function () {
   this.timeout(Math.max(20_000, FUZZ_RUNS * 100));
+  varyThresholds();
 
   for (const dead of [false, true]) {
     const kind = dead ? 'with dead ops' : 'all live';

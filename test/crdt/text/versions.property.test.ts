@@ -9,6 +9,7 @@ import { diffToTextRuns } from '../../../src/crdt/diff/diff.js';
 import { TextDocument } from '../../../src/crdt/text/document.js';
 import { sameTextOpId, type TextOpId, type TextOp } from '../../../src/crdt/text/op.js';
 import { Seeded } from '../../sim/random.js';
+import { varyThresholds } from '../../support/thresholds.js';
 
 const RUNS = Number(process.env['MERGE_RUNS'] ?? 150);
 const NAMES = ['notes.md', 'notes.md', 'main.ts', 'settings.ini', 'settings.json', 'stock.csv'];
@@ -225,6 +226,8 @@ function removes(other: Save, save: Save, word: string): boolean {
 
 describe('a text that several devices edit', function () {
   this.timeout(600_000);
+  varyThresholds();
+
   it('shows the same everywhere, with no word invented or lost', () => {
     const only = Number(process.env['MERGE_SEED'] ?? 0);
     for (let seed = only || 1; seed <= (only || RUNS); seed += 1) {

@@ -16,6 +16,7 @@ import { SimDisk } from '../../sim/disk.js';
 import { Seeded } from '../../sim/random.js';
 import type { SimStorage } from '../../sim/storage.js';
 import { Chain, lastEnd, scanAll, write } from './chains.js';
+import { varyThresholds } from '../../support/thresholds.js';
 
 /** Compresses synchronously, because a thread pool ignores virtual time. */
 const DEFLATE: Deflate = {
@@ -124,6 +125,8 @@ class History {
 }
 
 describe('log store: crashes', function () {
+  varyThresholds();
+
   it('keeps what was acknowledged, and calls nothing damaged that a crash tore', async () => {
     const plan = fc.array(PLANNED, { minLength: 1, maxLength: 12 });
     await fc.assert(

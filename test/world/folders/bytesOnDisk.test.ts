@@ -5,6 +5,7 @@ import { rounds } from '../../support/seed.js';
 import { inWorld } from '../load.js';
 import type { SimMachine, SimWorld } from '../world.js';
 import { shareFolder } from './devices.js';
+import { varyThresholds } from '../../support/thresholds.js';
 
 type Lines = readonly string[];
 
@@ -137,6 +138,8 @@ async function checkRounds(
 }
 
 describe('with nothing concurrent and no old buffer, a commit changes no byte on disk', () => {
+  varyThresholds();
+
   for (const seed of SEEDS) {
     it(`by wn sync -m, seed ${seed}`, () =>
       inWorld(

@@ -10,6 +10,7 @@ import { rounds, SEED } from '../../support/seed.js';
 import { inWorld } from '../load.js';
 import type { SimMachine, SimWorld } from '../world.js';
 import { shareFolder } from './devices.js';
+import { varyThresholds } from '../../support/thresholds.js';
 
 const PROJECTS = rounds(16, 8);
 const SEEDS = Array.from({ length: rounds(6, 1) }, (_, at) => SEED + at);
@@ -215,6 +216,8 @@ async function check(world: SimWorld, way: (typeof WAYS)[number]): Promise<void>
 }
 
 describe('after renames, swaps, copies and deletes, a concurrent edit is in its document or listed', () => {
+  varyThresholds();
+
   for (const seed of SEEDS) {
     for (const way of WAYS)
       it(`${way}, seed ${seed}`, () => inWorld((world) => check(world, way), { seed }));

@@ -14,7 +14,8 @@ const EXPECTED_ERRORS = new Set(
 );
 
 export function checkNoUnexpectedError(world: SimWorld, record: RunRecord): void {
-  for (const { machine, argv, answer } of world.commands) {
+  for (const { machine, argv, answer, output } of world.commands) {
+    assert.doesNotMatch(output, /a bug in wn/);
     const failure = answer?.failure;
     // A killed removal may have done its work.
     if (failure?.code === 'not_found' && argv[1] === 'remove') continue;
