@@ -186,7 +186,10 @@ export class Draft implements OpSink {
     const bytes = roughBytes(op);
     const isFull =
       this.ops.length >= OP_GROUP_OPS_TARGET || this.bytes + bytes > OP_GROUP_BYTES_TARGET;
-    if (this.rights?.allowTogether(op) === false || isFull) this.endPart();
+    // Workers refuse a job whose fields aren't in the commit that creates it. A full group has room
+    // for one more job.
+    const completesJob = this.submitsJobs && op.op === 'field';
+    if (this.rights?.allowTogether(op) === false || (isFull && !completesJob)) this.endPart();
     this.targets.add(targetOf(op));
     if (op.op === 'create') this.parents.add(op.parent);
     this.ops.push(op);
