@@ -1,5 +1,5 @@
 /**
- * Generates files from the command classes: the command table, the manual pages, their list in
+ * Generates files from the command classes: the command table, the types of hints, the manual pages, their list in
  * package.json, the reference pages, and the table of the files in `.wn`.
  * With `--check` it writes nothing and fails if a file is out of date.
  */
@@ -22,8 +22,10 @@ async function generate(): Promise<Files> {
   const { reference } = await import('./reference.js');
   const { settingsPage } = await import('./settingsPage.js');
   const { limitsPage } = await import('./limitsPage.js');
+  const { SIGNATURES_PATH, signaturesSource } = await import('./signatures.js');
   const commands = (await describeAll()).filter((command) => !command.hidden);
   const files = new Map<string, string>();
+  files.set(SIGNATURES_PATH, await signaturesSource());
   files.set('man/wn.1', mainPage(commands, VERSION));
   for (const command of commands) {
     files.set(`man/${pageName(command)}.1`, commandPage(command, VERSION));

@@ -37,6 +37,12 @@ import type { Config } from '@oclif/core/config';
 import type { Interfaces } from '@oclif/core';
 
 import { EXIT, rethrowIfBug } from '../core/errors.js';
+import { printTextsIn, type Invocation, type UserText } from '../core/hints/phrase.js';
+import {
+  dropTokenFromHints,
+  invocationOf,
+  invocationToRetry,
+} from '../app/workspace/invocation.js';
 import { withSkippedJobs } from '../jobs/client/skippedJobs.js';
 import {
   openCurrentRepository,
@@ -66,7 +72,7 @@ import { GRACE_MS } from './interrupt.js';
 import { forbidRepeating, repeatAfterIndexDamage } from '../app/workspace/repeatAction.js';
 import { withHandIn } from '../app/strong/withHandIn.js';
 import { isRemoteIndexDamage } from '../sync/session/refusal.js';
-import { messageLine, notice, type RepositorySession } from '../app/workspace/context.js';
+import { messageLine, notice } from '../app/workspace/context.js';
 import { isCommitOrExchange, noticesIn, presentNotices } from '../app/findings/presentNotices.js';
 
 export { Args, Flags } from './flags.js';
@@ -131,7 +137,7 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   #keyPath: string | undefined;
   /** Taken while the repository is open, because paths are shown after it has been closed. */
   #style: Style | undefined;
-  #session: RepositorySession | undefined;
+  #invocation: Invocation | undefined;
 
   constructor(
     argv: string[],
@@ -154,7 +160,7 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   override run(): Promise<CommandEnding<Result>> {
     const { context } = this;
     const { idempotent } = this.constructor as unknown as CommandClass;
-    const { afterOutput } = (context.shared.command = { afterOutput: [] });
+    const { afterOutput } = (context.shared.command = { name: this.id, afterOutput: [] });
     const execute = (): Promise<CommandEnding<Result>> => this.#execute();
     const isWorthRepeating = ({ exit, failure }: CommandEnding<Result>): boolean =>
       idempotent &&
@@ -166,7 +172,17 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
       // The lines of a batch become durable together, so one of them can't be repeated alone.
       context.inBatch ? execute : () => repeatAfterIndexDamage(context, execute, isWorthRepeating),
       (failure, ending) => ({ failure, ...ending, exit: ending.exit || failure.exit }),
-    ).then((ending) => this.#withNoticesPresented(ending, afterOutput));
+    ).then((ending) => this.#withNoticesPresented(this.#printed(ending), afterOutput));
+  }
+
+  /** Makes strings of the hints, so that text, JSON and a batch all name the same commands. */
+  #printed(ending: CommandEnding<Result>): CommandEnding<Result> {
+    const { context } = this;
+    if (ending.failure?.code === 'fenced') dropTokenFromHints(context);
+    this.#invocation = invocationOf(context);
+    const result = printTextsIn(ending.result, this.#invocation) as Result | undefined;
+    const failure = ending.failure?.printedFor(invocationToRetry(context));
+    return { ...ending, ...(result !== undefined && { result }), ...(failure && { failure }) };
   }
 
   async #withNoticesPresented(ending: CommandEnding<Result>, marks: (() => Promise<void>)[]) {
@@ -200,7 +216,6 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
       ending = endingOfError(session?.withPlaceHint?.(failure) ?? failure) as CommandEnding<Result>;
     }
     this.#style = styleFor(this.context);
-    this.#session = this.context.shared.session;
     if (this.#keyPath !== undefined) return this.#withValueChecked(ending, this.#keyPath);
     const { stdout, json, quiet, inBatch } = this.context;
     const isSilent = quiet && ending.exit === EXIT.done;
@@ -254,8 +269,8 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   /** The text for people. Empty if there is no result. */
   text(ending: CommandEnding<Result>): TextOutput {
     if (this.#keyPath !== undefined) return this.#valueText(ending.result, this.#keyPath);
-    const here = (path: string): string => this.#session?.pathFromCurrentFolder?.(path) ?? path;
-    const out = new TextOutput(this.#style ?? styleFor(this.context), this.isQuiet, here);
+    const invocation = this.#invocation ?? invocationOf(this.context);
+    const out = new TextOutput(this.#style ?? styleFor(this.context), this.isQuiet, invocation);
     const isSilent = this.isQuiet && ending.exit === EXIT.done;
     if (ending.result !== undefined && !isSilent) this.render(ending.result, out);
     return out;
@@ -273,7 +288,10 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   /** Prints one item of a stream at once, as a line of JSON or as text. */
   protected async print(item: Result): Promise<void> {
     forbidRepeating(this.context);
-    const ending: CommandEnding<Result> = { result: item, exit: 0 };
+    const ending: CommandEnding<Result> = {
+      result: printTextsIn(item, invocationOf(this.context)) as Result,
+      exit: 0,
+    };
     const context = this.#keyPath === undefined ? this.context : { ...this.context, json: false };
     await printCommandOutcome(context, ending, () => this.text(ending));
   }
@@ -291,9 +309,9 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   }
 
   /** Prints a remark on stderr. `--quiet` suppresses it. */
-  protected readonly notice = (text: string): Promise<void> => notice(this.context, text);
+  protected readonly notice = (text: UserText): Promise<void> => notice(this.context, text);
 
-  protected async notices(texts: Iterable<string>): Promise<void> {
+  protected async notices(texts: Iterable<UserText>): Promise<void> {
     for (const text of texts) await this.notice(text);
   }
 
@@ -308,6 +326,8 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
     this.parsed = true;
     this.args = args as typeof this.args;
     this.flags = flags as typeof this.flags;
+    const { command } = this.context.shared;
+    if (command !== undefined) command.flags = flags;
     const { allowsMissingFolder, asksInPipes } = this.constructor as unknown as CommandClass;
     this.context = withGlobalFlags(
       asksInPipes || this.context.interactive ? this.context : { ...this.context, canAsk: false },

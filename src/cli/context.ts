@@ -50,6 +50,7 @@ export function withGlobalFlags(
       flags.directory === undefined
         ? context.cwd
         : (allowsMissingFolder ? resolveTyped : folder)(context.cwd, flags.directory),
+    directory: flags.directory ?? context.directory,
     json,
     quiet: context.quiet || flags.quiet,
     verbose: flags.verbose,

@@ -4,6 +4,7 @@
  * text goes.
  */
 import { escapeTerminalMultiline, escapeTerminal } from '../core/text/escapeTerminal.js';
+import { Phrase, printText, type Invocation, type UserText } from '../core/hints/phrase.js';
 import { shortTime } from '../app/results/authorship.js';
 import { localTimeText, relativeTimeText } from '../core/text/localTime.js';
 import { visibleWidth, wrapMessage } from '../core/text/wrapMessage.js';
@@ -111,26 +112,42 @@ export class TextOutput {
     readonly style: Style = PLAIN_STYLE,
     /** True with `--quiet`. The command has then failed, and the text says only why. */
     readonly isQuiet = false,
-    /** For a path in a command to type. Unlike `style.path`, it also applies in a pipe. */
-    readonly pathFromHere: (path: string) => string = String,
+    /** For the commands in hints. Unlike `style.path`, it also applies in a pipe. */
+    readonly invocation: Invocation = {},
   ) {}
+
+  /** The text with its commands as this user must type them. The other methods do that by themselves. */
+  printed(text: UserText): string {
+    return printText(text, this.invocation);
+  }
+
+  #textOf(text: TemplateStringsArray | OutputCell | Phrase, values: readonly unknown[]): string {
+    const escaped = (cell: unknown): string =>
+      styled(cell instanceof Phrase ? this.printed(cell) : cell).text;
+    if (!Array.isArray(text)) return escaped(text);
+    const words = text as readonly string[];
+    return values.reduce<string>(
+      (line, value, at) => line + escaped(value) + (words[at + 1] ?? ''),
+      words[0] ?? '',
+    );
+  }
 
   /**
    * Adds a line. As a tag (out.line`${style.green(name)}: ${count}`), it escapes interpolated
    * values and keeps their styles. With a plain string, it escapes all of it.
    */
-  line(text: TemplateStringsArray | OutputCell = '', ...values: readonly unknown[]): void {
-    this.#chunks.push(Array.isArray(text) ? join(text, values) : styled(text).text, '\n');
+  line(text: TemplateStringsArray | OutputCell | Phrase = '', ...values: readonly unknown[]): void {
+    this.#chunks.push(this.#textOf(text, values), '\n');
   }
 
   /** As `line`, for sentences. At a terminal, it breaks them at words, but never within a command. */
-  prose(text: TemplateStringsArray | OutputCell, ...values: readonly unknown[]): void {
-    const line = Array.isArray(text) ? join(text, values) : styled(text).text;
-    this.#chunks.push(wrapMessage(line, this.style.columns), '\n');
+  prose(text: TemplateStringsArray | OutputCell | Phrase, ...values: readonly unknown[]): void {
+    this.#chunks.push(wrapMessage(this.#textOf(text, values), this.style.columns), '\n');
   }
 
   /** Adds what to type next: `To come back:  wn join TICKET`. A long command gets its own line. */
-  nextStep(purpose: string, command: string): void {
+  nextStep(purpose: string, next: UserText): void {
+    const command = this.printed(next);
     const { bold, columns } = this.style;
     if (`${purpose}:  ${command}`.length <= columns)
       return this.line`${purpose}:  ${bold(command)}`;
@@ -207,12 +224,4 @@ export class TextOutput {
       this.#chunks.map((chunk) => (typeof chunk === 'string' ? Buffer.from(chunk) : chunk)),
     );
   }
-}
-
-function join(strings: readonly string[], values: readonly unknown[]): string {
-  let text = strings[0] ?? '';
-  values.forEach((value, index) => {
-    text += styled(value).text + (strings[index + 1] ?? '');
-  });
-  return text;
 }

@@ -42,6 +42,7 @@ function instantiate(
   context: CommandContext,
 ): PreparedCommand {
   const command = new commandClass([...argv], context.table.oclif, context);
+  command.id = id;
   return { id, command, class: commandClass };
 }
 

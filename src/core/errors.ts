@@ -5,6 +5,15 @@
  *
  * The exit codes are part of the command line's contract; see docs/reference/cli.md.
  */
+import {
+  joinTexts,
+  Phrase,
+  printText,
+  printTextsIn,
+  say,
+  type Invocation,
+  type UserText,
+} from './hints/phrase.js';
 
 export const EXIT = {
   done: 0,
@@ -62,7 +71,9 @@ export type ErrorCode = keyof typeof EXIT_BY_ERROR_CODE;
 
 export interface WnErrorOptions {
   /** What to do next, as one sentence or a command. */
-  readonly hint?: string | undefined;
+  readonly hint?: UserText | undefined;
+  /** What the failure has left safe, such as `nothing was changed`. The printed hint begins with it. */
+  readonly safe?: string | undefined;
   /** More facts for `--json` (`error.owner`, …). */
   readonly details?: Readonly<Record<string, unknown>>;
   /** A result that accompanies the failure (exit 3, exit 16 of `fsck`). */
@@ -72,23 +83,51 @@ export interface WnErrorOptions {
   readonly cause?: unknown;
 }
 
+/** A failure's words, with the commands in them as values. */
+export interface FailureWording {
+  readonly message: UserText;
+  readonly hint?: UserText | undefined;
+}
+
+/** `message` and `hint` are printed as at the workspace's top. To pass them on, use `wording`. */
 export class WnError extends Error {
   readonly hint: string | undefined;
   readonly details: Readonly<Record<string, unknown>>;
   readonly result: unknown;
   readonly ofPath: string | undefined;
+  readonly #wording: FailureWording;
 
   constructor(
     readonly code: ErrorCode,
-    message: string,
+    message: UserText,
     options: WnErrorOptions = {},
   ) {
-    super(message, options.cause === undefined ? undefined : { cause: options.cause });
+    super(printText(message), options.cause === undefined ? undefined : { cause: options.cause });
+    const hint =
+      options.safe === undefined ? options.hint : safeAndNext(options.safe, options.hint);
     this.name = 'WnError';
-    this.hint = options.hint;
+    this.#wording = { message, hint };
+    this.hint = hint === undefined ? undefined : printText(hint);
     this.details = options.details ?? {};
     this.result = options.result;
     this.ofPath = options.ofPath;
+  }
+
+  get wording(): FailureWording {
+    return this.#wording;
+  }
+
+  /** The same failure, with its commands printed for this user. */
+  printedFor(invocation: Invocation): WnError {
+    const { code, details, result, ofPath, cause } = this;
+    const { message, ...printed } = printTextsIn({ ...this.#wording, details, result }, invocation);
+    const isSame = message === this.message && printed.hint === this.hint;
+    if (isSame && printed.details === details && printed.result === result) return this;
+    return new WnError(code, message, {
+      ...printed,
+      cause,
+      ...(ofPath !== undefined && { ofPath }),
+    });
   }
 
   get exit(): ExitCode {
@@ -114,27 +153,61 @@ export function errorText(error: unknown): string {
 }
 
 /** A failure in one line, for places that have no line of their own for the hint. */
-export function messageAndHint(failure: { message: string; hint?: string | undefined }): string {
-  return failure.hint === undefined ? failure.message : `${failure.message}; ${failure.hint}`;
+export function messageAndHint(failure: FailureWording): UserText {
+  const { message, hint } = wordingOf(failure);
+  return hint === undefined ? message : say`${message}; ${hint}`;
+}
+
+function wordingOf<Failure>(failure: Failure): Failure | FailureWording {
+  return failure instanceof WnError ? failure.wording : failure;
 }
 
 /** The same failure with other advice. */
-export function withHint(error: WnError, hint: string): WnError {
-  return new WnError(error.code, error.message, { hint, details: error.details, cause: error });
+export function withHint(error: WnError, hint: UserText): WnError {
+  const { code, wording, details } = error;
+  return new WnError(code, wording.message, { hint, details, cause: error });
+}
+
+class HintWithSafePart extends Phrase {
+  constructor(
+    private readonly safe: UserText,
+    readonly next: UserText | undefined,
+  ) {
+    super();
+  }
+
+  print(invocation: Invocation): string {
+    return printText(joinTexts([this.safe, this.next ?? []].flat(), '; '), invocation);
+  }
+}
+
+/** A hint as the options `safe` and `hint` of an error give it, for code that builds it apart from the error. */
+export function safeAndNext(safe: UserText, next?: UserText): Phrase {
+  return new HintWithSafePart(safe, next);
+}
+
+/** Reads a hint of which a peer or a stored file has only the text. */
+export function receivedHint(text: string | undefined): UserText | undefined {
+  const [start, safe] =
+    /^(nothing (?:was|is) \w+|wn keeps what has arrived)(?:; |$)/.exec(text ?? '') ?? [];
+  return safe === undefined ? text : safeAndNext(safe, text?.slice(start?.length) || undefined);
 }
 
 /**
- * A hint begins with what the failed command has left safe. Returns the rest, for a caller to whom
- * that part doesn't apply. Undefined if the hint names no next step.
+ * A hint without what the failed command has left safe, for a caller to whom that part doesn't apply.
+ * Undefined if the hint names no next step.
  */
-export function nextStepOf({ hint }: { readonly hint?: string | undefined }): string | undefined {
-  return (
-    hint?.replace(/^(nothing (was|is) \w+|wn keeps what has arrived)([;,] |$)/, '') || undefined
-  );
+export function nextStepOf(failure: Pick<FailureWording, 'hint'>): UserText | undefined {
+  const hint = failure instanceof WnError ? failure.wording.hint : storedHint(failure.hint);
+  return hint instanceof HintWithSafePart ? hint.next : hint;
+}
+
+function storedHint(hint: UserText | undefined): UserText | undefined {
+  return hint instanceof Phrase ? hint : receivedHint(hint);
 }
 
 /** For a failure after a step that stays. `done` says what is safe now. */
-export function afterPartialChange(error: WnError, done: string): WnError {
+export function afterPartialChange(error: WnError, done: UserText): WnError {
   return withHint(error, messageAndHint({ message: done, hint: nextStepOf(error) }));
 }
 
@@ -167,11 +240,11 @@ export function nullIfThrows<T>(isExpected: (error: unknown) => boolean, run: ()
 /** What is wrong, and what to do about it. The parts stay apart, so that no code cuts a sentence. */
 export interface Advice {
   readonly message: string;
-  readonly repair?: string;
+  readonly repair?: UserText;
 }
 
-export function adviceText({ message, repair }: Advice): string {
-  return repair === undefined ? message : `${message}; ${repair}`;
+export function adviceText({ message, repair }: Advice): UserText {
+  return repair === undefined ? message : say`${message}; ${repair}`;
 }
 
 /**

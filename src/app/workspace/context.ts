@@ -14,6 +14,8 @@ import type { ProgressPort } from '../../core/progress.js';
 import type { TerminalAccess } from '../../core/terminal.js';
 import type { Bandwidth } from '../../sync/tokenBucket.js';
 import type { WarmRun } from './warmRun.js';
+import { printText, type RepeatedFlags, type UserText } from '../../core/hints/phrase.js';
+import { invocationOf } from './invocation.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import { wrapMessage } from '../../core/text/wrapMessage.js';
 
@@ -64,6 +66,12 @@ export interface ProcessState {
 }
 
 export interface RunningCommand {
+  /** Such as `remote add`. */
+  readonly name?: string | undefined;
+  /** For hints to repeat. */
+  flags?: RepeatedFlags;
+  /** The workspace that hints are about, if it isn't the one around the current folder. */
+  otherFolder?: string;
   /** Each marks something as told, and is called once the command's output was written. */
   readonly afterOutput: (() => Promise<void>)[];
   /** The notices of a sync's commit. A sync that runs again has nothing left to commit. */
@@ -96,6 +104,8 @@ export interface ConfirmationQuestion {
 export interface Context extends World, TerminalAccess {
   /** The absolute path of the current folder, after `-C` was applied. */
   readonly cwd: string;
+  /** The value of `-C`, as the user has typed it. */
+  readonly directory?: string | undefined;
   readonly env: Environment;
   /**
    * The variables that the user has given. In `env`, `WN_HOME` may be a home that a repository names,
@@ -145,12 +155,13 @@ export interface Context extends World, TerminalAccess {
 }
 
 /** Prints a remark on stderr, unless `--quiet`. In a batch, the line's answer has the remark instead. */
-export async function notice(context: Context, text: string): Promise<void> {
+export async function notice(context: Context, text: UserText): Promise<void> {
   if (!context.quiet) await warnEvenIfQuiet(context, text);
 }
 
 /** For what a script must not miss, although the command succeeds. */
-export async function warnEvenIfQuiet(context: Context, text: string): Promise<void> {
+export async function warnEvenIfQuiet(context: Context, warning: UserText): Promise<void> {
+  const text = printText(warning, invocationOf(context));
   if (context.inBatch) (context.shared.notices ??= []).push(text);
   else await context.stderr.write(messageLine(context.stderr, text));
 }

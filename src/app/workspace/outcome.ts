@@ -10,6 +10,7 @@ import {
   type ErrorCode,
   type ExitCode,
 } from '../../core/errors.js';
+import type { UserText } from '../../core/hints/phrase.js';
 
 /**
  * A result other than plain success: `new ResultWithExitCode(result, EXIT.partly, 'a remote
@@ -20,7 +21,7 @@ export class ResultWithExitCode<Result> {
   constructor(
     readonly result: Result,
     readonly exit: ExitCode,
-    readonly message?: string,
+    readonly message?: UserText,
     /** Set this if the exit code comes from a command that wn ran. */
     readonly code: ErrorCode = codeOf(exit),
   ) {}
@@ -34,7 +35,7 @@ export function resultOf<Result>(outcome: Outcome<Result>): Result {
 }
 
 /** Gives a result the exit code 3 if there is a message on what is left undone. */
-export function partlyIf<Result>(result: Result, message: string | null): Outcome<Result> {
+export function partlyIf<Result>(result: Result, message: UserText | null): Outcome<Result> {
   return message === null ? result : new ResultWithExitCode(result, EXIT.partly, message);
 }
 

@@ -1,0 +1,29 @@
+/** Says how the user has started the running command, so that the commands in its hints work there. */
+import { resolve } from 'node:path';
+import type { Invocation } from '../../core/hints/phrase.js';
+import type { Context } from './context.js';
+
+/** `--expect` is left out, because it is outdated once the command has written. */
+export function invocationOf(context: Context): Invocation {
+  const invocation = invocationToRetry(context);
+  return { ...invocation, flags: { ...invocation.flags, expect: undefined } };
+}
+
+/** For the hint of a failure, which may name the same change again. */
+export function invocationToRetry({ directory, shared }: Context): Invocation {
+  const { session, command } = shared;
+  const given = { command: command?.name, flags: command?.flags };
+  if (command?.otherFolder !== undefined) return { ...given, directory: command.otherFolder };
+  return { ...given, directory, pathFromHere: session?.pathFromCurrentFolder?.bind(session) };
+}
+
+/** For a command such as `wn init DIR`, whose hints are about the workspace in that folder. */
+export function pointHintsAt({ cwd, directory, shared }: Context, folder: string): void {
+  if (shared.command === undefined || resolve(cwd, folder) === cwd) return;
+  shared.command.otherFolder = directory === undefined ? folder : resolve(cwd, folder);
+}
+
+/** Later hints don't repeat `--token`, because that claim has ended. */
+export function dropTokenFromHints({ shared: { command } }: Context): void {
+  if (command !== undefined) command.flags = { ...command.flags, token: undefined };
+}
