@@ -70,7 +70,7 @@ function flagTypes(flags: Interfaces.FlagInput): string {
 }
 
 function union(words: readonly string[]): string {
-  return words.map((word) => `'${word}'`).join(' | ') || 'never';
+  return [...new Set(words)].map((word) => `'${word}'`).join(' | ') || 'never';
 }
 
 function sharedRows(flag: string, all: readonly NamedCommand[]): readonly string[] {
