@@ -32,7 +32,8 @@ export async function createAnchorSignInUrl(
   const addressWith = signInAddressAt(repository, at);
   if (ownMember(replica) !== null && !replica.author.may(['delegate'], [])) {
     throw new WnError('denied', 'your role can’t grant rights to a browser', {
-      hint: 'nothing was changed; to make the browser one of your own devices: wn board --at URL --as-member',
+      safe: 'nothing was changed',
+      hint: 'to make the browser one of your own devices: wn board --at URL --as-member',
     });
   }
   const path = options.path === null ? null : repository.path(options.path);
@@ -52,7 +53,8 @@ export async function createMemberSignInUrl(
   const addressWith = signInAddressAt(repository, at);
   if (ownMember(replica)?.kind !== 'person' || replica.author.may(['admin'], [])) {
     throw new WnError('usage', '--as-member is only for members who are writers or readers', {
-      hint: 'nothing was changed; name the browser’s rights: wn board --at URL --phone --act write,strong',
+      safe: 'nothing was changed',
+      hint: 'name the browser’s rights: wn board --at URL --phone --act write,strong',
     });
   }
   const options = { key: undefined, validMs: undefined, via: undefined, file: null };

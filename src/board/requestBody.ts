@@ -38,14 +38,15 @@ export class RequestBody {
       bytes += part.byteLength;
       if (bytes > BOARD_BODY_BYTES_MAX) {
         throw new WnError('too_large', 'that is more text than the board can save', {
-          hint: 'nothing was changed; edit the file in the workspace’s folder',
+          safe: 'nothing was changed',
+          hint: 'edit the file in the workspace’s folder',
         });
       }
       parts.push(part);
     }
     const body = parseJson(Buffer.concat(parts));
     if (body !== undefined) return body;
-    throw new WnError('invalid', 'the request isn’t JSON', { hint: 'nothing was changed' });
+    throw new WnError('invalid', 'the request isn’t JSON', { safe: 'nothing was changed' });
   }
 
   /** The bytes of a file, which may take any time as long as they keep coming. */
@@ -66,7 +67,7 @@ export class RequestBody {
   /** A form on another site can send neither of the two types (CSRF). */
   private expectType(type: string, name: string): void {
     if (this.request.headers['content-type']?.split(';')[0]?.trim() === type) return;
-    throw new WnError('invalid', `the request isn’t ${name}`, { hint: 'nothing was changed' });
+    throw new WnError('invalid', `the request isn’t ${name}`, { safe: 'nothing was changed' });
   }
 
   private restartTimeout(): void {

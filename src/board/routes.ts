@@ -2,6 +2,7 @@
 import { nullOn, WnError } from '../core/errors.js';
 import { BOARD_BODY_BYTES_MAX } from '../core/limits.js';
 import { sleep } from '../core/retry.js';
+import { printTextsIn } from '../core/phrase.js';
 import { resolveRevision } from '../app/results/revision.js';
 import { addAttachment, checkAttachment, fileLimitsOf } from './cards/attachments.js';
 import { loadBoard } from './cards/board.js';
@@ -139,7 +140,7 @@ const ROUTES: Readonly<Record<string, Route>> = {
     return people(session);
   },
   'POST people/*/revoke-preview': async (session, { id }): Promise<api.RevocationNotes> => ({
-    notes: await revokeDeviceOrInvitation(session, id, true),
+    notes: printTextsIn(await revokeDeviceOrInvitation(session, id, true)),
   }),
   'POST pairing': async (session, { body }) => {
     const { rights } = expectObject(body);
@@ -364,6 +365,7 @@ function expectAttachment(query: URLSearchParams): api.NewAttachment {
 
 function malformed(name: string): WnError {
   return new WnError('invalid', `the request has no usable ${name}`, {
-    hint: 'nothing was changed; load the page again',
+    safe: 'nothing was changed',
+    hint: 'load the page again',
   });
 }

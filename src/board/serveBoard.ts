@@ -19,6 +19,7 @@ import type { Context } from '../app/workspace/context.js';
 import { deviceKey, openCurrentRepository, type Repository } from '../app/workspace/repository.js';
 import { WnError, messageAndHint } from '../core/errors.js';
 import { BOARD_PORT_MIN, BOARD_PORTS, GROUP_POLL_INTERVAL_MS } from '../core/limits.js';
+import { printText } from '../core/phrase.js';
 import { interfaceAddresses, INTERFACES_HIDDEN } from '../node/net/interfaces.js';
 import { issueGuestTicket } from './guestAddress.js';
 import { BoardServer, type WorkspaceSite, type TlsCertAndKey } from './server.js';
@@ -110,7 +111,7 @@ async function keepCurrent(
     autoCommitSavedFiles(live, new ConflictWatch(live), (problem) => {
       const { message, hint } = problem;
       news.publish({ notice: { message, ...(hint !== undefined && { hint }) } });
-      return warn(messageAndHint(problem));
+      return warn(printText(messageAndHint(problem)));
     });
   new BackgroundRemoteSync(live, warn).start();
   pollGroupDecisions(live, async () => {
@@ -158,7 +159,8 @@ function localAddress(): string {
   const all = interfaceAddresses();
   if (all === null) {
     throw new WnError('unreachable', INTERFACES_HIDDEN, {
-      hint: 'nothing is served; name this machine’s address: --host ADDRESS',
+      safe: 'nothing is served',
+      hint: 'name this machine’s address: --host ADDRESS',
     });
   }
   const found = all
@@ -167,6 +169,7 @@ function localAddress(): string {
   const address = found.find((one) => PRIVATE.test(one)) ?? found[0];
   if (address !== undefined) return address;
   throw new WnError('unreachable', 'this machine is in no network that a phone could reach', {
-    hint: 'nothing is served; connect it, or name its address: --host ADDRESS',
+    safe: 'nothing is served',
+    hint: 'connect it, or name its address: --host ADDRESS',
   });
 }

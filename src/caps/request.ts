@@ -31,7 +31,8 @@ export function decodeCapRequest(text: string): CapRequest {
   if (payload === 'other') throw invalid('is no request');
   if (payload === 'newer') {
     throw new WnError('unknown_format', 'the request was made by a newer wn', {
-      hint: 'nothing was changed; update wn on this machine, then answer it again (see wn help update)',
+      safe: 'nothing was changed',
+      hint: 'update wn on this machine, then answer it again (see wn help update)',
     });
   }
   if (typeof payload === 'string') throw invalid('is damaged or cut short');
@@ -42,6 +43,7 @@ export function decodeCapRequest(text: string): CapRequest {
 
 function invalid(what: string): WnError {
   return new WnError('invalid', `this ${what}`, {
-    hint: 'nothing was changed; have wn request run on the other device, and copy its whole line',
+    safe: 'nothing was changed',
+    hint: 'have wn request run on the other device, and copy its whole line',
   });
 }

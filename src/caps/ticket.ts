@@ -94,7 +94,8 @@ export function createTicket(
       'denied',
       'this device is too many delegations away from the creator to invite others',
       {
-        hint: 'nothing was changed; run wn invite on the device that made the workspace',
+        safe: 'nothing was changed',
+        hint: 'run wn invite on the device that made the workspace',
       },
     );
   }
@@ -183,7 +184,8 @@ export function encodeTicket(ticket: Ticket, format = 1): string {
   const payload = encodeCanonical(parts);
   if (payload.byteLength > TICKET_BYTES_MAX || orNull(() => TICKET.decode(parts)) === null) {
     throw new WnError('too_large', 'name, addresses and rights are too long for a ticket', {
-      hint: 'nothing was changed; give fewer or shorter addresses (--via), or a shorter name (--name)',
+      safe: 'nothing was changed',
+      hint: 'give fewer or shorter addresses (--via), or a shorter name (--name)',
     });
   }
   return encodeLine(LINE, payload, LATER_VERSIONS.includes(format) ? format : 1);

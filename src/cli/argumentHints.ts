@@ -4,7 +4,7 @@
  * the current folder.
  */
 import type { RepositorySession } from '../app/workspace/context.js';
-import { WnError } from '../core/errors.js';
+import { WnError, joinHints } from '../core/errors.js';
 
 const TYPOGRAPHIC = /^[‒–—―−]+\w|[“”„‟]/;
 
@@ -13,15 +13,12 @@ export function withArgumentHint(
   argv: readonly string[],
   session?: RepositorySession,
 ): WnError {
-  const { code, message, hint, details, result, ofPath, cause } = error;
+  const { code, wording, details, result, ofPath, cause } = error;
   if (code !== 'usage' && code !== 'not_found') return error;
   const advice = pastedAdvice(argv) ?? (code === 'not_found' ? session?.pathAdvice?.(argv) : null);
   if (advice == null) return error;
   const options = { details, result, cause, ...(ofPath !== undefined && { ofPath }) };
-  return new WnError(code, message, {
-    ...options,
-    hint: hint === undefined ? advice : `${advice}; ${hint}`,
-  });
+  return new WnError(code, wording.message, { ...options, hint: joinHints(advice, wording.hint) });
 }
 
 function pastedAdvice(argv: readonly string[]): string | null {
@@ -32,8 +29,8 @@ function pastedAdvice(argv: readonly string[]): string | null {
 
 /** A ticket in the wrong place comes back in the error, and CI keeps that in its logs. */
 export function withoutTickets(error: WnError): WnError {
-  const { code, hint, details, result } = error;
+  const { code, wording, details, result } = error;
   const message = error.message.replace(/(wn-ticket-\d+\.)[\w-]{20,}/g, '$1…');
   if (message === error.message) return error;
-  return new WnError(code, message, { hint, details, result });
+  return new WnError(code, message, { hint: wording.hint, details, result });
 }

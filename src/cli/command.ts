@@ -37,7 +37,7 @@ import type { Config } from '@oclif/core/config';
 import type { Interfaces } from '@oclif/core';
 
 import { EXIT, rethrowIfBug } from '../core/errors.js';
-import { printTextsIn, type Invocation, type UserText } from '../core/hints/phrase.js';
+import { printTextsIn, type Invocation, type UserText } from '../core/phrase.js';
 import {
   dropTokenFromHints,
   invocationOf,
@@ -138,6 +138,8 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   /** Taken while the repository is open, because paths are shown after it has been closed. */
   #style: Style | undefined;
   #invocation: Invocation | undefined;
+  /** The result before and after its phrases were printed. A screen may print them in its own way. */
+  #results: { readonly given?: Result | undefined; readonly printed?: Result | undefined } = {};
 
   constructor(
     argv: string[],
@@ -181,6 +183,7 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
     if (ending.failure?.code === 'fenced') dropTokenFromHints(context);
     this.#invocation = invocationOf(context);
     const result = printTextsIn(ending.result, this.#invocation) as Result | undefined;
+    this.#results = { given: ending.result, printed: result };
     const failure = ending.failure?.printedFor(invocationToRetry(context));
     return { ...ending, ...(result !== undefined && { result }), ...(failure && { failure }) };
   }
@@ -272,7 +275,8 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
     const invocation = this.#invocation ?? invocationOf(this.context);
     const out = new TextOutput(this.#style ?? styleFor(this.context), this.isQuiet, invocation);
     const isSilent = this.isQuiet && ending.exit === EXIT.done;
-    if (ending.result !== undefined && !isSilent) this.render(ending.result, out);
+    const result = ending.result === this.#results.printed ? this.#results.given : ending.result;
+    if (result !== undefined && !isSilent) this.render(result, out);
     return out;
   }
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { keyOf, syncedFileOf } from '../app/git/gitPrograms.js';
 import { notice, type Context } from '../app/workspace/context.js';
-import { orNull, WnError } from '../core/errors.js';
+import { orNull, WnError, safeAndNext } from '../core/errors.js';
 import { isExitByKey, withTerminal } from '../core/terminal.js';
 import { decodeSettingsFile } from '../core/text/encodings.js';
 import { GitConfig } from '../node/storage/git/gitConfig.js';
@@ -25,7 +25,7 @@ function cleaned(text: string): string {
 export async function readMessageFile(context: Context, file: string): Promise<string> {
   // The file may be one of the caller's descriptors, as with `<(…)`.
   context.warm?.handBack('it reads a file that the user has named');
-  const hint = 'nothing was committed; give the text with -m';
+  const hint = safeAndNext('nothing was committed', 'give the text with -m');
   if (file === '-' && context.inBatch)
     throw new WnError('usage', 'standard input has the lines of the batch', { hint });
   try {

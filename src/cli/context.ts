@@ -2,6 +2,8 @@
 import { statSync } from 'node:fs';
 import type { Context, OutputSink } from '../app/workspace/context.js';
 import { WnError } from '../core/errors.js';
+import { wn } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 import type { GlobalFlags } from './flags.js';
 import type { CommandTable } from './table.js';
 import type { Style } from './output.js';
@@ -29,13 +31,14 @@ export function withGlobalFlags(
 ): CommandContext {
   if (context.inBatch && flags.directory !== undefined) {
     throw new WnError('usage', 'all lines of a batch work in the folder of the batch', {
-      hint: 'give it once: wn -C DIR batch',
+      hint: say`give it once: ${wn('batch', { C: 'DIR' })}`,
     });
   }
   if (flags.get !== undefined && (context.json || flags.json)) {
     const other = context.inBatch ? 'a batch prints JSON' : '--json prints all of them';
     throw new WnError('usage', `--get prints one value of the result, and ${other}`, {
-      hint: 'nothing was changed; leave one of the two out',
+      safe: 'nothing was changed',
+      hint: 'leave one of the two out',
     });
   }
   // Some results have more fields in JSON, and other programs must keep off standard output.

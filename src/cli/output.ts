@@ -4,7 +4,7 @@
  * text goes.
  */
 import { escapeTerminalMultiline, escapeTerminal } from '../core/text/escapeTerminal.js';
-import { Phrase, printText, type Invocation, type UserText } from '../core/hints/phrase.js';
+import { Phrase, printText, type Invocation, type UserText } from '../core/phrase.js';
 import { shortTime } from '../app/results/authorship.js';
 import { localTimeText, relativeTimeText } from '../core/text/localTime.js';
 import { visibleWidth, wrapMessage } from '../core/text/wrapMessage.js';
@@ -181,7 +181,7 @@ export class TextOutput {
   fittedTable(rows: readonly (readonly OutputCell[])[], optionalColumns = 0): void {
     const { columns } = this.style;
     if (columns === Infinity) return this.table(rows);
-    const whole = new TextOutput(this.style);
+    const whole = new TextOutput(this.style, this.isQuiet, this.invocation);
     whole.table(rows);
     const lines = String(whole.content()).split('\n').slice(0, -1);
     if (optionalColumns > 0 && lines.some((line) => visibleWidth(line) > columns)) {

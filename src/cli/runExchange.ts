@@ -11,6 +11,8 @@ import {
 } from '../app/workspace/outcome.js';
 import { Repository } from '../app/workspace/repository.js';
 import { EXIT, rethrowIfBug, WnError } from '../core/errors.js';
+import { printText } from '../core/phrase.js';
+import { invocationOf } from '../app/workspace/invocation.js';
 import { messageLine } from '../app/workspace/context.js';
 import type { CommandContext } from './context.js';
 import { styleFor } from './output.js';
@@ -33,7 +35,8 @@ export async function runExchange(
     await warnOfUndelivered(context, remotesToWarnOf(context, result?.remotes ?? []));
   if (isOnScreen && session instanceof Repository) {
     const shown = await withDiagnosis(context, session, ending);
-    if (shown.failure !== undefined) throw plainFailure(shown.failure, shown.result);
+    if (shown.failure !== undefined)
+      throw plainFailure(shown.failure.printedFor(invocationOf(context)), shown.result);
     if (shown.result !== undefined) return shown.result;
   } else if (
     session instanceof Repository &&
@@ -76,7 +79,7 @@ function failedAlike(remotes: readonly RemoteResult[], message: string): readonl
   const first = remotes.find(({ error }) => error?.message === message)?.error;
   if (first === undefined) return [];
   const causeOf = ({ code, hint, message: text }: typeof first): string =>
-    `${code} ${hint ?? text}`;
+    `${code} ${printText(hint ?? text)}`;
   return remotes.filter(({ error }) => error !== undefined && causeOf(error) === causeOf(first));
 }
 

@@ -49,7 +49,7 @@ export async function runToEnding(
   ending = await settle(ending ?? endingOfError(interruptedError()), context, isFinal);
   const hint = context.shared.command?.hintIfInterrupted;
   if (hint !== undefined && ending.failure?.code === 'interrupted')
-    ending = { ...ending, failure: withHint(ending.failure, ending.failure.hint ?? hint) };
+    ending = { ...ending, failure: withHint(ending.failure, ending.failure.wording.hint ?? hint) };
   if (ending.result === undefined && hasUnprintedTickets(context)) {
     ending = endingOfError(
       await revokeUnprintedTickets(context, ending.failure ?? interruptedError()),

@@ -4,6 +4,7 @@ import type { Replica } from '../repo/replica.js';
 import type { CommandContext } from './context.js';
 import { styleFor, TextOutput } from './output.js';
 import { showInPager } from './pager.js';
+import { invocationOf } from '../app/workspace/invocation.js';
 
 const SLICE_MS = 100;
 
@@ -19,7 +20,7 @@ export async function streamText(
 ): Promise<void> {
   const { clock, stdout } = context;
   const { progress } = replica;
-  const out = new TextOutput(styleFor(context));
+  const out = new TextOutput(styleFor(context), false, invocationOf(context));
   const steps = render(out);
   let count = 0;
   /** Returns true at the end. */

@@ -48,7 +48,7 @@ export function toUsageError(
   }
   if (error instanceof WnError && error.code !== 'usage')
     return Object.assign(error, { message: cleanMessage(error.message) });
-  const own = error instanceof WnError ? error.hint : undefined;
+  const own = error instanceof WnError ? error.wording.hint : undefined;
   return new WnError('usage', cleanMessage(error.message), { hint: own ?? hint, cause: error });
 }
 

@@ -2,7 +2,8 @@
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import { utf8 } from '../core/bytes.js';
 import { decodeSettingsFile } from '../core/text/encodings.js';
-import { pathAsShellArgument } from '../core/text/shellQuote.js';
+import { wn, workspacePath } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 import { baseName, joinPath, parentPath } from '../tree/paths/names.js';
 import { patternOfPath } from '../tree/scan/ignore.js';
 import { WN_IGNORE } from '../tree/scan/ruleFiles.js';
@@ -37,7 +38,8 @@ export default class Add extends WnCommand<typeof Add, AddResult> {
     const [folder] = explainIgnored(dir, state, paths.map(parentPath));
     if (folder !== undefined) {
       throw new WnError('invalid', `wn can’t sync a part of the ignored folder ${folder.path}`, {
-        hint: `nothing was changed; move the file out of it, or see: wn status ${pathAsShellArgument(folder.path)}`,
+        safe: 'nothing was changed',
+        hint: say`move the file out of it, or see: ${wn('status', [workspacePath(folder.path)])}`,
       });
     }
     for (const path of paths) {

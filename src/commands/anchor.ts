@@ -90,7 +90,8 @@ export default class Anchor extends ServerCommand<typeof Anchor> {
     const { root, listen, address, http, board, dht } = this.flags;
     if (address !== undefined && !isHostAndPort(address)) {
       throw new WnError('usage', `--address needs a host and a port: ${address}`, {
-        hint: 'nothing is served; give both, as in --address a1.example:5000',
+        safe: 'nothing is served',
+        hint: 'give both, as in --address a1.example:5000',
       });
     }
     const withBoard = board === undefined ? {} : { startBoard: this.boardAt(board) };

@@ -3,11 +3,12 @@ import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command
 import { authorText } from '../app/results/authorship.js';
 import { blame, type BlameResult, type Credit } from '../app/history/blame.js';
 import { lineOfFile, styleFor, type StyledText } from '../cli/output.js';
-import { pathAsShellArgument } from '../core/text/shellQuote.js';
 import { stateAtMoment } from '../repo/past/api.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { formatFlags } from '../cli/options/historyCommand.js';
 import { gitDatePrinter, type DatePrinter } from '../core/text/gitDate.js';
+import { wn, asTyped } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 import { readRevisionWord } from '../cli/options/historyWords.js';
 import { revisionUpTo } from '../cli/options/revisionArgument.js';
 import { commitCells, cutToWidth, roomAfter } from '../cli/render/logLine.js';
@@ -74,7 +75,7 @@ export default class Blame extends WnCommand<typeof Blame, BlameResult> {
     if (entry === null) {
       const when = at === undefined ? '' : ` at ${at}`;
       throw new WnError('not_found', `no committed file ${file}${when}`, {
-        hint: `commit a new file first; for an old one, take a commit for --at from: wn log ${pathAsShellArgument(file)}`,
+        hint: say`commit a new file first; for an old one, take a commit for --at from: ${wn('log', [asTyped(file)])}`,
       });
     }
     const result = await replica.progress.interruptible(() => blame(replica, entry, moment));

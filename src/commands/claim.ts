@@ -1,5 +1,6 @@
 /** Claims a task for one owner at a time. */
-import { pathAsShellArgument } from '../core/text/shellQuote.js';
+import { asTyped, wn, workspacePath } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 import { basename } from 'node:path';
 import {
   Args,
@@ -108,17 +109,19 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     const words = this.args.path ?? [];
     if (next === undefined ? words.length !== 1 : next === '') {
       throw new WnError('usage', 'claim one path, or the next that a query finds', {
-        hint: 'wn claim tasks/7.md, or wn claim --next ready',
+        hint: say`${wn('claim', [asTyped('tasks/7.md')])}, or ${wn('claim', { next: 'ready' })}`,
       });
     }
     if (this.flags.commit && this.trailing.length === 0) {
       throw new WnError('usage', '--commit needs a command', {
-        hint: 'nothing was claimed; write it last: wn claim PATH --commit -- COMMAND',
+        safe: 'nothing was claimed',
+        hint: say`write it last: ${wn('claim', [asTyped('PATH')], { commit: true, '--': 'COMMAND' })}`,
       });
     }
     if (this.flags['kill-after'] !== undefined && this.trailing.length === 0) {
       throw new WnError('usage', '--kill-after needs a command', {
-        hint: 'nothing was claimed; write it last: wn claim PATH --kill-after 1m -- COMMAND',
+        safe: 'nothing was claimed',
+        hint: say`write it last: ${wn('claim', [asTyped('PATH')], { 'kill-after': '1m', '--': 'COMMAND' })}`,
       });
     }
     if (this.flags.ticket !== undefined) return this.claimWithoutCopy(words[0] ?? '');
@@ -183,7 +186,6 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
       out.line();
       out.block(body);
     }
-    if (style.isPlain)
-      out.nextStep('When you are done', `wn release ${pathAsShellArgument(shown)}`);
+    if (style.isPlain) out.nextStep('When you are done', wn('release', [workspacePath(path)]));
   }
 }

@@ -117,7 +117,8 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
         const value = this.flags[flag];
         if (value !== true && !(value && value.length > 0)) continue;
         throw new WnError('usage', `--${flag} is for a copy on this machine`, {
-          hint: 'nothing was changed; leave it out, or run wn clone or wn join with it on that machine',
+          safe: 'nothing was changed',
+          hint: 'leave it out, or run wn clone or wn join with it on that machine',
         });
       }
       const cloned = await cloneToHost(context, address, dir, { limits, serveCommand, install });
@@ -125,12 +126,14 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
     }
     if (install) {
       throw new WnError('usage', '--install is for a copy that you make on another machine', {
-        hint: 'nothing was changed; leave it out, or run this in a workspace: wn clone . HOST:DIR --install',
+        safe: 'nothing was changed',
+        hint: 'leave it out, or run this in a workspace: wn clone . HOST:DIR --install',
       });
     }
     if (!grant && (act ?? path ?? forMs) !== undefined) {
       throw new WnError('usage', '--act, --path and --for limit the right of a new device', {
-        hint: 'nothing was changed; add --as NAME or --grant, or leave them out',
+        safe: 'nothing was changed',
+        hint: 'add --as NAME or --grant, or leave them out',
       });
     }
     const options = { dir, serveCommand, grant, limits, settings, isFresh: this.flags.fresh };
@@ -138,7 +141,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
   }
 
   protected render(result: Cloned, out: TextOutput): void {
-    if (out.style.isPlain) return renderClonedScreen(result, this.context.cwd, out);
+    if (out.style.isPlain) return renderClonedScreen(result, out);
     const { path, commits, name, granted, folder, unwritten = [], note } = result;
     const remote = 'remote' in result ? result.remote : null;
     if ('installed' in result && result.installed !== undefined)

@@ -4,6 +4,7 @@ import { tokenFromFlagOrEnv } from '../app/claims/token.js';
 import { skippedPathsMessage } from '../app/results/committed.js';
 import { closeTask, UNSENT_TEXT, type TaskClosed } from '../app/tasks/changeTasks.js';
 import { timeoutFlag, tokenFlag } from '../cli/options/groupFlags.js';
+import { dropTokenFromHints } from '../app/workspace/invocation.js';
 
 export default class Close extends WnCommand<typeof Close, TaskClosed> {
   static override readonly summary = 'Finish a task';
@@ -43,6 +44,7 @@ export default class Close extends WnCommand<typeof Close, TaskClosed> {
       note: flags.message,
       status: flags.status,
     });
+    dropTokenFromHints(context);
     if (closed.unsent === true) await this.notice(UNSENT_TEXT);
     return partlyIf(closed, skippedPathsMessage(closed.refused ?? [], []));
   }

@@ -11,6 +11,7 @@ import {
 } from '../cli/command.js';
 import { parseRelayLocation } from '../app/remotes/connect/address.js';
 import { orNull } from '../core/errors.js';
+import { say, type UserText } from '../core/phrase.js';
 import { readDeviceSettings, writeDeviceSetting } from '../node/deviceSettings.js';
 import {
   checkSettingName,
@@ -96,7 +97,7 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
     const name = checkSettingName(key);
     if (unset && value !== undefined) {
       throw new WnError('usage', 'a value and --unset contradict each other', {
-        hint: 'nothing was changed',
+        safe: 'nothing was changed',
       });
     }
     if (unset) await this.change(name, null);
@@ -109,11 +110,11 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
     }
     const undone = unset || value !== undefined ? await this.deliver(name) : null;
     const result = await this.read(name);
-    return partlyIf(result, undone === null ? null : `the setting has changed, but ${undone}`);
+    return partlyIf(result, undone === null ? null : say`the setting has changed, but ${undone}`);
   }
 
   /** Returns what is left undone. */
-  private async deliver(name: SettingName): Promise<string | null> {
+  private async deliver(name: SettingName): Promise<UserText | null> {
     if (isDeviceSetting(name)) return null;
     const repository = await this.repository();
     if (!affectsDelivery(name, repository)) return null;
@@ -169,6 +170,7 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
 function checkRelay(address: string): void {
   if (orNull(() => parseRelayLocation(address)) !== null) return;
   throw new WnError('usage', `discovery.relay can’t be ${address}`, {
-    hint: `nothing was changed; it takes ${SETTINGS['discovery.relay'].allowed}`,
+    safe: 'nothing was changed',
+    hint: `it takes ${SETTINGS['discovery.relay'].allowed}`,
   });
 }

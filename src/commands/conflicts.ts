@@ -1,5 +1,4 @@
 /** Shows conflicts with both sides, and resolves them. */
-import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import {
   Args,
@@ -56,8 +55,8 @@ import { renderCommitted, renderNotUndone } from '../cli/render/committed.js';
 import { renderConflictChoices, renderConflictVersions } from '../cli/render/conflictScreen.js';
 import { pageFlags, renderNextPageHint } from '../cli/render/pages.js';
 import { renderStaleSaveList } from '../cli/render/staleSaves.js';
-import { pathAsShellArgument } from '../core/text/shellQuote.js';
-import { relativeWithSlashes } from '../node/disk/nativePaths.js';
+import { wn, workspacePath, type CommandFlags } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 import { NOTHING_COMMITTED } from '../app/strong/strongCommit.js';
 
 interface ResolvedResult extends CommitCommandResult {
@@ -162,17 +161,12 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit}], reason?, waiting?: [{line, shown, value, by, byName, hlc, time, commit}], isWaiting?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items], staleSaves?: [{path, kind, added, removed, hint?}]}; with --resolve or --stale-save {commit, hlc, ops, level, resolved, remaining, wrote?}; with a merge tool also unresolved?: [{path, why}]';
   static override readonly paged = true;
 
-  /** Turns a path of the workspace into an argument for a command in the current folder. */
-  private argumentOf = pathAsShellArgument;
-
   protected async execute(): Promise<Outcome<ConflictsResult>> {
     const repository = await this.repository();
     if (this.flags.resolve !== undefined) return this.resolve(repository, this.flags.resolve);
     if (this.flags.mergetool || this.flags.tool !== undefined) return this.openTool(repository);
     if (this.flags['stale-save'] !== undefined) return this.answerSaves(repository);
-    const { replica, location } = repository;
-    this.argumentOf = (path) =>
-      pathAsShellArgument(relativeWithSlashes(this.context.cwd, join(location.root, path)));
+    const { replica } = repository;
     const under = this.args.path === undefined ? undefined : [repository.path(this.args.path)];
     await refreshConflictsFile(repository);
     const items = listConflicts(replica, under)
@@ -193,7 +187,8 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
   private requiredPath(repository: Repository, flag: string): string {
     if (this.args.path !== undefined) return repository.path(this.args.path);
     throw new WnError('usage', `${flag} needs a path`, {
-      hint: 'nothing was changed; for everything here, write .',
+      safe: 'nothing was changed',
+      hint: 'for everything here, write .',
     });
   }
 
@@ -278,7 +273,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
 
   protected render(result: ConflictsResult, out: TextOutput): void {
     if ('resolved' in result) renderResolved(result, out);
-    else renderList(result, out, this.argumentOf);
+    else renderList(result, out);
   }
 }
 
@@ -308,7 +303,6 @@ function isInText(conflict: ConflictResult): conflict is InText {
 function renderList(
   { items, total, next, typedOver = [], staleSaves = [] }: ConflictList,
   out: TextOutput,
-  argumentOf: (path: string) => string,
 ): void {
   const { style } = out;
   if (style.isPlain && items.length > 0)
@@ -326,18 +320,17 @@ function renderList(
       if (item.waiting !== undefined) renderWaiting(item.path, item.waiting, out);
       const next = items[at + 1];
       if (item.isWaiting && !(next?.isWaiting && next.path === item.path)) {
-        const command = `wn conflicts ${argumentOf(item.path)} --resolve`;
-        out.line`  ${style.dim(`to take what waits: ${command} lost`)}`;
-        out.line`  ${style.dim(`to drop it: ${command} kept`)}`;
+        renderChoice('to take what waits', item.path, { resolve: 'lost' }, out);
+        renderChoice('to drop it', item.path, { resolve: 'kept' }, out);
       }
       continue;
     }
     if (item.late !== undefined) {
-      renderLateWork(item, item.late, argumentOf(item.path), out);
+      renderLateWork(item, item.late, out);
       continue;
     }
     if (item.kind === 'replace') {
-      renderReplaced(item, argumentOf(item.path), out);
+      renderReplaced(item, out);
       continue;
     }
     const { path, kind, field, kept, mine, lost } = item;
@@ -349,17 +342,17 @@ function renderList(
       const author = `${deviceNameOrShortKey(by, byName)} ${out.style.time(time)}${isMine}`;
       out.line`  lost ${valueText(value)}  ${style.dim(author)}`;
       if (kind === 'body' && commit !== null && typeof value !== 'string') {
-        out.line`  ${style.dim(`read it: wn show ${argumentOf(path)} --at ${commit.slice(0, 10)} --raw`)}`;
+        out.line`  ${style.dim(out.printed(say`read it: ${wn('show', [workspacePath(path)], { at: commit.slice(0, 10), raw: true })}`))}`;
       }
     }
     if (kind === 'edit') {
-      out.line`  ${style.dim(`to get the file back: wn conflicts ${pathAsShellArgument(path)} --resolve theirs`)}`;
+      renderChoice('to get the file back', path, { resolve: 'theirs' }, out);
     }
   }
   if (items.length > 0) renderNextPageHint({ items, total, next }, out);
   if (typedOver.length > 0) renderTypedOver(typedOver, out);
   else if (items.length === 0) out.line(style.isPlain ? 'No conflicts.' : 'no conflicts');
-  renderStaleSaveList(staleSaves, argumentOf, out);
+  renderStaleSaveList(staleSaves, out);
 }
 
 function renderTypedOver(conflicts: readonly ConflictResult[], out: TextOutput): void {
@@ -373,22 +366,22 @@ function renderTypedOver(conflicts: readonly ConflictResult[], out: TextOutput):
   out.prose`copy what you still need of the typed-over text; then tick it in ${CONFLICTS_FILE}, or delete that file`;
 }
 
-function renderReplaced({ path, lost }: ConflictResult, argument: string, out: TextOutput): void {
+function renderReplaced({ path, lost }: ConflictResult, out: TextOutput): void {
   const { style } = out;
   out.line`${style.bold(path)}  ${style.yellow('replace')}`;
   out.line`  it may be another document now, and has an edit that was made on the old one`;
   for (const { by, byName, time, commit } of lost) {
-    const show = commit === null ? '' : `: wn show ${commit.slice(0, 10)}`;
+    const show = commit === null ? '' : say`: ${wn('show', [commit.slice(0, 10)])}`;
     out.line`  edited by ${deviceNameOrShortKey(by, byName)} ${style.time(time)}${show}`;
   }
-  out.line`  ${style.dim(`to keep the edit: wn conflicts ${argument} --resolve kept`)}`;
-  out.line`  ${style.dim(`to undo it: wn conflicts ${argument} --resolve lost`)}`;
+  renderChoice('to keep the edit', path, { resolve: 'kept' }, out);
+  renderChoice('to undo it', path, { resolve: 'lost' }, out);
 }
 
 function renderLateWork(
   { path, mine, lost }: ConflictResult,
   { claim, token, next }: LateWorkResult,
-  argument: string,
+
   out: TextOutput,
 ): void {
   const { style } = out;
@@ -403,9 +396,18 @@ function renderLateWork(
     out.prose`  the file has this change, but the next holder, ${holder}, began without it`;
   }
   const [keep, undo] = mine === 'keep' ? ['mine', 'theirs'] : ['theirs', 'mine'];
-  const command = `wn conflicts ${argument} --late --resolve`;
-  out.line`  ${style.dim(`to keep it: ${command} ${keep}`)}`;
-  out.line`  ${style.dim(`to undo it: ${command} ${undo}`)}`;
+  renderChoice('to keep it', path, { late: true, resolve: keep }, out);
+  renderChoice('to undo it', path, { late: true, resolve: undo }, out);
+}
+
+function renderChoice(
+  purpose: string,
+  path: string,
+  flags: CommandFlags<'conflicts'>,
+  out: TextOutput,
+): void {
+  const command = out.printed(wn('conflicts', [workspacePath(path)], flags));
+  out.line`  ${out.style.dim(`${purpose}: ${command}`)}`;
 }
 
 /** Shows both versions with the lines around them. */

@@ -27,7 +27,7 @@ export default class Down extends WnCommand<typeof Down, DownResult> {
     const [{ dir: folder }, { all }] = [this.args, this.flags];
     if (all && folder !== undefined)
       throw new WnError('usage', 'give a folder or --all, not both', {
-        hint: 'nothing was changed',
+        safe: 'nothing was changed',
       });
     return takeDown(this.context, { folder, all });
   }

@@ -23,6 +23,8 @@ import { WnError } from '../core/errors.js';
 import { showDevice, showId } from '../core/model/ids.js';
 import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
 import { sizeText } from '../core/text/sizes.js';
+import { wn } from '../core/hints/commandLine.js';
+import { pointHintsAt } from '../app/workspace/invocation.js';
 import type { SkippedPath } from '../tree/paths/names.js';
 import { resolveTyped } from '../node/disk/nativePaths.js';
 
@@ -110,7 +112,8 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     const existing = tasks || sandbox || fresh ? existingWorkspace(this.context, where) : null;
     if (fresh && existing === null) {
       throw new WnError('usage', `${dir ?? 'this folder'} is not the top folder of a workspace`, {
-        hint: 'nothing was changed; run this in the top folder, or leave out --fresh for a new workspace',
+        safe: 'nothing was changed',
+        hint: 'run this in the top folder, or leave out --fresh for a new workspace',
       });
     }
     // An open batch would keep files of the data open.
@@ -120,6 +123,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     else if (fresh) made = await replaceWorkspace(this.context, existing, options);
     else if (sandbox) made = { location: await moveDataBesideFiles(existing), recoveryKey: null };
     else made = { location: existing, recoveryKey: null };
+    if (dir !== undefined) pointHintsAt(this.context, dir);
     // Opens the new repository by its location, since a batch or WN_DIR may point to another one.
     return withRepositoryAt(this.context, made.location, (repository) =>
       this.resultOf(repository, made, existing === null || fresh),
@@ -197,7 +201,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
       );
     if (result.instructions !== undefined)
       out.line`instructions for agents: ${result.instructions.join(', ')}`;
-    else if (!result.existed) out.line('next: wn commit -m import');
+    else if (!result.existed) out.line`next: ${wn('commit', { m: 'import' })}`;
   }
 
   private renderScreen(result: InitResult, out: TextOutput): void {
@@ -227,10 +231,18 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     } else if (!result.existed && !this.flags['no-recovery-key'])
       out.prose('Made no recovery key, so if you lose all devices, a backup can only be read.');
     const { dir } = this.args;
-    const isElsewhere = resolve(this.context.cwd) !== result.path && dir !== undefined;
-    const enter = isElsewhere ? `cd ${shellQuoteIfNeeded(dir)} && ` : '';
+    const { cwd, directory } = this.context;
+    const isBelowShell =
+      resolve(cwd) !== result.path && dir !== undefined && directory === undefined;
+
     if (instructions !== undefined)
       out.prose`Coding agents find their instructions in ${instructions.join(', ')}.`;
-    else if (!result.existed) out.nextStep('Next', `${enter}wn commit -m import`);
+    else if (!result.existed)
+      out.nextStep(
+        'Next',
+        isBelowShell
+          ? `cd ${shellQuoteIfNeeded(dir)} && wn commit -m import`
+          : wn('commit', { m: 'import' }),
+      );
   }
 }

@@ -23,8 +23,9 @@ import { invitationLines } from '../cli/render/members.js';
 import { STRONG_TIMEOUT_MS } from '../consensus/limits.js';
 import { rightFlags } from '../cli/options/rightFlags.js';
 import { styleFor } from '../cli/output.js';
-import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
 import { showId } from '../core/model/ids.js';
+import { elsewhere, wn } from '../core/hints/commandLine.js';
+import type { UserText } from '../core/phrase.js';
 import { resolveTyped } from '../node/disk/nativePaths.js';
 
 const TICKET = 'the right that the ticket gives';
@@ -35,7 +36,7 @@ interface InviteResult extends GrantEnd {
   readonly cap: string;
   readonly addresses: readonly string[];
   readonly file: string | null;
-  readonly warnings: readonly string[];
+  readonly warnings: readonly UserText[];
 }
 
 export default class Invite extends WnCommand<typeof Invite, InviteResult | InvitationResult> {
@@ -150,7 +151,7 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult | Invi
     else
       out.nextStep(
         'Copy it to the other device, and run there',
-        `wn join ${shellQuoteIfNeeded(basename(file))}`,
+        elsewhere(wn('join', [basename(file)])),
       );
   }
 }
@@ -158,7 +159,7 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult | Invi
 function resultOf(
   issued: IssuedTicket,
   file: string | null,
-  warnings: readonly string[],
+  warnings: readonly UserText[],
 ): InviteResult {
   return {
     ticket: file === null ? issued.ticket : null,

@@ -8,7 +8,7 @@ import { joinByWords, type PairedJoinResult } from '../app/pairing/join.js';
 import { bringUp, upText, type UpResult } from '../app/up/start.js';
 import { rethrowIfBug } from '../core/errors.js';
 import { findRepository } from '../app/workspace/location.js';
-import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
+import { wn } from '../core/hints/commandLine.js';
 import { readJoinArgument } from '../cli/options/joinArgument.js';
 import { meetingFlags } from '../cli/options/meetingFlags.js';
 import type { PairingWords } from '../sync/pairing/words.js';
@@ -112,7 +112,8 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     if ('words' in given) return finish(await this.pair(given.words, given.dir, settings));
     if (this.flags.relay !== undefined) {
       throw new WnError('usage', '--relay is for the four words of wn pair, not for a ticket', {
-        hint: 'nothing was changed; to fetch from another address than the ticket’s, give --via',
+        safe: 'nothing was changed',
+        hint: 'to fetch from another address than the ticket’s, give --via',
       });
     }
     const { text, literal } = given.ticket;
@@ -131,12 +132,14 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     const { context, flags } = this;
     if (flags.fresh) {
       throw new WnError('usage', '--fresh is for a ticket, not for the four words of wn pair', {
-        hint: 'nothing was changed; get a ticket on the other device: wn invite',
+        safe: 'nothing was changed',
+        hint: 'get a ticket on the other device: wn invite',
       });
     }
     if (flags.as !== undefined) {
       throw new WnError('usage', '--as is for a ticket, not for the four words of wn pair', {
-        hint: 'nothing was changed; join without it, then run wn device rename NAME',
+        safe: 'nothing was changed',
+        hint: 'join without it, then run wn device rename NAME',
       });
     }
     const relays = [flags.relay, flags.via].filter((relay) => relay !== undefined);
@@ -152,12 +155,12 @@ export default class Join extends WnCommand<typeof Join, Joined> {
 
   protected render(result: Joined, out: TextOutput): void {
     if (out.style.isPlain && !('renewed' in result) && !('inviter' in result))
-      return renderJoinedScreen(result, this.context.cwd, out);
+      return renderJoinedScreen(result, out);
     const { path, commits, name, folder, unwritten = [], note, member } = result;
     if ('renewed' in result) {
       const what = result.renewed ? 'renewed' : 'the earlier right stays valid for';
       const unless = result.renewed ? '' : ' (unless somebody has ended it: that comes with it)';
-      out.prose`${what} ${out.style.bold(name)}: it may ${rightText(result, out)}; go on with: wn sync${unless}`;
+      out.prose`${what} ${out.style.bold(name)}: it may ${rightText(result, out)}; go on with: ${wn('sync')}${unless}`;
       for (const right of result.besides) out.prose`as before it may ${rightText(right, out)}`;
     } else if ('inviter' in result) renderPaired(result, out);
     else out.line`joined ${out.style.bold(name)}: ${countWithNoun(commits, 'commit')}, in ${path}`;
@@ -175,7 +178,7 @@ export default class Join extends WnCommand<typeof Join, Joined> {
 function renderPaired({ name, inviter, files, path, up }: JoinedByWords, out: TextOutput): void {
   const count = countWithNoun(files, 'file');
   out.prose`joined ${out.style.bold(name)} from ${inviter.name}: ${count}, in ${out.style.folder(path)}`;
-  if (up === undefined) out.prose`to keep it in sync: wn -C ${shellQuoteIfNeeded(path)} up`;
+  if (up === undefined) out.prose`to keep it in sync: ${wn('up', { C: path })}`;
   else for (const line of [upText(up), ...up.notes]) out.prose`${line}`;
 }
 

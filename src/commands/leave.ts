@@ -8,6 +8,7 @@ import { firstFew } from '../app/results/counted.js';
 import { removalCommand, removeScheduleOf } from '../app/schedule/schedule.js';
 import type { RepositoryLocation } from '../app/workspace/location.js';
 import { rethrowIfBug } from '../core/errors.js';
+import { say } from '../core/phrase.js';
 import { takeDownAfterLeaving } from '../app/up/afterLeaving.js';
 import { DRY_RUN_TEXT } from '../cli/render/revoked.js';
 import { renderNotices } from '../cli/render/notices.js';
@@ -44,7 +45,7 @@ export default class Leave extends WnCommand<typeof Leave, LeaveResult> {
         await this.notice('removed the schedule of this workspace');
     } catch (error) {
       await this.notice(
-        `warning: the schedule still runs: ${rethrowIfBug(error).message}; to stop it: ${removalCommand(location.root)}`,
+        say`warning: the schedule still runs: ${rethrowIfBug(error).message}; to stop it: ${removalCommand(location.root)}`,
       );
     }
   }

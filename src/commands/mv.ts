@@ -5,6 +5,7 @@ import { committerOf } from '../app/strong/commitLevel.js';
 import { moveWorknode } from '../tree/commit/edit.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 import { joinPath, parentPath, baseName } from '../tree/paths/names.js';
+import { safeAndNext } from '../core/errors.js';
 
 export default class Mv extends CommitCommand<typeof Mv> {
   static override readonly summary = 'Move or rename a file or folder';
@@ -35,7 +36,7 @@ export default class Mv extends CommitCommand<typeof Mv> {
     const name = baseName(repository.typed.path(this.args.to));
     const to = from.includes(target) ? joinPath(parentPath(target), name) : target;
     if (from.length > 1) {
-      const hint = 'nothing was moved; move them one at a time';
+      const hint = safeAndNext('nothing was moved', 'move them one at a time');
       if (to !== '' && repository.replica.view.entry(to)?.type !== 'folder')
         throw new WnError('usage', `${this.args.to} isn’t a committed folder`, { hint });
       if (new Set(from.map(baseName)).size < from.length)

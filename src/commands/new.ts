@@ -14,7 +14,8 @@ import { readStdin } from '../app/workspace/input.js';
 import { createWorknode } from '../tree/commit/edit.js';
 import { withWorkspacePaths } from '../app/tasks/references.js';
 import { isTitleAmongTasks } from '../app/tasks/findTasks.js';
-import { pathAsShellArgument, shellQuoteIfNeeded } from '../core/text/shellQuote.js';
+import { wn, asTyped } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 import { baseName, parentPath } from '../tree/paths/names.js';
 import { newTaskFile } from '../tree/tasks/newTask.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
@@ -93,7 +94,7 @@ export default class New extends CommitCommand<typeof New> {
     );
     if (!task && !folder && isTitleAmongTasks(repository, path)) {
       await this.notice(
-        `${path} is a plain file, not a task; to make a task instead: wn rm ${pathAsShellArgument(word)} && wn new --task ${shellQuoteIfNeeded(isInNewFolder ? word : baseName(path))}`,
+        say`${path} is a plain file, not a task; to make a task instead: ${wn('rm', [asTyped(word)])} && ${wn('new', { task: true }, [asTyped(isInNewFolder ? word : baseName(path))])}`,
       );
     }
     const result = commitCommandResult(committed);
@@ -105,7 +106,8 @@ export default class New extends CommitCommand<typeof New> {
     const { task, type = null, set = [], message = null, strong, timeout, ticket } = this.flags;
     if (ticket === '-' && this.flags.body === '-') {
       throw new WnError('usage', 'standard input can’t hold both the ticket and the text', {
-        hint: 'nothing was changed; give the ticket as a file, or as env:NAME',
+        safe: 'nothing was changed',
+        hint: 'give the ticket as a file, or as env:NAME',
       });
     }
     const file = {
@@ -132,7 +134,8 @@ export default class New extends CommitCommand<typeof New> {
       // A job's input is gone with its runner, and nobody reads its warnings.
       if (ticket !== undefined) {
         throw new WnError('usage', `${problem}, so the file would be damaged`, {
-          hint: 'nothing was changed; convert a text with iconv; for other files, make a copy (wn join TICKET DIR --as ci), save the file there, and run wn sync -m MESSAGE',
+          safe: 'nothing was changed',
+          hint: 'convert a text with iconv; for other files, make a copy (wn join TICKET DIR --as ci), save the file there, and run wn sync -m MESSAGE',
         });
       }
       await this.notice(

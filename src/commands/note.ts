@@ -37,7 +37,8 @@ export default class Note extends WnCommand<typeof Note, TaskChanged> {
     const [first = '', ...rest] = this.args.words;
     if (rest.length === 0 && !/\s/.test(first) && taskNamedOrNull(repository, first) !== null) {
       throw new WnError('usage', `the note for ${first} is missing`, {
-        hint: 'nothing was changed; write it after the task',
+        safe: 'nothing was changed',
+        hint: 'write it after the task',
       });
     }
     const [name, given] = rest.length === 0 ? [undefined, first] : [first, rest.join(' ')];

@@ -22,11 +22,12 @@ import { closeRepositorySession, withInterruptSignal } from '../app/workspace/co
 import { writeSecretFile } from '../app/workspace/secretFile.js';
 import { meetingFlags } from '../cli/options/meetingFlags.js';
 import { rightFlags } from '../cli/options/rightFlags.js';
-import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
+import { wn, elsewhere } from '../core/hints/commandLine.js';
+import { safeAndNext } from '../core/errors.js';
 import { resolveFetchAddresses } from '../app/rights/fetchAddresses.js';
 import { resolveTyped } from '../node/disk/nativePaths.js';
 
-const OTHER_FILE = 'nothing was changed; name another file: wn pair --out FILE';
+const OTHER_FILE = safeAndNext('nothing was changed', 'name another file: wn pair --out FILE');
 
 export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
   static override readonly summary = 'Let another device join with four words';
@@ -131,8 +132,14 @@ export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
     const file = out === undefined ? null : resolveTyped(this.context.cwd, out);
     if (file !== null) await writeSecretFile(file, `${words}\n`, OTHER_FILE);
     const relay = relayOf(pairing);
-    const flag = relay === null ? '' : ` --relay ${shellQuoteIfNeeded(showRelayLocation(relay))}`;
-    const command = `wn join ${out === undefined ? words : shellQuoteIfNeeded(out)}${flag}`;
+    const flags = { relay: relay && showRelayLocation(relay) };
+    const command = elsewhere(
+      wn(
+        'join',
+        out === undefined ? (words.split(' ') as [string, string, string, string]) : [out],
+        flags,
+      ),
+    );
     const names = [...new Set(ways.map(({ name }) => name))];
     await this.announce(
       { ready: true, words: file === null ? words : null, file, command, ways: names, expires },
@@ -151,7 +158,7 @@ export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
       out.line('see what wn join printed there; for new words, run wn pair again');
     }
     if (joined.endsEarly) out.prose(grantEndText('that right', joined, out.style.exactTime));
-    out.prose`if that isn’t your device: wn device revoke ${joined.device}`;
+    out.prose`if that isn’t your device: ${wn('device revoke', [joined.device])}`;
   }
 }
 

@@ -67,7 +67,8 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
     const given = [paths.length > 0, message !== undefined, status].filter(Boolean).length;
     if (given !== 1 || ((keep || ignore) && paths.length === 0)) {
       throw new WnError('usage', 'give one of: a path, --message COMMIT, --status', {
-        hint: 'nothing was changed; --keep and --ignore go with a path; see wn help purge',
+        safe: 'nothing was changed',
+        hint: '--keep and --ignore go with a path; see wn help purge',
       });
     }
     const repository = await this.repository();

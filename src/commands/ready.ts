@@ -2,6 +2,7 @@
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { cutListWarning, isCutUnseen } from '../cli/cutList.js';
 import { listTasks, type TaskSummary } from '../app/tasks/findTasks.js';
+import { wn } from '../core/hints/commandLine.js';
 
 interface ReadyResult {
   readonly tasks: readonly TaskSummary[];
@@ -44,6 +45,6 @@ export default class Ready extends WnCommand<typeof Ready, ReadyResult> {
     out.table(tasks.map(({ path, priority, title }) => [path, textOf(priority), title]));
     if (total === 0) out.line('no task is ready; to see those that wait: wn list blocked');
     if (total > tasks.length)
-      out.line`${total - tasks.length} more; to see all: wn ready --limit ${total}`;
+      out.line`${total - tasks.length} more; to see all: ${wn('ready', { limit: total })}`;
   }
 }

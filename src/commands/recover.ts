@@ -2,6 +2,7 @@
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { closeRepositorySession } from '../app/workspace/context.js';
 import { regainRights, type RegainRightsResult } from '../app/copies/recovery.js';
+import { wn } from '../core/hints/commandLine.js';
 
 export default class Recover extends WnCommand<typeof Recover, RegainRightsResult> {
   static override readonly summary = 'Take a workspace back with its recovery key';
@@ -43,7 +44,7 @@ export default class Recover extends WnCommand<typeof Recover, RegainRightsResul
     }
     out.line`${name} may do everything here again; to end the rights of lost devices: wn device revoke NAME`;
     if (hasMembers === true)
-      out.line`to make it an owner’s device, which can manage members: wn member invite NAME --key ${device} --recovery-key FILE`;
+      out.line`to make it an owner’s device, which can manage members: ${wn('member invite', ['NAME'], { key: device, 'recovery-key': 'FILE' })}`;
     out.line('next: wn sync; if claims no longer work, also run: wn anchors recover --key FILE');
   }
 }

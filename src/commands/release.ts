@@ -6,6 +6,9 @@ import { timeoutFlag, tokenFlag } from '../cli/options/groupFlags.js';
 import type { ConsensusClient } from '../app/group/client.js';
 import { acceptedEarlierRelease } from '../app/claims/repeatRelease.js';
 import { requireToken, ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
+import { wn } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
+import { dropTokenFromHints } from '../app/workspace/invocation.js';
 
 interface ReleaseResult {
   readonly path: string;
@@ -48,8 +51,11 @@ export default class Release extends WnCommand<typeof Release, ReleaseResult> {
     }
     const group = await this.group();
     const { path, token, isSent } = await this.release(group);
+    dropTokenFromHints(this.context);
     if (!isSent) {
-      await this.notice(`no remote has your last changes to ${path} yet; to send them: wn sync`);
+      await this.notice(
+        say`no remote has your last changes to ${path} yet; to send them: ${wn('sync')}`,
+      );
     }
     const uncommitted = await uncommittedWork(group.repository, path);
     if (uncommitted.length === 0) return { path, token };

@@ -2,6 +2,7 @@
 import { WnCommand, type TextOutput } from '../cli/command.js';
 import { styleFor } from '../cli/output.js';
 import { requestRight, type RequestResult } from '../app/members/request.js';
+import { wn, elsewhere } from '../core/hints/commandLine.js';
 
 export default class RequestCommand extends WnCommand<typeof RequestCommand, RequestResult> {
   static override readonly summary = 'Ask to join a workspace, or for more rights';
@@ -57,7 +58,10 @@ export default class RequestCommand extends WnCommand<typeof RequestCommand, Req
     }
     if (renewal !== undefined)
       out.line('Your access has ended. Your files and edits are safe here.');
-    out.nextStep('Ask a member who may invite others to run', renewal ?? `wn cap grant ${request}`);
+    out.nextStep(
+      'Ask a member who may invite others to run',
+      renewal ?? elsewhere(wn('cap grant', [request])),
+    );
     if (renewal === undefined) out.line('That command prints what to run here next.');
     else out.nextStep('Afterwards, run here', 'wn sync');
   }

@@ -9,8 +9,7 @@ import type { Revision } from '../app/results/revision.js';
 import { firstFew } from '../app/results/counted.js';
 import { committerOf, workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
 import { losersBeyondDiscard } from '../app/strong/loserChoices.js';
-import { pathAsShellArgument } from '../core/text/shellQuote.js';
-import { orNull, rethrowIfBug } from '../core/errors.js';
+import { rethrowIfBug } from '../core/errors.js';
 import { fetchBlobsOrThrow } from '../app/remotes/oldVersions.js';
 import {
   blobsToRestore,
@@ -29,6 +28,8 @@ import { styleFor } from '../cli/output.js';
 import { warnEvenIfQuiet } from '../app/workspace/context.js';
 import type { Repository } from '../app/workspace/repository.js';
 import type { WorkDir } from '../core/ports.js';
+import { wn, workspacePath } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 import { openWorkDir } from '../node/workDir/workDir.js';
 import { type FoldedState, stateAtMoment, type Moment } from '../repo/past/api.js';
 import { openTag } from '../tree/text/taggedFiles.js';
@@ -235,9 +236,9 @@ export default class Restore extends CommitCommand<typeof Restore> {
       const isFile = replica.view.entry(target.path)?.type === 'file';
       const left = isFile || found[at]!.length === 0 ? [] : filesOf(deleted.lastIn(target));
       if (left.length === 0) continue;
-      const command = `wn restore ${pathAsShellArgument(shown(target.path))} --deleted`;
+      const command = wn('restore', [workspacePath(target.path)], { deleted: true });
       await this.notice(
-        `an earlier commit has deleted ${firstFew(left)}; to undo that, too: ${command}`,
+        say`an earlier commit has deleted ${firstFew(left)}; to undo that, too: ${command}`,
       );
     }
   }
@@ -357,7 +358,8 @@ export default class Restore extends CommitCommand<typeof Restore> {
     const commits = !discard && source === undefined;
     if (commits && patterns.length > 0) {
       throw new WnError('usage', 'this restore takes files and folders, but no pattern', {
-        hint: 'nothing was changed; to write the files without a commit: wn restore --source REV PATH…',
+        safe: 'nothing was changed',
+        hint: 'to write the files without a commit: wn restore --source REV PATH…',
       });
     }
     const later = new Set(patterns.flatMap(({ path }) => filesMatching(replica.view, path)));
@@ -400,14 +402,16 @@ export default class Restore extends CommitCommand<typeof Restore> {
   ): Promise<CommitOutcome> {
     if (more.length > 0 || isPattern(repository, path)) {
       throw new WnError('usage', '--saved takes one file at a time', {
-        hint: 'nothing was changed; for each file: wn restore FILE --saved',
+        safe: 'nothing was changed',
+        hint: 'for each file: wn restore FILE --saved',
       });
     }
     const isGone = repository.own.shown.view.entry(path) === null;
     if (isGone && path !== '' && new DeletedFiles(repository.replica).at(path).length > 0) {
-      const restore = `wn restore ${pathAsShellArgument(repository.pathFromCurrentFolder(path))}`;
+      const restore = (saved: boolean) => wn('restore', [workspacePath(path)], { saved });
       throw new WnError('not_found', `${path} was deleted`, {
-        hint: `nothing was changed; first bring it back: ${restore}; then: ${restore} --saved`,
+        safe: 'nothing was changed',
+        hint: say`first bring it back: ${restore(false)}; then: ${restore(true)}`,
       });
     }
     const saved = await readSavedVersion(repository.own, path);
@@ -490,7 +494,8 @@ export default class Restore extends CommitCommand<typeof Restore> {
     const there = statSync(root, { throwIfNoEntry: false });
     if (there !== undefined && (!there.isDirectory() || readdirSync(root).length > 0))
       throw new WnError('exists', `${folder} isn’t an empty folder`, {
-        hint: 'nothing was written; give --to a new folder',
+        safe: 'nothing was written',
+        hint: 'give --to a new folder',
       });
     const makeTarget = (): WorkDir => {
       mkdirSync(root, { recursive: true });
@@ -519,8 +524,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
 
 /** Returns the files that stay as they are. */
 async function discardAt(repository: Repository, path: string): Promise<readonly SkippedPath[]> {
-  const here = orNull(() => repository.path('.')) ?? '';
-  const losers = losersBeyondDiscard(repository.replica, path, here);
+  const losers = losersBeyondDiscard(repository.replica, path);
   return [...(await discardEdits(repository.own, path)), ...losers];
 }
 
@@ -532,7 +536,8 @@ function outermost(paths: readonly string[]): readonly string[] {
 
 function nothingDeletedError(path: string): WnError {
   return new WnError('usage', `nothing was deleted at ${path || '.'}`, {
-    hint: 'nothing was changed; see wn list --deleted, or add --at REV',
+    safe: 'nothing was changed',
+    hint: 'see wn list --deleted, or add --at REV',
   });
 }
 

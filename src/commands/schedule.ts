@@ -9,6 +9,9 @@ import { failedRuns } from '../app/schedule/stoppedSchedule.js';
 import { renderObstacles } from '../cli/render/scheduleObstacles.js';
 import { styleFor, TextOutput } from '../cli/output.js';
 import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
+import { wn, elsewhere } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
+import { invocationOf } from '../app/workspace/invocation.js';
 import {
   listSchedules,
   removalCommand,
@@ -138,13 +141,13 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
 
   private async warnOf(warnings: readonly ScheduleObstacle[]): Promise<void> {
     const { stderr, quiet } = this.context;
-    const out = new TextOutput(styleFor(this.context));
+    const out = new TextOutput(styleFor(this.context), false, invocationOf(this.context));
     if (out.style.isPlain && stderr.isTty && !quiet) {
       renderObstacles(warnings, out);
       return stderr.write(out.content());
     }
     for (const { message, repair } of warnings)
-      await this.notices([`warning: ${message}`, `repair: ${repair}`]);
+      await this.notices([`warning: ${message}`, say`repair: ${repair}`]);
   }
 
   protected render(result: ScheduleListResult, out: TextOutput): void {
@@ -169,7 +172,7 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
         out.line`it takes ${variables.names.join(', ') || 'nothing'} from ${variables.file}`;
       if (log !== null) out.line`it writes failures to ${log}`;
       if (!here) {
-        const again = `wn schedule --every ${every}${commit ? ' --commit' : ''}`;
+        const again = wn('schedule', { every, commit });
         out.line`${style.yellow('!')} this workspace is no longer there, so the schedule doesn’t sync it; to sync it here: ${again}`;
       }
       if (!active)
@@ -191,7 +194,7 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
       const next = nextMs === null ? '' : `, next at ${localTimeText(nextMs).slice(11, 16)}`;
       if (!here) {
         out.prose`The schedule doesn’t sync, because its workspace is no longer in ${where}.`;
-        const again = `wn schedule --every ${every}${commit ? ' --commit' : ''}`;
+        const again = elsewhere(wn('schedule', { every, commit }));
         out.nextStep('To go on, run at its new place', again);
       } else if (!active) {
         const why = NOT_ACTIVE[using].replace('FILE', () => shellQuoteIfNeeded(at));

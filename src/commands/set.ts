@@ -2,12 +2,13 @@
 import { Args, type Outcome } from '../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import type { Repository } from '../app/workspace/repository.js';
-import { pathAsShellArgument, shellQuoteIfNeeded } from '../core/text/shellQuote.js';
 import { readFields } from '../tree/text/readFields.js';
 import { assignFields } from '../app/strong/assignFields.js';
 import { textFormOf } from '../tree/text/renderFile.js';
 import { whyFieldsCannotShow } from '../tree/text/invalid.js';
 import { decodeText } from '../core/text/textForm.js';
+import { wn, workspacePath } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 import { parseFrontMatterFields } from '../tree/fields/frontMatter.js';
 import { supportsFields } from '../tree/text/renderFields.js';
 import { parseAssignment, type Assignment } from '../tree/fields/assignments.js';
@@ -98,8 +99,8 @@ export default class Set extends CommitCommand<typeof Set> {
         (other) => other !== key && other.toLowerCase() === key.toLowerCase(),
       );
       if (twin !== undefined && known.includes(key)) {
-        const removing = `wn set ${pathAsShellArgument(path)} ${shellQuoteIfNeeded(`${twin}=`)}`;
-        await this.notice(`${path} has both ${twin} and ${key} now; to remove one: ${removing}`);
+        const removing = wn('set', [workspacePath(path), `${twin}=`]);
+        await this.notice(say`${path} has both ${twin} and ${key} now; to remove one: ${removing}`);
       }
       if (/^[“„][^“”]*”$/.test(text)) {
         await this.notice(`${key} has the quotes of ${text} in it: type " for quotes`);
@@ -113,12 +114,10 @@ export default class Set extends CommitCommand<typeof Set> {
    */
   private async warnOfSingleItem(path: string, key: string, text: string): Promise<void> {
     const parts = text.split(text.includes(',') ? ',' : /\s+/).map((part) => part.trim());
-    const changes = [
-      `${key}-=${JSON.stringify(text)}`,
-      ...parts.filter((part) => part !== '').map((part) => `${key}+=${part}`),
-    ];
-    const splitting = `wn set ${pathAsShellArgument(path)} ${changes.map(shellQuoteIfNeeded).join(' ')}`;
-    await this.notice(`${key} has “${text}” as one item; to make it several: ${splitting}`);
+    const removal = `${key}-=${JSON.stringify(text)}`;
+    const additions = parts.filter((part) => part !== '').map((part) => `${key}+=${part}`);
+    const splitting = wn('set', [workspacePath(path), removal, ...additions]);
+    await this.notice(say`${key} has “${text}” as one item; to make it several: ${splitting}`);
   }
 
   private async warnIfFieldsHidden(

@@ -33,11 +33,12 @@ import {
 } from '../cli/options/historyWords.js';
 import { listedCommits } from '../app/results/listedCommits.js';
 import { wasEverPath, type PathSelection, type TimelineCommit } from '../app/results/timeline.js';
-import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
 import { fileContentOf } from '../tree/text/readFile.js';
 import { withFinalNewline } from '../crdt/diff/lines.js';
 import { showInPager } from '../cli/pager.js';
 import { escapeTerminalMultiline } from '../core/text/escapeTerminal.js';
+import { wn, asTyped } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 import {
   shownCommit,
   type ShownCommit,
@@ -169,8 +170,8 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     if (at !== undefined) {
       throw new WnError('not_found', `nothing was at ${what} at ${at}`, {
         hint: wasEverPath(replica, repository.printedPath(what))
-          ? `to see when it was there: wn log -- ${shellQuoteIfNeeded(what)}`
-          : `to see what was there: wn list --at ${shellQuoteIfNeeded(at)}`,
+          ? say`to see when it was there: ${wn('log', { '--': what })}`
+          : say`to see what was there: ${wn('list', { at })}`,
       });
     }
     throw new WnError('not_found', `nothing at ${what}, and no id here begins with it`, {
@@ -264,13 +265,13 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     const node = here ?? fromTop ?? (await this.otherNode(repository, path, false));
     if (node === null) {
       throw new WnError('not_found', `nothing was at ${path} in ${at}`, {
-        hint: `to see what was there: wn list --at ${shellQuoteIfNeeded(at)}`,
+        hint: say`to see what was there: ${wn('list', { at })}`,
       });
     }
     if (fromTop !== undefined && fromTop !== node) {
-      const other = shellQuoteIfNeeded(`${at}:${repository.pathFromCurrentFolder(path)}`);
+      const other = `${at}:${repository.pathFromCurrentFolder(path)}`;
       await this.notice(
-        `this is ${state.view.pathOf(node)}; for the one at the top: wn show ${other}`,
+        say`this is ${state.view.pathOf(node) ?? path}; for the one at the top: ${wn('show', [other])}`,
       );
     }
     if (this.flags.raw) return this.writeFile(state, node);
@@ -279,7 +280,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     if (!stdout.isTty) return this.writeFile(state, node);
     const text = fileContentOf(state, node, state.view.pathOf(node) ?? path)?.text;
     if (text == null) {
-      await this.notice(`to get this file: wn show ${shellQuoteIfNeeded(`${at}:${path}`)} > FILE`);
+      await this.notice(say`to get this file: ${wn('show', [`${at}:${path}`])} > FILE`);
       return worknodeResult(replica, state, node, work.schemaInForce());
     }
     await showInPager(this.context, escapeTerminalMultiline(withFinalNewline(text)));
@@ -404,7 +405,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     if (found instanceof WnError) throw found;
     if (found?.from === undefined) return found?.to ?? null;
     throw new WnError('usage', `${word} is a range, and wn show takes one commit`, {
-      hint: `for the changes of each: wn log -p ${shellQuoteIfNeeded(word)}`,
+      hint: say`for the changes of each: ${wn('log', { p: true }, [asTyped(word)])}`,
     });
   }
 

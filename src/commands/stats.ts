@@ -13,6 +13,7 @@ import {
 } from '../app/results/oldVersions.js';
 import { measureSpace, SUGGESTED_AGE, type SpaceByVersions } from '../app/stats/space.js';
 import { sizeText } from '../core/text/sizes.js';
+import { wn } from '../core/hints/commandLine.js';
 import { schemaTextOnDisk } from '../tree/fields/committedSchema.js';
 
 interface StatsResult extends Counts {
@@ -117,7 +118,7 @@ function renderSpace(space: SpaceByVersions, out: TextOutput): void {
   if (space.keepsAll)
     return out.line`${ANCHOR_KEEPS_ALL}; to erase a file in all copies, run on a device: wn purge PATH`;
   if (olderThan30Days > 0)
-    out.line`to free ${sizeText(olderThan30Days)}: wn gc --old-versions ${SUGGESTED_AGE.text}`;
+    out.line`to free ${sizeText(olderThan30Days)}: ${wn('gc', { 'old-versions': SUGGESTED_AGE.text })}`;
   if (oldVersions > olderThan30Days)
     out.line`to free ${sizeText(oldVersions)}: wn gc --old-versions 0`;
   if (versionsNotHere > 0)

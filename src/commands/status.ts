@@ -27,6 +27,8 @@ import { stoppedScheduleFindings } from '../app/schedule/stoppedSchedule.js';
 import { renderShortStatus, type ShortStatusOptions } from '../cli/render/shortStatus.js';
 import { shortStatusFlags, shortStatusOptions } from '../cli/options/shortStatusFlags.js';
 import { showId } from '../core/model/ids.js';
+import { wn } from '../core/hints/commandLine.js';
+import { printText } from '../core/phrase.js';
 import { OmittedFolders, WITHOUT } from '../repo/omittedFolders.js';
 import {
   baseName,
@@ -141,7 +143,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     };
     const against = this.flags.check ? findings.filter(({ holdsWork }) => holdsWork) : [];
     if (against.length === 0) return result;
-    const messages = mergeEqual(against).map(({ message }) => message);
+    const messages = mergeEqual(against).map(({ message }) => printText(message));
     return new ResultWithExitCode(
       result,
       EXIT.conditionNotMet,
@@ -167,7 +169,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     }
     renderIgnored(result, out);
     if (result.without)
-      out.prose`this copy leaves out ${result.without.join(', ')}; see: wn config ${WITHOUT}`;
+      out.prose`this copy leaves out ${result.without.join(', ')}; see: ${wn('config', [WITHOUT])}`;
     if (result.follows !== undefined) out.line`this copy follows the tag ${result.follows}`;
     renderNotices({ overridden: result.overridden }, out);
     const { all, device } = this.flags;

@@ -6,14 +6,16 @@ import { carryOutTagOrder, type TagOrder } from '../app/history/tagOrder.js';
 import {
   checkTagName,
   commandForCommittedFiles,
+  openConflictsHint,
   stateOfRevision,
   tagListing,
   type TagListing,
 } from '../app/history/tagStates.js';
 import { rivalsAdvice, shortStateId, type TagResult } from '../app/results/tag.js';
 import { requireRightToTag } from '../app/runner/identity.js';
-import { hasCode, withHint, adviceText } from '../core/errors.js';
-import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
+import { hasCode, withHint, adviceText, safeAndNext, hasReason } from '../core/errors.js';
+import { wn, elsewhere } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 import { strongCommitFlags } from '../cli/options/groupFlags.js';
 import { revisionArgument } from '../cli/options/revisionArgument.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
@@ -22,6 +24,12 @@ import { renderTagDetails, renderTagMoves } from '../cli/render/tag.js';
 type TagCommandResult = TagListing | MovedTag;
 
 const CHANGING = ['force', 'delete', 'message', 'expect'];
+
+/** An older anchor gives no reason, only its hint. */
+function isForOpenConflicts(error: WnError, { name }: TagOrder): boolean {
+  const bare = elsewhere(wn('tag', [name, '@']));
+  return hasReason(error, 'open_conflicts') || error.hint?.endsWith(bare) === true;
+}
 
 export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
   static override readonly summary = 'Name a state of the files, or list such names';
@@ -134,24 +142,16 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
       requireRightToTag(runner, order.strong);
       return access.moveTag({ ...order, token });
     }).catch((error: unknown) => {
-      if (hasCode(error, 'conflict')) throw this.withOwnFlags(error, order);
+      if (hasCode(error, 'conflict') && isForOpenConflicts(error, order)) {
+        // The anchor doesn't know the job's flags.
+        const next = openConflictsHint(commandForCommittedFiles(order));
+        throw withHint(error, safeAndNext('nothing was tagged', next));
+      }
       if (!hasCode(error, 'unknown_outcome')) throw error;
       // Running a rollback again could take it back.
-      const hint = `the tag may have moved or not; to find out, with the same --ticket: wn tag --show ${order.name} --strong`;
+      const hint = say`the tag may have moved or not; to find out: ${wn('tag', { show: true }, [order.name], { strong: true })}`;
       throw withHint(error, hint);
     });
-  }
-
-  /** An anchor advises tagging the committed files without knowing the job's flags. */
-  private withOwnFlags(error: WnError, order: TagOrder): WnError {
-    const bare = `wn tag ${order.name} @`;
-    if (!error.hint?.endsWith(bare)) return error;
-    const { ticket = '', as } = this.flags;
-    // A hint must not put the secret into the job's log.
-    const source = ticket.includes('wn-ticket-') ? 'TICKET' : shellQuoteIfNeeded(ticket);
-    const runner = as === undefined ? '' : ` --as ${shellQuoteIfNeeded(as)}`;
-    const command = `${commandForCommittedFiles(order)} --ticket ${source}${runner}`;
-    return withHint(error, error.hint.slice(0, -bare.length) + command);
   }
 
   protected render(result: TagCommandResult, out: TextOutput): void {

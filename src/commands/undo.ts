@@ -35,6 +35,7 @@ import {
 } from '../app/history/othersCommits.js';
 import { unlistedKindOf } from '../app/results/listedCommits.js';
 import { commitOfRevision } from '../app/results/revision.js';
+import type { UserText } from '../core/phrase.js';
 
 const STAYS_IN_HISTORY =
   'the undone commit stays in the history, and still goes out with the next sync; to erase a secret, see: wn purge --help';
@@ -110,7 +111,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     '{commit, hlc, ops, level, undone, undoneCommit: {device, deviceName, member?, msg}, notUndone: [{path, field?, why}]}; with --author, in place of undone and undoneCommit: dryRun, commits, devices, changes: [{path, change, from?, parts}]';
 
   #label: CommitLabel | undefined;
-  #warning: string | null = null;
+  #warning: UserText | null = null;
 
   protected async execute(): Promise<Outcome<UndoResult>> {
     const { author, since, until, 'dry-run': dryRun } = this.flags;
@@ -145,7 +146,8 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     const author = flags.author && withSshKeyAsId(context, flags.author);
     if (author === undefined || since === undefined || this.args.commit !== undefined) {
       throw new WnError('usage', 'the undo of a period needs --author and --since, and no commit', {
-        hint: 'nothing was changed; for example: wn undo --author NAME --since "2h ago" --dry-run',
+        safe: 'nothing was changed',
+        hint: 'for example: wn undo --author NAME --since "2h ago" --dry-run',
       });
     }
     const repository = await this.flushedRepository();
@@ -180,7 +182,8 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     if (decision !== undefined) {
       const label = labelText(commitLabel(replica, decision));
       throw new WnError('usage', `${label} ${NO_UNDO_OF_RIGHTS}`, {
-        hint: `nothing was changed; ${CHANGE_RIGHTS_BACK}`,
+        safe: 'nothing was changed',
+        hint: CHANGE_RIGHTS_BACK,
       });
     }
     if (context.interactive && !flags.yes) {

@@ -9,6 +9,7 @@ import {
   type TextOutput,
 } from '../cli/command.js';
 import { checkReceipt, readReceipt, type ReceiptCheckResult } from '../app/strong/verifyReceipt.js';
+import { say } from '../core/phrase.js';
 
 export default class Verify extends WnCommand<typeof Verify, ReceiptCheckResult> {
   static override readonly summary = 'Check the receipt of a strong commit, offline';
@@ -50,7 +51,7 @@ export default class Verify extends WnCommand<typeof Verify, ReceiptCheckResult>
     return new ResultWithExitCode(
       verified,
       EXIT.failed,
-      `the receipt proves nothing: ${verified.why ?? ''}`,
+      say`the receipt proves nothing: ${verified.why ?? ''}`,
     );
   }
 

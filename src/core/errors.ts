@@ -13,7 +13,7 @@ import {
   say,
   type Invocation,
   type UserText,
-} from './hints/phrase.js';
+} from './phrase.js';
 
 export const EXIT = {
   done: 0,
@@ -79,7 +79,7 @@ export interface WnErrorOptions {
   /** A result that accompanies the failure (exit 3, exit 16 of `fsck`). */
   readonly result?: unknown;
   /** The reason in a few words, if the error concerns a single file of the user's. */
-  readonly ofPath?: string;
+  readonly ofPath?: UserText;
   readonly cause?: unknown;
 }
 
@@ -94,7 +94,7 @@ export class WnError extends Error {
   readonly hint: string | undefined;
   readonly details: Readonly<Record<string, unknown>>;
   readonly result: unknown;
-  readonly ofPath: string | undefined;
+  readonly ofPath: UserText | undefined;
   readonly #wording: FailureWording;
 
   constructor(
@@ -170,7 +170,7 @@ export function withHint(error: WnError, hint: UserText): WnError {
 
 class HintWithSafePart extends Phrase {
   constructor(
-    private readonly safe: UserText,
+    readonly safe: UserText,
     readonly next: UserText | undefined,
   ) {
     super();
@@ -184,6 +184,13 @@ class HintWithSafePart extends Phrase {
 /** A hint as the options `safe` and `hint` of an error give it, for code that builds it apart from the error. */
 export function safeAndNext(safe: UserText, next?: UserText): Phrase {
   return new HintWithSafePart(safe, next);
+}
+
+/** Joins the parts that exist. If the first says what is safe, so does the whole. */
+export function joinHints(...hints: readonly (UserText | null | undefined)[]): UserText {
+  const [first, ...rest] = hints.filter((hint) => hint != null && hint !== '') as UserText[];
+  if (!(first instanceof HintWithSafePart)) return joinTexts([first ?? [], rest].flat(), '; ');
+  return safeAndNext(first.safe, joinHints(first.next, ...rest) || undefined);
 }
 
 /** Reads a hint of which a peer or a stored file has only the text. */
@@ -212,7 +219,7 @@ export function afterPartialChange(error: WnError, done: UserText): WnError {
 }
 
 /** Returns the reason if the error concerns a single path. Throws any other error again. */
-export function pathFaultOrThrow(error: unknown): string {
+export function pathFaultOrThrow(error: unknown): UserText {
   if (error instanceof WnError && error.ofPath !== undefined) return error.ofPath;
   throw error;
 }
@@ -239,12 +246,32 @@ export function nullIfThrows<T>(isExpected: (error: unknown) => boolean, run: ()
 
 /** What is wrong, and what to do about it. The parts stay apart, so that no code cuts a sentence. */
 export interface Advice {
-  readonly message: string;
+  readonly message: UserText;
   readonly repair?: UserText;
+  /** Present if the cause ends when another program is done with a file. */
+  readonly isInUse?: true;
 }
 
-export function adviceText({ message, repair }: Advice): UserText {
-  return repair === undefined ? message : say`${message}; ${repair}`;
+export type AdviceWithRepair = Advice & { readonly repair: UserText };
+
+class AdviceText extends Phrase {
+  constructor(readonly advice: Advice) {
+    super();
+  }
+
+  print(invocation: Invocation): string {
+    const { message, repair } = this.advice;
+    return printText(joinHints(message, repair), invocation);
+  }
+}
+
+export function adviceText(advice: Advice): UserText {
+  return advice.repair === undefined && !advice.isInUse ? advice.message : new AdviceText(advice);
+}
+
+/** The parts of an `adviceText`. Any other text is all message. */
+export function adviceOf(text: UserText): Advice {
+  return text instanceof AdviceText ? text.advice : { message: text };
 }
 
 /**

@@ -1,6 +1,9 @@
 /** Detects whether a file changed since the last `stat`, or is in use. */
+import type { Advice } from './errors.js';
 import type { FileStat } from './ports.js';
 import { mayBeDatabaseSize } from './sqliteFiles.js';
+import type { UserText } from './phrase.js';
+import { adviceOf } from './errors.js';
 
 /**
  * Checks that the same file, or nothing, is still at a path and that nobody wrote to it. Ignores
@@ -26,13 +29,14 @@ export function mayChangeUnnoticed(stat: FileStat, isText: boolean): boolean {
   return stat.size > 0 && mayBeDatabaseSize(stat.size) && !isText;
 }
 
-/** The start of each reason that ends when another program is done with the file. */
+/** The start of each reason with `isInUse`, which ends when another program is done with the file. */
 export const IN_USE = 'it is in use';
-export const OPEN_FOR_WRITING = {
+export const OPEN_FOR_WRITING: Advice = {
+  isInUse: true,
   message: `${IN_USE}: a program has it open for writing`,
   repair: 'close it, or end that program',
 };
 
-export function isInUse({ why }: { readonly why: string }): boolean {
-  return why.startsWith(IN_USE);
+export function isInUse({ why }: { readonly why: UserText }): boolean {
+  return adviceOf(why).isInUse === true;
 }

@@ -5,6 +5,7 @@
  */
 import type { Advice } from './errors.js';
 import type { MountPoints } from './mounts.js';
+import type { UserText } from './phrase.js';
 
 /** The variables of a process. */
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -249,7 +250,7 @@ export interface WriteAllResult {
    * couldn't be written, such as missing permissions. Null means that the file was left alone,
    * because of `failure` or because another program changed it meanwhile.
    */
-  readonly made: readonly (FileStat | string | null)[];
+  readonly made: readonly (FileStat | UserText | null)[];
   /** The first failure, or null. */
   readonly failure: Error | null;
 }
@@ -453,7 +454,7 @@ export interface WorkDir {
    * Like `remove`, with one wait for the disk for each folder. Returns for each file whether it is
    * gone (false if it is no longer as in `over`), or why that file alone can't be removed.
    */
-  removeAll(files: readonly FileRemoval[]): readonly (boolean | string)[];
+  removeAll(files: readonly FileRemoval[]): readonly (boolean | UserText)[];
   /**
    * Removes an empty folder. Returns true if it is gone, false if it isn't empty. Throws `invalid`
    * for a file.

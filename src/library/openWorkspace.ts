@@ -3,8 +3,9 @@ import { semaphore } from '../core/pool.js';
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { STRONG_LEASE_MS_DEFAULT, STRONG_TIMEOUT_MS } from '../consensus/limits.js';
-import { nullOn, orNull, WnError } from '../core/errors.js';
+import { nullOn, orNull, rethrowIfBug, WnError } from '../core/errors.js';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
+import { printText, printTextsIn, type Invocation, type Printed } from '../core/phrase.js';
 import { realWorld } from '../node/world/world.js';
 import { applyOnlyWriterSetting } from '../node/deviceSettings.js';
 import { splitQueryWords, withPlainWordsQuoted } from '../app/results/findFiles.js';
@@ -66,7 +67,7 @@ export const openWorkspace: api.OpenWorkspace = async (folder, options = {}) => 
     new AbortController().signal,
   );
   await withSkippedJobs(context, await openCurrentRepository(context));
-  return new OpenedWorkspace(root, context, (text) => Promise.resolve(onWarning(text)));
+  return new OpenedWorkspace(root, context, (text) => Promise.resolve(onWarning(printText(text))));
 };
 
 /** A job that a caller wants to submit. */
@@ -143,7 +144,10 @@ export class OpenedWorkspace implements api.Workspace {
         token,
         expect: expectFromRoot(repository, expect),
       };
-      return this.#told(resultOf(await commitFiles(this.#context, repository, request)));
+      const committed = await commitFiles(this.#context, repository, request).catch(
+        throwPrinted({ command: 'commit', flags: { token, expect } }),
+      );
+      return this.#told(resultOf(committed));
     });
   }
 
@@ -160,7 +164,9 @@ export class OpenedWorkspace implements api.Workspace {
         message: message ?? null,
       };
       const flags = { strong, token, expect: expectFromRoot(repository, expect) };
-      const committed = await assignFields(this.#context, repository, request, flags);
+      const committed = await assignFields(this.#context, repository, request, flags).catch(
+        throwPrinted({ command: 'set', flags: { token, expect } }),
+      );
       return this.#told(commitResult(committed));
     });
   }
@@ -179,10 +185,10 @@ export class OpenedWorkspace implements api.Workspace {
   }
 
   /** No later command repeats these notices, and a program may not look at their fields. */
-  async #told<Answer extends Notices>(answer: Answer): Promise<Answer> {
+  async #told<Answer extends Notices>(answer: Answer): Promise<Printed<Answer>> {
     const markTold = await presentNotices(this.#context, answer, this.#warn);
     await markTold();
-    return answer;
+    return printTextsIn(answer);
   }
 
   async claim(
@@ -352,7 +358,7 @@ export class OpenedWorkspace implements api.Workspace {
   #enqueue<Answer>(work: (repository: Repository) => Answer | Promise<Answer>): Promise<Answer> {
     const action = (): Promise<Answer> =>
       repeatAfterIndexDamage(this.#context, async () => work(await this.#open()));
-    return this.#oneAtATime(() => withHandIn(this.#context, action));
+    return this.#oneAtATime(() => withHandIn(this.#context, action)).catch(throwPrinted({}));
   }
 
   /** Only changes check WN_TOKEN, because that may have to ask the group. */
@@ -389,6 +395,13 @@ function fromRoot(repository: Repository, path: string): string {
   if (inside === null) return path;
   const isThere = replica.view.entry(inside) !== null || existsSync(resolveTyped(absolute));
   return isThere || orNull(() => repository.path(path)) === null ? absolute : path;
+}
+
+/** For a promise's `catch`. A program gets plain strings, also in the details of an error. */
+function throwPrinted(invocation: Invocation): (error: unknown) => never {
+  return (error) => {
+    throw rethrowIfBug(error).printedFor(invocation);
+  };
 }
 
 export function contextIn(cwd: string, env: Context['env'], signal: AbortSignal): Context {

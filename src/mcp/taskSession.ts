@@ -121,7 +121,7 @@ export class TaskSession {
         token === undefined ||
         (nodeOfToken(repository.replica, token) !== node && !this.tokens.has(node))
       ) {
-        throw new WnError('usage', `you haven’t claimed ${name}`, { hint: 'nothing was changed' });
+        throw new WnError('usage', `you haven’t claimed ${name}`, { safe: 'nothing was changed' });
       }
       const { path, isSent } = await pushAndReleaseClaim(group, token, timeoutMs, {
         skip: true,

@@ -4,7 +4,8 @@
  */
 import type { JsonSchemaType, ToolAnnotations } from '@modelcontextprotocol/server';
 import type { TaskDetails } from '../app/tasks/findTasks.js';
-import { pathAsShellArgument } from '../core/text/shellQuote.js';
+import { elsewhere, wn, workspacePath } from '../core/hints/commandLine.js';
+import type { UserText } from '../core/phrase.js';
 import type { TaskDraft, TaskSession } from './taskSession.js';
 import type { Warn } from '../app/claims/findCurrent.js';
 
@@ -121,7 +122,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
 
 /** Adds to the result what a command would print on standard error. */
 async function withWarnings(work: (warn: Warn) => Promise<object>): Promise<object> {
-  const warnings: string[] = [];
+  const warnings: UserText[] = [];
   const result = await work((text) => Promise.resolve(void warnings.push(text)));
   return { ...result, ...(warnings.length > 0 && { warnings }) };
 }
@@ -133,6 +134,6 @@ function withText(details: TaskDetails): TaskDetails & { readonly truncated?: st
   const half = BODY_CHARS_MAX / 2;
   // A cut may go through a surrogate pair.
   const kept = `${body.slice(0, half)}\n[…]\n${body.slice(-half)}`.replace(/\p{Surrogate}/gu, '');
-  const truncated = `the middle of the body is left out; to read all: wn show ${pathAsShellArgument(details.path)}`;
+  const truncated = `the middle of the body is left out; to read all: ${elsewhere(wn('show', [workspacePath(details.path)]))}`;
   return { ...details, body: kept, truncated };
 }

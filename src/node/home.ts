@@ -7,7 +7,7 @@ import { hostname } from 'node:os';
 import { dirname, join, isAbsolute, resolve } from 'node:path';
 import { equalBytes, utf8 } from '../core/bytes.js';
 import { parseJson } from '../core/encoding/json.js';
-import { assert, hasCode, tryOr, WnError } from '../core/errors.js';
+import { assert, hasCode, tryOr, WnError, safeAndNext } from '../core/errors.js';
 import { HOME_FILE_BYTES_MAX, NAME_BYTES_MAX } from '../core/limits.js';
 import {
   createFileIfAbsent,
@@ -151,7 +151,10 @@ export async function importDeviceKey(
   file: string,
   unlock: KeyUnlocker,
 ): Promise<void> {
-  const hint = 'nothing was changed; name the private key, such as ~/.ssh/id_ed25519';
+  const hint = safeAndNext(
+    'nothing was changed',
+    'name the private key, such as ~/.ssh/id_ed25519',
+  );
   const text = readHomeFile(file)?.trim();
   if (text === undefined) throw new WnError('not_found', `no such file: ${file}`, { hint });
   const key = await parseOpenSshKey(text, unlock).catch((cause: unknown) => {
@@ -165,7 +168,8 @@ export async function importDeviceKey(
   const present = await parseOpenSshKey(readSecret(target) ?? '', unlock);
   if (equalBytes(present.publicKey, key.publicKey)) return;
   throw new WnError('exists', 'this device has another key already', {
-    hint: `nothing was changed; its copies need that key, so set WN_HOME to a new folder; if it has no copy yet, remove ${target}`,
+    safe: 'nothing was changed',
+    hint: `its copies need that key, so set WN_HOME to a new folder; if it has no copy yet, remove ${target}`,
   });
 }
 

@@ -67,7 +67,8 @@ export function shallowCommits(gitFolder: string): ReadonlySet<string> {
 
 export function noCommitError(): WnError {
   return new WnError('not_found', 'the current branch of the Git repository has no commit', {
-    hint: 'nothing was imported; switch to a branch that has one, or run wn init --here in that folder',
+    safe: 'nothing was imported',
+    hint: 'switch to a branch that has one, or run wn init --here in that folder',
   });
 }
 
@@ -78,7 +79,8 @@ export async function openWithIsomorphicGit(folder: string): Promise<GitReposito
   const gitFolder = isCheckout ? dotGit : folder;
   if (!disk.existsSync(join(gitFolder, 'HEAD'))) {
     throw new WnError('not_found', `no Git repository can be read at ${folder}`, {
-      hint: 'nothing was changed; name the folder that has .git in it, or install Git',
+      safe: 'nothing was changed',
+      hint: 'name the folder that has .git in it, or install Git',
     });
   }
   if (
@@ -87,7 +89,8 @@ export async function openWithIsomorphicGit(folder: string): Promise<GitReposito
     )
   ) {
     throw new WnError('not_found', `only the program git can read the repository at ${folder}`, {
-      hint: 'nothing was changed; install Git',
+      safe: 'nothing was changed',
+      hint: 'install Git',
     });
   }
   const shallow = shallowCommits(gitFolder);

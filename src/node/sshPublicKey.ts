@@ -92,5 +92,5 @@ function damaged(): WnError {
 }
 
 function invalid(message: string, advice: string): WnError {
-  return new WnError('invalid', message, { hint: `nothing was changed; ${advice}` });
+  return new WnError('invalid', message, { safe: 'nothing was changed', hint: advice });
 }

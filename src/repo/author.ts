@@ -454,7 +454,8 @@ export class CommitAuthor {
       'clock',
       `this clock says ${now}, but the newest commit here is from ${showTime(hlc)}`,
       {
-        hint: `nothing was changed; correct this clock, then run the command again (if the clock is right, wait until ${until}, or run: wn commit --trust-clock)`,
+        safe: 'nothing was changed',
+        hint: `correct this clock, then run the command again (if the clock is right, wait until ${until}, or run: wn commit --trust-clock)`,
         details: { until },
       },
     );

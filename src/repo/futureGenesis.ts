@@ -18,7 +18,8 @@ export function refuseFutureGenesis(copy: Copy, until?: string): void {
   const made = madeInFuture(copy);
   if (made === null) return;
   throw new WnError('clock', cause(copy, made), {
-    hint: `nothing was changed; correct this clock, then run the command again. ${advice(until ?? made)}`,
+    safe: 'nothing was changed',
+    hint: `correct this clock, then run the command again. ${advice(until ?? made)}`,
     details: { until: until ?? made },
   });
 }

@@ -65,7 +65,8 @@ export async function waitForLock(
     const pauseMs = Math.min(Math.max(shareMs, RETRY_MS_MIN), RETRY_MS_MAX);
     if (waitedMs >= timeoutMs) {
       throw new WnError('busy', 'another wn process is writing to this repository', {
-        hint: 'nothing was changed; run the command again, or wait longer: --lock-timeout 30s',
+        safe: 'nothing was changed',
+        hint: 'run the command again, or wait longer: --lock-timeout 30s',
       });
     }
     await sleep(clock, pauseMs);

@@ -3,7 +3,7 @@
  * refuse such a commit, and with it the rest of its log. Only the author's device reads it, so the
  * repair can repeat that part of the log under another name, as for a fork.
  */
-import { orNull, WnError, type Advice } from '../core/errors.js';
+import { orNull, WnError, type AdviceWithRepair } from '../core/errors.js';
 import { COMMIT_MESSAGE_BYTES_MAX } from '../core/limits.js';
 import { hasLongMessage, LONG_MESSAGE_NOTE } from '../core/model/commit.js';
 import type { CommitRef, History } from './history/history.js';
@@ -40,7 +40,7 @@ function firstInLog(history: History, record: LogRecord): CommitRef | null {
 }
 
 /** For `wn status`, which has no time to search. Each copy of an earlier version is indexed again. */
-export function longMessageAdvice(replica: Replica): Required<Advice> | null {
+export function longMessageAdvice(replica: Replica): AdviceWithRepair | null {
   const isFound =
     replica.note(LONG_MESSAGE_NOTE).get() && commitsWithLongMessages(replica).length > 0;
   return isFound
@@ -52,7 +52,8 @@ export function longMessageAdvice(replica: Replica): Required<Advice> | null {
 export function refuseLongMessages(replica: Replica): void {
   if (commitsWithLongMessages(replica).length === 0) return;
   throw new WnError('damage', `a commit of this device ${LONG_MESSAGE_TEXT}`, {
-    hint: `nothing was written; ${LONG_MESSAGE_REMEDY}`,
+    safe: 'nothing was written',
+    hint: LONG_MESSAGE_REMEDY,
   });
 }
 

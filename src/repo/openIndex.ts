@@ -85,6 +85,7 @@ export async function catchIndexDamage<T>(work: () => Promise<T>): Promise<T | '
 /** For a process whose repository was removed, or replaced by a backup or by another copy. */
 export function replacedRepositoryError(): WnError {
   return new WnError('failed', 'the index was rebuilt or removed while this process used it', {
-    hint: 'nothing is lost; wn up goes on by itself, and other commands must be started again',
+    safe: 'nothing is lost',
+    hint: 'wn up goes on by itself, and other commands must be started again',
   });
 }

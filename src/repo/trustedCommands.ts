@@ -9,6 +9,8 @@
  */
 import type { Config } from './config/configFiles.js';
 import type { CopyLocation } from './strong/seat.js';
+import { wn } from '../core/hints/commandLine.js';
+import { say, type UserText } from '../core/phrase.js';
 
 /** A user relies on these, so `wn` reports when they are off. The link makes `wn` write outside of the copy. */
 export const REPORTED_WHEN_OFF = ['hooks.arrived', 'hooks.check', 'publish.link'] as const;
@@ -24,11 +26,11 @@ export function isDistrusted({ settings }: Config, setting: string): boolean {
 }
 
 /** Reports a setting that `isDistrusted`. */
-export function distrustText(setting: string): { message: string; repair: string } {
+export function distrustText(setting: string): { message: string; repair: UserText } {
   const value = setting === 'publish.link' ? 'PATH' : 'COMMAND';
   return {
     message: `wn doesn’t use ${setting} since this folder was copied or restored`,
-    repair: `set it again: wn config ${setting} ${value}; or drop it: wn config ${setting} --unset`,
+    repair: say`set it again: ${wn('config', [setting, value])}; or drop it: ${wn('config', [setting], { unset: true })}`,
   };
 }
 

@@ -6,7 +6,7 @@
  */
 import { utf8 } from '../core/bytes.js';
 import { hashHex } from '../core/model/crypto.js';
-import { errorText, hasCode, WnError } from '../core/errors.js';
+import { errorText, hasCode, WnError, safeAndNext } from '../core/errors.js';
 import { encodeRecord, RECORD_HEAD_BYTES, readRecord } from '../core/model/frame.js';
 import { PENDING_COMMITS_MAX, SYNC_FRAME_BYTES_MAX } from '../core/limits.js';
 import { pendingCommitRuns } from '../repo/runs.js';
@@ -58,7 +58,8 @@ export async function* writeBackup(
   const head = utf8(text);
   if (head.byteLength > SYNC_FRAME_BYTES_MAX) {
     throw new WnError('too_large', 'the configuration is too large for a backup', {
-      hint: 'nothing was written; remove remotes that nobody needs: wn remote remove NAME',
+      safe: 'nothing was written',
+      hint: 'remove remotes that nobody needs: wn remote remove NAME',
     });
   }
   refuseLongMessages(replica);
@@ -106,9 +107,14 @@ export async function openBackup(chunks: AsyncIterable<Uint8Array>): Promise<Bac
   const enough = start + RECORD_HEAD_BYTES + SYNC_FRAME_BYTES_MAX;
   const buffer = await readAtLeast(source, new Uint8Array(), enough);
   checkMagic(buffer.subarray(0, start), 'backup', {
-    newer: 'nothing was written; restore it with the version of wn that made it, or a newer one',
-    other:
-      'nothing was written; to make a backup: wn backup FILE; to read a bundle: wn unbundle FILE',
+    newer: safeAndNext(
+      'nothing was written',
+      'restore it with the version of wn that made it, or a newer one',
+    ),
+    other: safeAndNext(
+      'nothing was written',
+      'to make a backup: wn backup FILE; to read a bundle: wn unbundle FILE',
+    ),
   });
   const record = readRecord(buffer, start, SYNC_FRAME_BYTES_MAX);
   if (!record.ok) throw damagedBackup();
@@ -168,7 +174,8 @@ function parseHead(payload: Uint8Array): BackupHeader {
 
 function damagedBackup(cause?: unknown): WnError {
   return new WnError('damage', 'this backup is damaged or cut short', {
-    hint: 'nothing was restored; copy the file again, or use an older backup',
+    safe: 'nothing was restored',
+    hint: 'copy the file again, or use an older backup',
     ...(cause === undefined ? {} : { cause, details: { why: errorText(cause) } }),
   });
 }

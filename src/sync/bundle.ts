@@ -14,6 +14,7 @@ import { isDamagedDataError, WnError } from '../core/errors.js';
 import { encodeRecord, RECORD_HEAD_BYTES, readRecord } from '../core/model/frame.js';
 import { PENDING_COMMITS_MAX, SYNC_FRAME_BYTES_MAX, SYNC_REJECTED_MAX } from '../core/limits.js';
 import { NEWEST_FORMAT } from '../core/model/op.js';
+import type { UserText } from '../core/phrase.js';
 import { digestWithGreetings, extendDigest, INITIAL_DIGEST } from './session/digest.js';
 import {
   decodeMessage,
@@ -169,7 +170,7 @@ export async function readAtLeast(
 export function checkMagic(
   start: Uint8Array,
   kind: 'bundle' | 'backup',
-  hints: Readonly<Record<'newer' | 'other', string>>,
+  hints: Readonly<Record<'newer' | 'other', UserText>>,
 ): void {
   for (let format = 1; format <= NEWEST_FORMAT; format++)
     if (equalBytes(start, magicLineOf(kind, format))) return;

@@ -2,7 +2,7 @@
  * Greetings outside of a sync session. Both sides greet and are admitted as in a session, in one
  * round trip. The dialler sends nothing else to a device that it hasn't admitted.
  */
-import { WnError } from '../core/errors.js';
+import { WnError, safeAndNext } from '../core/errors.js';
 import type { DeviceId, WorkspaceId } from '../core/model/ids.js';
 import { SYNC_UNPROVEN_FRAME_BYTES } from '../core/limits.js';
 import type { Rng, SecureChannel, Clock } from '../core/ports.js';
@@ -131,7 +131,10 @@ function answererOf(
   const message = decodeMessage(frame, SYNC_UNPROVEN_FRAME_BYTES);
   // Older versions answer this if they don't know the purpose.
   if (message?.type === 'error' && message.code === 'protocol') {
-    const hint = 'nothing was changed; update wn on the other side (see wn help update)';
+    const hint = safeAndNext(
+      'nothing was changed',
+      'update wn on the other side (see wn help update)',
+    );
     throw refusalError('version', 'wn on the other side is too old for this', hint);
   }
   const hello = asHello(message);

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
-import type { Node } from 'typescript';
+import { join, relative } from 'node:path';
+import type { BinaryExpression, Node } from 'typescript';
 import { WnCommand } from '../../src/cli/command.js';
 import { TABLE } from '../../src/main/bundle.js';
 import { ROOT } from '../support/program.js';
@@ -25,18 +25,31 @@ function isSentence(word: string): boolean {
   return IN_SENTENCES.has(word) || (word.endsWith('s') && !isCommand);
 }
 
-/** What the program says, without its comments: strings, and templates with … for what is filled in. */
+/** Stands for what is filled in. */
+const VALUE = '§';
+
+function isSum(node: Node): node is BinaryExpression {
+  return ts.isBinaryExpression(node) && node.operatorToken.kind === ts.SyntaxKind.PlusToken;
+}
+
+function textOf(node: Node): string {
+  if (ts.isStringLiteralLike(node)) return node.text;
+  if (isSum(node)) return textOf(node.left) + textOf(node.right);
+  if (!ts.isTemplateExpression(node)) return VALUE;
+  return [node.head, ...node.templateSpans.map(({ literal }) => literal)]
+    .map(({ text }) => text)
+    .join(VALUE);
+}
+
+/** What the program says, without its comments: strings, templates, and their sums. */
 function* textsIn(file: string): Iterable<string> {
   const text = readFileSync(file, 'utf8');
   if (!text.includes('wn ')) return;
   const source = ts.createSourceFile(file, text, ts.ScriptTarget.Latest);
   const found: string[] = [];
   const visit = (node: Node): void => {
-    if (ts.isStringLiteralLike(node)) found.push(node.text);
-    else if (ts.isTemplateExpression(node)) {
-      const rest = node.templateSpans.map(({ literal }) => `…${literal.text}`);
-      found.push(node.head.text + rest.join(''));
-    }
+    const text = textOf(node);
+    if (text.includes('wn ')) found.push(text);
     ts.forEachChild(node, visit);
   };
   visit(source);
@@ -55,6 +68,32 @@ async function faultIn(named: string, rest: string): Promise<string | null> {
   const given = [...rest.matchAll(/ --([a-z][a-z-]*)/g)].map(([, flag = '']) => flag);
   const unknown = given.find((flag) => !known.has(flag));
   return unknown === undefined ? null : `wn ${id} has no --${unknown}`;
+}
+
+/** Their commands are no hints that a user follows here, with these flags. */
+const WITH_VALUES_IN_STRINGS = [
+  // Help texts, and usage errors, which name the command whose help to read.
+  'src/cli/help/',
+  'src/cli/git/',
+  'src/cli/locate.ts',
+  'src/cli/usageError.ts',
+  // Peers send this hint, and `awaitedConflict` reads it.
+  'src/tree/hold/heldFiles.ts',
+  // These only look like commands: what the board signs or hashes.
+  'src/board/cards/strongEdits.ts',
+  'src/board/serveBoard.ts',
+];
+
+/** True if a value stands in place of a command's name, or follows the name and its flags. */
+function putsValueIntoCommand(text: string): boolean {
+  if (/(?:: |\b(?:run|with|see) )wn §|\bwn -C §/.test(text)) return true;
+  return [...text.matchAll(COMMAND)].some(([, named = '', rest = '']) => {
+    const [first = '', ...words] = (named + rest).split(' ');
+    if (!TABLE.ids.has(first) && TABLE.below(first).length === 0) return false;
+    if (TABLE.ids.has(`${first} ${words[0]}`)) words.shift();
+    const value = words.findIndex((word) => /^'?§|=§/.test(word));
+    return value >= 0 && words.slice(0, value).every((word) => /^[-.@A-Z\d]/.test(word));
+  });
 }
 
 describe('cli: commands named in messages', function () {
@@ -80,6 +119,55 @@ describe('cli: commands named in messages', function () {
 
   it('exist, with their flags', async () => {
     assert.deepEqual(await faults(files('src', '.ts').flatMap((file) => [...textsIn(file)])), []);
+  });
+
+  it('get their values through wn(), never in a string', () => {
+    const found = files('src', '.ts').flatMap((file) => {
+      const name = relative(ROOT, file).replaceAll('\\', '/');
+      if (WITH_VALUES_IN_STRINGS.some((start) => name.startsWith(start))) return [];
+      return [...textsIn(file)].filter(putsValueIntoCommand).map((text) => `${name}: ${text}`);
+    });
+    assert.deepEqual(found, []);
+  });
+
+  it('are recognised if a string has a value in them', () => {
+    const refused = [
+      'run: wn commit §',
+      'see wn tag --show § --strong',
+      'wn job show §',
+      'run wn § revoke §',
+      'wn -C § pull',
+    ];
+    const allowed = ['run wn sync in §', '§: wn commit PATH', 'wn § merges by older rules'];
+    assert.deepEqual([...refused, ...allowed].filter(putsValueIntoCommand), refused);
+  });
+
+  it('don’t compile with an unknown command or flag, or without an argument', () => {
+    const lines = [
+      "wn('set', [workspacePath('a.md'), 'n=1'], { strong: true });",
+      "wn('sett', [workspacePath('a.md'), 'n=1']);",
+      "wn('set', [workspacePath('a.md'), 'n=1'], { stronk: true });",
+      "wn('set', [workspacePath('a.md')]);",
+      "wn('set', ['a.md', 'n=1']);",
+      "wn('job show');",
+    ];
+    const file = join(ROOT, 'src/core/hints/example.ts').replaceAll('\\', '/');
+    const text = ["import { wn, workspacePath } from './commandLine.js';", ...lines].join('\n');
+    const options = {
+      strict: true,
+      module: ts.ModuleKind.NodeNext,
+      lib: ['lib.es5.d.ts'],
+      types: [],
+    };
+    const host = ts.createCompilerHost(options);
+    const readFile = host.readFile;
+    host.readFile = (name) => (name === file ? text : readFile(name));
+    const program = ts.createProgram([file], options, host);
+    const source = program.getSourceFile(file)!;
+    const wrong = program
+      .getSemanticDiagnostics(source)
+      .map(({ start = 0 }) => lines[source.getLineAndCharacterOfPosition(start).line - 1]);
+    assert.deepEqual(wrong, lines.slice(1));
   });
 
   it('exist in the pages, too', async () => {

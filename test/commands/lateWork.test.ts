@@ -58,6 +58,6 @@ describe('late work under a claim', () => {
 
   it('is listed with commands that work in the current folder', async () => {
     const text = await desk.text('-C', 'tasks', 'conflicts');
-    assert.match(text, /to keep it: wn conflicts a\.md --late --resolve theirs/);
+    assert.match(text, /to keep it: wn -C tasks conflicts a\.md --late --resolve theirs/);
   });
 });

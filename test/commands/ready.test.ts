@@ -161,7 +161,7 @@ describe('a ready task', function () {
     const agent = await copy();
     const { exit, failure } = await agent('list', 'tasks/', 'ready');
     assert.deepEqual([exit, failure?.message], [2, 'there is no folder tasks/ in this copy']);
-    assert.match(failure?.hint ?? '', /: wn list ready$/);
+    assert.match(failure?.hint ?? '', /: wn -C \.\.\/agent list ready$/);
     assert.equal((await agent('list', 'ready')).exit, 0);
     for (const folder of ['tasks/', 'plain']) {
       const path = posix.join(folder, 'a.md');

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { posix } from 'node:path';
 import { nextStepOf, receivedHint, withHint, WnError } from '../../src/core/errors.js';
 import { asTyped, elsewhere, wn, workspacePath } from '../../src/core/hints/commandLine.js';
-import { printText, printTextsIn, say } from '../../src/core/hints/phrase.js';
+import { printText, printTextsIn, say } from '../../src/core/phrase.js';
 
 const IN_DOCS = { pathFromHere: (path: string) => posix.relative('/docs', `/${path}`) };
 const COUNT = workspacePath('docs/my count.md');

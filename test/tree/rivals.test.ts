@@ -37,7 +37,7 @@ describe('names that one file system takes for the same', () => {
         const { unwritten, waiting } = await bea.work.updateFiles();
         const [{ path, why } = { path: '', why: '' }] = unwritten;
         assert.deepEqual([path, waiting], [anns, []]);
-        assert.ok(why.includes(`from ${rival};`), why);
+        assert.ok(String(why).includes(`from ${rival};`), String(why));
         assert.deepEqual((await bea.work.status()).changes, []);
         assert.deepEqual(listConflicts(ann.replica), []);
         assert.deepEqual(ann.files.all(), { [anns]: 'of ann\n', [beas]: 'of bea\n' });

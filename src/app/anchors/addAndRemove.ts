@@ -10,6 +10,8 @@ import { encodeSignedCap } from '../../caps/cap.js';
 import { nonEmpty } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { greetingFrame } from '../../sync/handover.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import { membersOf, STORAGE_DEVICE, isMajorityOf } from '../../consensus/strong/configuration.js';
@@ -79,7 +81,7 @@ export interface AddAnchorResult extends Partial<GrantEnd> {
   /** Present if this repository decides. `address` and `remote` are then empty. */
   readonly here?: true;
   /** What the user must know before the places that decided until now are switched off. */
-  readonly notes?: readonly string[];
+  readonly notes?: readonly UserText[];
 }
 
 export interface AddAnchorOptions {
@@ -215,7 +217,8 @@ function remoteAt({ config: { remotes } }: Replica, url: string): Remote {
 
 function decidesAloneError(place: string): WnError {
   return new WnError('usage', `${place} decides alone, so the founder can’t keep its vote`, {
-    hint: 'nothing was changed; leave out --keep-founder',
+    safe: 'nothing was changed',
+    hint: 'leave out --keep-founder',
   });
 }
 
@@ -235,7 +238,8 @@ function anchorAddress({ replica, location }: Repository, url: string): AnchorAd
     return { ...inDht, url: showDhtAddress(inDht.device, replica.ws) };
   }
   throw new WnError('usage', `not the address of an anchor for this workspace: ${url}`, {
-    hint: 'nothing was changed; take the address that wn anchor prints: wn://KEY@HOST:PORT; or name a Git repository, a bucket or an SFTP folder',
+    safe: 'nothing was changed',
+    hint: 'take the address that wn anchor prints: wn://KEY@HOST:PORT; or name a Git repository, a bucket or an SFTP folder',
   });
 }
 
@@ -324,7 +328,8 @@ function seatChanged(device: DeviceId): WnError {
     'conflict',
     'that anchor’s data was copied or made anew after it began to vote',
     {
-      hint: `nothing was changed; the anchor may have forgotten its votes, so remove it and add it again: wn anchors remove ${showDevice(device)}, then wn anchors add`,
+      safe: 'nothing was changed',
+      hint: say`the anchor may have forgotten its votes, so remove it and add it again: ${wn('anchors remove', [showDevice(device)])}, then wn anchors add`,
     },
   );
 }
@@ -338,7 +343,7 @@ export interface RemoveAnchorResult {
   /** Present if only a second address of the storage was removed. The storage still decides. */
   readonly secondAddress?: true;
   /** Present if the anchor may have the last copy of something. Says how to save it. */
-  readonly warning?: string;
+  readonly warning?: UserText;
 }
 
 /**
@@ -439,7 +444,8 @@ function removable(replica: Replica, configuration: Configuration, who: string):
   const member = findMember(replica, configuration, who);
   if (member === undefined) {
     throw new WnError('not_found', `no member of the group: ${who}`, {
-      hint: `nothing was changed; ${hintForNonMember(replica, configuration, who)}`,
+      safe: 'nothing was changed',
+      hint: hintForNonMember(replica, configuration, who),
     });
   }
   if (configuration.voters.every(({ id }) => id === member.id)) throw onlyVoterError();
@@ -447,18 +453,19 @@ function removable(replica: Replica, configuration: Configuration, who: string):
 }
 
 /** An anchor that only hosts the workspace may have the last copy of old versions, too. */
-function hintForNonMember(replica: Replica, configuration: Configuration, who: string): string {
+function hintForNonMember(replica: Replica, configuration: Configuration, who: string): UserText {
   const url = appendWorkspaceId(who, replica.ws);
   const remote = replica.config.remotes.find((one) => one.name === who || one.url === url);
   const device = remote && isWnUrl(remote.url) ? endpointOrNull(remote, '')?.device : null;
   if (!remote || !device || membersOf(configuration).some((member) => member.device === device))
     return 'see: wn anchors status';
-  return `it has no vote to end; before its data is deleted, run: ${FETCH_OLD_VERSIONS} && wn remote remove ${remote.name}`;
+  return say`it has no vote to end; before its data is deleted, run: ${FETCH_OLD_VERSIONS} && ${wn('remote remove', [remote.name])}`;
 }
 
 function onlyVoterError(): WnError {
   return new WnError('conflict', 'without it, nobody could decide: it is the only voter', {
-    hint: 'nothing was changed; first add another voter: wn anchors add ADDRESS; or let this repository decide: wn anchors add .; both keep the counters. If it is lost for good, only it may know the last numbers that jobs drew: wn anchors recover --skip 100',
+    safe: 'nothing was changed',
+    hint: 'first add another voter: wn anchors add ADDRESS; or let this repository decide: wn anchors add .; both keep the counters. If it is lost for good, only it may know the last numbers that jobs drew: wn anchors recover --skip 100',
   });
 }
 

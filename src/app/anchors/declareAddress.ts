@@ -4,8 +4,9 @@ import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { toHex, utf8 } from '../../core/bytes.js';
 import { hasCode, WnError, rethrowIfBug } from '../../core/errors.js';
 import type { FileStorage } from '../../core/ports.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { timeLimitClock } from '../../core/terminal.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/api.js';
 import { slotWriterName, workspaceFolderName } from '../../sync/storage/names.js';
@@ -36,7 +37,8 @@ export function checkSecondAddress(
   const second = storageAddressOf(url);
   if (first !== null && second !== null && mayBeSame(first, second)) return url;
   throw new WnError('usage', `${url} can’t be a second address of the one before --also`, {
-    hint: 'nothing was changed; give two addresses of one Git repository, bucket or SFTP folder',
+    safe: 'nothing was changed',
+    hint: 'give two addresses of one Git repository, bucket or SFTP folder',
   });
 }
 
@@ -48,7 +50,7 @@ export async function declareSecondAddress(
   { context, repository }: ConsensusClient,
   url: string,
   timeoutMs: number,
-): Promise<string> {
+): Promise<UserText> {
   const pair = AddressPair.of(context, repository, url, timeoutMs);
   if (pair === null) return `${url} leads there without a declaration`;
   const admin = await adminOf(repository);
@@ -64,7 +66,7 @@ export async function declareSecondAddress(
   }
   await pair.declare(admin);
   if (isSame === true) return `${url} is a second address of it`;
-  return `${url} is a second address of it, but that couldn’t be tested: ${isSame.message}; if it is a mirror, both will decide, so run: wn anchors remove ${shellQuoteIfNeeded(url)}`;
+  return say`${url} is a second address of it, but that couldn’t be tested: ${isSame.message}; if it is a mirror, both will decide, so run: ${wn('anchors remove', [url])}`;
 }
 
 /**
@@ -75,8 +77,8 @@ export async function declareTicketAddresses(
   context: Context,
   repository: Repository,
   urls: readonly string[],
-): Promise<readonly string[]> {
-  const warnings: string[] = [];
+): Promise<readonly UserText[]> {
+  const warnings: UserText[] = [];
   const unattended = withoutQuestions(context);
   for (const url of urls) {
     const pair = AddressPair.of(unattended, repository, url, STRONG_TIMEOUT_MS);
@@ -93,8 +95,7 @@ export async function declareTicketAddresses(
     if (failure?.code === 'interrupted') throw failure;
     if (failure === null) continue;
     warnings.push(
-      `claims and numbers need ${pair.ledgerAddress}, because wn couldn’t declare ${url} as the same storage: ${failure.message}; ` +
-        `if it is, and no mirror: ${secondAddressCommand(pair.ledgerAddress, url)}`,
+      `claims and numbers need ${pair.ledgerAddress}, because wn couldn’t declare ${url} as the same storage: ${failure.message}; if it is, and no mirror: ${secondAddressCommand(pair.ledgerAddress, url)}`,
     );
   }
   return warnings;
@@ -190,7 +191,8 @@ class AddressPair {
     await this.atFirst((storage) => storage.delete([this.statement.fileName], 'now'));
     if (!(await this.isDeclared())) return;
     throw new WnError('conflict', `${this.deciding.name} has kept the second address`, {
-      hint: 'nothing was changed; run the same command again',
+      safe: 'nothing was changed',
+      hint: 'run the same command again',
     });
   }
 

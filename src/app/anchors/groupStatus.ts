@@ -1,5 +1,5 @@
 /** Shows the group as its members see it. Asks each member separately. */
-import { WnError, rethrowIfBug, messageAndHint, type Advice } from '../../core/errors.js';
+import { WnError, rethrowIfBug, messageAndHint, type AdviceWithRepair } from '../../core/errors.js';
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
 import type { GroupStatus, MemberStatus } from '../../consensus/driver/decider.js';
 import {
@@ -14,7 +14,8 @@ import { endpointOrNull } from '../remotes/endpoint.js';
 import { isDeviceRefused } from '../remotes/refusals.js';
 import { remoteStatuses } from '../remotes/remotes.js';
 import { probeRemote } from '../remotes/probe.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { named, say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { deviceIdAndName } from '../results/authorship.js';
 import type { Context } from '../workspace/context.js';
@@ -45,7 +46,7 @@ export interface MemberStatusResult {
   readonly role: 'voter' | 'learner';
   readonly state: 'leader' | 'follower' | 'voteless' | 'unreachable';
   /** The commands that restore the member's vote. Present if the state is `voteless`. */
-  readonly hint?: string;
+  readonly hint?: UserText;
   /** Present if a full disk is why the member is `voteless`. */
   readonly diskFull?: true;
   /**
@@ -54,7 +55,7 @@ export interface MemberStatusResult {
    */
   readonly rightless?: true;
   /** The commands that renew a `rightless` member whose membership has expired. */
-  readonly renewal?: string;
+  readonly renewal?: UserText;
   /** Present if the anchor lacks commits that another anchor has, or chunks of its own commits. */
   readonly lacks?: AnchorLag;
   /** Present for a storage. `name` is then that of its remote. */
@@ -62,7 +63,7 @@ export interface MemberStatusResult {
   /** Present for a copy that decides alone, and that SSH reaches. `address` is then its remote's. */
   readonly ssh?: true;
   /** Why a storage or such a copy can't decide for this copy now, or what an anchor says about its bad disk. */
-  readonly problem?: string;
+  readonly problem?: UserText;
 }
 
 export interface GroupStatusResult {
@@ -82,7 +83,7 @@ export interface GroupStatusResult {
   /** Present if the decisions have forked, so that the group needs a recovery. */
   readonly forked?: true;
   /** Present if the members only seem unreachable: the key is locked, or they refuse this device. */
-  readonly cannotAsk?: Required<Advice>;
+  readonly cannotAsk?: AdviceWithRepair;
 }
 
 export async function fetchGroupStatus(
@@ -210,7 +211,7 @@ function memberPoll(context: Context, replica: Replica, timeoutMs: number): Memb
 async function whyKeyIsLocked(
   context: Context,
   { location }: Repository,
-): Promise<Required<Advice> | null> {
+): Promise<AdviceWithRepair | null> {
   const key = await deviceKey(context, location).catch(rethrowIfBug);
   if (!(key instanceof WnError)) return null;
   if (key.code !== 'denied') throw key;
@@ -221,7 +222,7 @@ async function whyKeyIsLocked(
 async function whyRefused(
   repository: Repository,
   refusing: ReadonlySet<DeviceId>,
-): Promise<Required<Advice> | null> {
+): Promise<AdviceWithRepair | null> {
   const { replica, location } = repository;
   const hosts = (await remoteStatuses(replica))
     .filter(({ lastOkAt }) => lastOkAt !== null)
@@ -253,17 +254,17 @@ async function hasNewerConfiguration(
 export function rightlessAdvice(
   { ssh, address, device, renewal }: MemberStatusResult,
   needsRecovery: boolean,
-  argument = ssh === true ? shellQuoteIfNeeded(address) : device,
-): { readonly what: string; readonly goal: string; readonly command: string } {
+  argument = ssh === true ? address : device,
+): { readonly what: string; readonly goal: string; readonly command: UserText } {
   if (renewal !== undefined) {
     const goal = needsRecovery ? RENEWAL_BY_RECOVERY_TEXT : 'to renew it';
     return { what: 'is still a voter, though its membership has expired', goal, command: renewal };
   }
   if (ssh === true) {
     const what = 'still decides, though its right to vote has ended';
-    return { what, goal: 'to give it back', command: `wn anchors add ${argument}` };
+    return { what, goal: 'to give it back', command: wn('anchors add', [argument]) };
   }
-  const command = `wn anchors ${needsRecovery ? 'recover' : `remove ${argument}`}`;
+  const command = needsRecovery ? wn('anchors recover') : wn('anchors remove', [argument]);
   return { what: 'is still a voter, though its right has ended', goal: 'to remove it', command };
 }
 
@@ -275,7 +276,8 @@ function renewalOf(
   const member = expiredMemberOf(repository.replica, device);
   if (member === null) return {};
   return {
-    renewal: renewalByRecovery(repository, configuration) ?? `${renewalCommand(member)} && wn sync`,
+    renewal:
+      renewalByRecovery(repository, configuration) ?? say`${renewalCommand(member)} && wn sync`,
   };
 }
 
@@ -386,9 +388,9 @@ export async function lacksAuthorisedMajority(replica: Replica): Promise<boolean
 type MajorityState = 'answers' | 'silent' | 'gone';
 
 /** The commands that let an anchor vote again after its data was restored or copied. */
-function rejoinGroupHint(majority: MajorityState, device: DeviceId): string {
+function rejoinGroupHint(majority: MajorityState, device: DeviceId): UserText {
   const first = {
-    answers: `wn anchors remove ${showDevice(device)}`,
+    answers: wn('anchors remove', [named(showDevice(device))]),
     silent:
       'start the anchors that don’t answer, and look again; only if they are lost for good: wn anchors recover --skip 100',
     gone: 'wn anchors recover --skip 100',
@@ -397,7 +399,7 @@ function rejoinGroupHint(majority: MajorityState, device: DeviceId): string {
     majority === 'answers'
       ? ''
       : '; skip more numbers than jobs can have drawn since the last sync';
-  return `${first}, then wn anchors add with its address${gap}`;
+  return say`${first}, then wn anchors add with its address${gap}`;
 }
 
 function statusFromLedger(

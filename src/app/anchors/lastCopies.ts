@@ -5,6 +5,8 @@
  */
 import { WnError } from '../../core/errors.js';
 import { hasRoomFor } from '../../core/model/room.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { missingChunkHashes, type BlobRef } from '../../repo/blobs/api.js';
 import { includesAll } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -23,7 +25,7 @@ export async function saveLastCopies(
   group: ConsensusClient,
   removed: MemberAddress,
   timeoutMs: number,
-): Promise<string | null> {
+): Promise<UserText | null> {
   const { context, repository } = group;
   const { replica } = repository;
   const { voters } = (await group.ledger()).state.configuration;
@@ -60,7 +62,7 @@ export async function saveLastCopies(
       : source === null
         ? '; if its disk still exists, keep it, and once the anchor runs'
         : '; keep its data until this succeeds';
-    return `${fact}${condition}: wn remote add removed ${removed.address} && wn pull removed --old-versions && wn remote remove removed${remaining.length > 0 ? ' && wn sync' : ''}`;
+    return say`${fact}${condition}: ${wn('remote add', ['removed', removed.address])} && ${wn('pull', ['removed'], { 'old-versions': true })} && ${wn('remote remove', ['removed'])}${remaining.length > 0 ? say` && ${wn('sync')}` : ''}`;
   }
 }
 

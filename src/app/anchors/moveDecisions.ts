@@ -12,7 +12,8 @@ import type { Member } from '../../consensus/strong/types.js';
 import { toHex, utf8 } from '../../core/bytes.js';
 import { withHint, WnError, rethrowIfBug } from '../../core/errors.js';
 import { FORMAT_WITH_MOVES } from '../../core/model/op.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/api.js';
 import { readOrMakeSeat, SEAT_BYTES } from '../../repo/strong/api.js';
@@ -61,7 +62,7 @@ export async function letStorageDecide(
   remote: Remote,
   storage: StorageAddress,
   { timeoutMs, force }: MoveOptions,
-): Promise<string[]> {
+): Promise<UserText[]> {
   const { context, repository } = group;
   const { replica } = repository;
   checkAddress(remote, storage);
@@ -72,7 +73,7 @@ export async function letStorageDecide(
   const [present, former] = [decidingRemoteOf(repository), await placesInUse(group)];
   const isSame = present !== null && leadsToStorage(present.url, storage);
   if (present === null) await checkNoOtherRepositoryVotes(group);
-  const notes = await checkAllReadMoves(group, force);
+  const notes: UserText[] = await checkAllReadMoves(group, force);
   const renamed = isSame ? undefined : await asRenamedStorage(group, remote, timeoutMs);
   await exchangeOrThrow(context, repository, remote);
   if (!isSame || !(await group.route.storage.takesThisClock(timeoutMs))) {
@@ -119,7 +120,7 @@ export async function sendMove(
 export async function letRepositoryDecide(
   group: ConsensusClient,
   timeoutMs: number,
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   const former = await placesInUse(group);
   const notes = await gatherDecisionsHere(group, timeoutMs);
   return [...notes, ...(await tellFormerPlaces(group, former))];
@@ -129,7 +130,7 @@ export async function letRepositoryDecide(
 export async function gatherDecisionsHere(
   group: ConsensusClient,
   timeoutMs: number,
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   if (decidingRemoteOf(group.repository) !== null) await takeDecisionsBack(group, timeoutMs);
   return replaceAnchors(group, timeoutMs);
 }
@@ -138,10 +139,10 @@ export async function gatherDecisionsHere(
 async function replaceAnchors(
   group: ConsensusClient,
   timeoutMs: number,
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   const { voters } = (await group.ledger()).state.configuration;
   await takeOver(group, timeoutMs);
-  const warnings: string[] = [];
+  const warnings: UserText[] = [];
   for (const anchor of voters.filter(({ address }) => address !== '')) {
     const warning = await saveLastCopies(group, anchor, timeoutMs);
     if (warning === null) continue;
@@ -173,7 +174,7 @@ export async function placesInUse(group: ConsensusClient): Promise<readonly Plac
 export async function tellFormerPlaces(
   { context, repository }: ConsensusClient,
   places: readonly PlaceInUse[],
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   if (places.length === 0) return [];
   const { ends } = await exchangeWithRemotes(context, repository, places, 'sync');
   return places.flatMap(({ name, url, isLost = false }, at) => {
@@ -181,16 +182,16 @@ export async function tellFormerPlaces(
     if (error === null || isLost) return [];
     // A former anchor ceases to be a remote once others vote.
     const next = isWnUrl(url)
-      ? `run this once it answers: wn remote add former ${url} && wn sync former && wn remote remove former`
+      ? say`run this once it answers: ${wn('remote add', ['former', url])} && ${wn('sync', ['former'])} && ${wn('remote remove', ['former'])}`
       : 'run wn sync once it answers';
     return [
-      `couldn’t tell ${name} who decides now: ${error.message}; if members still use it, ${next}`,
+      say`couldn’t tell ${name} who decides now: ${error.message}; if members still use it, ${next}`,
     ];
   });
 }
 
 function renamedNote({ inPlaceOf = '' }: StorageRemote, address: string): string {
-  return `it continues the decisions of ${inPlaceOf}, which nobody may use any more; on other copies, run: wn remote set-url NAME ${shellQuoteIfNeeded(address)}`;
+  return `it continues the decisions of ${inPlaceOf}, which nobody may use any more; on other copies, run: ${elsewhere(wn('remote set-url', ['NAME', address]))}`;
 }
 
 /**
@@ -244,12 +245,13 @@ function checkAddress({ name, url }: Remote, { kind }: StorageAddress): void {
     throw new WnError(
       'usage',
       `${name} can’t decide: a folder that another program syncs accepts two files of one name`,
-      { hint: 'nothing was changed; use a Git repository, a bucket or a folder by SFTP' },
+      { safe: 'nothing was changed', hint: 'use a Git repository, a bucket or a folder by SFTP' },
     );
   }
   if (utf8(url).byteLength <= STRONG_ADDRESS_BYTES_MAX) return;
   throw new WnError('too_large', `the address of ${name} is too long for the strong log`, {
-    hint: `nothing was changed; it may have ${STRONG_ADDRESS_BYTES_MAX} bytes`,
+    safe: 'nothing was changed',
+    hint: `it may have ${STRONG_ADDRESS_BYTES_MAX} bytes`,
   });
 }
 
@@ -288,7 +290,8 @@ async function moveFromStorage(
 
 function changedMeanwhile(): WnError {
   return new WnError('conflict', 'another device has changed who decides meanwhile', {
-    hint: 'nothing was changed; see who does: wn anchors status',
+    safe: 'nothing was changed',
+    hint: 'see who does: wn anchors status',
   });
 }
 

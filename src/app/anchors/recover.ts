@@ -197,13 +197,15 @@ async function checkGroupIsLost(group: ConsensusClient, timeoutMs: number): Prom
     // An anchor that has lost the workspace gives the same refusal as one that decides without this device.
     if (fault !== null && isDeviceRefused(fault)) {
       throw new WnError('denied', 'the anchors refuse this device, and may still decide', {
-        hint: 'nothing was changed; if they have lost their data, stop them and run this again; if this device was removed: wn doctor',
+        safe: 'nothing was changed',
+        hint: 'if they have lost their data, stop them and run this again; if this device was removed: wn doctor',
       });
     }
     if (fault !== null) throw fault;
   }
   throw new WnError('conflict', 'the group still decides: there is nothing to recover', {
-    hint: 'nothing was changed; to replace a member: wn anchors add, then wn anchors remove',
+    safe: 'nothing was changed',
+    hint: 'to replace a member: wn anchors add, then wn anchors remove',
   });
 }
 
@@ -235,12 +237,14 @@ async function recoveryAuthority(
       ? 'an owner’s device'
       : 'the device that made the workspace';
     throw new WnError('denied', `only ${who} can do this, or somebody with the recovery key`, {
-      hint: 'nothing was changed; run it there, or give --key FILE',
+      safe: 'nothing was changed',
+      hint: 'run it there, or give --key FILE',
     });
   }
   if (file === undefined || holdsAnyCapability(replica)) return by;
   throw new WnError('denied', 'this device has no valid right here', {
-    hint: 'nothing was changed; give it one first, with the same key: wn recover --key FILE',
+    safe: 'nothing was changed',
+    hint: 'give it one first, with the same key: wn recover --key FILE',
   });
 }
 
@@ -259,7 +263,8 @@ export async function followStorage(
   const fault = remote && (await group.refresh(timeoutMs).then(() => null, rethrowIfBug));
   if (remote === null || fault === null) {
     throw new WnError('conflict', 'no storage has lost decisions that this copy has', {
-      hint: 'nothing was changed; to see who decides: wn anchors status',
+      safe: 'nothing was changed',
+      hint: 'to see who decides: wn anchors status',
     });
   }
   if (!isRolledBackStorage(fault)) throw fault;

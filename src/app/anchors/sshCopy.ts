@@ -5,6 +5,7 @@
 import type { Member } from '../../consensus/strong/types.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { uploadCommand } from '../../node/ssh/remoteCommand.js';
 import type { Remote } from '../../repo/config/api.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
@@ -34,7 +35,7 @@ import { adminOf, grantRightToVote, rightToVote } from './votingRight.js';
 interface SshCopyMove {
   readonly device: DeviceId;
   readonly remote: Remote;
-  readonly notes: readonly string[];
+  readonly notes: readonly UserText[];
 }
 
 /**
@@ -131,9 +132,12 @@ async function seatAt(group: ConsensusClient, remote: Remote): ReturnType<typeof
     const { code, details } = rethrowIfBug(error);
     if (details['refusal'] !== 'version') throw error;
     const how =
-      remote.servePath === undefined ? `: ${uploadCommand(remote.url)}` : ' (see wn help update)';
+      remote.servePath === undefined
+        ? say`: ${uploadCommand(remote.url)}`
+        : ' (see wn help update)';
     throw new WnError(code, `the version of wn at ${remote.name} is too old to decide`, {
-      hint: `nothing was changed; repeat this command after you have updated it${how}`,
+      safe: 'nothing was changed',
+      hint: say`repeat this command after you have updated it${how}`,
       details,
     });
   });
@@ -141,7 +145,8 @@ async function seatAt(group: ConsensusClient, remote: Remote): ReturnType<typeof
 
 function sameDeviceError({ name }: Remote): WnError {
   return new WnError('usage', `the copy at ${name} has the key of this device`, {
-    hint: 'nothing was changed; name a copy on another machine or account, made with: wn clone . HOST:DIR',
+    safe: 'nothing was changed',
+    hint: 'name a copy on another machine or account, made with: wn clone . HOST:DIR',
   });
 }
 
@@ -149,6 +154,9 @@ function lostSeatError(remote: Remote): WnError {
   return new WnError(
     'conflict',
     `the copy at ${remote.name} was restored or made again after it began to decide`,
-    { hint: `nothing was changed; it may have forgotten decisions, so ${decideAgainHint(remote)}` },
+    {
+      safe: 'nothing was changed',
+      hint: `it may have forgotten decisions, so ${decideAgainHint(remote)}`,
+    },
   );
 }

@@ -73,7 +73,8 @@ async function takeOverFromSshCopy(
 
 function notHandedOverError({ name }: Remote): WnError {
   return new WnError('conflict', `${name} hasn’t handed the decisions over`, {
-    hint: 'nothing was changed; if workers or pipelines keep it busy, stop them and try again; to see whether it still decides: wn anchors status',
+    safe: 'nothing was changed',
+    hint: 'if workers or pipelines keep it busy, stop them and try again; to see whether it still decides: wn anchors status',
   });
 }
 
@@ -83,7 +84,10 @@ async function joinAsLearner(group: ConsensusClient, timeoutMs: number): Promise
   const caps = capsToVote(replica);
   if (caps === null) {
     throw new WnError('denied', 'this device lacks the right to vote in place of the anchors', {
-      hint: `nothing was changed; ${howMemberGetsRight(replica) ?? 'ask another member: wn invite --act write,strong,admin,vote'}`,
+      safe: 'nothing was changed',
+      hint:
+        howMemberGetsRight(replica) ??
+        'ask another member: wn invite --act write,strong,admin,vote',
     });
   }
   const id = (await group.ledger()).state.nextMember;
@@ -104,6 +108,7 @@ export async function checkNoOtherRepositoryVotes(group: ConsensusClient): Promi
   if (decidingSshRemoteOf(group.repository, configuration) !== null) return;
   if (configuration.voters.every(({ id, address }) => address !== '' || id === own?.id)) return;
   throw new WnError('conflict', 'another repository decides, and only that one can hand it over', {
-    hint: 'nothing was changed; run this there, usually in the folder where the workspace was made; to see its device: wn anchors status',
+    safe: 'nothing was changed',
+    hint: 'run this there, usually in the folder where the workspace was made; to see its device: wn anchors status',
   });
 }

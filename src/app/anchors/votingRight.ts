@@ -58,7 +58,10 @@ export async function rightToVote(repository: Repository, device: DeviceId): Pro
   const verified = leaf === null ? null : verifyChain(leaf, authority);
   if (leaf === null || own === null || verified?.ok !== true) {
     throw new WnError('denied', 'this device lacks the right to add an anchor', {
-      hint: `nothing was changed; ${howMemberGetsRight(replica) ?? 'ask another member: wn invite --act write,strong,admin,vote,delegate'}`,
+      safe: 'nothing was changed',
+      hint:
+        howMemberGetsRight(replica) ??
+        'ask another member: wn invite --act write,strong,admin,vote,delegate',
     });
   }
   if (isKnown) return { chain: signedLinksOf(verified.chain), isNew: false };
@@ -113,7 +116,8 @@ export async function adminOf({ replica, signer }: Repository): Promise<Entitled
   const admin = entitledSigner(replica, await signer(), 'admin');
   if (admin !== null) return admin;
   throw new WnError('denied', 'this device lacks the right to change who decides', {
-    hint: `nothing was changed; ${howMemberGetsRight(replica) ?? 'ask another member: wn invite --act write,strong,admin'}`,
+    safe: 'nothing was changed',
+    hint: howMemberGetsRight(replica) ?? 'ask another member: wn invite --act write,strong,admin',
   });
 }
 

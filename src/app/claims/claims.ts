@@ -5,7 +5,7 @@
  * command runs.
  */
 import { effectsOf } from '../../consensus/strong/outcome.js';
-import { hasCode, nullOn, WnError } from '../../core/errors.js';
+import { hasCode, nullOn, WnError, safeAndNext } from '../../core/errors.js';
 import { showWallTime } from '../../core/model/hlc.js';
 import { showDevice, type NodeId } from '../../core/model/ids.js';
 import {
@@ -39,7 +39,8 @@ import { warnOfMissingTasks, type Warn } from './findCurrent.js';
 import { holderName, isClaimedHere, noteWorktreeOfClaim } from './worktreeClaims.js';
 import { withSkippedLast } from './skippedTasks.js';
 import { tokenFromFlagOrEnv } from './token.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { asTyped, wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { acceptedEarlierRelease, noteUnansweredRelease } from './repeatRelease.js';
 import { hasChunksToHandIn } from '../group/requests/basisHere.js';
 import { howMemberGetsRight } from '../../repo/rights/api.js';
@@ -73,7 +74,8 @@ export interface ClaimOptions extends LeaseOptions {
 export function checkLeaseMs(leaseMs: number, given = `${leaseMs} ms`): number {
   if (leaseMs >= STRONG_LEASE_MS_MIN && leaseMs <= STRONG_LEASE_MS_MAX) return Math.round(leaseMs);
   throw new WnError('usage', `no claim can last ${given}`, {
-    hint: 'nothing was changed; give 1s to 24h, and renew the claim later: wn renew --token N',
+    safe: 'nothing was changed',
+    hint: say`give 1s to 24h, and renew the claim later: ${wn('renew', { token: 'N' })}`,
   });
 }
 
@@ -129,15 +131,17 @@ export async function errorAfterRelease(
     () => 'the claim is released',
     () => `the claim couldn’t be released, and ends at ${until}`,
   );
-  const { code, message, hint = 'claim again', details } = toWnError(cause);
-  return new WnError(code, `${path}: ${message}`, { hint: `${state}; ${hint}`, details, cause });
+  const { code, message, wording, details } = toWnError(cause);
+  const { hint = 'claim again' } = wording;
+  return new WnError(code, `${path}: ${message}`, { hint: say`${state}; ${hint}`, details, cause });
 }
 
 const TRIES_MAX = 8;
 
-function missingRightWarning(replica: Replica): string {
-  const next = howMemberGetsRight(replica) ?? 'ask for a ticket: wn invite --act write,strong';
-  return `this device lacks the right to claim; ${next}`;
+function missingRightWarning(replica: Replica): UserText {
+  const next =
+    howMemberGetsRight(replica) ?? say`ask for a ticket: ${wn('invite', { act: 'write,strong' })}`;
+  return say`this device lacks the right to claim; ${next}`;
 }
 
 /**
@@ -183,7 +187,7 @@ export async function claimNext(
   }
   await warnOfMissingTasks(failures, options.warn ?? SILENT);
   throw new WnError('condition_not_met', `nothing to claim: ${words.join(' ')}`, {
-    hint: `to wait for a task: wn watch ${words.map(shellQuoteIfNeeded).join(' ')} --free --once`,
+    hint: say`to wait for a task: ${wn('watch', [...words], { free: true, once: true })}`,
   });
 }
 
@@ -245,7 +249,8 @@ export async function renewClaim(
       'busy',
       `the claim is renewed, but your commits weren’t sent: ${error.message}`,
       {
-        hint: 'nothing is lost; the next wn renew or wn release sends them',
+        safe: 'nothing is lost',
+        hint: say`the next ${wn('renew')} or ${wn('release')} sends them`,
       },
     );
   });
@@ -253,7 +258,7 @@ export async function renewClaim(
   // A short lease can end while the answer is fetched, and somebody else may have the task by now.
   if (!claimMatchesToken(claim, token)) {
     throw new WnError('fenced', `the claim with token ${token} was renewed, but has ended since`, {
-      hint: 'claim it again if it is free: wn claim PATH',
+      hint: say`claim it again if it is free: ${wn('claim', [asTyped('PATH')])}`,
       details: { token },
     });
   }
@@ -303,7 +308,8 @@ export function tokenFromArguments(
   const token = tokenFromFlagOrEnv(context, repository, flag);
   if (token !== undefined) return token;
   throw new WnError('usage', 'no claim was named', {
-    hint: 'nothing was changed; name its token (--token N) or its path',
+    safe: 'nothing was changed',
+    hint: 'name its token (--token N) or its path',
   });
 }
 
@@ -314,7 +320,8 @@ export function ownTokenOn(repository: Repository, node: NodeId, argument: strin
   if (held?.owner !== replica.device) throw unclaimed(argument, held);
   if (isClaimedHere(repository, node, held)) return held.token;
   throw new WnError('fenced', `${holderName(repository, node, held)} has claimed ${argument}`, {
-    hint: `nothing was changed; if nobody works there any more: wn release --token ${held.token}`,
+    safe: 'nothing was changed',
+    hint: say`if nobody works there any more: ${wn('release', { token: held.token })}`,
     details: { owner: showDevice(held.owner), token: held.token },
   });
 }
@@ -322,8 +329,11 @@ export function ownTokenOn(repository: Repository, node: NodeId, argument: strin
 function unclaimed(path: string, held: FoldedClaim | null): WnError {
   const hint =
     held === null
-      ? 'nothing was changed; claim it: wn claim PATH'
-      : `nothing was changed; an administrator of the folder can end the claim: wn release --token ${held.token}`;
+      ? safeAndNext('nothing was changed', say`claim it: ${wn('claim', [asTyped('PATH')])}`)
+      : safeAndNext(
+          'nothing was changed',
+          say`an administrator of the folder can end the claim: ${wn('release', { token: held.token })}`,
+        );
   return new WnError('fenced', `this device has no claim on ${path}`, {
     hint,
     details: held === null ? {} : { owner: showDevice(held.owner), token: held.token },
@@ -343,7 +353,8 @@ export async function requireClaimedNode(
   const node = nodeOfToken(replica, token);
   if (node !== null) return node;
   throw new WnError('fenced', `the claim with token ${token} is over`, {
-    hint: 'nothing was changed; claim it again if it is free: wn claim PATH',
+    safe: 'nothing was changed',
+    hint: say`claim it again if it is free: ${wn('claim', [asTyped('PATH')])}`,
     details: { token },
   });
 }

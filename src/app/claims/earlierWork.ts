@@ -5,6 +5,8 @@
 import { effectsOf } from '../../consensus/strong/outcome.js';
 import { WnError } from '../../core/errors.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { includes, missingCommits, type Frontier } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { NOTHING_MATERIALISED, type MaterialiseResult } from '../../tree/write/materialise.js';
@@ -60,7 +62,7 @@ async function checkNotPending(
   const holders = await earlierHolders(group, node);
   if (!authors.some((device) => holders.has(device))) return;
   throw new WnError('clock', `${HOLDERS_WORK} has arrived, but doesn’t count here yet`, {
-    hint: 'wn status says why; if this machine’s clock is behind, set it and claim again',
+    hint: say`${wn('status')} says why; if this machine’s clock is behind, set it and claim again`,
   });
 }
 
@@ -120,7 +122,7 @@ async function writeEarlierWork(
     work.heldFiles(await work.treeState()).conflictAt(unwritten.path),
   );
   if (awaited !== undefined) throw hidingConflictError(group.repository, awaited);
-  throw new WnError('failed', `${unwritten.path} can’t show ${HOLDERS_WORK}: ${unwritten.why}`, {
+  throw new WnError('failed', say`${unwritten.path} can’t show ${HOLDERS_WORK}: ${unwritten.why}`, {
     hint: 'fix that, then claim again',
   });
 }
@@ -147,7 +149,7 @@ async function checkTagShowsWork(group: ConsensusClient, node: NodeId): Promise<
 
 function notFetched(why: string): WnError {
   return new WnError('unreachable', `${HOLDERS_WORK} can’t be fetched: ${why}`, {
-    hint: 'claim again once wn pull brings it',
+    hint: say`claim again once ${wn('pull')} brings it`,
   });
 }
 

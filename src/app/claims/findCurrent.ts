@@ -5,6 +5,8 @@
  */
 import { orNull, WnError, rethrowIfBug } from '../../core/errors.js';
 import { LIST_READY_TIMEOUT_MS } from '../../core/limits.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { queryUsesReadiness, parseQuery } from '../../tree/query/query.js';
 import { hasExpiredClaim } from '../../tree/tasks/readiness.js';
@@ -16,7 +18,7 @@ import type { QueryableFile } from '../results/listing.js';
 import { ConsensusClient } from '../group/client.js';
 import { catchUpWithRemotes } from '../remotes/catchUp.js';
 
-export type Warn = (text: string) => Promise<void>;
+export type Warn = (text: UserText) => Promise<void>;
 
 /** `warn` gets lines about remotes that couldn't be fetched, and the search's own warnings. */
 export async function findUpToDateItems(
@@ -92,7 +94,8 @@ export async function fetchMissingFolder(
   // later.
   if (leadingPath(repository, words) !== null || !folder.includes('/')) return true;
   throw new WnError('usage', `there is no folder ${folder} in this copy`, {
-    hint: 'nothing was changed; to search all folders: wn list ready',
+    safe: 'nothing was changed',
+    hint: say`to search all folders: ${wn('list')} ready`,
   });
 }
 
@@ -108,6 +111,8 @@ async function fetchAll(context: Context, repository: Repository, warn: Warn): P
 /** `failures` has a line for each remote that couldn't be fetched. */
 export async function warnOfMissingTasks(failures: readonly string[], warn: Warn): Promise<void> {
   for (const failure of failures) {
-    await warn(`tasks may be missing, since fetching failed (${failure}); to try again: wn pull`);
+    await warn(
+      say`tasks may be missing, since fetching failed (${failure}); to try again: ${wn('pull')}`,
+    );
   }
 }

@@ -1,6 +1,8 @@
 /** Hands a holder's work to the group, so that the next holder gets it. `earlierWork.ts` fetches it. */
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { targetOf } from '../../core/model/op.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { commitsBeyond, frontierNow, type Frontier } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
@@ -61,10 +63,10 @@ async function handInCommits(
     if (code === 'fenced' && !hasWorkToHandIn(replica)) return;
     const next =
       code === 'fenced'
-        ? 'the next holder may have begun without the commit; to send it anyway: wn sync'
-        : `to send the commit: wn renew --token ${token}`;
+        ? say`the next holder may have begun without the commit; to send it anyway: ${wn('sync', { token: null })}`
+        : say`to send the commit: ${wn('renew', { token })}`;
     throw new WnError('partly', `the commit is made, but not handed in: ${message}`, {
-      hint: `don’t repeat the command; ${next}`,
+      hint: say`don’t repeat the command; ${next}`,
       cause: error,
     });
   }
@@ -124,8 +126,8 @@ export async function uncommittedWork(
 
 const PATHS_SHOWN = 3;
 
-export function uncommittedWorkText(paths: readonly string[]): string {
+export function uncommittedWorkText(paths: readonly string[]): UserText {
   const more = paths.length > PATHS_SHOWN ? ` and ${paths.length - PATHS_SHOWN} more` : '';
   const names = paths.slice(0, PATHS_SHOWN).join(', ') + more;
-  return `your uncommitted changes to ${names} stay behind, so the next holder won’t see them; to send them: wn sync -m MESSAGE`;
+  return say`your uncommitted changes to ${names} stay behind, so the next holder won’t see them; to send them: ${wn('sync', { m: 'MESSAGE' })}`;
 }

@@ -1,6 +1,7 @@
 /** The errors for changes and conflicts that hide an earlier holder's work, with the way to that work. */
-import { WnError } from '../../core/errors.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { WnError, joinHints } from '../../core/errors.js';
+import { asTyped, wn, workspacePath, elsewhere } from '../../core/hints/commandLine.js';
+import { say, joinTexts } from '../../core/phrase.js';
 import { statOf } from '../../tree/write/onDisk.js';
 import { firstFew } from '../results/counted.js';
 import type { Repository } from '../workspace/repository.js';
@@ -14,11 +15,10 @@ export function hidingConflictError(
   path: string,
   outcome?: string,
 ): WnError {
-  const argument = pathAsShellArgument(repository?.pathFromCurrentFolder(path) ?? path);
-  const where = repository === null ? ', in a copy' : '';
-  const steps = [outcome, `resolve the conflict first${where}: wn conflicts ${argument}`];
+  const resolve = wn('conflicts', [workspacePath(path)]);
+  const how = repository === null ? `, in a copy: ${elsewhere(resolve)}` : say`: ${resolve}`;
   return new WnError('conflict', `a conflict in ${path} may hide ${HOLDERS_WORK}`, {
-    hint: steps.filter(Boolean).join('; '),
+    hint: joinHints(outcome, say`resolve the conflict first${how}`),
   });
 }
 
@@ -35,18 +35,18 @@ export function hiddenWorkError(
   const paths = hiding.slice(0, PATHS_MAX);
   const restorable = paths.filter((path) => replica.view.entry(path) !== null);
   const deleted = paths.filter((path) => !restorable.includes(path));
-  const words = (some: readonly string[]): string =>
-    some.map((path) => pathAsShellArgument(repository.pathFromCurrentFolder(path))).join(' ');
+  const [first, ...more] = restorable.map(workspacePath);
   // Without the flag, the restore of a missing file may commit.
-  const flag = restorable.some((path) => statOf(work.dir, path) === null) ? ' --discard' : '';
-  const steps = [
+  const discard = restorable.some((path) => statOf(work.dir, path) === null);
+  const hint = joinHints(
     outcome,
-    restorable.length > 0 && `to get the holder’s version: wn restore ${words(restorable)}${flag}`,
-    deleted.length > 0 &&
-      `move out of the workspace what the holder has deleted: ${words(deleted)}`,
+    first && say`to get the holder’s version: ${wn('restore', [first, ...more], { discard })}`,
+    deleted[0] &&
+      say`move out of the workspace what the holder has deleted: ${joinTexts(deleted.map(workspacePath), ' ')}`,
     'then claim again',
-    restorable.length > 0 && 'to get your edit back within 7 days: wn restore FILE --saved',
-  ];
+    first &&
+      say`to get your edit back within 7 days: ${wn('restore', [asTyped('FILE')], { saved: true })}`,
+  );
   const message = `your uncommitted change to ${firstFew(hiding)} hides ${HOLDERS_WORK}`;
-  return new WnError('conflict', message, { hint: steps.filter(Boolean).join('; ') });
+  return new WnError('conflict', message, { hint });
 }

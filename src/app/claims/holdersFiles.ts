@@ -4,6 +4,8 @@
  */
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { listConflicts } from '../../tree/conflicts/conflicts.js';
 import { conflictsInProgramFiles } from '../../tree/conflicts/programConflicts.js';
 import { unwrittenPaths } from '../../tree/write/upToDate.js';
@@ -41,7 +43,8 @@ export async function checkHoldersFiles(
   }
   await group.write(() => Promise.resolve(lastRun.write(claimOn(replica, node)?.entry ?? 0)));
   const open = conflictsInProgramFiles(replica).map(({ path }) => path);
-  if (open.length > 0) await warnEvenIfQuiet(context, `wn: ${openConflictsText(repository, open)}`);
+  if (open.length > 0)
+    await warnEvenIfQuiet(context, say`wn: ${openConflictsText(repository, open)}`);
 }
 
 async function findFault(
@@ -70,6 +73,6 @@ async function findFault(
   const awaited = work.heldFiles(state).conflictAt(behind);
   if (awaited !== undefined) return hidingConflictError(group.repository, awaited, COMMAND_NOT_RUN);
   return new WnError('failed', `${behind} doesn’t show ${HOLDERS_WORK} yet`, {
-    hint: `${COMMAND_NOT_RUN}; wn status says why; fix that, then claim again`,
+    hint: say`${COMMAND_NOT_RUN}; ${wn('status')} says why; fix that, then claim again`,
   });
 }

@@ -15,7 +15,8 @@ import { interruptedError } from '../workspace/failure.js';
 import { claimNext, claimPath, renewClaim, type ClaimOptions, type ClaimResult } from './claims.js';
 import { isLastingRefusal } from '../remotes/decidingStorage.js';
 import { isTaskDone } from '../results/findFiles.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 
 /**
  * The longest sleep. A waiter doesn't hear of new tasks, which are ordinary commits, nor of anything
@@ -41,8 +42,8 @@ export function claimTask(
   task: { readonly path: string } | { readonly query: readonly string[] },
   options: ClaimOptions & { readonly waitMs: number },
 ): Promise<{ readonly claimed: ClaimResult; readonly sinceMs: number }> {
-  const warned = new Set<string>();
-  const warn = async (text: string): Promise<void> => {
+  const warned = new Set<UserText>();
+  const warn = async (text: UserText): Promise<void> => {
     if (warned.size < warned.add(text).size) await options.warn?.(text);
   };
   const node = 'path' in task ? nodeAt(group.repository.replica, task.path) : null;
@@ -74,8 +75,8 @@ export function claimTask(
     }
     // Claiming fetched the group's latest decisions, which may show that the task is already done.
     if ('path' in task && isTaskDone(group.repository, claimed.path)) {
-      const argument = pathAsShellArgument(group.repository.pathFromCurrentFolder(claimed.path));
-      await warn(`${claimed.path} is done already; to give it up: wn release ${argument}`);
+      const argument = workspacePath(claimed.path);
+      await warn(say`${claimed.path} is done already; to give it up: ${wn('release', [argument])}`);
     }
     return { claimed, sinceMs };
   });

@@ -7,7 +7,7 @@ import { RIGHT_BITS } from '../../caps/acts.js';
 import type { SignedCap } from '../../caps/cap.js';
 import { decodeTicket, isInvitation, redeemTicket, type Ticket } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
-import { hasCode, withHint, WnError, rethrowIfBug } from '../../core/errors.js';
+import { hasCode, WnError, rethrowIfBug } from '../../core/errors.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import { SSH_LOGIN_MS } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
@@ -50,7 +50,8 @@ import {
 } from '../workspace/location.js';
 import { adoptedFilesResult } from '../results/adoptedFiles.js';
 import { findWorkspaceInStorage, type WorkspaceInStorage } from './stored.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, joinTexts } from '../../core/phrase.js';
 import {
   findExistingCopy,
   renewMembership,
@@ -89,7 +90,7 @@ import {
   type AddressOptions,
 } from './ticketSources.js';
 import { withDataSetAside } from './setDataAside.js';
-import { mergeIntoOtherHint } from '../remotes/twoWorkspaces.js';
+import { mergeIntoOtherHint, type CloneSource } from '../remotes/twoWorkspaces.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 export interface JoinOrCloneOptions extends AddressOptions {
@@ -136,14 +137,14 @@ export async function joinWorkspace(
 export async function warnIfNested(
   context: Context,
   path: string,
-  source: readonly string[] | null,
+  source: CloneSource | null,
 ): Promise<void> {
   const around = findRepositoryOrNull(dirname(path), {});
   if (around === null) return;
   const hint = mergeIntoOtherHint(around.root, source);
   await notice(
     context,
-    `warning: the new copy is inside the workspace ${around.root}, and doesn’t sync with it; if you meant them to be one, delete the new copy; ${hint}`,
+    say`warning: the new copy is inside the workspace ${around.root}, and doesn’t sync with it; if you meant them to be one, delete the new copy; ${hint}`,
   );
 }
 
@@ -167,7 +168,8 @@ async function joinWith(
   const [origin] = remotes;
   if (origin === undefined) {
     throw new WnError('invalid_ticket', 'the ticket names no address to fetch from', {
-      hint: 'nothing was changed; ask for one with an address: wn invite --via ADDRESS',
+      safe: 'nothing was changed',
+      hint: 'ask for one with an address: wn invite --via ADDRESS',
     });
   }
   const root = copy?.root ?? targetFolder(context, dir, safeFolderName(name));
@@ -230,10 +232,10 @@ async function joinWithCopy(
   const { workspace, name, path, device } = renewed;
   if (isInvitation(ticket)) {
     const joined = await resumeJoin(context, copy, ticket, sources);
-    return { ...joined, note: [joined.note ?? [], note].flat().join('; ') };
+    return { ...joined, note: joinTexts([joined.note ?? [], note].flat(), '; ') };
   }
   const { notes, ...synced } = await syncWithSources(context, copy, sources);
-  return { workspace, name, path, device, ...synced, note: [...notes, note].join('; ') };
+  return { workspace, name, path, device, ...synced, note: joinTexts([...notes, note], '; ') };
 }
 
 /**
@@ -292,7 +294,7 @@ export async function cloneWorkspace(
 export function targetFolder(context: Context, dir: string | undefined, byDefault: string): string {
   const root = resolveTyped(context.cwd, dir ?? byDefault);
   // Fails before another device grants a right. A user may be repeating a clone that was killed.
-  const advice = `name another folder, or finish a clone that was stopped there: wn -C ${shellQuoteIfNeeded(root)} pull; if it is another workspace, add --fresh to merge its files into this one`;
+  const advice = say`name another folder, or finish a clone that was stopped there: ${wn('pull', { C: root })}; if it is another workspace, add --fresh to merge its files into this one`;
   checkLocation(root, isNonEmptyFolder(root), advice);
   if (dir === undefined)
     checkEmpty(
@@ -350,7 +352,7 @@ async function identifySource(
   const from = repositoryLocationAt(folder);
   if (from !== null) return identifyLocalSource(createDiskPorts(context, from).storage, device);
   throw new WnError('unreachable', `no wn repository at ${folder}`, {
-    hint: 'nothing was changed',
+    safe: 'nothing was changed',
   });
 }
 
@@ -533,8 +535,10 @@ async function introduceDevice(
 
 /** Keeps partly received data, since a large workspace takes long to fetch. */
 function withResumeHint(error: unknown, root: string): unknown {
-  const hint = `what arrived is kept; go on with: wn -C ${shellQuoteIfNeeded(root)} pull`;
-  return error instanceof WnError ? withHint(error, hint) : error;
+  const hint = say`what arrived is kept; go on with: ${wn('pull', { C: root })}`;
+  if (!(error instanceof WnError)) return error;
+  const details = { ...error.details, isUnfinishedCopy: true };
+  return new WnError(error.code, error.wording.message, { hint, details, cause: error });
 }
 
 /**

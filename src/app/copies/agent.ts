@@ -2,6 +2,7 @@
 import { redeemTicket } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
+import { say } from '../../core/phrase.js';
 import type { Config } from '../../repo/config/api.js';
 import { endpointOf } from '../remotes/endpoint.js';
 import { pushStorageKeysForTicket } from '../remotes/pushForNewDevice.js';
@@ -39,7 +40,8 @@ export async function cloneForAgent(
 ): Promise<JoinResult> {
   if (as.trim() === '') {
     throw new WnError('usage', 'the new device has no name', {
-      hint: 'nothing was changed; is a variable not set? Give one: --as NAME',
+      safe: 'nothing was changed',
+      hint: 'is a variable not set? Give one: --as NAME',
     });
   }
   const origin = originRemote(context, address, undefined);
@@ -88,5 +90,5 @@ export async function cloneForAgent(
   const copy = { ...end, ...made };
   if (warnings.length === 0) return copy;
   const next = `to allow claims, run wn sync in ${from.root}, then in the new copy`;
-  return { ...copy, note: copy.note === undefined ? next : `${copy.note}; ${next}` };
+  return { ...copy, note: copy.note === undefined ? next : say`${copy.note}; ${next}` };
 }

@@ -65,7 +65,8 @@ export async function backUp(context: Context, name: string): Promise<Outcome<Ba
   const file = resolveTyped(context.cwd, name);
   if (pathInside(location.root, file) !== null) {
     throw new WnError('usage', 'the backup would be inside the workspace', {
-      hint: 'nothing was written; name a file outside of it, best on another disk',
+      safe: 'nothing was written',
+      hint: 'name a file outside of it, best on another disk',
     });
   }
   return writeWholeHistory<BackupResult>(context, repository, async (chunks) => {
@@ -97,7 +98,7 @@ export async function restoreBackup(
 ): Promise<RestoreBackupResult> {
   const file = resolveTyped(context.cwd, name);
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) {
-    throw new WnError('not_found', `no such file: ${name}`, { hint: 'nothing was written' });
+    throw new WnError('not_found', `no such file: ${name}`, { safe: 'nothing was written' });
   }
   try {
     const head = await checkBackup(createReadStream(file, { signal: context.interruption.signal }));

@@ -4,6 +4,7 @@ import { createReadStream, createWriteStream, renameSync, rmSync, statSync } fro
 import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { WnError, adviceText } from '../../core/errors.js';
+import { joinTexts, type UserText } from '../../core/phrase.js';
 import { retryWhileHeld } from '../../node/disk/heldFiles.js';
 import { fsyncFolderSync } from '../../node/disk/durable.js';
 import { toFileError } from '../../node/disk/faults.js';
@@ -76,7 +77,8 @@ export async function writeStreamAtomically(
   const folder = dirname(file);
   if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) {
     throw new WnError('not_found', `there is no folder ${folder}`, {
-      hint: 'nothing was written; make it first (is the disk there?), or name another file',
+      safe: 'nothing was written',
+      hint: 'make it first (is the disk there?), or name another file',
     });
   }
   const partial = `${file}.wn-tmp`;
@@ -109,9 +111,9 @@ export interface UnbundleResult extends WithRefusedCommits {
   /** Changes in quarantine. Present if this bundle added some. */
   readonly quarantined?: number;
   /** Advice about commits that wait because their device's clock is ahead. */
-  readonly early?: readonly string[];
+  readonly early?: readonly UserText[];
   /** A warning about content that this copy lacks. */
-  readonly note?: string;
+  readonly note?: UserText;
 }
 
 /**
@@ -125,7 +127,7 @@ export async function importBundleFile(context: Context, name: string): Promise<
   const { voided } = replica.history;
   const file = resolveTyped(context.cwd, name);
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) {
-    throw new WnError('not_found', `no such file: ${name}`, { hint: 'nothing was changed' });
+    throw new WnError('not_found', `no such file: ${name}`, { safe: 'nothing was changed' });
   }
   try {
     const { commits, added, pending, blobs, rejected, forks } = await importBundle(
@@ -149,7 +151,7 @@ export async function importBundleFile(context: Context, name: string): Promise<
       ...(quarantined > 0 && { quarantined }),
       ...(early.length > 0 && { early }),
       ...withRefusedCommits(refusedHere(replica, name, [...rejected, ...forked])),
-      ...(notes.length > 0 && { note: notes.join('; ') }),
+      ...(notes.length > 0 && { note: joinTexts(notes, '; ') }),
     };
   } catch (error) {
     await work.updateFiles();

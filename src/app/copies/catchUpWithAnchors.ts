@@ -1,6 +1,7 @@
 /** Brings a new clone up to date, since the copy that it came from may not have synced for long. */
 import { nonEmpty } from '../../core/collections.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { joinTexts, type UserText } from '../../core/phrase.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { deviceAt } from '../remotes/learnedRemotes.js';
 import { countWithNoun } from '../results/counted.js';
@@ -29,7 +30,7 @@ export async function catchUpWithAnchors<Result extends JoinResult>(
     const pulled = await exchangeWithRemotes(context, repository, anchors, 'pull', options).catch(
       rethrowIfBug,
     );
-    const withNote = (text: string): string => [cloned.note ?? [], text].flat().join('; ');
+    const withNote = (text: string): UserText => joinTexts([cloned.note ?? [], text].flat(), '; ');
     if (pulled instanceof WnError || pulled.ends.every(({ error }) => error !== null)) {
       const { message } = pulled instanceof WnError ? pulled : pulled.ends[0]!.error!;
       const text = `this copy may lack newer commits of the anchors (${message}); later, run there: wn sync`;

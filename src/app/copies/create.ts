@@ -7,8 +7,9 @@ import { basename, dirname, join } from 'node:path';
 import { encodeRecoveryKey } from '../../caps/recovery.js';
 import { utf8 } from '../../core/bytes.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, safeAndNext } from '../../core/errors.js';
 import { NAME_BYTES_MAX } from '../../core/limits.js';
+import type { UserText } from '../../core/phrase.js';
 import { ensureFolderDurably, removeEmptyFolders } from '../../node/disk/durable.js';
 import { ignoringSystemErrors, toFileError } from '../../node/disk/faults.js';
 import { gitDataAround, gitFolder, gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
@@ -35,8 +36,8 @@ import { pathInside, relativeWithSlashes, resolveTyped } from '../../node/disk/n
 import { newRecoveryKeyFile, noteRecoveryKeyFile } from './recoveryKeyPlace.js';
 import { withDataSetAside } from './setDataAside.js';
 
-const OTHER_FOLDER = 'nothing was changed; name another folder';
-const OTHER_KEY_FILE = 'nothing was made; name another: --recovery-key FILE';
+const OTHER_FOLDER = safeAndNext('nothing was changed', 'name another folder');
+const OTHER_KEY_FILE = safeAndNext('nothing was made', 'name another: --recovery-key FILE');
 
 export interface InitOptions {
   readonly folder: string;
@@ -105,7 +106,8 @@ function workspaceName({ name }: InitOptions, root: string): string {
   if (name === undefined) return basename(root) || 'workspace';
   if (name !== '' && utf8(name).byteLength <= NAME_BYTES_MAX) return name;
   throw new WnError('usage', `a workspace’s name has 1 to ${NAME_BYTES_MAX} bytes`, {
-    hint: 'nothing was made; give another, or leave out --name: then it is the folder’s',
+    safe: 'nothing was made',
+    hint: 'give another, or leave out --name: then it is the folder’s',
   });
 }
 
@@ -123,13 +125,14 @@ export interface NewLocation extends RepositoryLocation {
 export function checkLocation(
   root: string,
   here: boolean,
-  advice: string,
+  advice: UserText,
 ): { readonly git: string | null; readonly there: RepositoryLocation | null } {
   if (madeRepositoryAt(root) !== null) {
     const removed =
       'its folder was removed, but its history is kept; to get its files back, run in this Git checkout: wn status';
     throw new WnError('exists', `${root} is a wn workspace already`, {
-      hint: `nothing was changed; ${existsSync(root) ? advice : removed}`,
+      safe: 'nothing was changed',
+      hint: existsSync(root) ? advice : removed,
     });
   }
   if (gitDataAround(root) === root) {
@@ -147,7 +150,8 @@ export function checkLocation(
   const there = top === null || git === null ? null : locationInGitFolder(top, git);
   if (there !== null && existsSync(join(there.data, 'format'))) {
     throw new WnError('exists', 'this Git work tree has a wn workspace already', {
-      hint: 'nothing was changed; a work tree can have only one, so name a folder outside of it',
+      safe: 'nothing was changed',
+      hint: 'a work tree can have only one, so name a folder outside of it',
     });
   }
   return { git, there };
@@ -266,12 +270,14 @@ function prepareRecoveryKey(
       : resolveTyped(context.cwd, options.recoveryKey);
   if (file === null) {
     throw new WnError('usage', 'wn can’t write a recovery key beside the folder or in your home', {
-      hint: 'nothing was made; add --recovery-key FILE, or --no-recovery-key',
+      safe: 'nothing was made',
+      hint: 'add --recovery-key FILE, or --no-recovery-key',
     });
   }
   if (options.recoveryKey !== undefined && pathInside(root, file) !== null) {
     throw new WnError('usage', 'the recovery key would be inside the workspace', {
-      hint: 'nothing was made; name a file outside of it: --recovery-key FILE',
+      safe: 'nothing was made',
+      hint: 'name a file outside of it: --recovery-key FILE',
     });
   }
   if (existsSync(file))
@@ -283,7 +289,7 @@ function prepareRecoveryKey(
 /** Throws `exists` unless the folder is missing or empty. */
 export function checkEmpty(root: string, hint = 'name a new folder'): void {
   if (!isNonEmptyFolder(root)) return;
-  throw new WnError('exists', `${root} is not empty`, { hint: `nothing was changed; ${hint}` });
+  throw new WnError('exists', `${root} is not empty`, { safe: 'nothing was changed', hint: hint });
 }
 
 /** True if `root` is a folder that isn't empty. Throws `exists` if `root` is a file. */

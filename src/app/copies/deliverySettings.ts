@@ -2,6 +2,7 @@
 import { realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { WnError, rethrowIfBug, messageAndHint } from '../../core/errors.js';
+import type { UserText } from '../../core/phrase.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import { PublishedLink } from '../../node/disk/publishedLink.js';
@@ -22,7 +23,7 @@ export interface Delivery {
 }
 
 /** Null if all is done. */
-export function undeliveredText({ unwritten: [first], failure }: Delivery): string | null {
+export function undeliveredText({ unwritten: [first], failure }: Delivery): UserText | null {
   if (first !== undefined) return unwrittenText(first);
   return failure && messageAndHint(failure);
 }
@@ -55,7 +56,8 @@ function checkFitsAnchor(changes: Partial<Record<SettingName, SettingValue | nul
   const writesFiles = 'receive.materialise' in changes && changes['receive.materialise'] !== false;
   if (!writesFiles && ofFiles.every((name) => changes[name] == null)) return;
   throw new WnError('usage', 'an anchor’s copy keeps all contents, and has no files', {
-    hint: 'nothing was changed; use that setting in a copy of your own: wn clone',
+    safe: 'nothing was changed',
+    hint: 'use that setting in a copy of your own: wn clone',
   });
 }
 
@@ -69,7 +71,8 @@ export function affectsDelivery(name: SettingName, { arrivals }: Repository): bo
 export function checkedLinkPath({ cwd }: Context, given: string, root: string | null): string {
   if (!SYSTEM.files.replacesOpenFiles) {
     throw new WnError('usage', 'this system can’t replace a link in one step', {
-      hint: 'nothing was changed; let the service read the copy’s own folder',
+      safe: 'nothing was changed',
+      hint: 'let the service read the copy’s own folder',
     });
   }
   const link = new PublishedLink(resolve(cwd, given));

@@ -150,7 +150,8 @@ function noSourceError(errors: readonly WnError[]): WnError {
   if (answer !== undefined) return answer;
   const reasons = [...new Set(errors.map(({ message }) => message))].join('; ');
   return new WnError('unreachable', `none of the ticket’s addresses works: ${reasons}`, {
-    hint: 'nothing was changed; try again later; if the workspace has moved, name its new address: wn join TICKET --via ADDRESS',
+    safe: 'nothing was changed',
+    hint: 'try again later; if the workspace has moved, name its new address: wn join TICKET --via ADDRESS',
     details: errors[0]?.details ?? {},
   });
 }

@@ -20,6 +20,7 @@ export function looksLikeAddress(text: string): boolean {
 export function checkIsFolder(text: string | undefined): void {
   if (text === undefined || !looksLikeAddress(text)) return;
   throw new WnError('usage', `${text} is an address, and this command needs a local folder`, {
-    hint: `nothing was changed; for a folder of that name, write ${shellQuoteIfNeeded(`./${text}`)}; to copy a workspace to a host: wn clone FOLDER HOST:DIR`,
+    safe: 'nothing was changed',
+    hint: `for a folder of that name, write ${shellQuoteIfNeeded(`./${text}`)}; to copy a workspace to a host: wn clone FOLDER HOST:DIR`,
   });
 }

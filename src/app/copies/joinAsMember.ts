@@ -2,6 +2,7 @@
 import { isInvitation, type Ticket } from '../../caps/ticket.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { WnError, hasReason, nextStepOf } from '../../core/errors.js';
+import { say } from '../../core/phrase.js';
 import {
   readJoinCredentials,
   removeJoinCredentials,
@@ -41,7 +42,8 @@ export function checkNoRunner(ticket: Ticket, runnerName: string | undefined): v
     'usage',
     'this is an invitation for one device, not the secret of a CI system',
     {
-      hint: 'nothing was changed; join without --as, or ask for such a secret: wn member add NAME --ci',
+      safe: 'nothing was changed',
+      hint: 'join without --as, or ask for such a secret: wn member add NAME --ci',
     },
   );
 }
@@ -85,9 +87,9 @@ function inWordsOfInvitation(error: unknown): unknown {
   const next =
     step === undefined
       ? 'run the same wn join again when the group can decide'
-      : `${step}; then run the same wn join again`;
+      : say`${step}; then run the same wn join again`;
   return new WnError(error.code, `this device is no member yet: ${error.message}`, {
-    hint: `what arrived is kept; ${next}`,
+    hint: say`what arrived is kept; ${next}`,
     details: error.details,
     cause: error,
   });

@@ -1,9 +1,10 @@
 /** Checks, repairs and packs a repository: `wn fsck`, `wn reindex` and `wn gc`. */
 import { nonEmpty } from '../../core/collections.js';
 import { logId, showId } from '../../core/model/ids.js';
-import { nullOn, rethrowIfBug } from '../../core/errors.js';
+import { nullOn, rethrowIfBug, adviceText } from '../../core/errors.js';
 import { FORMAT_FOR_TEAMS, FORMAT_WITH_MOVES, FORMAT_WITH_PURGES } from '../../core/model/op.js';
 import { OVERWRITTEN_FILES_KEPT_MS } from '../../core/limits.js';
+import type { UserText } from '../../core/phrase.js';
 import {
   acceptLoss,
   finishPurges,
@@ -40,7 +41,7 @@ import { adoptedFilesResult, type AdoptedFilesResult } from '../results/adoptedF
 import { hasDamagedOrders, removeOrders } from '../../repo/history/api.js';
 import { removeBootId } from '../../repo/bootId.js';
 import { withWriterLock } from '../../repo/lock.js';
-import { damageText, dataLosses } from '../results/damage.js';
+import { dataLosses } from '../results/damage.js';
 import { contentsNotHereText } from '../results/oldVersions.js';
 import { lossFindings } from '../findings/historyFindings.js';
 import { LEDGER_LOG_PATH } from '../../consensus/ledger/records.js';
@@ -66,7 +67,7 @@ export interface RepositoryCheckResult extends RepairResult {
   readonly frontier: readonly string[];
   readonly problems: readonly LogProblem[];
   /** The damage that `wn status` lists, too, with the affected files. Absent if there is none. */
-  readonly losses?: readonly string[];
+  readonly losses?: readonly UserText[];
   /** The number of chunks that haven't arrived yet. That is no damage. Absent if there are none. */
   readonly missing?: number;
   /** The contents that a full check couldn't read, because this copy leaves them to its remotes. */
@@ -232,7 +233,7 @@ async function check(
     const lacks =
       full && result.ok ? await contentsNotHereText(replica).catch(nullOn('damage')) : null;
     const unknown = (await replica.ports.storage.list('')).filter((file) => !rowOfDataFile(file));
-    const losses = lossFindings(replica).map(damageText);
+    const losses = lossFindings(replica).map(adviceText);
     // Records the ledger's damage as `wn doctor` does, so that `wn status` finds it, too.
     if (problems[0]?.file === LEDGER_LOG_PATH)
       await watchLedger(new SharedReplica(replica, context.clock)).catch(rethrowIfBug);

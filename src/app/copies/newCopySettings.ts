@@ -1,5 +1,7 @@
 /** `--config KEY=VALUE` of `wn join` and `wn clone`: settings that hold from a copy's first file on. */
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import {
   checkSettingName,
   isDeviceSetting,
@@ -21,13 +23,15 @@ export function parseGivenSettings(context: Context, pairs: readonly string[] = 
     const [, key, text] = /^([^=]*)=(.*)$/s.exec(pair) ?? [];
     if (key === undefined || text === undefined) {
       throw new WnError('usage', `--config takes KEY=VALUE, not ${pair}`, {
-        hint: 'nothing was changed; for example: --config receive.tag=live',
+        safe: 'nothing was changed',
+        hint: 'for example: --config receive.tag=live',
       });
     }
     const name = checkSettingName(key);
     if (isDeviceSetting(name)) {
       throw new WnError('usage', `${name} belongs to the device, not to a copy`, {
-        hint: `nothing was changed; first run: wn config ${name} VALUE`,
+        safe: 'nothing was changed',
+        hint: say`first run: ${wn('config', [name, 'VALUE'])}`,
       });
     }
     const value = parseSetting(name, text);

@@ -1,5 +1,6 @@
 /** `--without` and `wn config receive.without`: applies the setting, and says what it did. */
 import { WnError } from '../../core/errors.js';
+import type { UserText } from '../../core/phrase.js';
 import { folderListText, normaliseFolder, type Config } from '../../repo/config/api.js';
 import { OmittedFolders, WITHOUT } from '../../repo/omittedFolders.js';
 import { omittedContents } from '../../repo/upkeep/api.js';
@@ -15,7 +16,8 @@ export function settingsWithout(given: readonly string[] = []): Config['settings
     const folder = normaliseFolder(text);
     if (folder !== null) return folder;
     throw new WnError('usage', `--without takes a folder inside the workspace, not “${text}”`, {
-      hint: 'nothing was changed; give its path from the top of the workspace, such as photos/raw',
+      safe: 'nothing was changed',
+      hint: 'give its path from the top of the workspace, such as photos/raw',
     });
   });
   return folders.length === 0 ? {} : { [WITHOUT]: folderListText(folders) };
@@ -26,7 +28,7 @@ export async function omitInCopy(
   context: Context,
   root: string,
   given: readonly string[] = [],
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   if (given.length === 0) return [];
   return withRepositoryAt(context, findRepository(root, {}), async (repository) => {
     const { replica } = repository;
@@ -39,7 +41,7 @@ export async function omitInCopy(
 }
 
 /** Removes and writes files after the setting has changed. Returns notices about what is left to do. */
-export async function updateOmittedFiles({ replica, work }: Repository): Promise<string[]> {
+export async function updateOmittedFiles({ replica, work }: Repository): Promise<UserText[]> {
   const { incomplete, unwritten, waiting } = await work.updateFiles();
   const { view } = replica;
   const notices = new OmittedFolders(replica).paths.flatMap((path) => {

@@ -1,6 +1,7 @@
 /** `wn id --passphrase`: sets, changes or removes the passphrase of the device's key. */
 import { nextStepOf, rethrowIfBug, withHint, WnError } from '../../core/errors.js';
 import { HOME_FILE_BYTES_MAX } from '../../core/limits.js';
+import { say } from '../../core/phrase.js';
 import {
   isDeviceKeyProtected,
   lastingHomeFolder,
@@ -36,7 +37,7 @@ export async function changePassphrase(
   await setDevicePassphrase(folder, key, wanted, context.rng).catch((error: unknown) => {
     const failure = rethrowIfBug(error);
     const next = nextStepOf(failure) ?? `check that you can write to ${folder}`;
-    throw withHint(failure, `the key is safe; ${next}`);
+    throw withHint(failure, say`the key is safe; ${next}`);
   });
   if (!isWanted) return { key, passphrase: 'removed' };
   const failure = await keyFailureInBackground(context, location);
@@ -50,7 +51,8 @@ async function newPassphrase(context: Context): Promise<string> {
   // Read as standard input, the passphrase would show on the screen.
   if (isTyped && !context.canAsk) {
     throw new WnError('usage', 'wn doesn’t ask for a passphrase in CI or in the background', {
-      hint: 'nothing was changed; give the new passphrase on standard input',
+      safe: 'nothing was changed',
+      hint: 'give the new passphrase on standard input',
     });
   }
   const passphrase = isTyped
@@ -58,11 +60,13 @@ async function newPassphrase(context: Context): Promise<string> {
     : passphraseIn(await readStdin(context, HOME_FILE_BYTES_MAX));
   if (passphrase === '') {
     throw new WnError('usage', 'the new passphrase is empty', {
-      hint: 'nothing was changed; type one, or give it on standard input; to remove the passphrase: wn id --no-passphrase',
+      safe: 'nothing was changed',
+      hint: 'type one, or give it on standard input; to remove the passphrase: wn id --no-passphrase',
     });
   }
   if (!isTyped || passphrase === (await prompter.secret(context, 'Repeat it:'))) return passphrase;
   throw new WnError('usage', 'the two passphrases differ', {
-    hint: 'nothing was changed; type the same passphrase at both questions',
+    safe: 'nothing was changed',
+    hint: 'type the same passphrase at both questions',
   });
 }

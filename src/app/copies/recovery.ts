@@ -37,7 +37,8 @@ export async function regainRights(context: Context, file: string): Promise<Rega
     const aud = toHex(device.publicKey);
     if (replica.device !== aud) {
       throw new WnError('exists', `${location.root} is another device’s copy`, {
-        hint: 'nothing was changed; first make a copy for this device: wn backup FILE, then wn restore-backup FILE DIR',
+        safe: 'nothing was changed',
+        hint: 'first make a copy for this device: wn backup FILE, then wn restore-backup FILE DIR',
       });
     }
     // All rights from another source aren't enough: only a capability issued by the recovery key is

@@ -10,6 +10,7 @@ import { toHex } from '../../core/bytes.js';
 import { assert, WnError, rethrowIfBug } from '../../core/errors.js';
 import { showWallTime } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { readConfig, writeJoinCredentials, type JoinCredentials } from '../../repo/config/api.js';
 import type { Context } from '../workspace/context.js';
@@ -65,7 +66,7 @@ export interface JoinResult extends WithRefusedCommits, WithGaps {
   /** Present if the disk can't hold some paths. */
   readonly unwritten?: readonly SkippedPath[];
   /** Warnings about the disk and about clocks. */
-  readonly note?: string;
+  readonly note?: UserText;
 }
 
 /**
@@ -96,7 +97,8 @@ export async function findExistingCopy(
   const there = madeRepositoryAt(resolveTyped(context.cwd, dir ?? name));
   if (there === null || replacesOther || (await workspaceAt(context, there)) === ws) return there;
   throw new WnError('exists', `${there.root} is a copy of another workspace`, {
-    hint: `nothing was changed; to make a copy of your own, name a new folder: wn join TICKET DIR; ${mergeIntoOtherHint(there.root, null)}`,
+    safe: 'nothing was changed',
+    hint: say`to make a copy of your own, name a new folder: wn join TICKET DIR; ${mergeIntoOtherHint(there.root, null)}`,
   });
 }
 

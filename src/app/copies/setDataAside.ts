@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
+import { joinTexts, type UserText } from '../../core/phrase.js';
 import { withFileErrors } from '../../node/disk/faults.js';
 import { readConfig, type Config } from '../../repo/config/api.js';
 import { withWriterLock } from '../../repo/lock.js';
@@ -14,7 +15,7 @@ import { FORMER_FOLDER } from '../workspace/purgeLeftovers.js';
 import { createDiskPorts } from '../workspace/repository.js';
 
 /** Puts the data back if `beginAgain` fails without leaving a new copy. Throws `busy` or `exists`. */
-export async function withDataSetAside<Made extends { readonly note?: string }>(
+export async function withDataSetAside<Made extends { readonly note?: UserText }>(
   context: Context,
   copy: RepositoryLocation,
   beginAgain: (settings: Config['settings']) => Promise<Made>,
@@ -24,12 +25,14 @@ export async function withDataSetAside<Made extends { readonly note?: string }>(
   const aside = join(former, 'data');
   if (await isUpRunning(ports.storage)) {
     throw new WnError('busy', `wn up syncs ${copy.root}`, {
-      hint: 'nothing was changed; first run there: wn down',
+      safe: 'nothing was changed',
+      hint: 'first run there: wn down',
     });
   }
   if (existsSync(aside)) {
     throw new WnError('exists', `${former} has the data of an earlier copy`, {
-      hint: 'nothing was changed; delete that folder if you no longer need it',
+      safe: 'nothing was changed',
+      hint: 'delete that folder if you no longer need it',
     });
   }
   const { settings } = withoutUntrustedCommands(await readConfig(ports.storage), ports);
@@ -44,7 +47,7 @@ export async function withDataSetAside<Made extends { readonly note?: string }>(
   try {
     const result = await beginAgain(settings);
     const note = `the former history is in ${former}; delete that folder once you miss nothing`;
-    return { ...result, note: [result.note ?? [], note].flat().join('; ') };
+    return { ...result, note: joinTexts([result.note ?? [], note].flat(), '; ') };
   } finally {
     const made = repositoryLocationAt(copy.root);
     if (made === null || !existsSync(made.data)) {

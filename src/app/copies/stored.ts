@@ -1,5 +1,5 @@
 /** Finds a workspace in a storage, with the keys that a device or a ticket has to its files. */
-import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { WnError, rethrowIfBug, safeAndNext } from '../../core/errors.js';
 import type { WorkspaceId } from '../../core/model/ids.js';
 import { STORAGE_LISTINGS_MAX } from '../../core/limits.js';
 import type { FileStorage, StoredFile } from '../../core/ports.js';
@@ -52,7 +52,8 @@ export async function findWorkspaceInStorage(
     if (only === undefined) throw noKey(workspace !== null);
     if (another === undefined) return { ...only, openedStorage };
     throw new WnError('usage', `this storage has ${found.length} workspaces of this device`, {
-      hint: 'nothing was changed; run wn invite in the one that you want, and here wn join TICKET',
+      safe: 'nothing was changed',
+      hint: 'run wn invite in the one that you want, and here wn join TICKET',
     });
   } catch (error) {
     await openedStorage.closeUnlessTaken();
@@ -98,8 +99,14 @@ async function findWorkspaces(
 
 function noKey(hasTicket: boolean): WnError {
   const hint = hasTicket
-    ? 'nothing was changed; run wn sync on the device that made the ticket, wait until its files have arrived, and join again'
-    : 'nothing was changed; a new device joins with a ticket: run wn invite on another device, and here wn join TICKET';
+    ? safeAndNext(
+        'nothing was changed',
+        'run wn sync on the device that made the ticket, wait until its files have arrived, and join again',
+      )
+    : safeAndNext(
+        'nothing was changed',
+        'a new device joins with a ticket: run wn invite on another device, and here wn join TICKET',
+      );
   return new WnError(
     'denied',
     `this storage has no workspace for this ${hasTicket ? 'ticket' : 'device'} yet`,

@@ -22,6 +22,8 @@ import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { gapsOfKind, gapsOfRefusal, withGaps, withoutGapNotes } from '../remotes/gaps.js';
 import { withRemote } from '../remotes/remotes.js';
 import { showDevice } from '../../core/model/ids.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Context } from '../workspace/context.js';
 import type { RepositoryLocation } from '../workspace/location.js';
 import {
@@ -53,12 +55,13 @@ export async function needsTakeOver(
   const wasCopied = ((await readCopyIdentity(storage))?.mark ?? placeMark) !== placeMark;
   if (wasCopied || !(await isOwner(contextAsDeviceOf(context, copy)))) return true;
   throw new WnError('exists', `${copy.root} is another device’s copy of this workspace`, {
-    hint: 'nothing was changed; that device’s key is on this machine, in another WN_HOME; to make a copy of your own, name a new folder: wn join TICKET DIR',
+    safe: 'nothing was changed',
+    hint: 'that device’s key is on this machine, in another WN_HOME; to make a copy of your own, name a new folder: wn join TICKET DIR',
   });
 }
 
 /** The caller gives the device its rights. Returns a note for the user. */
-export async function takeOverCopy(context: Context, copy: RepositoryLocation): Promise<string> {
+export async function takeOverCopy(context: Context, copy: RepositoryLocation): Promise<UserText> {
   const { publicKey, name } = await deviceKey(context, copy);
   return withRepositoryAt(context, copy, ({ replica }) =>
     replica.transact(async () => {
@@ -69,10 +72,7 @@ export async function takeOverCopy(context: Context, copy: RepositoryLocation): 
       await recordDeviceHome(context, ports);
       // Comes last, so that another `wn join` repeats all steps after a kill.
       await replica.configure((config) => ({ ...config, device: toHex(publicKey) }));
-      return (
-        'this folder was another device’s copy; its history and your edits are kept; ' +
-        `if that device is gone, end its rights after a sync: wn device revoke ${showDevice(former)}`
-      );
+      return say`this folder was another device’s copy; its history and your edits are kept; if that device is gone, end its rights after a sync: ${wn('device revoke', [showDevice(former)])}`;
     }, context.lockTimeoutMs),
   );
 }
@@ -84,7 +84,7 @@ export function syncWithSources(
   sources: readonly CopySource[],
 ): Promise<
   Pick<JoinResult, 'commits' | 'unwritten' | 'refusedCommits' | 'gaps'> & {
-    readonly notes: readonly string[];
+    readonly notes: readonly UserText[];
   }
 > {
   return withRepositoryAt(context, copy, async (repository) => {

@@ -3,6 +3,8 @@
  * somebody still remove a member or replace an anchor? It reports nothing if all is well.
  */
 import type { DeviceId } from '../../core/model/ids.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { ownMember } from '../members/names.js';
 import { recoveryKeyLeftHere } from '../copies/recoveryKeyPlace.js';
@@ -42,7 +44,7 @@ export function checkControl(repository: Repository): readonly Finding[] {
   return [
     warning(
       'this device is the only administrator, and there is no recovery key; without it, nobody could remove a member or replace an anchor',
-      `make a device on another machine an administrator: wn invite --act ${act} --expires 0; there: wn join TICKET, then wn sync`,
+      say`make a device on another machine an administrator: ${wn('invite', { act, expires: '0' })}; there: wn join TICKET, then wn sync`,
     ),
   ];
 }

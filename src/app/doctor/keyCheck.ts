@@ -3,6 +3,7 @@ import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { rethrowIfBug, tryOr, WnError } from '../../core/errors.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import { isOpenToOthers } from '../../node/disk/trustedRoot.js';
 import { isDeviceKeyProtected } from '../../node/home.js';
@@ -27,7 +28,7 @@ export async function checkKey(context: Context, here: Repository): Promise<read
     files.push(stored['WN_PASSPHRASE_FILE']);
     const failure = await keyFailureInBackground(context, location, withoutEndedAgent(stored));
     if (failure === null) continue;
-    const repair = `${repairOf(failure, 'see wn help id')}; then: ${again}`;
+    const repair = say`${repairOf(failure, 'see wn help id')}; then: ${again}`;
     findings.push(problem(`for ${who}, ${failure.message}`, repair));
   }
   for (const file of new Set(files.flatMap((one) => (one ? resolve(one) : []))))
@@ -50,7 +51,7 @@ interface BackgroundRun {
   /** The file with its variables. */
   readonly file: string;
   /** The command that stores the variables again. */
-  readonly again: string;
+  readonly again: UserText;
 }
 
 function backgroundRuns(context: Context, { location }: Repository): readonly BackgroundRun[] {

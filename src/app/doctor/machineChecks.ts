@@ -1,5 +1,7 @@
 /** The checks of `wn doctor` for the service of `wn up`, and for disks. */
 import { sizeText } from '../../core/text/sizes.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, named } from '../../core/phrase.js';
 import { freeDiskBytes, ROOM_BYTES_MIN } from '../../node/disk/room.js';
 import { isScrubOverdue, readScrubState } from '../../repo/upkeep/api.js';
 import { countWithNoun, timeAgoText } from '../results/counted.js';
@@ -31,7 +33,10 @@ export function checkDisk(
   const findings = probes
     .filter(({ isDiskFull }) => isDiskFull)
     .map(({ name }) =>
-      problem(`the disk of ${name} is full`, `free some space there, then run: wn sync ${name}`),
+      problem(
+        `the disk of ${name} is full`,
+        say`free some space there, then run: ${wn('sync', [name])}`,
+      ),
     );
   if (freeBytes < ROOM_BYTES_MIN)
     findings.push(problem('the disk of this copy is full', 'free some space, then run: wn sync'));
@@ -50,14 +55,14 @@ export function checkDamage(
     .map(({ name }) =>
       problem(
         `${name} has damaged data`,
-        `to heal it, run here or on another device: wn sync ${name}; for details, run there: wn fsck`,
+        say`to heal it, run here or on another device: ${wn('sync', [name])}; for details, run there: wn fsck`,
       ),
     );
   for (const { name, damagedFiles = 0 } of probes) {
-    const what = `${name} has ${countWithNoun(damagedFiles, 'damaged file')}`;
+    const what = say`${named(name)} has ${countWithNoun(damagedFiles, 'damaged file')}`;
     if (damagedFiles > 0)
       findings.push(
-        problem(what, `to heal it, run here or on another device: wn sync ${name}`, name),
+        problem(what, say`to heal it, run here or on another device: ${wn('sync', [name])}`, name),
       );
   }
   const state = readScrubState(ports.storage);

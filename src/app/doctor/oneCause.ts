@@ -9,6 +9,7 @@ import type { DoctorResult } from './doctor.js';
 import { problem, warning, withKind } from './finding.js';
 import { lockedKeyError } from './keyCheck.js';
 import { isSeriousWarning } from './strictness.js';
+import { say, printText } from '../../core/phrase.js';
 
 type Findings = DoctorResult['findings'];
 
@@ -48,8 +49,9 @@ async function withKeyAsCause(
 ): Promise<Findings> {
   const error = findings.some(isFailedCall) ? await lockedKeyError(context, here) : null;
   if (error === null) return findings;
+  // Of the last syncs and of the voters, only stored texts say why they failed.
   const rest = findings.filter(
-    (each) => !isFailedCall(each) || !each.message.endsWith(error.message),
+    (each) => !isFailedCall(each) || !printText(each.message).endsWith(error.message),
   );
   if (rest.length === findings.length) return findings;
   const cause = problem(error.message, repairOf(error, 'see wn help id'));
@@ -68,7 +70,7 @@ function corrected(each: Findings[number], diagnosis: Diagnosis, unsent: number)
   }
   if (check !== 'quorum' || !explains(diagnosis, each)) return [each];
   if (diagnosis.cause === 'access') return [];
-  const repair = `${IF_OFFLINE}; otherwise: ${each.repair}`;
+  const repair = say`${IF_OFFLINE}; otherwise: ${each.repair}`;
   return [diagnosis.mayLackNetwork === true ? { ...each, repair } : each];
 }
 

@@ -4,6 +4,8 @@ import { RAFT_ELECTION_TICKS, STRONG_TICK_MS } from '../../consensus/limits.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { showDevice } from '../../core/model/ids.js';
 import { isOverloaded, sleep } from '../../core/retry.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { isFoundersFolder } from '../../repo/strong/api.js';
 import {
   fetchGroupStatus,
@@ -58,7 +60,7 @@ export async function checkQuorum(
   return [
     ...found.filter(({ level }) => level !== 'ok'),
     ...differing.map(({ name }) =>
-      problem(`${name} has other decisions than this copy`, `${COMPARE}: wn sync ${name}`),
+      problem(`${name} has other decisions than this copy`, say`${COMPARE}: ${wn('sync', [name])}`),
     ),
   ];
 }
@@ -72,7 +74,7 @@ function storageFinding({ name, error }: RemoteProbe): Finding {
       );
 }
 
-function noMajority(message: string, repair: string): Finding {
+function noMajority(message: UserText, repair: UserText): Finding {
   return withKind('no_majority', problem(message, repair));
 }
 
@@ -91,7 +93,7 @@ export async function voterFindings(
   if (needsRecovery) {
     const renewal = members.find((member) => member.renewal !== undefined)?.renewal;
     const repair =
-      renewal === undefined ? 'wn anchors recover' : `${RENEWAL_BY_RECOVERY_TEXT}: ${renewal}`;
+      renewal === undefined ? 'wn anchors recover' : say`${RENEWAL_BY_RECOVERY_TEXT}: ${renewal}`;
     return [noMajority('most voters have lost their right to vote', repair)];
   }
   const storage = members.find((member) => member.storage === true);
@@ -101,7 +103,10 @@ export async function voterFindings(
   if (away !== undefined) {
     const repair = `repair the login to ${away.address}; if that copy was lost, restored or made again, ${decideAgainHint({ url: away.address })}`;
     return [
-      noMajority(`${STOPPED}: ${nameOf(away)} decides, and can’t be used: ${away.problem}`, repair),
+      noMajority(
+        say`${STOPPED}: ${nameOf(away)} decides, and can’t be used: ${away.problem ?? 'no answer'}`,
+        repair,
+      ),
     ];
   }
   const voters = members.filter(({ role }) => role === 'voter');
@@ -138,7 +143,7 @@ export async function voterFindings(
     return [noMajority(`${STOPPED}: ${LOST_VOTE_TEXT}`, 'wn anchors recover')];
   const ifLost = isOwnDevice ? '; only if that copy is lost for good: wn anchors recover' : '';
   const repair = founder
-    ? `add or repair a remote that leads to ${nameOf(founder)}: wn remote add NAME ADDRESS; or let an anchor or a storage decide, by running there: wn anchors add ADDRESS${ifLost}`
+    ? say`add or repair a remote that leads to ${nameOf(founder)}: ${wn('remote add', ['NAME', 'ADDRESS'])}; or let an anchor or a storage decide, by running there: ${elsewhere(wn('anchors add', ['ADDRESS']))}${ifLost}`
     : 'more than half of the voters must run and reach each other; to see them: wn anchors status';
   // Many workspaces never need a decision.
   const finding = commit === 0 ? warning : problem;
@@ -217,7 +222,7 @@ function memberFindings(
 ): readonly Finding[] {
   const { device, address, state, hint, rightless, lacks } = member;
   const [name, remote] = [nameOfMember(member, remoteNames), remoteNames.get(device)];
-  const remove = `wn anchors remove ${remote ?? device}`;
+  const remove = wn('anchors remove', [remote ?? device]);
   if (rightless) {
     const { what, command } = rightlessAdvice(member, false);
     return [withKind('rightless_voter', problem(`${name} ${what}`, command, device))];
@@ -237,14 +242,14 @@ function memberFindings(
           'start wn anchor there, or repair the network',
         ]
       : [
-          `${name} counts as away: ${member.problem}`,
+          say`${name} counts as away: ${member.problem}`,
           'check the disk there, then restart wn anchor',
         ];
-  const repair = hasQuorum ? `${start}; if it is lost for good: ${remove}` : start;
+  const repair = hasQuorum ? say`${start}; if it is lost for good: ${remove}` : start;
   return [cannotVote(what, repair, remote)];
 }
 
-function cannotVote(message: string, repair: string, subject?: string): Finding {
+function cannotVote(message: UserText, repair: UserText, subject?: string): Finding {
   return withKind('cannot_vote', problem(message, repair, subject));
 }
 

@@ -13,6 +13,8 @@ import { clockSkewText } from '../results/clocks.js';
 import { listDevicesByTicket } from '../rights/devices.js';
 import { readUpState } from '../live/upState.js';
 import { isOverloaded } from '../../core/retry.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, named, joinTexts, printText } from '../../core/phrase.js';
 import type { Repository } from '../workspace/repository.js';
 import { firstFew } from '../results/counted.js';
 import { NAMES_SHOWN } from '../findings/mergeEqual.js';
@@ -58,21 +60,27 @@ export async function checkRemotes(
 /** A probe writes nothing, so a remote that answers keeps the findings of its last sync. */
 function remoteFinding({ name, error }: RemoteProbe, isOffline: boolean): Finding {
   if (error === null) return { ...ok(`${name} answers`), subject: name };
-  if (isOverloaded(error)) return warning(`${name}: ${error.message}`, BUSY_REMOTE, name);
+  if (isOverloaded(error)) return warning(say`${named(name)}: ${error.message}`, BUSY_REMOTE, name);
   // A device behind a relay is often off, and gets the commits as mail.
   const finding = isDeviceUnavailableError(error) ? warning : problem;
   const repair = repairOf(error, 'check its machine, and its address: wn remote list');
   const forget =
     error.code === 'unreachable' && !isOffline
-      ? `; if it is gone for good: wn remote remove ${name}`
+      ? say`if it is gone for good: ${wn('remote remove', [name])}`
       : '';
-  return finding(`${name}: ${error.message}`, (repair + forget).replace('?;', '?'), name);
+  return finding(
+    say`${named(name)}: ${error.message}`,
+    forget === ''
+      ? repair
+      : joinTexts([repair, forget], printText(repair).endsWith('?') ? ' ' : '; '),
+    name,
+  );
 }
 
 export function checkClocks(probes: readonly RemoteProbe[]): readonly Finding[] {
   const skewed = probes.flatMap(({ name, aheadMs = 0 }) =>
     Math.abs(aheadMs) > CLOCK_AHEAD_MAX_MS
-      ? problem(clockSkewText(name, aheadMs), CORRECT_CLOCK, name)
+      ? problem(clockSkewText(named(name), aheadMs), CORRECT_CLOCK, name)
       : [],
   );
   const compared = probes.flatMap(({ name, aheadMs }) => (aheadMs === undefined ? [] : name));
@@ -108,7 +116,7 @@ export function checkVersions(
     const isNewer =
       program !== undefined && program.localeCompare(VERSION, 'en', { numeric: true }) > 0;
     return warning(
-      `${name} runs ${program === undefined ? 'an older wn' : `wn ${program}`}, and this device wn ${VERSION}`,
+      say`${named(name)} runs ${program === undefined ? 'an older wn' : `wn ${program}`}, and this device wn ${VERSION}`,
       isNewer
         ? 'update wn on this machine (see wn help update)'
         : `update wn at ${name} (see wn help update), restart it if it is a server, and sync with it`,

@@ -3,6 +3,8 @@ import { capCovers } from '../../caps/attenuate.js';
 import { isRunnerCap, type SignedCap } from '../../caps/cap.js';
 import { groupBy } from '../../core/collections.js';
 import { showDevice, showId } from '../../core/model/ids.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say, named } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { THIS_DEVICE } from '../findings/historyFindings.js';
 import { inviteCommand, runnerTicketFindings } from '../findings/ticketFindings.js';
@@ -61,12 +63,12 @@ export async function checkRights(
       return urgent(
         `a ticket that runners use ${ends}`,
         asMember ??
-          `${invite}; give the runners the new ticket, then end the old one: wn cap revoke ${showId(id)}`,
+          say`${invite}; give the runners the new ticket, then end the old one: ${wn('cap revoke', [showId(id)])}`,
       );
     }
     const name = remoteNames.get(showDevice(cap.aud)) ?? holderText(holders.show(cap.aud));
     return warning(
-      `the right of ${name} ${ends}`,
+      say`the right of ${named(name)} ${ends}`,
       asMember ??
         `${invite}; at ${name}: wn join TICKET, then wn sync; for an anchor instead: wn anchor allow TICKET --root DIR`,
       name,
@@ -82,12 +84,12 @@ function memberRepair({ authority }: Replica, { cap }: SignedCap, soonMs: number
   const member = key?.endedMs === null ? authority.roster.member(key.member) : null;
   if (member === null) return null;
   const { name, kind, terms } = member;
-  const renew = `wn member set ${name} --expires 90d`;
+  const renew = elsewhere(wn('member set', [name], { expires: '90d' }));
   const isEnding = (terms.exp ?? Infinity) < soonMs;
   if (kind === 'ci')
-    return `an admin runs: ${isEnding ? `${renew}, then ` : ''}wn member invite ${name} --out FILE; give the runners the new secret`;
+    return `an admin runs: ${isEnding ? `${renew}, then ` : ''}${elsewhere(wn('member invite', [name], { out: 'FILE' }))}; give the runners the new secret`;
   if (isEnding) return `an admin runs: ${renew}; then on each device of ${name}: wn sync`;
-  return `the role of ${name} stays; if that isn’t enough, an admin runs: wn member set ${name} --role ROLE`;
+  return `the role of ${name} stays; if that isn’t enough, an admin runs: ${elsewhere(wn('member set', [name], { role: 'ROLE' }))}`;
 }
 
 /** True if another right allows as much for longer. A ticket doesn't renew a membership. */

@@ -1,5 +1,6 @@
 /** The check of `wn doctor` for the schedule: does its scheduler start it, and can a run log in? */
 import { SSH_LOGIN_MS } from '../../core/limits.js';
+import { say } from '../../core/phrase.js';
 import { coveringRemote } from '../remotes/failover.js';
 import type { RemoteProbe } from '../remotes/probe.js';
 import type { ScheduleObstacle } from '../schedule/plan.js';
@@ -90,7 +91,7 @@ async function checkRuns(
       return [
         warning(
           'the schedule’s command was changed by hand, so its logins weren’t tried',
-          `to replace the command: ${again}`,
+          say`to replace the command: ${again}`,
         ),
       ];
     case 'tried': {
@@ -101,7 +102,7 @@ async function checkRuns(
         const isCovered = coveringRemote(replica.config, failed, working) !== undefined;
         return (isCovered ? warning : problem)(
           `scheduled runs can’t ${isLogin ? 'log in at' : 'reach'} ${name}${worksHere ? `: ${message}` : ' either'}`,
-          worksHere ? again : `repair ${name} for this terminal, then: ${again}`,
+          worksHere ? again : say`repair ${name} for this terminal, then: ${again}`,
         );
       });
     }

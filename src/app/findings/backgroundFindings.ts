@@ -1,5 +1,7 @@
 /** What `wn up`, the board and scheduled runs have come across while nobody watched. */
 import { messageAndHint } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { named, say } from '../../core/phrase.js';
 import { CONFLICTS_FILE } from '../../tree/scan/ignore.js';
 import type { LiveProblem } from '../live/problems.js';
 import { countWithNoun } from '../results/counted.js';
@@ -18,12 +20,12 @@ const KIND_OF_PROBLEM: Readonly<Record<LiveProblem['kind'], FindingKind>> = {
 
 export function problemFinding(problem: Omit<LiveProblem, 'sinceMs'>): CopyFinding {
   const { kind, subject, hint } = problem;
-  const message = kind === 'remote' ? `${subject}: ${problem.message}` : problem.message;
-  const again = kind === 'remote' ? `wn sync ${subject}` : 'wn sync --commit';
+  const message = kind === 'remote' ? say`${named(subject)}: ${problem.message}` : problem.message;
+  const again = kind === 'remote' ? wn('sync', [subject]) : wn('sync', { commit: true });
   return finding(KIND_OF_PROBLEM[kind], {
     subject,
     message,
-    repair: repairOf(problem, `to try it by hand: ${again}`),
+    repair: repairOf(problem, say`to try it by hand: ${again}`),
     line: messageAndHint({ message, hint }),
   });
 }

@@ -1,7 +1,8 @@
 /** What keeps a copy that follows a tag or publishes from its state, and the edits that it has put aside. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { pathForShell } from '../../core/hints/commandLine.js';
+import { named, say } from '../../core/phrase.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
 import { PURGED_EDITS_FOLDER } from '../../tree/commit/purgedFiles.js';
 import { ASIDE_FOLDER } from '../../tree/write/editsInTheWay.js';
@@ -34,7 +35,7 @@ export function deliveryFindings(
   if (times > 0) {
     const when = times === 1 ? '' : ` ${countWithNoun(times, 'time')}`;
     const message = `local edits were put aside${when}, in ${folder}`;
-    const repair = `take what you need, then delete that folder: rm -r ${pathAsShellArgument(folder)}`;
+    const repair = `take what you need, then delete that folder: rm -r ${pathForShell(folder)}`;
     found.push(finding('edits_aside', { message, repair }));
   }
   if (!replica.purges.isEmpty)
@@ -49,8 +50,8 @@ function purgedEditFindings(folder: string): CopyFinding[] {
   );
   const files = entries?.filter((entry) => !entry.isDirectory()).length ?? 0;
   if (files === 0) return [];
-  const message = `your edits of ${countWithNoun(files, 'purged file')} are in ${folder}`;
-  const repair = `take what you need, then delete that folder: rm -r ${pathAsShellArgument(folder)}`;
+  const message = say`your edits of ${countWithNoun(files, 'purged file')} are in ${named(folder)}`;
+  const repair = `take what you need, then delete that folder: rm -r ${pathForShell(folder)}`;
   return [finding('edits_aside', { subject: folder, message, repair })];
 }
 
@@ -59,11 +60,11 @@ function findingsBehindLink(publisher: Publisher): CopyFinding[] {
   const { damaged, added } = publisher.inspect();
   const found: CopyFinding[] = [];
   if (damaged.length > 0) {
-    const message = `somebody has changed or removed ${firstFew(damaged, 3)} in ${subject}`;
+    const message = say`somebody has changed or removed ${firstFew(damaged, 3)} in ${named(subject)}`;
     found.push(finding('published_damaged', { subject, message, repair: 'to repair it: wn sync' }));
   }
   if (added.length > 0) {
-    const message = `somebody has added ${firstFew(added, 3)} to ${subject}`;
+    const message = say`somebody has added ${firstFew(added, 3)} to ${named(subject)}`;
     const repair = 'move such files elsewhere, or the next switch puts them aside';
     found.push(finding('published_added', { subject, message, repair }));
   }

@@ -1,13 +1,10 @@
 /** Compares the folder with the workspace: what a commit would leave out, and what isn't written yet. */
-import { nextStepOf } from '../../core/errors.js';
+import { nextStepOf, adviceOf } from '../../core/errors.js';
+import { named, say, type UserText } from '../../core/phrase.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { changesNeedingStrong } from '../../tree/commit/boundFiles.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
-import {
-  isBelowAnyFolder,
-  matchesPathFilter,
-  type SkippedPath,
-  adviceOfSkipped,
-} from '../../tree/paths/names.js';
+import { isBelowAnyFolder, matchesPathFilter, type SkippedPath } from '../../tree/paths/names.js';
 import { heldPointOf } from '../../tree/scan/heldDisks.js';
 import { CONFIRM_MASS_CHANGE } from '../../tree/scan/massChange.js';
 import type { WorkDirStatus } from '../../tree/scan/uncommitted.js';
@@ -94,14 +91,14 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
     ...ambiguous.map((path) =>
       finding('ambiguous_move', {
         subject: path,
-        message: `${path}: ${AMBIGUOUS}`,
+        message: say`${named(path)}: ${AMBIGUOUS}`,
         repair: 'wn mv moves a file for certain',
       }),
     ),
     ...invalid.filter(({ path }) => !refusedPaths.has(path)).map(invalidFinding),
     ...skippedPatterns.map(({ folder, first, count }) => {
       const which = count === 1 ? first : `${first} and ${count - 1} more`;
-      const message = `${folder}/: ignore patterns not applied, too slow or too many: ${which}`;
+      const message = say`${named(folder)}/: ignore patterns not applied, too slow or too many: ${which}`;
       const repair = 'use fewer or simpler patterns there';
       return finding('skipped_patterns', { subject: folder, message, repair, line: message });
     }),
@@ -128,8 +125,8 @@ function pathFinding(
   repair: string,
   link = ': ',
 ): CopyFinding {
-  const advice = adviceOfSkipped(skipped);
-  const message = skipped.path + link + advice.message;
+  const advice = adviceOf(skipped.why);
+  const message = say`${named(skipped.path)}${link}${advice.message}`;
   return findingOfAdvice(kind, { ...advice, message }, repair, skipped.path);
 }
 
@@ -148,10 +145,10 @@ function changeFindings(
   { changes, heldBack }: FilesStatus,
   canCommit: boolean,
 ): readonly CopyFinding[] {
-  const toCommit = canCommit ? '; to commit and send them: wn sync --commit' : '';
+  const toCommit = canCommit ? say`; to commit and send them: ${wn('sync', { commit: true })}` : '';
   const uncommitted = finding('uncommitted', {
     message: `${countWithNoun(changes.length, 'change')} not committed`,
-    repair: `to see the changes: wn status${toCommit}`,
+    repair: say`to see the changes: ${wn('status')}${toCommit}`,
     line: null,
   });
   if (heldBack === undefined) return [uncommitted];
@@ -163,10 +160,10 @@ function changeFindings(
 function inUseFinding(skipped: SkippedPath): CopyFinding {
   const link = ': received changes wait, because ';
   const found = pathFinding('in_use', skipped, 'close the file in that program', link);
-  return { ...found, repair: `${found.repair}, then run: wn sync` };
+  return { ...found, repair: say`${found.repair}, then run: wn sync` };
 }
 
-function retryHint({ replica, work }: Repository, path: string): string {
+function retryHint({ replica, work }: Repository, path: string): UserText {
   if (work.followed.name !== null)
     return 'drop the local changes that are in the way, then run: wn sync';
   return replica.author.mayChange ? 'wn commit tries again' : discardHint(path, false);
@@ -215,11 +212,11 @@ function unwrittenFindings(repository: Repository, files: FilesStatus): readonly
     if (reason !== undefined)
       return pathFinding('unwritten', reason, 'wn conflicts', ' can’t be updated yet: ');
     if (lacking.has(path)) {
-      const message = `${path}: its newest content is not here yet`;
+      const message = say`${named(path)}: its newest content is not here yet`;
       const repair = 'run wn sync with a copy that has it';
       return finding('missing_content', { subject: path, message, repair });
     }
-    const message = `${path}: received changes are not in the file yet`;
+    const message = say`${named(path)}: received changes are not in the file yet`;
     const repair = hints.get(path) ?? retryHint(repository, path);
     return finding('unwritten', { subject: path, message, repair });
   };

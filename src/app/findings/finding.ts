@@ -1,5 +1,6 @@
 /** A finding: one thing that keeps work from being committed, sent, accepted or written. */
 import { type Advice, adviceText, nextStepOf } from '../../core/errors.js';
+import { say, type UserText } from '../../core/phrase.js';
 
 /** The checks of `wn doctor` that a finding can appear under. */
 export type FindingCheck =
@@ -112,19 +113,19 @@ export interface CopyFinding extends KindRules {
   readonly kind: FindingKind;
   /** The path, remote or device that it concerns. Empty if it concerns the whole copy. */
   readonly subject: string;
-  /** Findings whose messages differ only in the subject share a line. */
-  readonly message: string;
+  /** Has the subject as `named`, so that findings which differ only in that share a line. */
+  readonly message: UserText;
   /** What to do or to type. */
-  readonly repair: string;
+  readonly repair: UserText;
   /** What `wn status` and the board say. Null if their other output shows it. */
-  readonly line: string | null;
+  readonly line: UserText | null;
 }
 
 type Wording = Pick<CopyFinding, 'message' | 'repair'> &
   Partial<Pick<CopyFinding, 'subject' | 'line'>>;
 
 export function finding(kind: FindingKind, wording: Wording): CopyFinding {
-  const { subject = '', message, repair, line = `${message}; ${repair}` } = wording;
+  const { subject = '', message, repair, line = say`${message}; ${repair}` } = wording;
   return { kind, ...KINDS[kind], subject, message, repair, line };
 }
 
@@ -132,13 +133,16 @@ export function finding(kind: FindingKind, wording: Wording): CopyFinding {
 export function findingOfAdvice(
   kind: FindingKind,
   advice: Advice,
-  otherwise = '',
+  otherwise: UserText = '',
   subject = '',
 ): CopyFinding {
   const { message, repair = otherwise } = advice;
   return finding(kind, { subject, message, repair, line: adviceText(advice) });
 }
 
-export function repairOf(error: { readonly hint?: string | undefined }, otherwise: string): string {
+export function repairOf(
+  error: { readonly hint?: UserText | undefined },
+  otherwise: UserText,
+): UserText {
   return nextStepOf(error) ?? otherwise;
 }

@@ -6,6 +6,8 @@ import { longMessageAdvice } from '../../repo/upkeep/api.js';
 import { adviceText } from '../../core/errors.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import { hlcMs, showTime, showWallTime } from '../../core/model/hlc.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { named, say, type UserText } from '../../core/phrase.js';
 import { capAllowsFileChanges } from '../../repo/author.js';
 import type { Replica } from '../../repo/replica.js';
 import { contestedTags } from '../../repo/tags/api.js';
@@ -50,7 +52,7 @@ export interface HistoryStatus {
   /** The number of commits that don't apply yet: dated in the future, or missing earlier commits. */
   readonly pending: number;
   /** Warnings of commits that are ahead of this clock, or of a decision that their author had seen. */
-  readonly early?: readonly string[];
+  readonly early?: readonly UserText[];
   /** Commits that need a newer wn. */
   readonly held: number;
   /** The consensus group, according to local data. Null until any history has arrived. */
@@ -114,11 +116,11 @@ export function historyFindings(
     found.push(findingOfAdvice('incomplete_commits', lacking));
 
   for (const subject of group?.rightless ?? []) {
-    const message = `${subject} is still a voter on strong commits, though its right has ended`;
+    const message = say`${named(subject)} is still a voter on strong commits, though its right has ended`;
     // The only voter can't be removed, and its repair depends on what it is.
-    const repair = group?.voters === 1 ? 'wn anchors status' : `wn anchors remove ${subject}`;
+    const repair = group?.voters === 1 ? wn('anchors status') : wn('anchors remove', [subject]);
     found.push(
-      finding('rightless_voter', { subject, message, repair, line: `${message}: ${repair}` }),
+      finding('rightless_voter', { subject, message, repair, line: say`${message}: ${repair}` }),
     );
   }
   found.push(...voidFindings(status.void ?? null));
@@ -197,7 +199,7 @@ function waitFinding({
   const found = findingOfAdvice(kind, advice, 'wn sync');
   const byAuthor = author && {
     subject: author.name,
-    message: `${author.name} made ${countWithNoun(author.commits, 'commit')} with a time that is still in the future here`,
+    message: say`${named(author.name)} made ${countWithNoun(author.commits, 'commit')} with a time that is still in the future here`,
     repair: CORRECT_CLOCK,
   };
   return {

@@ -26,6 +26,8 @@ import { hookFindings } from './hookFindings.js';
 import { elsewhereFindings, remoteFindings } from './remoteFindings.js';
 import { withRoomAsCause } from './roomFindings.js';
 import { staleSaveFindings } from './staleSaveFindings.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 /** All that is known of a copy without a scan of its folder. */
 export interface StoredStatus extends HistoryStatus, BackgroundStatus {
@@ -107,9 +109,7 @@ export function findingsIn(
     ...deliveryFindings(repository, files !== null),
     ...(conflicts > 0 ? [conflictsFinding(conflicts)] : []),
     ...staleSaveFindings(replica),
-    ...privacyChanges(replica, (path) => repository.pathFromCurrentFolder(path)).map(
-      privacyFinding,
-    ),
+    ...privacyChanges(replica).map(privacyFinding),
     ...historyFindings(replica, stored, showTimeAs),
     ...withRecorded(
       remoteFindings(
@@ -134,7 +134,7 @@ function isRefusalOfCheck({ isByCheck }: Pick<LiveProblem, 'isByCheck'>): boolea
 /** Lasts only while no command has said it, as after a commit of `wn up`. */
 function privacyFinding(change: PrivacyChange): CopyFinding {
   const { message, repair: undo } = privacyAdvice(change);
-  const repair = `if you meant that, run: wn commit; ${undo}`;
+  const repair = say`if you meant that, run: ${wn('commit')}; ${undo}`;
   return finding('privacy_change', { subject: change.path, message, repair });
 }
 

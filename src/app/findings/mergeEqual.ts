@@ -1,5 +1,6 @@
 /** Gives equal findings one line, so that a report fits on a screen however many files or members it has. */
 import { groupBy } from '../../core/collections.js';
+import { printText, say, type UserText } from '../../core/phrase.js';
 import { firstFew } from '../results/counted.js';
 
 export const NAMES_SHOWN = 3;
@@ -12,8 +13,8 @@ interface Mergeable {
   readonly check: string;
   readonly level: string;
   readonly subject?: string;
-  readonly message: string;
-  readonly repair?: string;
+  readonly message: UserText;
+  readonly repair?: UserText;
 }
 
 /** Findings are equal if they differ only in their subject and its repair. Keeps the order. */
@@ -31,9 +32,10 @@ function merge<T extends Mergeable>(group: readonly T[]): T {
   const first = group[0]!;
   const subjects = [...new Set(group.map(({ subject = '' }) => subject))];
   if (subjects.length === 1) return first;
-  const message = patternOf(first).replace(SLOT, () => firstFew(subjects, NAMES_SHOWN));
-  if (group.every(({ repair }) => repair === first.repair)) return { ...first, message };
-  const repair = `for ${first.subject}: ${first.repair}; likewise for the others`;
+  const message = printText(first.message, { nameOf: () => firstFew(subjects, NAMES_SHOWN) });
+  if (new Set(group.map(({ repair = '' }) => printText(repair))).size === 1)
+    return { ...first, message };
+  const repair = say`for ${first.subject ?? ''}: ${first.repair ?? ''}; likewise for the others`;
   return { ...first, message, repair };
 }
 
@@ -70,14 +72,9 @@ export function groupSimilar<T extends Mergeable>(findings: readonly T[]): Findi
 }
 
 function patternOf(finding: Mergeable): string {
-  return finding.level === 'ok' ? finding.message : withSlot(finding);
+  return finding.level === 'ok' ? printText(finding.message) : withSlot(finding);
 }
 
-function withSlot({ subject = '', message }: Mergeable): string {
-  if (subject === '') return message;
-  for (let at = message.indexOf(subject); at >= 0; at = message.indexOf(subject, at + 1)) {
-    const [before, after] = [message.slice(0, at), message.slice(at + subject.length)];
-    if (/(^| )$/.test(before) && /^($|[ :,/])/.test(after)) return before + SLOT + after;
-  }
-  return message;
+function withSlot({ message }: Mergeable): string {
+  return printText(message, { nameOf: () => SLOT });
 }

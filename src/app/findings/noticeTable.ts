@@ -1,7 +1,8 @@
 /** The table of notices: for each JSON field its sentence, who gets it, and where it waits until then. */
 import type { SkippedPath } from '../../tree/paths/names.js';
 import { orNull, type Advice } from '../../core/errors.js';
-import { pathAsShellArgument, withPathArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, named, type UserText } from '../../core/phrase.js';
 import { claimedByOthers, type ClaimedFile } from '../../tree/commit/claimedFiles.js';
 import { closedPathAdvice } from '../../tree/commit/closedModes.js';
 import {
@@ -11,6 +12,7 @@ import {
 } from '../../tree/commit/privacyChanges.js';
 import { markTakenOutTold } from '../../tree/history/takenOut.js';
 import { markKeptBackTold, untoldKeptBack } from '../../tree/private/keptBack.js';
+import { explainLookalike } from '../../tree/scan/temporaryNames.js';
 import { unsyncedTest } from '../../tree/scan/unsynced.js';
 import { unsyncedInWorkspace } from '../../tree/write/withheld.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
@@ -30,13 +32,10 @@ import { markToldOnce, pathOfItem, readUntold, storeUntold } from '../workspace/
 import type { OnceField, StoredField, StoredItem } from '../workspace/untoldFile.js';
 import type { FindingKind } from './finding.js';
 
-/** Turns a path of the workspace into one that works in the current folder. */
-export type PathFromHere = (path: string) => string;
-
 interface NoticeSentence extends Advice {
   readonly subject?: string;
   /** Lines below the sentence. */
-  readonly details?: readonly string[];
+  readonly details?: readonly UserText[];
 }
 
 interface NoticeRecord<Value> {
@@ -52,11 +51,11 @@ export interface NoticeRow<Value> {
   readonly shape?: string;
   /** Absent if both a commit and an exchange give it. */
   readonly only?: 'commit' | 'exchange';
-  sentences(value: Value, here: PathFromHere): readonly NoticeSentence[];
+  sentences(value: Value): readonly NoticeSentence[];
   /** Begins each line. By default `!`. */
   readonly mark?: string;
   /** Ends a list that is cut after ten lines. Without this, all lines are shown. */
-  readonly more?: (count: number) => string;
+  readonly more?: (count: number) => UserText;
   /** By default, it is a line of the result's text. `note` is the field of a sync's result. */
   readonly place?: 'stderr' | 'note';
   /** By default, `--quiet` doesn't print it. `failure` prints it with the exit code that it causes. */
@@ -71,8 +70,8 @@ export interface NoticeRow<Value> {
 
 export type NoticeField = keyof Notices;
 
-function each<Item>(word: (item: Item, here: PathFromHere) => NoticeSentence) {
-  return (items: readonly Item[], here: PathFromHere) => items.map((item) => word(item, here));
+function each<Item>(word: (item: Item) => NoticeSentence) {
+  return (items: readonly Item[]) => items.map((item) => word(item));
 }
 
 /** A record in the shared file. `stillTrue` leaves out what has ended before anybody was told. */
@@ -129,33 +128,42 @@ function unsyncedRecord(): NoticeRecord<readonly string[]> {
   };
 }
 
+/** Reads only the paths, because the hint depends on where the next command runs. Older versions read `why`. */
+function lookalikesRecord(): NoticeRecord<readonly SkippedPath[]> {
+  const record = oncePerPath<SkippedPath>(
+    'temporaryNames',
+    ({ replica, work }) =>
+      (path) =>
+        replica.view.entry(path) === null && orNull(() => work.dir.stat(path)) !== null,
+  );
+  return {
+    untold: async (repository, mayWrite) =>
+      (await record.untold(repository, mayWrite))?.map(({ path }) => explainLookalike(path)),
+    markTold: (repository, told) => record.markTold(repository, told),
+  };
+}
+
 const WHY = '[{path, why}]';
 const CONFLICTS_NAMED_MAX = 10;
-const withReason = each<SkippedPath>((skipped, here) => ({
-  message: `${skipped.path}: ${whyFromHere(skipped, here)}`,
-}));
-
-export function whyFromHere({ path, why }: SkippedPath, here: PathFromHere): string {
-  return here(path) === path ? why : withPathArgument(why, path, pathAsShellArgument(here(path)));
-}
+const withReason = each<SkippedPath>(({ path, why }) => ({ message: say`${path}: ${why}` }));
 
 /** In the order of the output. */
 export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<Notices>[Field]> } = {
   late: {
-    sentences: each((path, here) => ({
+    sentences: each((path) => ({
       message: `${path} was saved without changes that had arrived meanwhile, so they were put back`,
-      repair: undoStaleSaveHint(here(path)),
+      repair: undoStaleSaveHint(path),
     })),
     mark: '',
     isMailed: true,
   },
   staleSaves: {
     shape: '[{path, kind, added, removed, hint}]',
-    sentences: each(({ path, added, removed, hint }, here) => ({
+    sentences: each(({ path, added, removed, hint }) => ({
       message: `${path} was saved without changes of another device, and is committed as it is`,
       details: [
         ...lackedLines(removed, added),
-        ...(hint ? [`to bring the changes back: ${restoreSaveCommand(here(path))}`] : []),
+        ...(hint ? [say`to bring the changes back: ${restoreSaveCommand(path)}`] : []),
       ],
     })),
     isMailed: true,
@@ -178,7 +186,7 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
     shape: WHY,
     sentences: withReason,
     mark: 'kept back',
-    more: (count) => `${count} more; to list all: wn status --json`,
+    more: (count) => say`${count} more; to list all: ${wn('status', { json: true })}`,
     isMailed: true,
     record: {
       untold: ({ replica }) => untoldKeptBack(replica.ports.storage),
@@ -191,12 +199,7 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
     mark: 'ignored',
     more: (count) => `the same for ${countWithNoun(count, 'more path')}`,
     isMailed: true,
-    record: oncePerPath(
-      'temporaryNames',
-      ({ replica, work }) =>
-        (path) =>
-          replica.view.entry(path) === null && orNull(() => work.dir.stat(path)) !== null,
-    ),
+    record: lookalikesRecord(),
   },
   privacyChanges: {
     shape: '[{path, isPrivate, hint}]',
@@ -204,16 +207,13 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
     more: (count) => `the same for ${countWithNoun(count, 'more path')}`,
     isMailed: true,
     record: {
-      untold: (copy) => privacyChanges(copy.replica, (path) => copy.pathFromCurrentFolder(path)),
+      untold: ({ replica }) => privacyChanges(replica),
       markTold: ({ replica }, told) => markPrivacyChangesTold(replica, told),
     },
   },
   closedModes: {
     shape: '[{path, mode}]',
-    sentences: each((closed, here) => ({
-      subject: closed.path,
-      ...closedPathAdvice(closed, here(closed.path)),
-    })),
+    sentences: each((closed) => ({ subject: closed.path, ...closedPathAdvice(closed) })),
     more: (count) => `the same for ${countWithNoun(count, 'more path')}`,
     isMailed: true,
     record: oncePerPath(
@@ -229,7 +229,7 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
     shape: '[{path, looksLike}]',
     sentences: each(({ path, looksLike }) => ({
       subject: path,
-      message: `committed ${path}, which looks like ${looksLike}; every member can read it after a sync`,
+      message: say`committed ${named(path)}, which looks like ${looksLike}; every member can read it after a sync`,
       repair: 'to erase it, see: wn purge --help',
     })),
     // A delete leaves the secret in the history, and a purge clears the record.
@@ -238,8 +238,8 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
   },
   unwritten: {
     shape: WHY,
-    sentences: each((skipped, here) => ({
-      message: unwrittenText({ ...skipped, why: whyFromHere(skipped, here) }),
+    sentences: each((skipped) => ({
+      message: unwrittenText(skipped),
       repair: 'each commit or pull tries again',
     })),
     quiet: 'failure',
@@ -247,7 +247,7 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
   unsynced: {
     sentences: each((path) => ({
       subject: path,
-      message: `${path} no longer syncs, because .wnignore names it; each device keeps its own version`,
+      message: say`${named(path)} no longer syncs, because .wnignore names it; each device keeps its own version`,
     })),
     mark: '',
     more: (count) => `${count} more that .wnignore names`,
@@ -260,15 +260,15 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
   },
   clashing: {
     only: 'commit',
-    sentences: each((path, here) => ({
+    sentences: each((path) => ({
       message: `somebody else changed the same place of ${path}`,
-      repair: `see both versions: wn conflicts ${pathAsShellArgument(here(path))}`,
+      repair: say`see both versions: ${wn('conflicts', [workspacePath(path)])}`,
     })),
   },
   overridden: {
     shape: '[{path, kind, wanted, by, byName, hint}]',
-    sentences: each((change) => ({ message: `${overriddenText(change)}: ${change.hint}` })),
-    more: (count) => `${count} more: wn conflicts`,
+    sentences: each((change) => ({ message: say`${overriddenText(change)}: ${change.hint}` })),
+    more: (count) => say`${count} more: ${wn('conflicts')}`,
     record: { untold: untoldOverrides, markTold: markOverridesTold },
   },
   takenOut: {
@@ -286,7 +286,7 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
     shape: '[{path, owner, ownerName}]',
     sentences: each(({ path, owner, ownerName }) => {
       const who = deviceNameOrShortKey(owner, ownerName);
-      const message = `you changed ${path}, which ${who} has claimed`;
+      const message = say`you changed ${named(path)}, which ${who} has claimed`;
       return { subject: path, message, repair: `your change counts, so tell ${who}` };
     }),
     more: (count) => countWithNoun(count, 'more claimed file'),
@@ -302,11 +302,11 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
   conflicted: {
     shape: '[{path, kind, field?, line?}]',
     only: 'exchange',
-    sentences(files, here) {
+    sentences(files) {
       const paths = files.map(({ path }) => path);
-      const [s, argument] = paths[1] ? ['s', ''] : ['', ` ${pathAsShellArgument(here(paths[0]!))}`];
+      const [s, args] = paths[1] ? ['s', [] as const] : ['', [workspacePath(paths[0]!)] as const];
       const message = `new conflict${s} in ${firstFew(paths, CONFLICTS_NAMED_MAX)}; no version is lost`;
-      return [{ message, repair: `to choose: wn conflicts${argument}` }];
+      return [{ message, repair: say`to choose: ${wn('conflicts', args)}` }];
     },
     // A script goes on reading those files.
     place: 'stderr',

@@ -1,5 +1,7 @@
 /** Decides which notices each way of output gets, and marks them as told once they were written. */
-import { adviceText, rethrowIfBug, WnError } from '../../core/errors.js';
+import { adviceText, rethrowIfBug, WnError, joinHints } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { printText, say, type UserText } from '../../core/phrase.js';
 import { mergeNotices, type Notices } from '../results/notices.js';
 import { closeRepositorySession, warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import { openRepositoryToHeal, Repository } from '../workspace/repository.js';
@@ -23,10 +25,8 @@ export function noticesIn(result: Notices, test: RowTest = () => true) {
   });
 }
 
-export function noticeTexts(result: Notices, test: RowTest): readonly string[] {
-  return noticesIn(result, test).flatMap(({ row, value }) =>
-    row.sentences(value, String).map(adviceText),
-  );
+export function noticeTexts(result: Notices, test: RowTest): readonly UserText[] {
+  return noticesIn(result, test).flatMap(({ row, value }) => row.sentences(value).map(adviceText));
 }
 
 /** The notices that no command has written yet. A damaged record only costs its own notices. */
@@ -49,9 +49,9 @@ export async function untoldNotices(
 export async function untoldFindings(repository: Repository): Promise<readonly CopyFinding[]> {
   const untold = await untoldNotices(repository, ({ untoldAs }) => untoldAs, false);
   return noticesIn(untold).flatMap(({ row, value }) =>
-    row.sentences(value, String).map((sentence) => {
-      const clear = `to clear this notice: wn ${row.only === 'exchange' ? 'sync' : 'commit'}`;
-      const repair = sentence.repair === undefined ? clear : `${sentence.repair}; ${clear}`;
+    row.sentences(value).map((sentence) => {
+      const clear = say`to clear this notice: ${wn(row.only === 'exchange' ? 'sync' : 'commit')}`;
+      const repair = joinHints(sentence.repair, clear);
       return finding(row.untoldAs!, { ...sentence, repair });
     }),
   );
@@ -73,15 +73,15 @@ export async function presentNotices(
 ): Promise<() => Promise<void>> {
   const { session } = context.shared;
   if (!(session instanceof Repository)) return () => Promise.resolve();
-  const here = (path: string): string => session.pathFromCurrentFolder(path);
+
   const isOnStderr: RowTest = ({ quiet, place }) =>
     output === 'quiet' ? quiet === 'stderr' : output === 'full' && place === 'stderr';
   for (const { row, value } of noticesIn(result)) {
     await row.record?.keep?.(session, value);
     const prefix = context.inBatch || row.place === 'note' ? '' : 'wn: ';
-    for (const text of row.sentences(value, here).map(adviceText)) {
-      if (isOnStderr(row)) await warnEvenIfQuiet(context, prefix + text);
-      else if (typeof output === 'function' && row.record) await output(text);
+    for (const text of row.sentences(value).map(adviceText)) {
+      if (isOnStderr(row)) await warnEvenIfQuiet(context, say`${prefix}${text}`);
+      else if (typeof output === 'function' && row.record) await output(printText(text));
     }
   }
   const told = noticesIn(result, (row) => row.record && (output !== 'quiet' || isOnStderr(row)));

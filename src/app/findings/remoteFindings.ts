@@ -17,6 +17,8 @@ import type { RemoteStatus } from '../remotes/remotes.js';
 import { timeAgoText } from '../results/counted.js';
 import { finding, findingOfAdvice, type CopyFinding } from './finding.js';
 import { noRoomFinding } from './roomFindings.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { named, say } from '../../core/phrase.js';
 
 /**
  * With `maxLagMs`, a remote holds no work as long as the last successful sync is that recent. One
@@ -53,7 +55,7 @@ export function remoteFindings(
  */
 export function elsewhereFindings(all: readonly TroubleElsewhere[]): readonly CopyFinding[] {
   return all.flatMap(({ name: subject, isRemote, ...trouble }) =>
-    fileTroubleLines(subject, trouble).map((message) => ({
+    fileTroubleLines(named(subject), trouble).map((message) => ({
       ...finding('unwritten_elsewhere', { subject, message, repair: FILE_TROUBLE_REPAIR }),
       ...(!isRemote && { level: 'warning' as const, holdsWork: false }),
     })),
@@ -69,15 +71,15 @@ function findingsOf(
   full: FullRemote | undefined,
 ): readonly CopyFinding[] {
   const { name: subject, refusedAt, lockedAt, failure } = remote;
-  const sync = `wn sync ${subject}`;
+  const sync = wn('sync', [subject]);
   if (refusedAt !== undefined) {
-    const message = `${subject} refuses this device`;
-    const repair = `ask for a new right: wn request; once you have it: ${sync}`;
+    const message = say`${named(subject)} refuses this device`;
+    const repair = say`ask for a new right: wn request; once you have it: ${sync}`;
     return [finding('refused_device', { subject, message, repair, line: null })];
   }
   const found: CopyFinding[] = [];
   if (lockedAt !== undefined) {
-    const message = `this device can’t read part of ${subject}`;
+    const message = say`this device can’t read part of ${named(subject)}`;
     found.push({
       ...finding('missing_key', { subject, message, repair: MISSING_KEY_HINT, line: null }),
       holdsWork: !isMissingKeyTolerated(lockedAt, nowMs, maxLagMs ?? 0),
@@ -85,9 +87,9 @@ function findingsOf(
   }
   if (full !== undefined) found.push(noRoomFinding(full, maxLagMs));
   if (failure !== undefined && !(failure.noRoom && full)) {
-    const message = `the last sync with ${subject} failed: ${failure.message}`;
+    const message = say`the last sync with ${named(subject)} failed: ${failure.message}`;
     const when = timeAgoText(nowMs - Date.parse(failure.at));
-    const line = `${subject}: the last sync failed ${when}: ${failure.message}; for the repair: wn doctor`;
+    const line = say`${named(subject)}: the last sync failed ${when}: ${failure.message}; for the repair: wn doctor`;
     found.push({
       ...finding('sync_failed', { subject, message, repair: sync, line }),
       holdsWork: maxLagMs === undefined,

@@ -2,6 +2,7 @@
 import type { FullRemote } from '../remotes/noRoom.js';
 import type { RemoteStatus } from '../remotes/remotes.js';
 import { finding, type CopyFinding } from './finding.js';
+import { say, named, type UserText } from '../../core/phrase.js';
 
 /** If only the files of others wait, it is a warning: what this copy lacks has its own finding. */
 export function noRoomFinding(
@@ -19,13 +20,13 @@ export function noRoomFinding(
  * kind in JSON to learn of a failed push. It has no line, so that `wn status` says the cause once.
  */
 export function withFailedSyncs<
-  Found extends { readonly message: string } & Partial<Pick<CopyFinding, 'kind' | 'subject'>>,
+  Found extends { readonly message: UserText } & Partial<Pick<CopyFinding, 'kind' | 'subject'>>,
 >(findings: readonly Found[], remotes: readonly RemoteStatus[]): readonly Found[] {
   return findings.flatMap((each) => {
     const { kind, subject } = each;
     const hasFailed = remotes.some(({ name, failure }) => name === subject && failure?.noRoom);
     if (kind !== 'no_room' || !hasFailed) return [each];
-    const message = `the last sync with ${subject} failed: ${each.message}`;
+    const message = say`the last sync with ${named(subject ?? '')} failed: ${each.message}`;
     return [each, { ...each, kind: 'sync_failed', message, ...('line' in each && { line: null }) }];
   });
 }
@@ -34,7 +35,7 @@ export function withFailedSyncs<
 export function withRoomAsCause(found: CopyFinding, full: readonly FullRemote[]): CopyFinding {
   const remote = found.kind === 'missing_content' && full.find((it) => it.paths.has(found.subject));
   if (!remote) return found;
-  const message = `${found.message}, because ${remote.name} has no room for it`;
+  const message = say`${found.message}, because ${remote.name} has no room for it`;
   return {
     ...found,
     message,

@@ -11,7 +11,8 @@ import { decodeCapsOrNull } from '../../consensus/strong/authority.js';
 import { getOrInsert } from '../../core/collections.js';
 import { hlcMs, showWallTime } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, named } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastWrites, shortTime } from '../results/authorship.js';
 import { rightResult, widestCapOf } from '../results/capabilities.js';
@@ -54,11 +55,12 @@ export async function runnerTicketFindings(replica: Replica): Promise<readonly C
       member === null || memberOf(replica, other.ticket)?.number === member.number;
     if (uses.some((other) => isSuccessor(other, use) && mayReplace(other))) return [];
     const subject = showId(ticket.id);
-    const renewal = member && hasExpired(replica, member) ? `${renewalCommand(member)}, then ` : '';
+    const renewal =
+      member && hasExpired(replica, member) ? `${elsewhere(renewalCommand(member))}, then ` : '';
     const repair =
       member === null
-        ? `on a device that may invite, run: ${inviteCommand(replica, runner)}; give the runners the new ticket, then end the old one: wn cap revoke ${subject}`
-        : `an admin runs: ${renewal}wn member invite ${member.name} --out FILE; give the runners the new secret; if no job needs it any more: wn member remove ${member.name}`;
+        ? say`on a device that may invite, run: ${inviteCommand(replica, runner)}; give the runners the new ticket, then end the old one: ${wn('cap revoke', [subject])}`
+        : say`an admin runs: ${renewal}${elsewhere(wn('member invite', [member.name], { out: 'FILE' }))}; give the runners the new secret; if no job needs it any more: ${wn('member remove', [member.name])}`;
     const message = `a ticket that runners use expired ${shortTime(showWallTime(endMs))}`;
     return [finding('ticket_expired', { subject, message, repair })];
   });
@@ -77,16 +79,16 @@ export function anchorTicketFindings(
   const repair =
     member === null
       ? `on a device that may invite, run: ${inviteCommand(replica, last)}; at ${name}: wn anchor allow TICKET --root DIR`
-      : `an admin runs: ${renewalCommand(member)} && wn sync`;
-  const message = `the ticket of ${name} expired ${shortTime(showWallTime(endMs))}`;
+      : `an admin runs: ${elsewhere(renewalCommand(member))} && wn sync`;
+  const message = say`the ticket of ${named(name)} expired ${shortTime(showWallTime(endMs))}`;
   return [finding('ticket_expired', { subject: name, message, repair })];
 }
 
 /** The command that makes a ticket with the rights of `signed`. */
 export function inviteCommand(replica: Replica, signed: SignedCap): string {
   const { path } = rightResult(replica, signed);
-  const below = path ? ` --path ${pathAsShellArgument(path)}` : '';
-  return `wn invite --act ${formatRights(signed.cap.act)}${below} --expires 90d`;
+  const act = formatRights(signed.cap.act);
+  return elsewhere(wn('invite', { act, path: path ? workspacePath(path) : null, expires: '90d' }));
 }
 
 function memberOf({ authority: { roster } }: Replica, { cap }: SignedCap): RosterMember | null {

@@ -17,6 +17,7 @@ import { deviceLabel } from '../results/authorship.js';
 import { openLedger } from '../workspace/ledger.js';
 import { hasVoidNotes } from '../workspace/voidRecord.js';
 import { finding, type CopyFinding } from './finding.js';
+import { named } from '../../core/phrase.js';
 
 export interface VoidStatus {
   /** `holder` names a copy that has their content. */
@@ -47,7 +48,7 @@ export function voidFindings(status: VoidStatus | null): readonly CopyFinding[] 
     ...status.decisions.map(({ holder, count }) =>
       finding('void_decisions', {
         subject: holder,
-        message: voidDecisionsText(holder, count),
+        message: voidDecisionsText(named(holder), count),
         repair: VOID_REPAIR,
       }),
     ),

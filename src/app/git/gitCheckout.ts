@@ -2,6 +2,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
+import { printText, type UserText } from '../../core/phrase.js';
 import { errnoOf } from '../../node/disk/faults.js';
 import type { GitEntry, GitRepositoryReader } from '../../node/readGit.js';
 import { SYSTEM } from '../../node/system/current.js';
@@ -86,7 +87,8 @@ export class GitTreeCheckout {
   }
 
   /** Notes that an older version which `switchTo` has written didn't get into the workspace. */
-  markMissing(path: string, why: string): void {
+  markMissing(path: string, reason: UserText): void {
+    const why = printText(reason);
     this.record(path, why, { warning: OLDER_VERSIONS_MISSING + why });
   }
 
@@ -181,7 +183,8 @@ export class GitTreeCheckout {
         'invalid',
         'the Git repository has a folder .wn, where wn keeps its own data',
         {
-          hint: 'nothing was imported; rename it in the history first, or copy the files alone',
+          safe: 'nothing was imported',
+          hint: 'rename it in the history first, or copy the files alone',
         },
       );
     }

@@ -43,7 +43,8 @@ export async function openRepositoryReaderViaGit(
   // Git finds the repository from any folder below it, even from one that is in no checkout.
   if (subfolder === '' && !isTop) {
     throw new WnError('invalid', `${folder} is no part of a Git checkout`, {
-      hint: 'nothing was imported; name the folder that has .git in it, or the bare repository',
+      safe: 'nothing was imported',
+      hint: 'name the folder that has .git in it, or the bare repository',
     });
   }
   const workTree = (await locate('--is-inside-work-tree')) === 'true' ? realFolder : null;
@@ -113,7 +114,8 @@ function parseTree(tree: Buffer, idBytes: number): readonly GitEntry[] {
 
 function unreadable(what: string): WnError {
   return new WnError('failed', `the Git repository has ${what}`, {
-    hint: 'nothing was imported; import from a complete copy of it, made by git clone without --filter',
+    safe: 'nothing was imported',
+    hint: 'import from a complete copy of it, made by git clone without --filter',
   });
 }
 

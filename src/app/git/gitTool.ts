@@ -63,7 +63,8 @@ export class GitTool {
     const config = GitConfig.read(root, '', context.env);
     if (!config.hasGit) {
       throw new WnError('not_found', `there is no program git here, which starts ${mode} tools`, {
-        hint: `nothing was changed; install Git, or ${WITHOUT_TOOL[mode]}`,
+        safe: 'nothing was changed',
+        hint: `install Git, or ${WITHOUT_TOOL[mode]}`,
       });
     }
     if (command !== undefined) return new GitTool(context, config, choice, OWN_COMMAND);
@@ -72,7 +73,8 @@ export class GitTool {
       const file = setting && syncedFileOf(setting, root);
       if (file == null) return setting?.value || undefined;
       throw new WnError('denied', `Git’s ${key} comes from ${file}, which others can change`, {
-        hint: `nothing was changed; move the setting to a file outside of the workspace, or ${WITHOUT_TOOL[mode]}`,
+        safe: 'nothing was changed',
+        hint: `move the setting to a file outside of the workspace, or ${WITHOUT_TOOL[mode]}`,
       });
     };
     const sections = mode === 'diff' ? ['diff', 'merge'] : ['merge'];
@@ -85,7 +87,8 @@ export class GitTool {
     );
     if (!name) {
       throw new WnError('usage', `no ${mode} tool is set up`, {
-        hint: `nothing was changed; name one with --tool NAME, or for good: git config --global ${mode}.tool NAME; ${WITHOUT_TOOL[mode]}`,
+        safe: 'nothing was changed',
+        hint: `name one with --tool NAME, or for good: git config --global ${mode}.tool NAME; ${WITHOUT_TOOL[mode]}`,
       });
     }
     for (const section of sections)
@@ -132,7 +135,8 @@ export class GitTool {
     const exit: number = await running.ended().finally(onAbort(context.interruption.signal, stop));
     if (exit !== UNKNOWN_TOOL_EXIT) return exit;
     throw new WnError('usage', `Git finds no ${mode} tool named ${name}`, {
-      hint: `nothing was changed; see: git ${mode}tool --tool-help`,
+      safe: 'nothing was changed',
+      hint: `see: git ${mode}tool --tool-help`,
     });
   }
 }

@@ -3,6 +3,7 @@ import { lutimesSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { COMMIT_MESSAGE_BYTES_MAX } from '../../core/limits.js';
+import { printText, type UserText } from '../../core/phrase.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
 import { resolveTyped, pathInside } from '../../node/disk/nativePaths.js';
 import {
@@ -90,7 +91,7 @@ export async function importGit(
     });
     // A file that is left out needs no second line for its older versions.
     const named = new Set(
-      refused.map(({ path, why }) => `${path}\0${OLDER_VERSIONS_MISSING}${why}`),
+      refused.map(({ path, why }) => `${path}\0${OLDER_VERSIONS_MISSING}${printText(why)}`),
     );
     const warnings = [
       ...(await checkout.warnings()).filter(({ path, why }) => !named.has(`${path}\0${why}`)),
@@ -115,7 +116,8 @@ function defaultFolder(cwd: string, from: string): string {
   const name = basename(source).replace(/\.git$/, '');
   if (pathInside(gitWorkTreeRoot(source) ?? source, cwd) === null) return name;
   throw new WnError('usage', 'the new workspace would be inside the Git repository', {
-    hint: 'nothing was imported; name a folder for it, as in wn import git . ../notes',
+    safe: 'nothing was imported',
+    hint: 'name a folder for it, as in wn import git . ../notes',
   });
 }
 
@@ -153,7 +155,8 @@ async function snapshotsOf(git: GitRepositoryReader, from: string): Promise<read
   }
   if ((snapshots.at(-1)?.tree ?? null) !== null) return snapshots;
   throw new WnError('not_found', `Git’s current commit has no files in ${from}`, {
-    hint: 'nothing was imported; to start without a history, run wn init in that folder',
+    safe: 'nothing was imported',
+    hint: 'to start without a history, run wn init in that folder',
   });
 }
 
@@ -173,7 +176,7 @@ function leftOut(
 }
 
 /** Null if the workspace has the file. A commit doesn't list the files that it ignores. */
-function whyNotInView(view: View, path: string, refused: readonly SkippedPath[]): string | null {
+function whyNotInView(view: View, path: string, refused: readonly SkippedPath[]): UserText | null {
   if ((view.entry(path) ?? view.entry(path.normalize('NFC'))) !== null) return null;
   const folder = refused.find((each) => path.startsWith(`${each.path}/`));
   return folder?.why ?? 'an ignore rule matches it';

@@ -9,7 +9,8 @@ import { extname, join } from 'node:path';
 import { groupBy } from '../../core/collections.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { CommitOutcome } from '../../tree/commit/commitTypes.js';
 import { conflictsOfFile, listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
 import { resolveConflicts } from '../../tree/conflicts/resolve.js';
@@ -49,7 +50,7 @@ interface Session {
 
 /** Why a file's conflicts stay. After an abort, the user doesn't want to see further files. */
 interface Unresolved {
-  readonly why: string;
+  readonly why: UserText;
   readonly isAborted?: boolean;
 }
 
@@ -101,7 +102,9 @@ async function resolveFile(
   if (typeof versions === 'string') return { why: versions };
   if (!replica.author.may(['write'], [node])) return { why: 'this device may not change it' };
   if (shown?.type !== 'file' || hashOnDisk(repository, path) !== shown.hash)
-    return { why: `it has uncommitted changes; first run: wn commit ${pathAsShellArgument(path)}` };
+    return {
+      why: say`it has uncommitted changes; first run: ${wn('commit', [workspacePath(path)])}`,
+    };
   const folder = fs.mkdtempSync(join(tmpdir(), 'wn-merge-'));
   const files = filesIn(folder, path);
   let isKept = false;
@@ -216,7 +219,7 @@ async function commitMerged(
     restored: { paths: new Set([path]), deleted: [], isDecision: true },
   });
   const [refused] = edit.refused;
-  if (refused !== undefined) return { why: `your result is in the file, but ${refused.why}` };
+  if (refused !== undefined) return { why: say`your result is in the file, but ${refused.why}` };
   if (!conflictsOfFile(replica, path).some(wasSeen)) return edit;
   const choice = { take: 'kept' } as const;
   return resolveConflicts(work, { path, matches: wasSeen, choice, dropsWaiting: true }, committer);

@@ -1,7 +1,7 @@
 /** Runs the system's `git` for imports and exports. */
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
-import { WnError } from '../../core/errors.js';
+import { WnError, safeAndNext } from '../../core/errors.js';
 import type { Environment } from '../../core/ports.js';
 import { spawn } from '../../node/system/childProcess.js';
 
@@ -43,7 +43,7 @@ export function startGit(args: readonly string[], env: Environment): GitProcess 
   child.stdin.on('error', () => undefined);
   const ended = new Promise<void>((resolve, reject) => {
     child.once('error', (cause) => {
-      const hint = 'nothing was changed; install Git';
+      const hint = safeAndNext('nothing was changed', 'install Git');
       reject(
         new WnError('not_found', 'there is no program git here, which this needs', { hint, cause }),
       );

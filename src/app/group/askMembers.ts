@@ -4,7 +4,7 @@
  * lengthening intervals, since a restarting member is soon back. `contacts.ts` selects the members.
  */
 import { stopReasonOf } from '../../consensus/strong/draws.js';
-import { WnError, rethrowIfBug, afterPartialChange } from '../../core/errors.js';
+import { WnError, rethrowIfBug, nextStepOf } from '../../core/errors.js';
 import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
 import type { Clock, Rng } from '../../core/ports.js';
 import {
@@ -18,6 +18,8 @@ import {
 } from '../../core/retry.js';
 import { FORKED_LEDGER_HINT, isRefusedRecordsError } from '../../consensus/ledger/stagedAppend.js';
 import { firstConnection } from '../../core/firstConnection.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { toWnError } from '../workspace/failure.js';
 import type { Contact } from './contacts.js';
 
@@ -237,15 +239,14 @@ function noContacts(storages: readonly string[]): WnError {
   const [storage] = storages;
   if (storage !== undefined) {
     return new WnError('no_quorum', `no machine can decide this: ${storage} only keeps files`, {
-      hint:
-        'nothing was changed; to let a Git repository, a bucket or an SFTP folder decide, run this ' +
-        `where the workspace was made: wn anchors add ${storage}; or add a remote that leads to the ` +
-        'consensus group: wn remote add desk me@desk:notes',
+      safe: 'nothing was changed',
+      hint: say`to let a Git repository, a bucket or an SFTP folder decide, run this where the workspace was made: ${elsewhere(wn('anchors add', [storage]))}; or add a remote that leads to the consensus group: ${wn('remote add', ['desk', 'me@desk:notes'])}`,
       details: { reason: 'no_decider' },
     });
   }
   return new WnError('no_quorum', 'no remote leads to the consensus group', {
-    hint: 'nothing was changed; add a remote that does: wn remote add; to see who decides: wn anchors status',
+    safe: 'nothing was changed',
+    hint: 'add a remote that does: wn remote add; to see who decides: wn anchors status',
   });
 }
 
@@ -255,28 +256,38 @@ function noContacts(storages: readonly string[]): WnError {
  */
 function notAdmitted(cause: WnError): WnError {
   const { message, hint = 'ask a member for a right: wn request', details } = cause;
-  return new WnError('denied', message, { hint: `nothing was changed; ${hint}`, details, cause });
+  return new WnError('denied', message, {
+    safe: 'nothing was changed',
+    hint,
+    details,
+    cause,
+  });
 }
 
 /** Every way to the group needs a login that has failed. `details` keep a waiter from trying again. */
 function loginFailed(cause: WnError): WnError {
-  const { message, hint, details } = afterPartialChange(cause, 'nothing was changed');
-  return new WnError('no_quorum', UNREACHABLE + message, { hint, details, cause });
+  const options = { safe: 'nothing was changed', hint: nextStepOf(cause), details: cause.details };
+  return new WnError('no_quorum', UNREACHABLE + cause.message, { ...options, cause });
 }
 
 /** The error for a group that can't be reached. `cause` is null if nobody answered in time. */
 function unreachableGroup(cause: WnError | null): WnError {
-  // A gateway's error already has this prefix. Strips it, so that it doesn't appear twice.
-  const why = cause?.message.replace(UNREACHABLE, '') ?? 'no voter answered in time';
+  const why = cause === null ? 'no voter answered in time' : whyUnreachable(cause);
   const wait = cause !== null && isOverloaded(cause) ? IF_BUSY : IF_SILENT;
   const last = cause !== null && isRefusedRecordsError(cause) ? FORKED_LEDGER_HINT : wait;
   return new WnError('no_quorum', UNREACHABLE + why, {
-    hint: `nothing was changed; try again later, and make ordinary commits meanwhile; ${last}`,
+    safe: 'nothing was changed',
+    hint: `try again later, and make ordinary commits meanwhile; ${last}`,
     ...(cause !== null && { cause }),
   });
 }
 
 const UNREACHABLE = 'the consensus group can’t be reached: ';
+
+/** A gateway is a peer, and sends only its text. That already says that the group can't be reached. */
+function whyUnreachable({ message }: WnError): string {
+  return message.replace(UNREACHABLE, '');
+}
 const IF_BUSY = 'to wait longer for a turn: --timeout 60s';
 /** Offers no recovery, which may drop decisions: silence doesn't show that a voter is lost. */
 const IF_SILENT =

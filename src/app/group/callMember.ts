@@ -11,7 +11,7 @@ import type { DialOptions } from '../../node/net/tcp.js';
 import type { Replica } from '../../repo/replica.js';
 import { runSync, type SyncOptions, type SyncReport } from '../../sync/driver.js';
 import type { ChannelPurpose } from '../../sync/session/frames.js';
-import { DISK_HANGS_TEXT } from '../../sync/session/refusal.js';
+import { peerReasonAmong, DISK_HANGS_TEXT } from '../../sync/session/refusal.js';
 import { greetForPurpose } from '../../sync/handover.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
 import type { SyncStore } from '../../sync/session/store.js';
@@ -125,9 +125,7 @@ export async function probeMember(
   } catch (error) {
     if (!(error instanceof WnError)) throw error;
     onError?.(error);
-    const badDisk = [DISK_HANGS_TEXT, DISK_FAILED_TEXT].find((text) =>
-      error.message.endsWith(text),
-    );
+    const badDisk = peerReasonAmong(error, [DISK_HANGS_TEXT, DISK_FAILED_TEXT]);
     if (badDisk !== undefined) onBadDisk?.(badDisk);
     return error.code === 'no_quorum' && badDisk === undefined ? 'voteless' : null;
   }

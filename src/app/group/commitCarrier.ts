@@ -4,6 +4,7 @@
  */
 import type { Basis } from '../../consensus/strong/basis.js';
 import { WnError } from '../../core/errors.js';
+import type { UserText } from '../../core/phrase.js';
 import type { Remote } from '../../repo/config/api.js';
 import { includesAll } from '../../repo/history/api.js';
 import { frontierOfLogHeads } from '../../repo/runs.js';
@@ -36,7 +37,7 @@ export interface CarrierOptions {
 
 export class CommitCarrier {
   /** Set if the last push has left files that its remote has no room for. Says how to go on. */
-  noRoomText: string | null = null;
+  noRoomText: UserText | null = null;
 
   constructor(
     private readonly context: Context,

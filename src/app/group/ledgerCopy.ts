@@ -111,6 +111,7 @@ export class LedgerCopy {
 /** The error for a copy that lacks the workspace's first commit. */
 export function missingHistoryError(): WnError {
   return new WnError('no_quorum', 'the history of this workspace is not here yet', {
-    hint: 'nothing was changed; fetch it first: wn pull',
+    safe: 'nothing was changed',
+    hint: 'fetch it first: wn pull',
   });
 }

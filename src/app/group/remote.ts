@@ -63,6 +63,7 @@ import { noteVoterAnswer } from './preferredVoter.js';
 import { cannotDecideError, isSshRemote } from './sshVoter.js';
 import type { Remote } from '../../repo/config/api.js';
 import { semaphore } from '../../core/pool.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { maySubmitEarly } from './earlyRequests.js';
 import type { Urgency } from '../remotes/exchangeContext.js';
 
@@ -425,7 +426,8 @@ export function missingOutcomeError(cause?: WnError): WnError {
 
 function voteWasLost(cause: WnError): WnError {
   return new WnError('no_quorum', LOST_VOTE_TEXT, {
-    hint: 'nothing was changed; to decide here again: wn anchors recover',
+    safe: 'nothing was changed',
+    hint: 'to decide here again: wn anchors recover',
     cause,
   });
 }
@@ -438,22 +440,24 @@ function onlyOriginalDecides(cause: WnError, mayBeSlow: boolean): WnError {
     'no_quorum',
     `this is a copy, and only the original can decide: ${cause.message}`,
     {
-      hint: `nothing was changed; add the original as a remote: wn remote add NAME ADDRESS; ${ifSlow}only if it is lost for good: wn anchors recover`,
+      safe: 'nothing was changed',
+      hint: `add the original as a remote: wn remote add NAME ADDRESS; ${ifSlow}only if it is lost for good: wn anchors recover`,
       cause,
     },
   );
 }
 
-function votersWithoutRight(cause: WnError, renewal: string | null): WnError {
+function votersWithoutRight(cause: WnError, renewal: UserText | null): WnError {
   const next =
     renewal === null
       ? 'if they are gone for good, let this device decide: wn anchors recover'
-      : `an expired voter can’t decide on its own renewal; ${RENEWAL_BY_RECOVERY_TEXT}: ${renewal}`;
+      : say`an expired voter can’t decide on its own renewal; ${RENEWAL_BY_RECOVERY_TEXT}: ${renewal}`;
   return new WnError(
     'no_quorum',
     'most voters have no valid right any more, and no majority answers',
     {
-      hint: `nothing was changed; ${next}`,
+      safe: 'nothing was changed',
+      hint: next,
       cause,
     },
   );

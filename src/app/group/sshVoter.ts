@@ -6,7 +6,7 @@ import { membersOf, storageOf } from '../../consensus/strong/configuration.js';
 import type { Configuration, Member } from '../../consensus/strong/types.js';
 import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import type { Remote } from '../../repo/config/api.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
@@ -56,7 +56,7 @@ export async function noteDecidingSshRemote(
 
 /** The commands that let the copy at `remote` decide again after it has lost its seat. */
 export function decideAgainHint({ url }: Pick<Remote, 'url'>): string {
-  return `run this where the workspace was made: wn anchors recover, then wn anchors add ${shellQuoteIfNeeded(url)}`;
+  return `run this where the workspace was made: wn anchors recover, then ${elsewhere(wn('anchors add', [url]))}`;
 }
 
 /**
@@ -74,7 +74,8 @@ export function cannotDecideError(
   if (voter === null || voter.device === replica.device) return null;
   if (lastDeviceAtRemote(replica.ports.storage, remote.name) === voter.device) {
     return new WnError('no_quorum', `${remote.name} answers, but can’t decide`, {
-      hint: `nothing was changed; run wn sync, and try again; if that copy was restored or made again, ${decideAgainHint(remote)}`,
+      safe: 'nothing was changed',
+      hint: `run wn sync, and try again; if that copy was restored or made again, ${decideAgainHint(remote)}`,
       cause,
     });
   }
@@ -86,7 +87,8 @@ export function cannotDecideError(
     'no_quorum',
     `the consensus group can’t be reached: only ${name} decides, and ${remote.name} can’t reach it`,
     {
-      hint: `nothing was changed; to let the copy at ${remote.name} decide for all devices, run this once on ${name}: wn anchors add ${shellQuoteIfNeeded(remote.url)}`,
+      safe: 'nothing was changed',
+      hint: `to let the copy at ${remote.name} decide for all devices, run this once on ${name}: ${elsewhere(wn('anchors add', [remote.url]))}`,
       details: { reason: 'no_decider' },
       cause,
     },

@@ -457,7 +457,8 @@ export class Voter implements Decider {
       'no_quorum',
       'this voter has lost its votes, and waits for all other members',
       {
-        hint: 'nothing was changed; to see who doesn’t answer: wn anchors status',
+        safe: 'nothing was changed',
+        hint: 'to see who doesn’t answer: wn anchors status',
       },
     );
   }

@@ -1,7 +1,8 @@
 /** Names the steps that bring expired voters back when the group has no majority without them. */
 import { membersOf } from '../../consensus/strong/configuration.js';
 import type { Configuration } from '../../consensus/strong/types.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { joinTexts, uniqueTexts, type UserText } from '../../core/phrase.js';
 import { expiredMemberOf, renewalCommand } from '../results/expiredMember.js';
 import type { Repository } from '../workspace/repository.js';
 import { lacksMajorityWithout, membersWithoutVoteRight } from './membership.js';
@@ -18,7 +19,7 @@ export const RENEWAL_BY_RECOVERY_TEXT =
 export function renewalByRecovery(
   repository: Repository,
   configuration: Configuration,
-): string | null {
+): UserText | null {
   const { replica } = repository;
   const rightless = membersWithoutVoteRight(replica, configuration);
   const expired = rightless.filter(({ device }) => expiredMemberOf(replica, device) !== null);
@@ -28,10 +29,15 @@ export function renewalByRecovery(
   );
   const server = decidingSshRemoteOf(repository, configuration)?.url;
   const addresses = [...expired, ...others].map(({ address }) => server ?? address);
-  return [
-    'wn anchors recover',
-    ...new Set(expired.map(({ device }) => renewalCommand(expiredMemberOf(replica, device)!))),
-    'wn sync',
-    ...addresses.filter(Boolean).map((address) => `wn anchors add ${shellQuoteIfNeeded(address)}`),
-  ].join(' && ');
+  return joinTexts(
+    [
+      wn('anchors recover'),
+      ...uniqueTexts(
+        expired.map(({ device }) => renewalCommand(expiredMemberOf(replica, device)!)),
+      ),
+      wn('sync'),
+      ...addresses.filter(Boolean).map((address) => wn('anchors add', [address])),
+    ],
+    ' && ',
+  );
 }

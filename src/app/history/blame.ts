@@ -3,7 +3,8 @@ import { memoize } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { stampLog, stampTime, type Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { STRONG_LOG_ID } from '../../repo/fold/api.js';
 import { commitOfStamp, commitsOfChange } from '../../repo/history/api.js';
 import { withVerdictsOf, type Moment } from '../../repo/past/api.js';
@@ -40,7 +41,7 @@ export function blame(replica: Replica, { node, path }: ViewEntry, moment: Momen
   const text = textIn(state, node);
   if (text === null) {
     throw new WnError('invalid', `${path} isn’t a text file, so it has no lines`, {
-      hint: `to see who changed it: wn log ${pathAsShellArgument(path)}`,
+      hint: say`to see who changed it: ${wn('log', [workspacePath(path)])}`,
     });
   }
   const creditOf = memoize(Infinity, (commit: AnyCommit) => readCredit(replica, commit));

@@ -203,7 +203,8 @@ async function rememberForStatus(
 
 function remoteOf({ name, error, coveredBy }: RemoteOutcome): DryRunResult['remotes'][number] {
   if (error === null) return { name, ok: true };
-  const { code, message, hint } = error;
+  const { code, message } = error;
+  const { hint } = error.wording;
   const failure = { code, message, ...(hint !== undefined && { hint }) };
   return { name, ok: false, error: failure, ...(coveredBy !== undefined && { coveredBy }) };
 }

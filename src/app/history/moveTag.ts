@@ -5,6 +5,8 @@
 import { fromHex, toHex } from '../../core/bytes.js';
 import { orNull, withHint, WnError } from '../../core/errors.js';
 import { showId, type CapId } from '../../core/model/ids.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { register } from '../../crdt/register.js';
 import { pathKey } from '../../crdt/registry.js';
 import type { Replica } from '../../repo/replica.js';
@@ -55,7 +57,7 @@ export interface MovedTag extends TagMoveResult {
   /** False if the tag named these files already. */
   readonly changed: boolean;
   /** The remotes that couldn't be asked for newer moves, each with the reason. */
-  readonly unchecked?: readonly string[];
+  readonly unchecked?: readonly UserText[];
   /** Without a revision: what is on disk, but not in the tagged state. */
   readonly leftOut?: readonly PathOutsideCommit[];
 }
@@ -133,7 +135,10 @@ export function capForTags(replica: Replica, isStrong: boolean): CapId {
   if (held !== undefined && (!isStrong || author.may(['write', 'strong'], [root]))) return held.id;
   const right = held === undefined ? 'execute' : 'strong';
   throw new WnError('denied', `this device lacks the right ${right} in the whole workspace`, {
-    hint: `nothing was changed; ${howMemberGetsRight(replica) ?? 'servers deploy what a tag names, so ask for a ticket with that right: wn invite --act write,strong,execute'}`,
+    safe: 'nothing was changed',
+    hint:
+      howMemberGetsRight(replica) ??
+      'servers deploy what a tag names, so ask for a ticket with that right: wn invite --act write,strong,execute',
     details: { reason: 'right_to_tag' },
   });
 }
@@ -158,7 +163,8 @@ function requireAllowed(before: TagMove | undefined, request: TagRequest): void 
   if (state === null || !before?.state || before.state.id === state.id) return;
   if (force || expected !== undefined) return;
   throw new WnError('exists', `the tag ${name} exists already, and names other files`, {
-    hint: 'nothing was changed; to move it, add --force',
+    safe: 'nothing was changed',
+    hint: 'to move it, add --force',
   });
 }
 
@@ -216,7 +222,7 @@ async function decide(
       throw movedMeanwhile(replica, name);
     if (error.code !== 'unknown_outcome') throw error;
     // Running `wn tag -f NAME NAME@{1}` again could take the rollback back.
-    const hint = `the group may have moved the tag or not; to find out: wn tag --show ${name} --strong`;
+    const hint = say`the group may have moved the tag or not; to find out: ${wn('tag', { show: true }, [name], { strong: true })}`;
     throw withHint(error, hint);
   }
   await group.updateFiles();
@@ -226,7 +232,8 @@ export function movedMeanwhile(replica: Replica, name: string): WnError {
   const [now] = movesOfTag(replica, name);
   if (now === undefined) {
     return new WnError('conflict', `there is no tag ${name}`, {
-      hint: 'nothing was changed; to make the tag, leave out --expect',
+      safe: 'nothing was changed',
+      hint: 'to make the tag, leave out --expect',
       details: { state: null },
     });
   }
@@ -234,7 +241,8 @@ export function movedMeanwhile(replica: Replica, name: string): WnError {
 
   const what = state === null ? `deleted ${name}` : `moved ${name} to ${shortStateId(state)}`;
   return new WnError('conflict', `${deviceLabel(replica, now.author)} has ${what}`, {
-    hint: `nothing was changed; look at it, then decide again: wn tag --show ${name}`,
+    safe: 'nothing was changed',
+    hint: say`look at it, then decide again: ${wn('tag', { show: true }, [name])}`,
     details: { state },
   });
 }

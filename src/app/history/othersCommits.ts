@@ -4,7 +4,9 @@
  */
 import { orNull, WnError } from '../../core/errors.js';
 import { stampTime, type Stamp } from '../../core/model/hlc.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { printText, say, type UserText } from '../../core/phrase.js';
+import { invocationOf } from '../workspace/invocation.js';
 import { commitKey, frontierNow, type CommitRef } from '../../repo/history/api.js';
 import { stateAtMoment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -69,7 +71,7 @@ export async function reportUndone(
   context: Context & { readonly stdout: { readonly isTty: boolean }; readonly json: boolean },
   replica: Replica,
   { commit, ref }: UndoOutcome,
-  warning: string | null = null,
+  warning: UserText | null = null,
 ): Promise<CommitLabel | undefined> {
   if (commit !== null && warning !== null) await warnEvenIfQuiet(context, warning);
   if (commit === null || context.json) return undefined;
@@ -94,14 +96,14 @@ function ownLastCommit(replica: Replica): CommitRef | null {
   return newerOwnStrongCommit(replica, own) === null ? own : null;
 }
 
-function undoOwnHint(replica: Replica, command: string): string {
+function undoOwnHint(replica: Replica, keep = false): UserText {
   const own = ownLastCommit(replica);
   if (own === null) return '';
-  return `; to take back your own last commit: ${command} ${commitLabel(replica, own).id}`;
+  return say`; to take back your own last commit: ${wn('undo', { keep }, [commitLabel(replica, own).id])}`;
 }
 
-function say(context: Context, text: string): Promise<void> {
-  return context.stderr.write(messageLine(context.stderr, text));
+function tell(context: Context, text: UserText): Promise<void> {
+  return context.stderr.write(messageLine(context.stderr, printText(text, invocationOf(context))));
 }
 
 function ask(context: Context, text: string): Promise<boolean> {
@@ -113,7 +115,7 @@ async function offerOwnCommit(context: Context, replica: Replica): Promise<Commi
   const own = ownLastCommit(replica);
   if (own === null) return null;
   const { id, subject } = commitLabel(replica, own);
-  await say(context, `Your own last commit is ${id}: ${subject}`);
+  await tell(context, `Your own last commit is ${id}: ${subject}`);
   return (await ask(context, 'Take back your own commit instead')) ? own : null;
 }
 
@@ -129,13 +131,11 @@ export function warningAfterUndo(
   word: string,
   revision: Revision,
   keep: boolean,
-): string | null {
+): UserText | null {
   const commit = othersCommitAt(replica, revision);
   if (commit === null) return null;
   const done = `took back ${word}, which was somebody else’s commit: ${labelText(commitLabel(replica, commit))}`;
-  return keep
-    ? `${done}; to have it back: wn commit${undoOwnHint(replica, 'wn undo --keep')}`
-    : `${done}; to have it back: wn redo${undoOwnHint(replica, 'wn undo')}`;
+  return say`${done}; to have it back: ${wn(keep ? 'commit' : 'redo')}${undoOwnHint(replica, keep)}`;
 }
 
 /**
@@ -152,14 +152,14 @@ export async function confirmUndoOfOthers(
   const commit = othersCommitAt(replica, revision);
   if (commit === null) return null;
   const label = commitLabel(replica, commit);
-  const command = keep ? 'wn undo --keep' : 'wn undo';
-  await say(context, `${word} isn’t your commit, but ${labelText(label)}`);
+
+  await tell(context, `${word} isn’t your commit, but ${labelText(label)}`);
   // This offer comes first, so that a yes without reading harms nobody else's work.
   const own = await offerOwnCommit(context, replica);
   if (own !== null || 'at' in commit) return own;
   if (await ask(context, `Take back the commit of ${label.author}`)) return null;
   throw new WnError('conflict', 'nothing was changed', {
-    hint: `to choose a commit: wn log; to take it back: ${command} COMMIT`,
+    hint: say`to choose a commit: ${wn('log')}; to take it back: ${wn('undo', { keep }, ['COMMIT'])}`,
   });
 }
 
@@ -178,12 +178,13 @@ export async function ownChangeAtHead(
   if (!('at' in head) && commitKey(own) === commitKey(head)) return own;
   const headText = labelText(commitLabel(replica, head));
   if (context.interactive && !yes && isByOther(replica, head)) {
-    await say(context, `HEAD isn’t your commit, but ${headText}`);
+    await tell(context, `HEAD isn’t your commit, but ${headText}`);
     if ((await offerOwnCommit(context, replica)) !== null) return own;
   }
   const { id } = commitLabel(replica, own);
   throw new WnError('conflict', `HEAD is ${headText}, but your last change is ${id}`, {
-    hint: `nothing was changed; to see both: wn log; to take back yours and keep the files: wn undo --keep ${id}`,
+    safe: 'nothing was changed',
+    hint: say`to see both: ${wn('log')}; to take back yours and keep the files: ${wn('undo', { keep: true }, [id])}`,
   });
 }
 
@@ -231,7 +232,7 @@ export async function confirmSavedOverLater(
 }
 
 interface RestoreLosses {
-  readonly warning: string | null;
+  readonly warning: UserText | null;
   readonly conflicted: readonly BeyondConflicts[];
 }
 
@@ -244,13 +245,13 @@ async function confirmWarnings(
   const shown = (path: string): string => repository.pathFromCurrentFolder(path);
   const warnings = [...(warning === null ? [] : [warning]), ...conflictWarnings(conflicted, shown)];
   const asks = !yes && context.interactive;
-  for (const each of warnings) await (asks ? say : warnEvenIfQuiet)(context, each);
+  for (const each of warnings) await (asks ? tell : warnEvenIfQuiet)(context, each);
   if (warnings.length === 0 || !asks || (await ask(context, 'Go on'))) return;
   const [first, second] = conflicted;
   if (first === undefined) throw new WnError('conflict', 'nothing was changed');
-  const path = second === undefined ? ` ${pathAsShellArgument(shown(first.path))}` : '';
+  const path = second === undefined ? workspacePath(first.path) : undefined;
   throw new WnError('conflict', 'nothing was changed', {
-    hint: `to choose a version and keep those lines: wn conflicts${path}`,
+    hint: say`to choose a version and keep those lines: ${wn('conflicts', [path])}`,
   });
 }
 
@@ -259,7 +260,7 @@ async function othersWorkWarning(
   replica: Replica,
   revision: PastRevision,
   restored: RestoredPaths,
-): Promise<string | null> {
+): Promise<UserText | null> {
   const dropped = await droppedCommits(replica, revision, restored);
   const labels = dropped
     .filter((commit) => isByOther(replica, commit))
@@ -268,7 +269,7 @@ async function othersWorkWarning(
   const authors = [...new Set(labels.map(({ author }) => author))].join(', ');
   const more =
     labels.length > 1 ? ` (${countWithNoun(labels.length, 'commit')} in all, by ${authors})` : '';
-  return `this takes back work that isn’t yours: ${labelText(labels[0])}${more}${undoOwnHint(replica, 'wn undo')}`;
+  return say`this takes back work that isn’t yours: ${labelText(labels[0])}${more}${undoOwnHint(replica)}`;
 }
 
 /** For an id: the commits that the log shows below it, although its author didn't have them. */

@@ -1,6 +1,7 @@
 /** Finds out whether a restore has changed nothing, and which restore would. */
 import { showTime } from '../../core/model/hlc.js';
-import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn, workspacePath, type CommandFlags } from '../../core/hints/commandLine.js';
+import type { UserText } from '../../core/phrase.js';
 import {
   currentStateOf,
   possiblyDifferingNodes,
@@ -48,7 +49,7 @@ export async function filesOnDisk(
 
 export interface RestoreAdvice {
   readonly purpose: string;
-  readonly command: string;
+  readonly command: UserText;
 }
 
 interface AdviceOptions {
@@ -67,14 +68,14 @@ export async function otherRestores(
   { deleted, tried, hasUncommitted, when }: AdviceOptions,
 ): Promise<readonly RestoreAdvice[]> {
   const shown = (path: string): string => repository.pathFromCurrentFolder(path) || '.';
-  const restore = `wn restore ${pathAsShellArgument(shown(target.path))}`;
+  const restore = (flags: CommandFlags<'restore'>): UserText =>
+    wn('restore', [workspacePath(target.path)], flags);
   const advice: RestoreAdvice[] = [];
   const { replica } = repository;
-  const atFlag = (revision: string): string =>
-    `--at ${shellQuoteIfNeeded(revision)}${hasUncommitted ? ' --discard' : ''}`;
+
   const past = tried && !target.isPattern ? await stateAtMoment(replica, tried.moment) : null;
   if (tried && past && laterEntries(replica, past, target.path).length > 0) {
-    const command = `${restore} ${atFlag(tried.name)} --exact`;
+    const command = restore({ at: tried.name, discard: hasUncommitted, exact: true });
     return [{ purpose: 'Files that were made later stay. To delete them', command }];
   }
   const isFile = replica.view.entry(target.path)?.type === 'file';
@@ -85,11 +86,11 @@ export async function otherRestores(
       FILES_NAMED_MAX,
     );
     const purpose = `To bring back ${names}, deleted ${when(showTime(files[0].hlc))}`;
-    advice.push({ purpose, command: `${restore} --deleted` });
+    advice.push({ purpose, command: restore({ deleted: true }) });
   }
   const revision = await revisionBeforeLastEdit(repository, target);
   if (revision !== null) {
-    const command = `${restore} ${atFlag(revision)}`;
+    const command = restore({ at: revision, discard: hasUncommitted });
     advice.push({ purpose: 'To go back before the last change', command });
   }
   return advice;

@@ -5,10 +5,10 @@
 import { nonEmpty } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { isTagName } from '../../core/text/tagName.js';
+import { say, joinTexts, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { movesOfTag, placesOfTag, type TagMove, type TagState } from '../../repo/tags/api.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
-import { whyFromHere } from '../findings/noticeTable.js';
 import { ConsensusClient } from '../group/client.js';
 import { catchUpFully } from '../remotes/catchUp.js';
 import { countWithNoun } from '../results/counted.js';
@@ -52,7 +52,7 @@ export async function carryOutTagOrder(
   // `--expect live` means the place that the user has seen.
   const seenState =
     expect !== null && startOfRevision(expect) === name ? await stateOf(expect) : null;
-  let unchecked: readonly string[] = [];
+  let unchecked: readonly UserText[] = [];
   if (rev !== null && dependsOnRemotes(replica, order, rev)) {
     const [seen] = movesOfTag(replica, name);
     unchecked = await catchUpOnTags(context, repository, order);
@@ -80,10 +80,10 @@ async function confirmLeftOut(
   const [last] = movesOfTag(replica, request.name);
   // A move that fails anyway is worth no question.
   if (!needsGroup(request, last)) checkMove(replica, request, last);
-  const here = (path: string): string => repository.pathFromCurrentFolder(path);
+
   const lines = leftOut.slice(0, LEFT_OUT_SHOWN_MAX).map((each) => {
     const changes = replica.view.entry(each.path) === null ? '' : 'your changes of ';
-    return `warning: the tag lacks ${changes}${each.path}: ${whyFromHere(each, here)}`;
+    return say`warning: the tag lacks ${changes}${each.path}: ${each.why}`;
   });
   const more = leftOut.length - lines.length;
   if (more > 0)
@@ -102,7 +102,7 @@ export async function catchUpOnTags(
   context: Context,
   repository: Repository,
   { name, rev, strong, timeout }: TagOrder,
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   const { replica } = repository;
   const unchecked = await catchUpFully(context, repository, timeout);
   const source = startOfRevision(rev ?? name);
@@ -114,7 +114,7 @@ export async function catchUpOnTags(
   if (unchecked.length > 0) {
     await warnEvenIfQuiet(
       context,
-      `couldn’t check whether ${source} has moved elsewhere, so wn goes by this copy: ${unchecked.join('; ')}`,
+      say`couldn’t check whether ${source} has moved elsewhere, so wn goes by this copy: ${joinTexts(unchecked, '; ')}`,
     );
   }
   await repository.flush();

@@ -2,8 +2,9 @@
 import { hasCode, WnError } from '../../core/errors.js';
 import { currentStateOf, stateAtMomentSync } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { isTagName, TAG_NAME_CHARS_MAX } from '../../core/text/tagName.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import {
   describeMoment,
   findTag,
@@ -39,14 +40,17 @@ type TagFlags = Pick<TagRequest, 'name' | 'force' | 'strong' | 'message' | 'toke
 };
 
 /** The command of the order, with `@` as its revision. */
-export function commandForCommittedFiles(order: TagFlags): string {
+export function commandForCommittedFiles(order: TagFlags): UserText {
   const { name, force, strong, expect, message, token } = order;
-  const values = Object.entries({ expect, message, token }).flatMap(([flag, value]) =>
-    value == null ? [] : `--${flag}=${shellQuoteIfNeeded(String(value))}`,
-  );
-  return ['wn tag', name, '@', force && '--force', strong && '--strong', ...values]
-    .filter(Boolean)
-    .join(' ');
+  const attach = (value?: string | number | null) =>
+    value == null ? undefined : { attached: String(value) };
+  const values = { expect: attach(expect), message: attach(message), token: attach(token) };
+  return wn('tag', [name, '@'], { force, strong, ...values });
+}
+
+/** For a job whose tag would have open conflicts. `command` tags the files anyway. */
+export function openConflictsHint(command: UserText): UserText {
+  return say`in a copy, see wn conflicts, or tag the files as they are with ${command}`;
 }
 
 export interface StateOnDisk {
@@ -63,7 +67,8 @@ export function shownState(repository: Repository, order: TagFlags): Promise<Sta
   const { own, replica } = repository;
   const refuse = (message: string, next: string): never => {
     throw new WnError('conflict', message, {
-      hint: `nothing was tagged; ${next}, or tag the committed files as they are with ${commandForCommittedFiles(order)}`,
+      safe: 'nothing was tagged',
+      hint: say`${next}, or tag the committed files as they are with ${commandForCommittedFiles(order)}`,
     });
   };
   // Under the lock, so that nothing arrives between the checks and the description.

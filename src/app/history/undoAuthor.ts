@@ -4,7 +4,8 @@ import { groupBy } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type Op } from '../../core/model/op.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import type { Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -68,7 +69,8 @@ export async function undoAuthor(
   });
   if (undone.changes.length + undone.notUndone.length === 0) {
     throw new WnError('not_found', `${author} changed no file in that period`, {
-      hint: `nothing was changed; fetch newer commits with wn sync, or see: wn log --author ${shellQuoteIfNeeded(author)}`,
+      safe: 'nothing was changed',
+      hint: say`fetch newer commits with ${wn('sync')}, or see: ${wn('log', { author })}`,
     });
   }
   if (undone.commit !== null) await fetchRevivedBlobs(context, repository);

@@ -528,6 +528,7 @@ export class RemoteFollower {
 function checkCanFollow({ remote, description, canFollow }: Endpoint): void {
   if (canFollow) return;
   throw new WnError('usage', `${remote.name} is ${description}, so wn can’t stay connected to it`, {
-    hint: 'nothing was exchanged; sync with it without --follow',
+    safe: 'nothing was exchanged',
+    hint: 'sync with it without --follow',
   });
 }

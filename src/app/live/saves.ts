@@ -5,6 +5,7 @@
 import type { BackgroundTask } from '../../core/backgroundTask.js';
 import { orNull, WnError, rethrowIfBug } from '../../core/errors.js';
 import { isInUse } from '../../core/fileStat.js';
+import { say } from '../../core/phrase.js';
 import { gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import type { FolderWatch } from '../../node/workDir/folderWatch.js';
 import { AUTOSAVE_MESSAGE } from '../../repo/history/api.js';
@@ -213,7 +214,7 @@ class SaveCommitter {
     for (const path of under ?? problems.subjectsOf('left_out'))
       if (!leftOut.has(path)) problems.set('left_out', path, null);
     for (const [path, why] of leftOut)
-      problems.set('left_out', path, new WnError('failed', `left out ${path}: ${why}`));
+      problems.set('left_out', path, new WnError('failed', say`left out ${path}: ${why}`));
     if (under === undefined) {
       this.setFailure(outcome.heldBack?.error ?? null);
       this.conflicts.refresh();

@@ -199,7 +199,8 @@ function withVote(name: string, terms: MemberTerms): MemberTerms {
     'invalid',
     `${name} votes on strong commits, and so can’t be limited to a folder`,
     {
-      hint: 'nothing was changed; first let others decide: wn anchors add ADDRESS, or wn anchors remove NAME',
+      safe: 'nothing was changed',
+      hint: 'first let others decide: wn anchors add ADDRESS, or wn anchors remove NAME',
     },
   );
 }
@@ -234,7 +235,8 @@ function keysUnfitFor(
 function oldSecretsOf({ authority }: Replica, member: RosterMember): readonly DeviceId[] {
   if (member.kind !== 'ci') {
     throw new WnError('invalid', `${member.name} is no CI system, and so has no secrets`, {
-      hint: 'nothing was changed; to shut out one of its devices: wn device revoke NAME',
+      safe: 'nothing was changed',
+      hint: 'to shut out one of its devices: wn device revoke NAME',
     });
   }
   const secrets = authority.roster.keysOf(member).filter(({ kind }) => kind === 'ticket');

@@ -155,7 +155,8 @@ export async function withdrawVote(
     .find((one) => isIdPrefix(id) && showId(one.id).startsWith(id));
   if (proposal === undefined) {
     throw new WnError('not_found', `no open vote has the id ${id}`, {
-      hint: 'nothing was changed; see the open votes: wn member list',
+      safe: 'nothing was changed',
+      hint: 'see the open votes: wn member list',
     });
   }
   const { vote, command } = voteResult(replica, proposal);

@@ -1,5 +1,6 @@
 /** A new member's device asks the group to enrol it. So it must reach whatever decides. */
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import { loneRepositoryOf } from '../group/sshVoter.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
@@ -11,9 +12,9 @@ import type { Remote } from '../../repo/config/api.js';
 export async function commandToLetRemoteDecide(
   repository: Repository,
   addresses?: readonly string[],
-): Promise<string | null> {
+): Promise<UserText | null> {
   const name = await remoteThatShouldDecide(repository, addresses);
-  return name === null ? null : `wn anchors add ${shellQuoteIfNeeded(name)}`;
+  return name === null ? null : wn('anchors add', [name]);
 }
 
 /**
@@ -38,6 +39,6 @@ export async function remoteThatShouldDecide(
   return remote?.name ?? null;
 }
 
-export function decidingPlaceText(command: string): string {
-  return `only this copy decides on members, so nobody can join through your remote yet; first run: ${command}`;
+export function decidingPlaceText(command: UserText): UserText {
+  return say`only this copy decides on members, so nobody can join through your remote yet; first run: ${command}`;
 }

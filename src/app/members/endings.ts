@@ -10,6 +10,7 @@ import { hasCode, WnError } from '../../core/errors.js';
 import { isUnanswered } from '../../core/retry.js';
 import { showTime } from '../../core/model/hlc.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { RosterPreview } from '../group/roster/plan.js';
 import { deviceLabel } from '../results/authorship.js';
@@ -191,7 +192,7 @@ function withKeptServers(
 function withCutoff(voted: WithVote, since: Ending['since']): WithVote {
   const { vote } = voted;
   if (vote === undefined || since === null) return voted;
-  const command = `${vote.command} --since ${showTime(since.time)}`;
+  const command = say`${vote.command} --since ${showTime(since.time)}`;
   return { ...voted, vote: { ...vote, command } };
 }
 
@@ -208,7 +209,8 @@ function unlessBehind<T>(silence: WnError | null, read: () => T): T {
     if (silence === null || !hasCode(error, 'not_found', 'denied')) throw error;
     const message = `${silence.message}; as far as this copy knows, ${error.message}`;
     throw new WnError(silence.code, message, {
-      hint: 'nothing was changed; run the command again when the group answers; to see who does: wn anchors status',
+      safe: 'nothing was changed',
+      hint: 'run the command again when the group answers; to see who does: wn anchors status',
       details: silence.details,
     });
   }
@@ -271,6 +273,7 @@ async function checkGroupStays(
   const advice = await adviceIfMajorityLost(replica, before, staying);
   if (advice === null) return;
   throw new WnError('invalid', 'too few voters would be left to decide on claims and members', {
-    hint: `nothing was changed; first ${advice.steps}; with --force, ${advice.forced}`,
+    safe: 'nothing was changed',
+    hint: `first ${advice.steps}; with --force, ${advice.forced}`,
   });
 }

@@ -3,6 +3,8 @@
  * a capability that exceeds the new terms, even by its end alone, and each right below it ends.
  */
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { firstFew } from '../results/counted.js';
 import type { CapResult } from '../rights/chains.js';
@@ -30,7 +32,7 @@ export async function confirmEndOfGivenRights(
   throw new WnError('interrupted', 'nothing was changed');
 }
 
-function warningLines(member: string, given: readonly OtherRight[]): readonly string[] {
+function warningLines(member: string, given: readonly OtherRight[]): readonly UserText[] {
   const devices = given.filter((right) => right.kind === 'device' && isUnknown(right));
   return [
     `warning: this change at once ends the rights that ${member} has given: ${firstFew(given.map(holderText), NAMED_MAX)}; ` +
@@ -40,7 +42,7 @@ function warningLines(member: string, given: readonly OtherRight[]): readonly st
       .slice(0, NAMED_MAX)
       .map(
         (right) =>
-          `to give ${holderText(right)} to its user, before or after the change: wn member invite NAME --key ${right.device}`,
+          say`to give ${holderText(right)} to its user, before or after the change: ${wn('member invite', ['NAME'], { key: right.device })}`,
       ),
     ...(devices.length < given.length
       ? ['make tickets and agents again after the change, and sign browsers in again']

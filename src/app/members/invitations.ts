@@ -3,11 +3,12 @@ import { rmSync } from 'node:fs';
 import { newKey, type NewKey, type RosterChange } from '../../caps/roster/changes.js';
 import type { MemberKind } from '../../caps/roster/terms.js';
 import { encodeTicket } from '../../caps/ticket.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, safeAndNext } from '../../core/errors.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
 import { showDevice } from '../../core/model/ids.js';
 import { FORMAT_FOR_TEAMS } from '../../core/model/op.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn, elsewhere } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { ticketOfIssuedKey } from '../group/roster/invitations.js';
 import { pushCommitsForTicket } from '../remotes/pushForNewDevice.js';
 import { showTimeOrNull } from '../results/capabilities.js';
@@ -51,13 +52,13 @@ export interface InvitationResult extends WithVote {
   readonly expires: string | null;
   /** With `--key`: the device, and the command to run there. */
   readonly device?: string;
-  readonly next?: string;
+  readonly next?: UserText;
   readonly addresses: readonly string[];
-  readonly warnings: readonly string[];
+  readonly warnings: readonly UserText[];
 }
 
 const INVITATION_LIFETIME_MS = 7 * 86_400_000;
-const OTHER_FILE = 'nothing was changed; name another file with --out';
+const OTHER_FILE = safeAndNext('nothing was changed', 'name another file with --out');
 
 export async function addMember(
   context: Context,
@@ -74,7 +75,7 @@ export async function addMember(
   const changesFor: Admission['changesFor'] = (key) => [
     { change: 'add', name, kind, terms, keys: [key] },
   ];
-  const otherWay = `add the person as an admin, and once the invitation is used: wn member set ${name} --role owner`;
+  const otherWay = say`add the person as an admin, and once the invitation is used: ${wn('member set', [name], { role: 'owner' })}`;
   return admit(context, repository, { name, kind, changesFor, otherWay }, options);
 }
 
@@ -91,26 +92,29 @@ export async function inviteDevice(
   const member = typedName === undefined ? ownMember(replica) : findMember(replica, typedName);
   if (member === null) {
     throw new WnError('denied', 'this device belongs to no member', {
-      hint: 'nothing was changed; ask an admin for an invitation (wn member invite NAME), and use it here: wn join FILE',
+      safe: 'nothing was changed',
+      hint: 'ask an admin for an invitation (wn member invite NAME), and use it here: wn join FILE',
     });
   }
   const { name, kind } = member;
   if (kind === 'anchor') {
     throw new WnError('invalid', `${name} is an anchor, which has only one device`, {
-      hint: 'nothing was changed; to add another anchor: wn anchors add ADDRESS',
+      safe: 'nothing was changed',
+      hint: 'to add another anchor: wn anchors add ADDRESS',
     });
   }
   // A key never lasts longer than its member, so the new one would be useless.
   if (hasExpired(replica, member)) {
     throw new WnError('expired', `the membership of ${name} has ended`, {
-      hint: `nothing was changed; an admin renews it first: ${renewalCommand(member)}; then run this command again`,
+      safe: 'nothing was changed',
+      hint: `an admin renews it first: ${elsewhere(renewalCommand(member))}; then run this command again`,
     });
   }
   const changesFor: Admission['changesFor'] = (key) => [
     ...removalOfRevokedDevices(replica, member),
     { change: 'addKeys', name, keys: [key] },
   ];
-  const otherWay = `run wn id on the new device, then here: wn member invite ${name} --key KEY`;
+  const otherWay = say`run ${wn('id')} on the new device, then here: ${wn('member invite', [name], { key: 'KEY' })}`;
   return admit(context, repository, { name, kind, changesFor, otherWay }, options);
 }
 
@@ -119,7 +123,7 @@ interface Admission {
   readonly kind: MemberKind;
   readonly changesFor: (key: NewKey) => readonly RosterChange[];
   /** What to do if other owners would have to agree to an invitation. */
-  readonly otherWay: string;
+  readonly otherWay: UserText;
 }
 
 async function admit(
@@ -137,12 +141,13 @@ async function admit(
   if (admitted.vote !== undefined) return { ...admitted, addresses };
   const { terms } = findMember(replica, admission.name);
   const missing = await commandToLetRemoteDecide(repository, addresses);
+  const noun = admission.kind === 'ci' ? 'ticket' : 'invitation';
   const warnings = [
     ...(missing === null || options.key !== undefined ? [] : [decidingPlaceText(missing)]),
     ...admitted.warnings,
-    ...grantWarnings({ ...terms, nbf: null, fields: null }, addresses, via.length === 0),
-    ...(await pushCommitsForTicket(context, repository, addresses)),
-  ].map((text) => (admission.kind === 'ci' ? text : text.replace(/\bticket\b/, 'invitation')));
+    ...grantWarnings({ ...terms, nbf: null, fields: null }, addresses, via.length === 0, noun),
+    ...(await pushCommitsForTicket(context, repository, addresses, noun)),
+  ];
   return { ...admitted, addresses, warnings };
 }
 
@@ -167,7 +172,7 @@ async function admitKey(
   return {
     member: memberResult(replica, after.memberNamed(name)!, after),
     ...{ invitation: null, file: null, expires: null, device: showDevice(device) },
-    next: hasCopy ? 'wn sync' : `wn clone ${shellQuoteIfNeeded(address)}`,
+    next: hasCopy ? 'wn sync' : wn('clone', [address]),
     warnings: isSshKey && !hasCopy ? [IMPORT_KEY_HINT] : await beyondRoleWarning(replica, device),
     ...voteOf(replica, outcome),
   };
@@ -193,7 +198,7 @@ async function invite(
     'invalid',
     'the other owners must agree to that, and they can vote only on a known device',
     {
-      hint: `nobody was invited; ${otherWay}`,
+      hint: say`nobody was invited; ${otherWay}`,
     },
   );
   if (planned.proposal !== null) throw needsVotes;
@@ -210,7 +215,7 @@ async function invite(
   if (outcome.state !== 'applied') throw needsVotes;
   const ticket = ticketOfIssuedKey(outcome.issued, secret);
   const line = encodeTicket(ticket, FORMAT_FOR_TEAMS);
-  const again = `${name} is a member, but has no invitation; make one: wn member invite ${name} --out FILE`;
+  const again = say`${name} is a member, but has no invitation; make one: ${wn('member invite', [name], { out: 'FILE' })}`;
   if (file !== null) await writeSecretFile(file, `${line}\n`, again);
   return {
     member: memberResult(replica, findMember(replica, name)),

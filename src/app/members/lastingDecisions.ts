@@ -9,7 +9,8 @@ import type { Roster } from '../../caps/roster/roster.js';
 import { ROLE_RIGHTS, type MemberTerms } from '../../caps/roster/terms.js';
 import { hlcMs, showTime, type Hlc } from '../../core/model/hlc.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
-import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn, workspacePath, type CommandFlags } from '../../core/hints/commandLine.js';
+import type { UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { MemberDecision } from '../../repo/strong/api.js';
 import {
@@ -21,9 +22,9 @@ import {
 
 export interface LastingDecision {
   readonly time: string;
-  readonly text: string;
+  readonly text: UserText;
   /** The commands that take it back. Empty if those of an earlier decision do. */
-  readonly undo: readonly string[];
+  readonly undo: readonly UserText[];
 }
 
 export interface LastingDecisions {
@@ -110,10 +111,10 @@ function undoCommands(
   roster: Roster,
   decision: MemberDecision,
   { suspects, changed }: Theft,
-): readonly string[] {
-  const undoOfMember = ({ before, after }: MemberChange): readonly string[] => {
+): readonly UserText[] {
+  const undoOfMember = ({ before, after }: MemberChange): readonly UserText[] => {
     const now = roster.member(after.number)!;
-    const name = shellQuoteIfNeeded(now.name);
+    const { name } = now;
     if (now.removedMs !== null) {
       const isByIt = before?.removedMs === null && after.removedMs !== null;
       const isBack = roster.memberNamed(now.name)?.removedMs === null;
@@ -121,7 +122,7 @@ function undoCommands(
         ? [addAgain(replica, now)]
         : [];
     }
-    if (before === null) return [`wn member remove ${name}`];
+    if (before === null) return [wn('member remove', [name])];
     const isOwn = ({ member }: { readonly member: number }): boolean => member === now.number;
     const isIn = (key: DeviceId): boolean => roster.key(key)?.endedMs === null;
     const added = keysChangedBy(decision)
@@ -136,47 +137,52 @@ function undoCommands(
     const isRenamed = before.name !== after.name && now.name === after.name;
     return [
       ...(isChanged
-        ? [`wn member set ${name}${flagsBetween(replica, now.terms, before.terms)}`]
+        ? [wn('member set', [name], flagsBetween(replica, now.terms, before.terms))]
         : []),
       ...added.flatMap(({ key, kind }) =>
-        kind === 'device' ? `wn device revoke ${showDevice(key)}` : [],
+        kind === 'device' ? wn('device revoke', [showDevice(key)]) : [],
       ),
       ...(added.some(({ kind }) => kind === 'ticket')
-        ? [`wn member invite ${name} --out FILE`, `wn member set ${name} --end-old-secrets`]
+        ? [
+            wn('member invite', [name], { out: 'FILE' }),
+            wn('member set', [name], { 'end-old-secrets': true }),
+          ]
         : []),
-      ...lost.map(
-        ({ key, kind }) =>
-          `wn member invite ${name} ${kind === 'device' ? `--key ${showDevice(key)}` : '--out FILE'}`,
+      ...lost.map(({ key, kind }) =>
+        wn('member invite', [name], kind === 'device' ? { key: showDevice(key) } : { out: 'FILE' }),
       ),
-      ...(isRenamed ? [`wn member set ${name} --name ${shellQuoteIfNeeded(before.name)}`] : []),
+      ...(isRenamed ? [wn('member set', [name], { name: before.name })] : []),
     ];
   };
   return memberChangesOf(decision).flatMap(undoOfMember);
 }
 
-function addAgain(replica: Replica, { name, kind, terms }: RosterMember): string {
-  if (kind === 'anchor') return 'wn anchors add ADDRESS';
+function addAgain(replica: Replica, { name, kind, terms }: RosterMember): UserText {
+  if (kind === 'anchor') return wn('anchors add', ['ADDRESS']);
   const usual = {
     ...terms,
     act: ROLE_RIGHTS[terms.role],
     scope: terms.scope.slice(0, 1),
     exp: null,
   };
-  const flags = `${kind === 'ci' ? ' --ci' : ''}${flagsBetween(replica, usual, terms)}`;
-  return `wn member add ${shellQuoteIfNeeded(name)}${flags} --out FILE`;
+  const flags = { ci: kind === 'ci', ...flagsBetween(replica, usual, terms) };
+  return wn('member add', [name], { ...flags, out: 'FILE' });
 }
 
-function flagsBetween({ view, ports }: Replica, from: MemberTerms, to: MemberTerms): string {
+function flagsBetween(
+  { view, ports }: Replica,
+  from: MemberTerms,
+  to: MemberTerms,
+): CommandFlags<'member set'> {
   const path = view.pathOf(to.scope.at(-1)!) || '.';
   const days = to.exp === null ? null : Math.ceil((to.exp - ports.clock.wallMs()) / DAY_MS);
   const expires = days === null ? '0' : days > 0 ? `${days}d` : '1s';
   const isUsual = to.act === ROLE_RIGHTS[to.role] && from.role !== to.role;
-  return [
-    ` --role ${to.role}`,
-    isUsual || (from.act === to.act && from.role === to.role)
-      ? ''
-      : ` --act ${formatRights(to.act)}`,
-    isDeepStrictEqual(from.scope, to.scope) ? '' : ` --path ${pathAsShellArgument(path)}`,
-    from.exp === to.exp ? '' : ` --expires ${expires}`,
-  ].join('');
+  const isSameAct = isUsual || (from.act === to.act && from.role === to.role);
+  return {
+    role: to.role,
+    act: isSameAct ? null : formatRights(to.act),
+    path: isDeepStrictEqual(from.scope, to.scope) ? null : workspacePath(path),
+    expires: from.exp === to.exp ? null : expires,
+  };
 }

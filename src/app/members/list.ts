@@ -3,6 +3,7 @@ import { MEMBER_ROLES } from '../../caps/enrolment.js';
 import type { RosterKey, RosterMember, RosterProposal } from '../../caps/roster/records.js';
 import { PROPOSAL_LIFE_MS, type Roster } from '../../caps/roster/roster.js';
 import { showDevice, showId } from '../../core/model/ids.js';
+import type { UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { shortTime } from '../results/authorship.js';
 import { showTimeOrNull } from '../results/capabilities.js';
@@ -43,7 +44,7 @@ export interface OpenVote {
   /** Its id, for `wn member withdraw`. */
   readonly vote: string;
   /** What the other owners type to agree. */
-  readonly command: string;
+  readonly command: UserText;
   readonly votes: number;
   readonly needed: number;
   readonly voted: readonly string[];

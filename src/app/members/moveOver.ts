@@ -9,6 +9,7 @@ import { groupBy, nonEmpty, slicesOf } from '../../core/collections.js';
 import { afterPartialChange, rethrowIfBug, WnError } from '../../core/errors.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import { FORMAT_FOR_TEAMS } from '../../core/model/op.js';
+import type { UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { isGuestTicket } from '../../repo/rights/api.js';
 import { unattendedKind } from '../group/roster/moreRights.js';
@@ -49,7 +50,7 @@ export interface MoveOverResult extends WithOutdated {
   /** True if the workspace gets a format that earlier versions of wn can't read. */
   readonly upgrades: boolean;
   /** The command without which nobody can join through this copy's remote. */
-  readonly next?: string;
+  readonly next?: UserText;
   readonly unreached?: readonly UnreachedRemote[];
   readonly dryRun?: true;
 }
@@ -92,7 +93,8 @@ export async function moveOver(
   const planned = changes.length === 0 ? null : preview(context, repository, changes, options);
   if (planned?.proposal) {
     throw new WnError('denied', 'the other owners must agree to a new device of an owner', {
-      hint: 'nothing was changed; each of them runs: wn member invite NAME --key KEY',
+      safe: 'nothing was changed',
+      hint: 'each of them runs: wn member invite NAME --key KEY',
     });
   }
   const outdated = await checkAnchorsCanFollow(
@@ -212,7 +214,8 @@ function changesFor(
   if (roster.isStarted || changes.some(({ change }) => change === 'start'))
     return changes.sort((a, b) => +(b.change === 'start') - +(a.change === 'start'));
   throw new WnError('denied', 'this device has no valid right, so it can’t be the first owner’s', {
-    hint: 'nothing was changed; run it on the device that made the workspace, or first: wn recover --key FILE',
+    safe: 'nothing was changed',
+    hint: 'run it on the device that made the workspace, or first: wn recover --key FILE',
   });
 }
 
@@ -273,7 +276,8 @@ function namesGiven(
         : `${word} can’t belong to both ${other} and ${name}`;
     if (why === null) return void names.set(device, name);
     throw new WnError('invalid', why, {
-      hint: 'nothing was changed; see the devices: wn device list',
+      safe: 'nothing was changed',
+      hint: 'see the devices: wn device list',
     });
   };
   if (own !== undefined && !replica.authority.roster.isStarted)
@@ -282,7 +286,8 @@ function namesGiven(
     const [, name, devices] = /^([^=]+)=(.+)$/.exec(person) ?? [];
     if (name === undefined || devices === undefined) {
       throw new WnError('usage', `not a person with devices: ${person}`, {
-        hint: 'nothing was changed; write it as in --person ben=laptop,desk',
+        safe: 'nothing was changed',
+        hint: 'write it as in --person ben=laptop,desk',
       });
     }
     for (const word of devices.split(','))

@@ -14,7 +14,8 @@ export function checkedMemberName(typed: string): string {
   if (NAME.test(name) && name.length <= NAME_CHARS_MAX) return name;
   const shown = JSON.stringify(typed.slice(0, NAME_CHARS_MAX));
   throw new WnError('invalid', `${shown} can’t be a member’s name`, {
-    hint: `nothing was changed; a name has up to ${NAME_CHARS_MAX} letters, digits and the signs . _ @ -, such as ann.lee`,
+    safe: 'nothing was changed',
+    hint: `a name has up to ${NAME_CHARS_MAX} letters, digits and the signs . _ @ -, such as ann.lee`,
   });
 }
 
@@ -22,7 +23,8 @@ export function checkedMemberName(typed: string): string {
 export function startedRoster({ authority: { roster } }: Replica): Roster {
   if (roster.isStarted) return roster;
   throw new WnError('not_found', 'this workspace has no list of members yet', {
-    hint: 'nothing was changed; to see what it would be, and to begin it: wn member init',
+    safe: 'nothing was changed',
+    hint: 'to see what it would be, and to begin it: wn member init',
   });
 }
 
@@ -36,7 +38,8 @@ export function findMember(
   if (member !== null && (orRemoved || member.removedMs === null)) return member;
   const message = member === null ? `no member is called ${name}` : `${member.name} was removed`;
   throw new WnError('not_found', message, {
-    hint: 'nothing was changed; see the names with wn member list, or add a member: wn member add NAME',
+    safe: 'nothing was changed',
+    hint: 'see the names with wn member list, or add a member: wn member add NAME',
   });
 }
 

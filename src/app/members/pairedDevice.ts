@@ -36,7 +36,8 @@ export async function askWhoseDevice(
   if (await context.prompter.confirm(context, { text, flag: '--act' })) return 'own';
   if (replica.author.may(['delegate'], [])) return 'other';
   throw new WnError('denied', 'your role can’t let another person in', {
-    hint: 'nothing was changed; ask an admin to run: wn member add NAME',
+    safe: 'nothing was changed',
+    hint: 'ask an admin to run: wn member add NAME',
   });
 }
 

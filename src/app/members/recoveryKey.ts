@@ -1,7 +1,7 @@
 /** Replaces the recovery key. */
 import { rmSync } from 'node:fs';
 import { encodeRecoveryKey } from '../../caps/recovery.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, safeAndNext } from '../../core/errors.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
 import { parseDevice, showDevice, type DeviceId } from '../../core/model/ids.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
@@ -22,7 +22,7 @@ export interface RecoveryKeyResult extends WithVote {
   readonly rivals?: readonly OpenVote[];
 }
 
-const OTHER_FILE = 'nothing was changed; name another file with --out';
+const OTHER_FILE = safeAndNext('nothing was changed', 'name another file with --out');
 
 /** Makes a key in `file`, and asks that it replace the old one. */
 export async function makeRecoveryKey(
@@ -34,7 +34,8 @@ export async function makeRecoveryKey(
   const { replica, location } = repository;
   if (pathInside(location.root, file) !== null) {
     throw new WnError('usage', 'the recovery key would be inside the workspace', {
-      hint: 'nothing was changed; name a file outside of it with --out',
+      safe: 'nothing was changed',
+      hint: 'name a file outside of it with --out',
     });
   }
   const seed = replica.ports.rng.bytes(32);
@@ -73,7 +74,8 @@ export async function agreeToRecoveryKey(
     );
   if (isProposed) return replaceBy(context, repository, key, options);
   throw new WnError('not_found', 'no owner has proposed that recovery key, or the vote has ended', {
-    hint: 'nothing was changed; see the open votes with wn member list, or make a key: wn member recovery-key --out FILE',
+    safe: 'nothing was changed',
+    hint: 'see the open votes with wn member list, or make a key: wn member recovery-key --out FILE',
   });
 }
 

@@ -6,6 +6,8 @@ import type { MemberTerms } from '../../caps/roster/terms.js';
 import { orNull, WnError } from '../../core/errors.js';
 import { hlcMs } from '../../core/model/hlc.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { RevokeResult } from '../rights/endRights.js';
 import { CapHolderLookup, holderText, type CapHolder } from '../rights/holders.js';
@@ -193,6 +195,7 @@ export function checkOwnerKeepsDevice(replica: Replica): void {
     kind === 'device' && key !== device && authority.actingCap(key, ports.clock.wallMs()) !== null;
   if (authority.roster.keysOf(member).some(isOther)) return;
   throw new WnError('invalid', `this is the last device of ${member.name}, who is an owner`, {
-    hint: `nothing was changed; to leave for good: wn member remove ${member.name}; or first add a device: wn member invite`,
+    safe: 'nothing was changed',
+    hint: say`to leave for good: ${wn('member remove', [member.name])}; or first add a device: ${wn('member invite')}`,
   });
 }

@@ -3,7 +3,7 @@ import { encodeCapRequest } from '../../caps/request.js';
 import { toHex } from '../../core/bytes.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { showDevice } from '../../core/model/ids.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn, elsewhere, type CommandFlags } from '../../core/hints/commandLine.js';
 import { accessDiagnosis } from '../findings/diagnosis.js';
 import { remoteStatuses } from '../remotes/remotes.js';
 import { memberResult } from './list.js';
@@ -44,14 +44,15 @@ async function answeringCommand(
   const member = ownMember(replica);
   if (member !== null) {
     const { state, self, role } = memberResult(replica, member);
-    const set = `wn member set ${shellQuoteIfNeeded(member.name)}`;
-    if (state === 'expired') return { renewal: `${set} --expires 90d` };
+    const set = (flags: CommandFlags<'member set'>): string =>
+      elsewhere(wn('member set', [member.name], flags));
+    if (state === 'expired') return { renewal: set({ expires: '90d' }) };
     if (member.kind === 'person' && accessDiagnosis(repository, await remoteStatuses(replica))) {
-      const verb = state === 'removed' ? 'add' : 'invite';
-      return { invitation: `wn member ${verb} ${shellQuoteIfNeeded(member.name)}` };
+      const command = state === 'removed' ? 'member add' : 'member invite';
+      return { invitation: elsewhere(wn(command, [member.name])) };
     }
-    if (self) return { promotion: `${set} --role ${role === 'reader' ? 'writer' : 'ROLE'}` };
+    if (self) return { promotion: set({ role: role === 'reader' ? 'writer' : 'ROLE' }) };
   }
   const flags = expiredRightFlags(replica, replica.device);
-  return flags === null ? {} : { renewal: ['wn cap grant', request, ...flags].join(' ') };
+  return flags === null ? {} : { renewal: elsewhere(wn('cap grant', [request], flags)) };
 }

@@ -48,7 +48,8 @@ export async function chooseMeetingWays(
 function parseNamedRelay(address: string): RelayLocation {
   if (isRelayLocation(address)) return parseRelayLocation(address);
   throw new WnError('usage', `not the address of a relay: ${address}`, {
-    hint: 'nothing was changed; give the address that wn relay prints, as wn+relay://HOST:PORT',
+    safe: 'nothing was changed',
+    hint: 'give the address that wn relay prints, as wn+relay://HOST:PORT',
   });
 }
 

@@ -153,7 +153,8 @@ function wrongWordsError(triesLeft: number): WnError {
       ? 'no try is left; for new words, run wn pair again on the other device'
       : `check the last two words; ${triesLeftText(triesLeft)}`;
   return new WnError('denied', 'the other device has different words', {
-    hint: `nothing was changed; ${next}`,
+    safe: 'nothing was changed',
+    hint: next,
     details: { triesLeft },
   });
 }
@@ -162,7 +163,8 @@ function notFoundError(failures: readonly string[], ways: readonly MeetingWay[])
   const why = failures.length === 0 ? '' : ` (${failures.join('; ')})`;
   const further = ways.every(({ name }) => name === 'lan') ? `; ${NO_INTERNET_HINT}` : '';
   return new WnError('unreachable', `found no device that waits with these words${why}`, {
-    hint: `nothing was changed; check the first two words, and that wn pair still runs on the other device${further}`,
+    safe: 'nothing was changed',
+    hint: `check the first two words, and that wn pair still runs on the other device${further}`,
   });
 }
 
@@ -187,6 +189,7 @@ async function countJoinerTry({ env, clock }: Context, place: string): Promise<n
     if (isFree) return PAIRING_TRIES_MAX - count;
   }
   throw new WnError('denied', 'this device has used its three tries for these words', {
-    hint: 'nothing was changed; for new words, run wn pair again on the other device',
+    safe: 'nothing was changed',
+    hint: 'for new words, run wn pair again on the other device',
   });
 }

@@ -141,12 +141,14 @@ export class PairingInvitation<Result> {
 
 function expiredError(): WnError {
   return new WnError('expired', 'nobody joined within 10 minutes', {
-    hint: 'nothing was changed; for new words, run wn pair again',
+    safe: 'nothing was changed',
+    hint: 'for new words, run wn pair again',
   });
 }
 
 function noTriesLeftError(): WnError {
   return new WnError('denied', 'nobody joined in three tries, so the words no longer work', {
-    hint: 'nothing was changed; for new words, run wn pair again',
+    safe: 'nothing was changed',
+    hint: 'for new words, run wn pair again',
   });
 }

@@ -14,6 +14,8 @@ import { signerFromSeed, type Signer } from '../../core/model/crypto.js';
 import { showWallTime } from '../../core/model/hlc.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { waitAtMost } from '../../core/retry.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { Multiplexer } from '../../node/net/multiplexer.js';
 import type { PairingChannel } from '../../sync/pairing/channel.js';
 import { checkPairingProof, signPairing } from '../../sync/pairing/handshake.js';
@@ -162,7 +164,8 @@ function checkFitsOffer(name: string, via: readonly string[]): void {
     via.every((address) => utf8(address).byteLength <= TICKET_ADDRESS_BYTES_MAX);
   if (fits) return;
   throw new WnError('too_large', 'name and addresses are too long for a pairing', {
-    hint: 'nothing was changed; give fewer or shorter addresses (--via), or a shorter name (--name)',
+    safe: 'nothing was changed',
+    hint: 'give fewer or shorter addresses (--via), or a shorter name (--name)',
   });
 }
 
@@ -253,8 +256,11 @@ function noWayError(failures: readonly string[], { ways, member }: PairingOption
     : 'check the network, name a relay with wn pair --relay ADDRESS';
   const why = failures.length === 0 ? '' : ` (${failures.join('; ')})`;
   const byFile =
-    member === null ? 'a ticket with wn invite' : `an invitation with wn member invite ${member}`;
+    member === null
+      ? 'a ticket with wn invite'
+      : say`an invitation with ${wn('member invite', [member])}`;
   return new WnError('unreachable', `no other device can reach this one${why}`, {
-    hint: `nothing was changed; ${next}, or make ${byFile}`,
+    safe: 'nothing was changed',
+    hint: say`${next}, or make ${byFile}`,
   });
 }

@@ -6,7 +6,8 @@ import { signerFromSeed } from '../../core/model/crypto.js';
 import { showDevice, showId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { waitAtMost } from '../../core/retry.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { Connection } from '../../node/net/connection.js';
 import { Multiplexer } from '../../node/net/multiplexer.js';
 import { checkPairingProof, signPairing } from '../../sync/pairing/handshake.js';
@@ -213,12 +214,13 @@ async function keepWays(
 
 /** `wn pull` would need a device that listens, and `wn pair` has stopped. */
 function withPairAgainHint(error: unknown, root: string): WnError {
-  const hint = `what arrived is kept; run wn pair again on the other device, and here: wn join WORDS ${shellQuoteIfNeeded(root)}`;
+  const hint = say`what arrived is kept; run wn pair again on the other device, and here: ${wn('join', ['WORDS', root])}`;
   return withHint(rethrowIfBug(error), hint);
 }
 
 function sameDeviceError(): WnError {
   return new WnError('usage', 'wn pair runs on this same device, which is a member already', {
-    hint: 'nothing was changed; run wn join on the other device, or make a second copy here with wn clone',
+    safe: 'nothing was changed',
+    hint: 'run wn join on the other device, or make a second copy here with wn clone',
   });
 }

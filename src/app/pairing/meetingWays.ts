@@ -4,7 +4,7 @@
  * place stands in for the device and the workspace, so no way learns either.
  */
 import { fromHex } from '../../core/bytes.js';
-import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { WnError, rethrowIfBug, hasReason } from '../../core/errors.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { isTransient, retry } from '../../core/retry.js';
 import type { DhtAccess } from '../../node/dht/access.js';
@@ -71,8 +71,9 @@ function nobodyWaitsError(): WnError {
 }
 
 /** Says why a way failed, and names the way unless the error does. */
-export function wayFailureText({ description }: MeetingWay, { message }: WnError): string {
-  return message.includes(description) ? message : `${description}: ${message}`;
+export function wayFailureText({ name, description }: MeetingWay, error: WnError): string {
+  const namesWay = name === 'dht' && hasReason(error, 'no_dht', 'not_found');
+  return namesWay ? error.message : `${description}: ${error.message}`;
 }
 
 export function meetInLan(context: Context): MeetingWay {

@@ -27,7 +27,8 @@ export async function selectMessage(replica: Replica, revision: string): Promise
   const keys = keysWithQuotes(replica, named);
   if (keys.length === 0) {
     throw new WnError('not_found', `${revision} names no commit with a message`, {
-      hint: 'nothing was changed; see wn log',
+      safe: 'nothing was changed',
+      hint: 'see wn log',
     });
   }
   const quoted = named

@@ -1,9 +1,10 @@
 /** `wn purge`: finds what to erase, asks, has the group decide, erases here, and tells the remotes. */
 import { utf8 } from '../../core/bytes.js';
-import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { WnError, rethrowIfBug, joinHints } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Remote } from '../../repo/config/api.js';
 import { FORMAT_WITH_PURGES } from '../../core/model/op.js';
+import type { UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { findDamagedCommits } from '../../repo/upkeep/api.js';
 import { LEAVES_FILES, ownOrderPath } from '../../tree/commit/purgedFiles.js';
@@ -65,7 +66,7 @@ export interface PurgeOptions {
   readonly stopWriters: (
     group: ConsensusClient,
     nodes: readonly NodeId[],
-  ) => Promise<readonly string[]>;
+  ) => Promise<readonly UserText[]>;
 }
 
 /** Throws `denied`, `no_quorum`, `not_found` or `conflict` before anything is erased. */
@@ -145,7 +146,7 @@ async function orderAndErase(
   const failures = await exchange(context, repository, 'sync');
   await refreshConflictsFile(repository);
   const status = await purgeStatus(repository, failures);
-  const note = [...notes, status.note ?? []].flat().join('; ');
+  const note = joinHints(...notes, status.note);
   const { paths, commits } = selected;
   return { paths, commits, tags, copies, kept, ...status, ...outdated, ...(note && { note }) };
 }
@@ -164,7 +165,8 @@ async function ignoreForGood(
 function checkMayPurge(replica: Replica): void {
   if (mayPurge(replica)) return;
   throw new WnError('denied', 'this device has no right to purge', {
-    hint: 'nothing was changed; run the command on the device that made the workspace, or ask for the rights write,strong,purge: wn request',
+    safe: 'nothing was changed',
+    hint: 'run the command on the device that made the workspace, or ask for the rights write,strong,purge: wn request',
   });
 }
 

@@ -2,7 +2,8 @@
 import { WnError } from '../../core/errors.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import { groupKey, PURGE_NODES_MAX } from '../../core/model/purge.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { namesOfPaths, readableCommits } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { View } from '../../repo/view.js';
@@ -26,7 +27,8 @@ export function findNodes(replica: Replica, path: string, keeps: boolean): reado
   const { view, index, purges } = replica;
   if (path === '') {
     throw new WnError('usage', 'the whole workspace can’t be purged', {
-      hint: 'nothing was changed; name a file or folder, or start a new workspace without the history: wn init --fresh; then delete the other copies',
+      safe: 'nothing was changed',
+      hint: 'name a file or folder, or start a new workspace without the history: wn init --fresh; then delete the other copies',
     });
   }
   const all = index.nodes();
@@ -66,7 +68,8 @@ export function selectNodes(
       'too_large',
       `one purge can erase ${PURGE_NODES_MAX} files and folders, not ${nodes.length}`,
       {
-        hint: 'nothing was changed; purge the folders inside it one by one',
+        safe: 'nothing was changed',
+        hint: 'purge the folders inside it one by one',
       },
     );
   }
@@ -74,7 +77,8 @@ export function selectNodes(
   const missing = shown.find((path) => keeps && work.dir.stat(path) === null);
   if (missing !== undefined) {
     throw new WnError('conflict', `${missing} isn’t in the folder, so it can’t be kept`, {
-      hint: `nothing was changed; bring it back: wn restore ${pathAsShellArgument(missing)}; or commit its deletion: wn commit`,
+      safe: 'nothing was changed',
+      hint: say`bring it back: ${wn('restore', [workspacePath(missing)])}; or commit its deletion: ${wn('commit')}`,
     });
   }
   const refs = nodes.flatMap((node) => index.opRefs(node));
@@ -93,12 +97,14 @@ function nothingAt(replica: Replica, path: string): WnError {
   const moved = new FormerPaths(replica).at(path).at(-1);
   if (moved === undefined || replica.purges.scope.nodes.has(moved)) {
     return new WnError('not_found', `no commit here has ${path}`, {
-      hint: 'nothing was changed; a file that was never committed needs no purge; to see earlier purges: wn purge --status',
+      safe: 'nothing was changed',
+      hint: 'a file that was never committed needs no purge; to see earlier purges: wn purge --status',
     });
   }
   const now = lastKnownPath(replica.view, moved);
   return new WnError('not_found', `${path} was renamed to ${now}`, {
-    hint: `nothing was changed; to erase its history and old names: wn purge ${pathAsShellArgument(now)} --keep`,
+    safe: 'nothing was changed',
+    hint: say`to erase its history and old names: ${wn('purge', [workspacePath(now)], { keep: true })}`,
   });
 }
 

@@ -3,6 +3,8 @@ import { RIGHT_BITS } from '../../caps/acts.js';
 import { isRunnerCap } from '../../caps/cap.js';
 import { showWallTime } from '../../core/model/hlc.js';
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Remote } from '../../repo/config/api.js';
 import { includesOrder } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -54,9 +56,9 @@ export interface PurgeStatus {
   /** Present if there may be copies of runners, which don't report. */
   readonly runners?: true;
   /** What this copy still holds, each with the next step. Empty if it has erased everything. */
-  readonly left: readonly string[];
+  readonly left: readonly UserText[];
   /** What has happened to this user's edits. Each is given once. */
-  readonly note?: string;
+  readonly note?: UserText;
 }
 
 const DAMAGE_NOTE = 'damage there may keep it from erasing; run there: wn fsck --repair';
@@ -157,7 +159,7 @@ async function remoteState(
   return { name, erased, ...(note !== undefined && { note }) };
 }
 
-async function leftHere(repository: Repository, isLate: boolean): Promise<readonly string[]> {
+async function leftHere(repository: Repository, isLate: boolean): Promise<readonly UserText[]> {
   const { replica } = repository;
   const next = mayPurge(replica)
     ? 'run: wn sync'
@@ -172,7 +174,7 @@ async function leftHere(repository: Repository, isLate: boolean): Promise<readon
     ...(await purgeLeftovers(repository)).map(({ text }) => text),
     ...stillQuotedMessages(replica).map(
       (id) =>
-        `a purged message, which an undo or adoption quotes; run${where}: wn purge --message ${id}`,
+        say`a purged message, which an undo or adoption quotes; run${where}: ${wn('purge', { message: id })}`,
     ),
   ];
 }

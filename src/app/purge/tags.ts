@@ -1,7 +1,8 @@
 /** What a purge does to tags: names those that it changes, and keeps the files of `--keep` in them. */
 import { orNull, WnError } from '../../core/errors.js';
 import type { CapId, NodeId } from '../../core/model/ids.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { stateAtMomentSync } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { capAllowsTags, keptFilesOp, listTags, momentOfState } from '../../repo/tags/api.js';
@@ -40,14 +41,15 @@ export function changedTags(
   throw new WnError(
     'denied',
     `keeping the files in ${tagsText(names)} needs the right execute, which this device lacks`,
-    { hint: 'nothing was changed; run the command on a device that may move tags' },
+    { safe: 'nothing was changed', hint: 'run the command on a device that may move tags' },
   );
 }
 
 function cannotKeepError(tag: string, path: string): WnError {
-  const argument = pathAsShellArgument(path);
+  const argument = workspacePath(path);
   return new WnError('conflict', `the tag ${tag} has ${path}, which is deleted and can’t be kept`, {
-    hint: `nothing was changed; bring it back with wn restore ${argument}, or take it out of all tags and servers first: wn purge ${argument}`,
+    safe: 'nothing was changed',
+    hint: say`bring it back with ${wn('restore', [argument])}, or take it out of all tags and servers first: ${wn('purge', [argument])}`,
   });
 }
 

@@ -6,6 +6,7 @@
 import { isMajorityOf } from '../../consensus/strong/configuration.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { timeLimitClock } from '../../core/terminal.js';
+import type { UserText } from '../../core/phrase.js';
 import { meansAllLanMembers } from './connect/address.js';
 import { withInterruptSignal, type Context } from '../workspace/context.js';
 import { unlockKeyAtTerminal, type Repository } from '../workspace/repository.js';
@@ -47,7 +48,7 @@ export async function catchUpFully(
   context: Context,
   repository: Repository,
   idleMs: number,
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   const limits = { connectMs: idleMs, idleMs };
   const done = await exchangeUnattended(context, repository, 'pull', null, limits);
   if (done === null || done instanceof WnError) return failureLines(done);

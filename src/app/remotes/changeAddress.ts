@@ -50,7 +50,8 @@ export async function changeAddress(
   const old = [...remotes, deciding].find((one) => one?.name === name);
   if (old == null) {
     throw new WnError('not_found', `no remote is named ${name}`, {
-      hint: 'nothing was changed; see wn remote list, or add it: wn remote add',
+      safe: 'nothing was changed',
+      hint: 'see wn remote list, or add it: wn remote add',
     });
   }
   const url = completeAddress(context, repository, typed);

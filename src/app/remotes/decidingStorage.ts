@@ -1,7 +1,8 @@
 /** Finds the remote of the storage that decides, and says what to do if its slots are wrong. */
 import { hasCode, orNull, WnError } from '../../core/errors.js';
 import { isLastingLoginFailure } from '../../core/retry.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { SlotLogState } from '../../sync/storage/slots.js';
@@ -81,12 +82,12 @@ export function placeOf(address: StorageAddress): string {
 }
 
 /** The hint for a deciding storage that isn't at the address in the ledger. */
-export function newAddressHint(name: string): string {
-  return `if it has a new address: wn remote set-url ${name} ADDRESS, and once, as an administrator: wn anchors add ${name}`;
+export function newAddressHint(name: string): UserText {
+  return say`if it has a new address: ${wn('remote set-url', [name, 'ADDRESS'])}, and once, as an administrator: ${elsewhere(wn('anchors add', [name]))}`;
 }
 
 export function secondAddressCommand(deciding: string, second: string): string {
-  return `wn anchors add ${shellQuoteIfNeeded(deciding)} --also ${shellQuoteIfNeeded(second)}`;
+  return elsewhere(wn('anchors add', [deciding], { also: second }));
 }
 
 const GO_ON = 'wn anchors recover, then wn anchors add';
@@ -97,22 +98,26 @@ export function slotLogError(name: string, state: Exclude<SlotLogState, 'current
   switch (state) {
     case 'late':
       return new WnError('no_quorum', `${name} lists decisions that haven’t arrived here`, {
-        hint: 'nothing was changed; run the same command again',
+        safe: 'nothing was changed',
+        hint: 'run the same command again',
         details,
       });
     case 'locked':
       return new WnError('no_quorum', `${name} has decisions whose key this device lacks`, {
-        hint: `nothing was changed; ${MISSING_KEY_HINT}`,
+        safe: 'nothing was changed',
+        hint: MISSING_KEY_HINT,
         details,
       });
     case 'damaged':
       return new WnError('no_quorum', `a decision in ${name} is damaged`, {
-        hint: `nothing was changed; run wn sync on the devices that have made or seen that decision, then here; if none is left, go on without it: ${GO_ON} ${name}`,
+        safe: 'nothing was changed',
+        hint: `run wn sync on the devices that have made or seen that decision, then here; if none is left, go on without it: ${GO_ON} ${name}`,
         details,
       });
     case 'absent':
       return new WnError('no_quorum', `${name} decides, but its decisions aren’t there`, {
-        hint: `nothing was changed; ${newAddressHint(name)}; if they were deleted, put them back, or see: wn help anchors`,
+        safe: 'nothing was changed',
+        hint: say`${newAddressHint(name)}; if they were deleted, put them back, or see: wn help anchors`,
         details: { reason: 'slots_lost' },
       });
     case 'lost':
@@ -120,7 +125,8 @@ export function slotLogError(name: string, state: Exclude<SlotLogState, 'current
         'no_quorum',
         `${name} has lost decisions that this copy has seen: a file was deleted, a push was forced, or an older state was restored`,
         {
-          hint: `nothing was changed; if only one file is gone, wn sync stores it again; otherwise put the newer state back, or go on from this copy: ${GO_ON} ${name}; to drop those decisions here instead: wn anchors recover --follow-storage`,
+          safe: 'nothing was changed',
+          hint: `if only one file is gone, wn sync stores it again; otherwise put the newer state back, or go on from this copy: ${GO_ON} ${name}; to drop those decisions here instead: wn anchors recover --follow-storage`,
           details: { ...details, rolledBack: true },
         },
       );

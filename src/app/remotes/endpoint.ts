@@ -226,7 +226,8 @@ function streamRecord(remote: Remote, kind: StreamKind): KindRecord {
 
 function otherWorkspace({ name }: Remote): WnError {
   return new WnError('unreachable', `the address of ${name} is of another workspace`, {
-    hint: 'nothing was exchanged; change the address with: wn remote add',
+    safe: 'nothing was exchanged',
+    hint: 'change the address with: wn remote add',
   });
 }
 

@@ -15,6 +15,7 @@ import type { Context } from '../workspace/context.js';
 import { FileUpdater, type FileUpdateTotals } from '../workspace/fileUpdater.js';
 import { exchangeWithLan, nameLanOutcomes, type LanOptions } from './lan.js';
 import { mapConcurrent } from '../../core/pool.js';
+import { uniqueTexts, type UserText } from '../../core/phrase.js';
 import { countMissingCommits, loadMissingKeySince, readConfiguredRemotes } from './remotes.js';
 import {
   sumRemoteOutcomes,
@@ -66,7 +67,7 @@ export interface ExchangeResult extends FileUpdateTotals, WithRefusedCommits, Wi
   /** The result for files that were in the folder before it joined. */
   readonly takenIn?: ReconciledFiles;
   /** Messages about skipped members in the local network, and about suspicious remotes. */
-  readonly notes: readonly string[];
+  readonly notes: readonly UserText[];
 }
 
 export interface ExchangeOptions extends ExchangeSettings {
@@ -265,17 +266,17 @@ function excuseFullRemotes(
 
 function notesAfterExchange(
   { here: { replica }, lan, warnings, gaps }: ExchangeContext,
-  missing: readonly string[],
+  missing: readonly UserText[],
   pendingBefore: number,
   voided: number,
-): readonly string[] {
+): readonly UserText[] {
   const hasMore = replica.view.waiting().pending > pendingBefore;
   // Without its genesis commit a copy shows nothing, so each exchange says why.
   const isEmpty = replica.authority.genesis() === null;
   const early = hasMore || isEmpty ? commitsWaitingForTime(replica).early : [];
   return [
     ...lan.notes,
-    ...new Set([...warnings, ...[...gaps.values()].flat().map(({ message }) => message)]),
+    ...uniqueTexts([...warnings, ...[...gaps.values()].flat().map(({ message }) => message)]),
     ...futureCommitWarnings(replica, early),
     ...entryWaitWarnings(replica).map(adviceText),
     ...missing,
@@ -288,7 +289,7 @@ async function gapsAfterExchange(
   { replica }: Repository,
   mode: SyncMode,
   ofRemotes: readonly Gap[],
-  missing: readonly string[],
+  missing: readonly UserText[],
   hasVoided: boolean,
 ): Promise<readonly Gap[]> {
   const isReminded = await takeVoidReminder(replica.ports.storage);

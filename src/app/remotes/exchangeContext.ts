@@ -17,6 +17,7 @@ import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { LanDiscovery } from './connect/lanMembers.js';
 import { timeLimitClock } from '../../core/terminal.js';
+import type { UserText } from '../../core/phrase.js';
 import type { OpenedStorage } from './connect/openStorage.js';
 import type { Gap } from './gaps.js';
 import { Failover } from './failover.js';
@@ -102,7 +103,7 @@ export class ExchangeContext {
   readonly lan: LanDiscovery;
   readonly failover: Failover;
   /** Messages about remotes that look suspicious but didn't fail. */
-  readonly warnings: string[] = [];
+  readonly warnings: UserText[] = [];
   /** What `acceptsLoss` has deleted, for people. */
   readonly givenUp: string[] = [];
   /** By remote: what its last exchange has left undone, although it didn't fail. */

@@ -3,6 +3,7 @@
  * retries end, and leaves mail if the device is offline. `exchangeAll.ts` does this for several
  * remotes, and writes the files here.
  */
+import { AboutRemote } from './gaps.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import {
   backOffMs,
@@ -97,7 +98,7 @@ function undoneIn({ here, gaps }: ExchangeContext, outcome: RemoteOutcome): WnEr
   const gap = gaps.get(name)?.find(({ kind }) => kind !== 'key' && kind !== 'decision');
   const text =
     refusedCommitsText(refusedInExchange(here.replica, name, outcome)) ??
-    gap?.message.replace(`${name}: `, '');
+    (gap?.message instanceof AboutRemote ? gap.message.text : gap?.message);
   const details = gap?.kind === 'room' && text === gap.message ? NO_ROOM_DETAILS : {};
   return text === undefined ? null : new WnError('partly', text, { details });
 }
@@ -227,7 +228,8 @@ async function noteRoomThere(
   const room = { ...peerRoom, isHeldHere: peerRoom.isHeldHere && mode !== 'pull' };
   const error = await shared.read(() => noteDeclinedChunks(here, remote, room));
   const others = (gaps.get(remote) ?? []).filter(({ kind }) => kind !== 'room');
-  if (error) gaps.set(remote, [...others, { kind: 'room', remote, message: error.message }]);
+  if (error)
+    gaps.set(remote, [...others, { kind: 'room', remote, message: error.wording.message }]);
 }
 
 /** Adds the files to an error that comes from a full remote or mailbox. Returns others unchanged. */

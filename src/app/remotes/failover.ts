@@ -8,7 +8,7 @@ import type { WnError } from '../../core/errors.js';
 import { isRefusedLogin } from '../../core/retry.js';
 import type { Repository } from '../workspace/repository.js';
 import { loadRemoteState } from './remotes.js';
-import { hasLeftGroup, isDeviceRefused, REMOTE_LACKS_RIGHT_TEXT } from './refusals.js';
+import { hasLeftGroup, isDeviceRefused, lacksRightThere } from './refusals.js';
 import type { Clock } from '../../core/ports.js';
 
 /** After an exchange with one learned remote, the others have this long to answer. */
@@ -30,11 +30,10 @@ interface FailedRemote {
  * password this device isn't meant to have.
  */
 export function isRefusal(error: WnError, wasEverReached: boolean): boolean {
-  const { code, details, message } = error;
+  const { code, details } = error;
   if (REFUSAL_CODES.has(code) || isDeviceRefused(error)) return true;
   if (details['refusal'] === 'version') return true;
-  const isLogin =
-    isRefusedLogin(error) || (code === 'denied' && message !== REMOTE_LACKS_RIGHT_TEXT);
+  const isLogin = isRefusedLogin(error) || (code === 'denied' && !lacksRightThere(error));
   return isLogin && wasEverReached;
 }
 

@@ -3,7 +3,6 @@
  * that fails. Each side of a session reports its own trouble, and stores that of the other side.
  */
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { settingOf } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
@@ -14,6 +13,8 @@ import { readUnwrittenRecord } from '../../tree/write/unwrittenRecord.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
 import { countWithNoun } from '../results/counted.js';
 import { rethrowIfBug } from '../../core/errors.js';
+import { workspacePath } from '../../core/hints/commandLine.js';
+import { printText, say, joinTexts, printTextsIn, type UserText } from '../../core/phrase.js';
 import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 
@@ -29,7 +30,7 @@ export function ownFileTrouble(repository: Repository): FileTrouble | null {
   const failure = deliveryFailure(repository);
   return record === null && failure === null
     ? null
-    : { unwritten: [], total: 0, failure, ...record };
+    : { unwritten: [], total: 0, failure, ...printTextsIn(record) };
 }
 
 function deliveryFailure({ arrivals }: Repository): string | null {
@@ -79,7 +80,7 @@ export async function readTroubleElsewhere(replica: Replica): Promise<readonly T
  */
 function withoutResolved(replica: Replica, trouble: FileTrouble): FileTrouble | null {
   if (trouble.unwritten.every(({ why }) => awaitedConflict(why) === null)) return trouble;
-  const open = new Set(listConflicts(replica).map(({ path }) => pathAsShellArgument(path)));
+  const open = new Set(listConflicts(replica).map(({ path }) => printText(workspacePath(path))));
   const unwritten = trouble.unwritten.filter(({ why }) => {
     const conflict = awaitedConflict(why);
     return conflict === null || open.has(conflict);
@@ -122,26 +123,26 @@ export async function savePeerFileTrouble(
 }
 
 /** One sentence for each thing that is wrong at the copy of this name. */
-export function fileTroubleLines(name: string, trouble: FileTrouble): readonly string[] {
+export function fileTroubleLines(name: UserText, trouble: FileTrouble): readonly UserText[] {
   const { unwritten, total, failure } = trouble;
   const more = total - unwritten.length;
   return [
-    ...unwritten.map(({ path, why }) => `${name} couldn’t write ${path}: ${why}`),
-    ...(more > 0 ? [`${name} couldn’t write ${countWithNoun(more, 'other file')}`] : []),
-    ...(failure === null ? [] : [`at ${name}, ${failure}`]),
+    ...unwritten.map(({ path, why }) => say`${name} couldn’t write ${path}: ${why}`),
+    ...(more > 0 ? [say`${name} couldn’t write ${countWithNoun(more, 'other file')}`] : []),
+    ...(failure === null ? [] : [say`at ${name}, ${failure}`]),
   ];
 }
 
 /** One line for all remotes at which the commits haven't taken effect. Null if there is none. */
 export function undeliveredAtText(
   remotes: readonly { readonly name: string; readonly files?: FileTrouble | undefined }[],
-): string | null {
+): UserText | null {
   const lines = remotes.flatMap(({ name, files }) =>
     files === undefined
       ? []
       : fileTroubleLines(name, { ...files, unwritten: files.unwritten.slice(0, 1) }),
   );
-  return lines.length === 0 ? null : [...lines, FILE_TROUBLE_REPAIR].join('; ');
+  return lines.length === 0 ? null : joinTexts([...lines, FILE_TROUBLE_REPAIR], '; ');
 }
 
 /** Writes to standard error, even with `--quiet`: a pipeline must not take a refused release for done. */
@@ -150,7 +151,7 @@ export async function warnOfUndelivered(
   remotes: Parameters<typeof undeliveredAtText>[0],
 ): Promise<void> {
   const text = undeliveredAtText(remotes);
-  if (text !== null) await warnEvenIfQuiet(context, context.inBatch ? text : `wn: ${text}`);
+  if (text !== null) await warnEvenIfQuiet(context, context.inBatch ? text : say`wn: ${text}`);
 }
 
 function isConfigured({ config }: Replica, remote: string): boolean {

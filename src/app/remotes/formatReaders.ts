@@ -66,7 +66,8 @@ export async function checkAnchorsCanFollow(
     'unknown_format',
     `this moves the workspace to format ${format} for good, but an earlier wn that can’t read it runs at ${firstFew(anchors, NAMED_MAX)}${others}`,
     {
-      hint: 'nothing was changed; update wn there (see wn help update), and run this again; with --force, they can neither sync nor vote until they are updated',
+      safe: 'nothing was changed',
+      hint: 'update wn there (see wn help update), and run this again; with --force, they can neither sync nor vote until they are updated',
       details: { anchors, devices },
     },
   );

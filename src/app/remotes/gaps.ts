@@ -6,7 +6,15 @@
 import { DENY_MESSAGES } from '../../caps/reasons.js';
 import { isTicketCap } from '../../caps/cap.js';
 import type { Ticket } from '../../caps/ticket.js';
-import { EXIT, type ExitCode, type WnError, adviceText } from '../../core/errors.js';
+import { EXIT, adviceText, joinHints, type ExitCode, type WnError } from '../../core/errors.js';
+import {
+  Phrase,
+  joinTexts,
+  say,
+  printText,
+  type UserText,
+  type Invocation,
+} from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { UnreadFile } from '../../sync/storage/exchangeFiles.js';
 import { quarantineOf } from '../../tree/history/adoptions.js';
@@ -44,7 +52,7 @@ export type GapKind =
 export interface Gap {
   readonly kind: GapKind;
   /** Says what happened and what to type. */
-  readonly message: string;
+  readonly message: UserText;
   /** Present if the gap concerns one remote. */
   readonly remote?: string;
 }
@@ -61,20 +69,36 @@ export function withGaps(gaps: readonly Gap[]): WithGaps {
 }
 
 /** One line for people. Null without gaps. */
-export function gapsText(gaps: readonly Gap[] = []): string | null {
+export function gapsText(gaps: readonly Gap[] = []): UserText | null {
   if (gaps.length === 0) return null;
   const safe = gaps.some(concernsOwnWork)
     ? 'your work is safe in this copy'
     : 'this copy isn’t whole yet; what has arrived is kept';
-  return [safe, ...gaps.map(({ message }) => message)].join('; ');
+  return joinTexts([safe, ...gaps.map(({ message }) => message)], '; ');
+}
+
+/** A message that begins with its remote's name. A list by remote shows `text` alone. */
+export class AboutRemote extends Phrase {
+  constructor(
+    private readonly remote: string,
+    readonly text: UserText,
+  ) {
+    super();
+  }
+
+  print(invocation: Invocation): string {
+    return `${this.remote}: ${printText(this.text, invocation)}`;
+  }
 }
 
 /** The notes that no gap repeats. */
 export function withoutGapNotes(
-  notes: readonly string[],
+  notes: readonly UserText[],
   gaps: readonly Gap[] = [],
-): readonly string[] {
-  return notes.filter((note) => !gaps.some(({ message }) => message === note));
+): readonly UserText[] {
+  return notes.filter(
+    (note) => !gaps.some(({ message }) => printText(message) === printText(note)),
+  );
 }
 
 /** An ended right has the exit code of a host's refusal, whichever kind of remote brought the news. */
@@ -111,7 +135,7 @@ export function gapsOfStorage(
     const files = unread.filter((file) => file.why === why);
     const count = countWithNoun(files.length, 'file');
     return files.slice(0, 1).map(({ name }) => {
-      return { kind, remote, message: `${remote}: ${count} there ${text(name)}` };
+      return { kind, remote, message: new AboutRemote(remote, `${count} there ${text(name)}`) };
     });
   };
   return [
@@ -139,7 +163,7 @@ export function gapOfLag(remote: string, commits: number): Gap {
 }
 
 /** What this copy stores but can't show. `missing` says which content is missing. */
-export function gapsOfCopy(replica: Replica, missing: readonly string[]): readonly Gap[] {
+export function gapsOfCopy(replica: Replica, missing: readonly UserText[]): readonly Gap[] {
   const isEmpty = replica.genesis === null && replica.view.waiting().pending === 0;
   return [
     ...gapsOfKind('commits', isEmpty ? [NO_HISTORY] : []),
@@ -192,17 +216,17 @@ export function gapsOfRight(replica: Replica): readonly Gap[] {
     const revocation = chain && authority.revocations.of(chain, null);
     return revocation !== null && history.log(revocation.at.log)?.dev === device;
   });
-  const message =
-    `this device’s right ${isRevoked ? 'was revoked' : 'has expired'}, so the others accept no new work from it; ` +
-    (howMemberGetsRight(replica) ??
-      'ask a member for a new ticket (wn invite), and run here: wn join TICKET');
+  const message = say`this device’s right ${isRevoked ? 'was revoked' : 'has expired'}, so the others accept no new work from it; ${
+    howMemberGetsRight(replica) ??
+    'ask a member for a new ticket (wn invite), and run here: wn join TICKET'
+  }`;
   return hasLeft ? [] : gapsOfKind('right', [message]);
 }
 
 /** For a caller that goes on after a remote's failure. Empty unless that host has refused this device. */
 export function gapsOfRefusal(remote: string, error: WnError | null): readonly Gap[] {
   if (error === null || !isDeviceRefused(error)) return [];
-  const message = [`${remote} refuses this device`, error.hint ?? []].flat().join('; ');
+  const message = joinHints(`${remote} refuses this device`, error.wording.hint);
   return [{ kind: 'right', remote, message }];
 }
 
@@ -215,6 +239,6 @@ export function gapsOfVoidChanges(replica: Replica): readonly Gap[] {
   return gapsOfKind('void', length > 0 ? [message] : []);
 }
 
-export function gapsOfKind(kind: GapKind, messages: readonly string[]): readonly Gap[] {
+export function gapsOfKind(kind: GapKind, messages: readonly UserText[]): readonly Gap[] {
   return messages.map((message) => ({ kind, message }));
 }

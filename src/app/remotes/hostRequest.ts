@@ -64,7 +64,8 @@ function decodeSeat(frame: Uint8Array): Seat {
 
 function notOwner(): WnError {
   return new WnError('denied', 'that anchor accepts new workspaces only from its owners', {
-    hint: 'nothing was changed; let an owner run this, or add this device (wn id) to owners in its anchor.json; without that setting, run there: wn anchor owner KEY --root DIR',
+    safe: 'nothing was changed',
+    hint: 'let an owner run this, or add this device (wn id) to owners in its anchor.json; without that setting, run there: wn anchor owner KEY --root DIR',
   });
 }
 

@@ -1,5 +1,6 @@
 /** Warns before this copy forgets a remote that may have the last copy of something. Calls no remote. */
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { oldVersionsNotHere } from '../../repo/upkeep/api.js';
 import { countWithNoun } from '../results/counted.js';
@@ -14,7 +15,7 @@ import { remoteStatuses } from './remotes.js';
 
 export interface WithLastCopyWarning {
   /** Present if the former address may have the last copy of something. Says how to save it. */
-  readonly warning?: string;
+  readonly warning?: UserText;
 }
 
 /** Runs `change`, which may remove the remote `name` or give it another address. */
@@ -31,15 +32,15 @@ export async function withLastCopyWarning<Result extends object>(
   const lacking = await lackingHere(replica, before.behind);
   if (lacking.length === 0) return result;
   const again = freeRemoteName(remotes, name);
-  const add = `wn remote add ${again} ${shellQuoteIfNeeded(before.url)}`;
-  const warning = `this copy lacks ${lacking.join(', and ')}; unless another copy has all of that, keep the data of ${name}; to fetch from it: ${add} && ${FETCH_OLD_VERSIONS}`;
+  const add = wn('remote add', [again, before.url]);
+  const warning = say`this copy lacks ${lacking.join(', and ')}; unless another copy has all of that, keep the data of ${name}; to fetch from it: ${add} && ${FETCH_OLD_VERSIONS}`;
   // A new address usually leads to the same data, and the next sync says if it doesn't.
   await (again === name ? warnOfLastCopy : notice)(context, warning);
   return { ...result, warning };
 }
 
 /** Ignores `--quiet`, because the user's next step may be to wipe that disk. */
-export function warnOfLastCopy(context: Context, warning: string): Promise<void> {
+export function warnOfLastCopy(context: Context, warning: UserText): Promise<void> {
   return notice({ ...context, quiet: false }, warning);
 }
 

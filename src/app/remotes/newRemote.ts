@@ -21,7 +21,8 @@ export function prepareRemote(repository: Repository, url: string): void {
   if (copy !== null && repositoryLocationAt(copy) === null) checkNotGitData(copy);
   if (storage?.kind === 'sftp' && /\.git\/?$/.test(storage.path)) {
     throw new WnError('usage', `${storage.path} is a Git repository, not a plain folder`, {
-      hint: `nothing was changed; to sync through its branches, use ssh${url.slice('sftp'.length)}`,
+      safe: 'nothing was changed',
+      hint: `to sync through its branches, use ssh${url.slice('sftp'.length)}`,
     });
   }
   if (storage?.kind !== 'folder') return;
@@ -29,7 +30,8 @@ export function prepareRemote(repository: Repository, url: string): void {
   const stat = statSync(folder, { throwIfNoEntry: false });
   if (stat?.isDirectory() === false) {
     throw new WnError('exists', `${folder} is no folder`, {
-      hint: 'nothing was changed; name another',
+      safe: 'nothing was changed',
+      hint: 'name another',
     });
   }
   const names = stat === undefined ? [] : withFileErrors(folder, () => readdirSync(folder));
@@ -40,7 +42,8 @@ export function prepareRemote(repository: Repository, url: string): void {
   if (stat !== undefined) return;
   if (!existsSync(dirname(folder))) {
     throw new WnError('not_found', `there is no folder ${dirname(folder)}`, {
-      hint: 'nothing was changed; is its disk there, and is the name right?',
+      safe: 'nothing was changed',
+      hint: 'is its disk there, and is the name right?',
     });
   }
   withFileErrors(folder, () => mkdirSync(folder));
@@ -50,14 +53,16 @@ function checkNotGitData(folder: string): void {
   const git = gitDataAround(folder);
   if (git === null) return;
   throw new WnError('usage', `${git} is a Git repository, not a plain folder`, {
-    hint: `nothing was changed; to sync through its branches, ${gitFolderAdvice(git)}`,
+    safe: 'nothing was changed',
+    hint: `to sync through its branches, ${gitFolderAdvice(git)}`,
   });
 }
 
 function checkIsFree({ location, work }: Repository, folder: string): void {
   if (gitFolder(folder) !== null) {
     throw new WnError('usage', `${folder} is a Git checkout, not a plain folder`, {
-      hint: 'nothing was changed; give the address of its Git host, or a folder of its own',
+      safe: 'nothing was changed',
+      hint: 'give the address of its Git host, or a folder of its own',
     });
   }
   // Each sync would commit the storage's files, and store them there again.
@@ -65,6 +70,7 @@ function checkIsFree({ location, work }: Repository, folder: string): void {
   const isCommitted = inside !== null && !isIgnored(work.dir, inside, true);
   if (!isCommitted && pathInside(location.data, folder) === null) return;
   throw new WnError('usage', `${folder} is inside of this workspace`, {
-    hint: 'nothing was changed; name a folder outside of it',
+    safe: 'nothing was changed',
+    hint: 'name a folder outside of it',
   });
 }

@@ -4,11 +4,12 @@
  */
 import { decodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { AdvertisedLogHead } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { frontierOfLogHeads } from '../../repo/runs.js';
 import { remoteStatePath, writeJsonCache } from '../../sync/remoteFiles.js';
-import { isNoRoomThere, noRoomThereText } from '../../sync/session/refusal.js';
+import { whyNoRoomThere } from '../../sync/session/refusal.js';
 import type { PeerRoom } from '../../sync/session/roomNotices.js';
 import { missingContentNotes } from '../results/refusedCommits.js';
 import type { Repository } from '../workspace/repository.js';
@@ -32,13 +33,14 @@ export async function noteDeclinedChunks(
   await saveShortage(repository.replica, remote, shortage);
   if (!isHeldHere) return null;
   const { message, repair } = shortageWording(repository, remote, shortage);
-  return new WnError('partly', `${message}; ${repair}`, { details: NO_ROOM_DETAILS });
+  return new WnError('partly', say`${message}; ${repair}`, { details: NO_ROOM_DETAILS });
 }
 
 /** Why a remote has ended an exchange, if it was for lack of room. */
 export function causeOfNoRoom(error: WnError, isStorage: boolean): Shortage['cause'] | null {
-  const { code, message, details } = error;
-  if (isNoRoomThere(error)) return message.includes(noRoomThereText(true)) ? 'quota' : 'disk';
+  const { code, details } = error;
+  const there = whyNoRoomThere(error);
+  if (there !== null) return there;
   if (!isStorage) return details['reason'] === 'full' ? 'mailbox' : null;
   if (details['full'] === 'quota') return 'quota';
   return code === 'disk_full' || details['full'] === 'disk' ? 'disk' : null;
@@ -58,7 +60,7 @@ export async function noteRefusedCommits(
   await saveShortage(replica, remote, shortage);
   const { message, repair } = shortageWording(repository, remote, shortage);
   return new WnError(error.code, message, {
-    hint: `your work is safe in this copy; ${repair}`,
+    hint: say`your work is safe in this copy; ${repair}`,
     details: { ...error.details, ...NO_ROOM_DETAILS },
     cause: error,
   });
@@ -86,7 +88,7 @@ function readShortage({ ports }: Replica, remote: string): Shortage | null {
 export interface FullRemote extends Pick<Shortage, 'waits'> {
   readonly name: string;
   readonly message: string;
-  readonly repair: string;
+  readonly repair: UserText;
   /** The files that it has no room for. */
   readonly paths: ReadonlySet<string>;
 }
@@ -107,11 +109,11 @@ export function fullRemotes(repository: Repository): readonly FullRemote[] {
 export function missingContentCauses(
   repository: Repository,
   incomplete: readonly string[] = [],
-): readonly string[] {
+): readonly UserText[] {
   const full = (incomplete.length === 0 ? [] : fullRemotes(repository)).find(({ paths }) =>
     incomplete.some((path) => paths.has(path)),
   );
   const others = incomplete.filter((path) => full?.paths.has(path) !== true);
   const notes = missingContentNotes(repository.replica, others);
-  return full === undefined ? notes : [`${full.message}; ${full.repair}`, ...notes];
+  return full === undefined ? notes : [say`${full.message}; ${full.repair}`, ...notes];
 }

@@ -1,8 +1,9 @@
 /** Says what a remote has no room for, which files take the space, and how to go on. */
 import { posix } from 'node:path';
 import { groupBy } from '../../core/collections.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { sizeText } from '../../core/text/sizes.js';
+import { wn, elsewhere, workspacePath } from '../../core/hints/commandLine.js';
+import { say, joinTexts, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { noRoomThereText } from '../../sync/session/refusal.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
@@ -47,7 +48,7 @@ export function shortageWording(
   repository: Repository,
   remote: string,
   shortage: Shortage,
-): { readonly message: string; readonly repair: string } {
+): { readonly message: string; readonly repair: UserText } {
   const { replica } = repository;
   const { cause, quotaBytes, refused, takers, waits } = shortage;
   const purges = plannedPurges(replica, shortage);
@@ -71,7 +72,7 @@ export function shortageWording(
   const unnamed = waits === 'commits' ? 'new commits' : 'some files';
   return {
     message: `${remote} has no room for ${what || unnamed}, because ${why}${space}`,
-    repair: [CURES[cause], ...purgeHints(repository, purges)].join('; or '),
+    repair: joinTexts([CURES[cause], ...purgeHints(repository, purges)], '; or '),
   };
 }
 
@@ -132,10 +133,10 @@ function namesOf(
 }
 
 const PURGES = {
-  deleted: { flag: '', purpose: (names: string) => `erase ${names} from the history` },
-  old: { flag: ' --keep', purpose: (names: string) => `erase the old versions of ${names}` },
+  deleted: { flags: {}, purpose: (names: string) => `erase ${names} from the history` },
+  old: { flags: { keep: true }, purpose: (names: string) => `erase the old versions of ${names}` },
   present: {
-    flag: ' --ignore',
+    flags: { ignore: true },
     purpose: (names: string, isOne: boolean) =>
       `erase ${names} from the history (${isOne ? 'it stays on disk, but no longer syncs' : 'they stay on disk, but no longer sync'})`,
   },
@@ -159,18 +160,16 @@ function plannedPurges(replica: Replica, shortage: Shortage): readonly Purge[] {
     .filter(({ targets }) => targets.length > 0);
 }
 
-function purgeHints(repository: Repository, purges: readonly Purge[]): readonly string[] {
+function purgeHints(repository: Repository, purges: readonly Purge[]): readonly UserText[] {
   const isAllowed = mayPurge(repository.replica);
   const steps = purges.map(({ way, targets }) => {
     const paths = targets.map(({ path }) => path);
-    const typed = paths.map((path) =>
-      pathAsShellArgument(isAllowed ? repository.pathFromCurrentFolder(path) : path),
-    );
-    const { purpose, flag } = PURGES[way];
-    return `${purpose(namesInProse(paths, NAMES_MAX), paths.length === 1)}: wn purge ${typed.join(' ')}${flag}`;
+    const { purpose, flags } = PURGES[way];
+    const purge = wn('purge', paths.map(workspacePath), flags);
+    return say`${purpose(namesInProse(paths, NAMES_MAX), paths.length === 1)}: ${isAllowed ? purge : elsewhere(purge)}`;
   });
   const who = isAllowed ? '' : 'since this device may not purge, have an owner sync and then ';
-  return steps.length === 0 ? [] : [who + steps.join('; and ')];
+  return steps.length === 0 ? [] : [say`${who}${joinTexts(steps, '; and ')}`];
 }
 
 /**

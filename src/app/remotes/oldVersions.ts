@@ -3,6 +3,7 @@
  * drops them once a remote that keeps everything has them.
  */
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import type { UserText } from '../../core/phrase.js';
 import { missingChunkHashes, type BlobRef } from '../../repo/blobs/api.js';
 import { allBlobWrites, chunksOfOldVersionsOnly, dropChunks } from '../../repo/upkeep/api.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -100,11 +101,13 @@ export async function fetchBlobsOrThrow(
   const what = `${omitsFolders(repository.replica.config) ? 'the content' : 'an old version'} of a large file`;
   if (failed.some(({ isDiskFull }) => isDiskFull)) {
     throw new WnError('unreachable', `${what} isn’t here, and this disk is too full to fetch it`, {
-      hint: 'nothing was changed; free some space here, and run the command again',
+      safe: 'nothing was changed',
+      hint: 'free some space here, and run the command again',
     });
   }
   throw new WnError('unreachable', `${what} isn’t here, and ${why}`, {
-    hint: 'nothing was changed; run the command again when a remote is in reach',
+    safe: 'nothing was changed',
+    hint: 'run the command again when a remote is in reach',
   });
 }
 
@@ -117,7 +120,7 @@ export async function fetchRevivedBlobs(
   context: Context,
   repository: Repository,
   shared?: SharedReplica,
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   const { replica } = repository;
   if (replica.config.oldVersionsUpToMs === undefined) return [];
   const { view } = replica;

@@ -3,8 +3,9 @@
  * runs both sides of the session, and updates the files there.
  */
 import { WnError, rethrowIfBug } from '../../core/errors.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { diskTimeMs } from '../../node/disk/probes.js';
 import { foldReadyPendingCommits } from '../../repo/runs.js';
 import { settingOf, type Remote } from '../../repo/config/api.js';
@@ -126,7 +127,7 @@ async function asRemoteFault<T>(remote: Remote, work: () => Promise<T>): Promise
   } catch (error) {
     if (!(error instanceof WnError) || SAME_ON_BOTH_SIDES.has(error.code)) throw error;
     throw new WnError('unreachable', `at ${remote.name}: ${error.message}`, {
-      hint: error.hint ?? 'what arrived is kept; fix that, then run the command again',
+      hint: error.wording.hint ?? 'what arrived is kept; fix that, then run the command again',
       details: { reason: error.code },
       cause: error,
     });
@@ -143,9 +144,8 @@ export async function openFolderRemote(
   const location = repositoryLocationAt(folder);
   if (location === null) {
     throw new WnError('unreachable', `no wn repository at ${folder}`, {
-      hint:
-        `nothing was exchanged; is the disk there? to make a first copy on it: wn clone . ${shellQuoteIfNeeded(folder)}; ` +
-        `if another program carries the folder to other machines: wn remote add ${remote.name} ${shellQuoteIfNeeded(`file:${folder}`)}`,
+      safe: 'nothing was exchanged',
+      hint: say`is the disk there? to make a first copy on it: ${wn('clone', ['.', folder])}; if another program carries the folder to other machines: ${wn('remote add', [remote.name, `file:${folder}`])}`,
     });
   }
   if (location.data === here.location.data) {
@@ -157,6 +157,7 @@ export async function openFolderRemote(
   if (there.replica.ws === here.replica.ws) return there;
   await there.close();
   throw new WnError('unreachable', `${folder} holds another workspace`, {
-    hint: `nothing was exchanged; change the address with: wn remote add; ${mergeIntoOtherHint(here.location.root, there.replica.device === here.replica.device ? [folder] : null)}`,
+    safe: 'nothing was exchanged',
+    hint: say`change the address with: wn remote add; ${mergeIntoOtherHint(here.location.root, there.replica.device === here.replica.device ? { address: folder } : null)}`,
   });
 }

@@ -4,7 +4,7 @@
  */
 import { signerFromSeed } from '../../core/model/crypto.js';
 import { fromHex, toHex } from '../../core/bytes.js';
-import { assert, WnError, rethrowIfBug } from '../../core/errors.js';
+import { assert, WnError, rethrowIfBug, messageAndHint } from '../../core/errors.js';
 import type { Clock, FileStorage } from '../../core/ports.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -149,8 +149,7 @@ async function exchangeInTurn(
     if (outcome.sameAs !== undefined) await noteSameAs(exchange, remote, outcome.sameAs);
     if (slots !== undefined) slots.outcome = outcome.slots;
     if (outcome.slots?.state === 'lost' || outcome.slots?.state === 'absent') {
-      const { message, hint } = slotLogError(remote.name, outcome.slots.state);
-      warnings.push(`${message}; ${hint}`);
+      warnings.push(messageAndHint(slotLogError(remote.name, outcome.slots.state)));
     }
     const { error, sent, added, pending, chunks, forks, have } = outcome;
     // Files of a storage may appear in any order, so a gap alone is no refusal.
@@ -245,7 +244,8 @@ export function impatient(storage: FileStorage, clock: Clock, ms: number): FileS
       const giveUp = (): void =>
         reject(
           new WnError('unreachable', 'no answer in time', {
-            hint: 'nothing is lost; on a slow link, wait longer: --timeout 30s',
+            safe: 'nothing is lost',
+            hint: 'on a slow link, wait longer: --timeout 30s',
             details: { reason: 'no_answer' },
           }),
         );

@@ -27,13 +27,14 @@ export async function pushCommitsForTicket(
   context: Context,
   repository: Repository,
   addresses: readonly string[],
+  noun: 'ticket' | 'invitation' = 'ticket',
 ): Promise<readonly string[]> {
   const storages = storagesAmong(repository, addresses);
   const hosts = (await currentRemotes(repository.replica)).filter(
     ({ url }) => addresses.includes(url) && !storages.some((storage) => storage.url === url),
   );
-  const unreached = await pushTo(context, repository, storages);
-  return [...unreached, ...(await pushTo(context, repository, hosts, TO_HOSTS))];
+  const unreached = await pushTo(context, repository, storages, noun);
+  return [...unreached, ...(await pushTo(context, repository, hosts, noun, TO_HOSTS))];
 }
 
 function storagesAmong(repository: Repository, addresses: readonly string[]): readonly Remote[] {
@@ -45,6 +46,7 @@ async function pushTo(
   context: Context,
   repository: Repository,
   remotes: readonly Remote[],
+  noun = 'ticket',
   options: ExchangeOptions = {},
 ): Promise<readonly string[]> {
   if (remotes.length === 0) return [];
@@ -52,6 +54,8 @@ async function pushTo(
   return ends.flatMap(({ name, error, coveredBy }) =>
     error === null || coveredBy !== undefined
       ? []
-      : [`run wn sync before the ticket is used, because ${name} wasn’t reached: ${error.message}`],
+      : [
+          `run wn sync before the ${noun} is used, because ${name} wasn’t reached: ${error.message}`,
+        ],
   );
 }

@@ -1,7 +1,8 @@
 /** Explains exchanges that ended with `denied`: which side lacks a right, and what to do. */
 import { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Remote } from '../../repo/config/api.js';
 import { howMemberGetsRight, memberOfDevice } from '../../repo/rights/api.js';
@@ -20,9 +21,13 @@ export function isRefusedByRemote(error: WnError | null): boolean {
 
 export const REMOTE_LACKS_RIGHT_TEXT = 'its device has no valid right to this workspace';
 
+export function lacksRightThere({ details }: WnError): boolean {
+  return details['remoteLacksRight'] === true;
+}
+
 /** True if a host has answered, and doesn't admit this device. A storage only checks logins. */
 export function isDeviceRefused(error: WnError): boolean {
-  return error.details['refusal'] === 'denied' && error.message !== REMOTE_LACKS_RIGHT_TEXT;
+  return error.details['refusal'] === 'denied' && !lacksRightThere(error);
 }
 
 /**
@@ -39,7 +44,8 @@ export function explainDenial(
   const { replica, location } = repository;
   if (isDeviceRefused(error) && holdsOtherWorkspace(repository, remote)) {
     return new WnError('denied', `${remote.url} holds another workspace`, {
-      hint: `nothing was exchanged; ${mergeIntoOtherHint(location.root, [remote.url, '--grant'])}`,
+      safe: 'nothing was exchanged',
+      hint: mergeIntoOtherHint(location.root, { address: remote.url, grant: true }),
       details: error.details,
     });
   }
@@ -49,9 +55,12 @@ export function explainDenial(
     const member = own?.isEnrolled === true ? own.member : null;
     const hint =
       member?.kind === 'person'
-        ? `this device or ${member.name} may have been removed; an admin sees that in wn device list ${shellQuoteIfNeeded(member.name)}, and can make an invitation for wn join`
-        : (isDeviceRefused(error) && howMemberGetsRight(replica)) || (error.hint ?? '');
-    return new WnError('denied', message, { hint: hint + newAnchorHintSuffix(remote), details });
+        ? `this device or ${member.name} may have been removed; an admin sees that in ${elsewhere(wn('device list', [member.name]))}, and can make an invitation for wn join`
+        : (isDeviceRefused(error) && howMemberGetsRight(replica)) || (error.wording.hint ?? '');
+    return new WnError('denied', message, {
+      hint: say`${hint}${newAnchorHintSuffix(remote)}`,
+      details,
+    });
   }
   return remoteLacksRightError(
     replica,
@@ -85,21 +94,21 @@ export function remoteLacksRightError(
 ): WnError {
   return new WnError('denied', REMOTE_LACKS_RIGHT_TEXT, {
     hint: expiredMemberHint(replica, device) ?? endedRightHint(replica, name, device),
-    details: cause?.details ?? {},
+    details: { ...cause?.details, remoteLacksRight: true },
     cause,
   });
 }
 
-function expiredMemberHint(replica: Replica, device: DeviceId | null): string | null {
+function expiredMemberHint(replica: Replica, device: DeviceId | null): UserText | null {
   const member = device === null ? null : expiredMemberOf(replica, device);
   if (member === null) return null;
   const ifVoter = mayVote(member)
     ? '; if too few voters are left to decide that, wn anchors status has the steps'
     : '';
-  return `the membership of ${member.name} has expired; to renew it, an admin runs: ${renewalCommand(member)}, then wn sync${ifVoter}`;
+  return `the membership of ${member.name} has expired; to renew it, an admin runs: ${elsewhere(renewalCommand(member))}, then wn sync${ifVoter}`;
 }
 
-function endedRightHint(replica: Replica, name: string, device: DeviceId | null): string {
+function endedRightHint(replica: Replica, name: string, device: DeviceId | null): UserText {
   const { roster } = replica.authority;
   const key = device === null ? null : roster.key(device);
   const member = key && roster.member(key.member);
@@ -108,12 +117,11 @@ function endedRightHint(replica: Replica, name: string, device: DeviceId | null)
     ? ''
     : '; to let it in again, run there wn request, and here wn cap grant LINE';
   const renew = member
-    ? `wn member set ${member.name} --expires 90d`
+    ? wn('member set', [member.name], { expires: '90d' })
     : 'wn invite, and there wn join TICKET or wn anchor allow TICKET';
   return device !== null && wasDeviceRevoked(replica, device)
-    ? `its right was revoked; to remove it: wn remote remove ${name}${letIn}`
-    : 'to fetch its earlier commits, run there wn bundle FILE, and here wn unbundle FILE; ' +
-        `to renew its right, run here ${renew}`;
+    ? say`its right was revoked; to remove it: ${wn('remote remove', [name])}${letIn}`
+    : say`to fetch its earlier commits, run there wn bundle FILE, and here wn unbundle FILE; to renew its right, run here ${renew}`;
 }
 
 /** An anchor that has left the group may no longer host the workspace, and then refuses everybody. */

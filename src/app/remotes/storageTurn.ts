@@ -38,7 +38,8 @@ export async function takeStorageTurn(
     if (second !== null) return { isOvertaking: true, release: second };
   } while (ports.clock.monotonicMs() < untilMs);
   throw new WnError('busy', `another wn is syncing with ${remote}`, {
-    hint: 'nothing was exchanged; run the command again later',
+    safe: 'nothing was exchanged',
+    hint: 'run the command again later',
   });
 }
 

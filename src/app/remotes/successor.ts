@@ -81,7 +81,8 @@ function noSuccessor({ authority }: Replica, { message, details }: WnError): WnE
     ? 'an invitation (wn member invite NAME), and run wn join FILE'
     : 'a new ticket (wn invite), and run wn join TICKET';
   return new WnError('unreachable', `${message}, and shows no right to vote in this workspace`, {
-    hint: `nothing was exchanged; if it is a new anchor, a member adds it: wn anchors add ADDRESS; otherwise ask for ${rejoin}`,
+    safe: 'nothing was exchanged',
+    hint: `if it is a new anchor, a member adds it: wn anchors add ADDRESS; otherwise ask for ${rejoin}`,
     details,
   });
 }

@@ -4,17 +4,25 @@
  */
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import type { FileStorage } from '../../core/ports.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn, elsewhere } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { keyFilesIn, workspaceFolderName } from '../../sync/storage/names.js';
 import { notice, type Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 
-/** `source` has the arguments with which `wn clone` reaches the other workspace. Null if it needs a ticket. */
-export function mergeIntoOtherHint(root: string, source: readonly string[] | null): string {
-  const [address = '', ...flags] = source ?? [];
-  const words = source === null ? ['join', 'TICKET', root] : ['clone', address, root, ...flags];
-  const command = ['wn', ...words, '--fresh'].map(shellQuoteIfNeeded).join(' ');
-  return `each wn init makes a separate workspace; to merge your files into the other one: ${command}`;
+/** How `wn clone` reaches a workspace. */
+export interface CloneSource {
+  readonly address: string;
+  readonly grant?: boolean;
+}
+
+/** `source` is null if the other workspace needs a ticket. */
+export function mergeIntoOtherHint(root: string, source: CloneSource | null): string {
+  const command =
+    source === null
+      ? wn('join', ['TICKET', root], { fresh: true })
+      : wn('clone', [source.address, root], { grant: source.grant, fresh: true });
+  return `each wn init makes a separate workspace; to merge your files into the other one: ${elsewhere(command)}`;
 }
 
 /**
@@ -35,6 +43,6 @@ export async function warnOfOtherWorkspaces(
   if (keyFilesIn(files).every(({ name }) => name.startsWith(own))) return;
   await notice(
     context,
-    `warning: ${remote} also holds another workspace, whose files won’t come here; ${mergeIntoOtherHint(location.root, null)}`,
+    say`warning: ${remote} also holds another workspace, whose files won’t come here; ${mergeIntoOtherHint(location.root, null)}`,
   );
 }

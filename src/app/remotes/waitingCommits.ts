@@ -3,7 +3,8 @@
  * the list of findings shows them (`findings/historyFindings.ts`).
  */
 import type { Advice } from '../../core/errors.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { deviceLabel } from '../results/authorship.js';
 import { commitsWaitingForTime, futureCommitWarnings } from '../results/clocks.js';
@@ -50,10 +51,8 @@ function pendingWaits(replica: Replica, pending: number): readonly CommitWait[] 
   const other = logs.find(({ dev }) => dev !== replica.device);
   const name = other && deviceLabel(replica, other.dev);
   const message = `${countWithNoun(pending - remade, 'commit')} waiting for earlier commits, or for their time to come`;
-  const repair =
-    'run wn sync on the other devices, then here' +
-    (name === undefined
-      ? ''
-      : `; if ${name} is gone for good: wn device revoke ${shellQuoteIfNeeded(name)}`);
+  const repair = say`run wn sync on the other devices, then here${
+    name === undefined ? '' : say`; if ${name} is gone for good: ${wn('device revoke', [name])}`
+  }`;
   return [...waits, { kind: 'pending', message, repair, isUnexplained: true, isAbandoned }];
 }

@@ -5,6 +5,7 @@
 import { hlcMs } from '../../core/model/hlc.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import { wasRestamped } from '../../repo/restamp.js';
 import type { Replica } from '../../repo/replica.js';
@@ -96,18 +97,16 @@ export function heldBackWarning(remote: string, commits: number, nowMs: number):
 }
 
 /** Warns a user whose clock and that of the remote disagree. */
-export function clockSkewWarning(remote: string, aheadMs: number): string {
+export function clockSkewWarning(remote: string, aheadMs: number): UserText {
   const skew = clockSkewText(remote, aheadMs);
   return aheadMs > 0
-    ? `${skew}: your commits count elsewhere only when the other clock reaches their time. ` +
-        `Correct the wrong clock, then run here: ${AGAIN}`
-    : `${skew}: commits of others count here only when this clock reaches their time. ` +
-        'Correct the wrong clock, then run: wn sync';
+    ? say`${skew}: your commits count elsewhere only when the other clock reaches their time. Correct the wrong clock, then run here: ${AGAIN}`
+    : say`${skew}: commits of others count here only when this clock reaches their time. Correct the wrong clock, then run: wn sync`;
 }
 
-export function clockSkewText(remote: string, aheadMs: number): string {
+export function clockSkewText(remote: UserText, aheadMs: number): UserText {
   const side = aheadMs > 0 ? 'ahead of' : 'behind';
-  return `this clock is ${duration(Math.abs(aheadMs))} ${side} that of ${remote}`;
+  return say`this clock is ${duration(Math.abs(aheadMs))} ${side} that of ${remote}`;
 }
 
 function timeText(ms: number): string {

@@ -2,6 +2,8 @@
 import { nonEmpty } from '../../core/collections.js';
 import { showHlc } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { BoundFile } from '../../tree/commit/boundFiles.js';
 import type { ClaimedFile } from '../../tree/commit/claimedFiles.js';
 import type { CommitOutcome, StrongCommitInfo } from '../../tree/commit/workCopy.js';
@@ -145,9 +147,9 @@ export function undoCommandResult(
   if (result.notUndone.length === 0) return result;
   const message = 'some of it has changed since that commit, and stays as it is';
   const next = wasNamed
-    ? `change it back by hand; to see what the commit did: wn show ${result.undone.slice(0, 10)}`
-    : 'to take back an older commit, name it: wn undo COMMIT; see wn log';
-  return partlyIf(result, result.commit === null ? `${message}; ${next}` : message);
+    ? say`change it back by hand; to see what the commit did: ${wn('show', [result.undone.slice(0, 10)])}`
+    : say`to take back an older commit, name it: ${wn('undo', ['COMMIT'])}; see ${wn('log')}`;
+  return partlyIf(result, result.commit === null ? say`${message}; ${next}` : message);
 }
 
 export function notUndonePartResult({ path, field, why }: NotUndonePart): NotUndonePartResult {
@@ -155,6 +157,6 @@ export function notUndonePartResult({ path, field, why }: NotUndonePart): NotUnd
 }
 
 /** The path `.` stands for all files. */
-export function unwrittenText({ path, why }: SkippedPath): string {
-  return `${path === '.' ? 'the files' : path} can’t be updated yet: ${why}`;
+export function unwrittenText({ path, why }: SkippedPath): UserText {
+  return say`${path === '.' ? 'the files' : path} can’t be updated yet: ${why}`;
 }

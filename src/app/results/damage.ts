@@ -2,6 +2,7 @@
 import { decodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
+import { wn, elsewhere } from '../../core/hints/commandLine.js';
 import type { HealedCounts, OtherDamage } from '../../repo/damage/record.js';
 import type { Replica } from '../../repo/replica.js';
 import { remoteStatePath } from '../../sync/remoteFiles.js';
@@ -65,7 +66,7 @@ export function damageOfStorages({
 export function storageDamage(remote: string, files: number): OtherDamage {
   return {
     message: `${remote}: ${countWithNoun(files, 'file')} there ${files === 1 ? 'is' : 'are'} damaged or missing`,
-    repair: `run wn sync ${remote} on the devices that have the data; if none has it: ${ACCEPT_LOSS}`,
+    repair: `run ${elsewhere(wn('sync', [remote]))} on the devices that have the data; if none has it: ${ACCEPT_LOSS}`,
   };
 }
 

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { MemberRole } from '../../caps/enrolment.js';
 import type { RosterHead, RosterKey, RosterMember } from '../../caps/roster/records.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
+import { printText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { MemberDecision } from '../../repo/strong/api.js';
 import { deviceLabel, shortTime } from './authorship.js';
@@ -150,8 +151,8 @@ function stepsOfVotes(
     });
   const [[voted], [withdrawn]] = [withMoreVotes(after, before), withMoreVotes(before, after)];
   if (voted !== undefined)
-    return [{ step: 'voted', text: `voted for: ${commandOfVote(replica, voted)}` }];
+    return [{ step: 'voted', text: `voted for: ${printText(commandOfVote(replica, voted))}` }];
   if (withdrawn === undefined) return [];
-  const text = `withdrew the vote for: ${commandOfVote(replica, withdrawn)}`;
+  const text = `withdrew the vote for: ${printText(commandOfVote(replica, withdrawn))}`;
   return [{ step: 'vote withdrawn', text }];
 }

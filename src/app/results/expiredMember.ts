@@ -2,7 +2,8 @@
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import type { RosterMember } from '../../caps/roster/records.js';
 import type { DeviceId } from '../../core/model/ids.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn } from '../../core/hints/commandLine.js';
+import type { UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 
 /** The device's member, if a renewal would give the device its right back. */
@@ -25,6 +26,6 @@ export function mayVote({ terms }: RosterMember): boolean {
 }
 
 /** A voter gets no end, because the group would otherwise lose its vote again. */
-export function renewalCommand(member: RosterMember): string {
-  return `wn member set ${shellQuoteIfNeeded(member.name)} --expires ${mayVote(member) ? '0' : '90d'}`;
+export function renewalCommand(member: RosterMember): UserText {
+  return wn('member set', [member.name], { expires: mayVote(member) ? '0' : '90d' });
 }

@@ -10,7 +10,8 @@ import {
   type MemberTerms,
 } from '../../caps/roster/terms.js';
 import { showDevice } from '../../core/model/ids.js';
-import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn, workspacePath, type CommandFlags } from '../../core/hints/commandLine.js';
+import { joinTexts, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { rightText, showTimeOrNull } from './capabilities.js';
 
@@ -54,45 +55,55 @@ export function roleText({ kind, role, act, path }: MemberTermsResult): string {
 }
 
 /** What an owner types to agree. */
-export function commandOfVote(replica: Replica, { changes, timeMs }: RosterProposal): string {
+export function commandOfVote(replica: Replica, { changes, timeMs }: RosterProposal): UserText {
   // Beside other changes, a removal is that of revoked devices, which each command adds by itself.
   const typed = changes.filter(
     ({ change }, at) => change !== 'removeKeys' || at === changes.length - 1,
   );
-  return typed.map((change) => commandFor(replica, change, timeMs)).join(' && ');
+  return joinTexts(
+    typed.map((change) => commandFor(replica, change, timeMs)),
+    ' && ',
+  );
 }
 
-function commandFor(replica: Replica, change: RosterChange, timeMs: number): string {
+function commandFor(replica: Replica, change: RosterChange, timeMs: number): UserText {
   if (change.change === 'replaceRecoveryKey')
-    return `wn member recovery-key --key ${showDevice(change.key)}`;
-  if (!('name' in change)) return 'wn member list';
-  const name = shellQuoteIfNeeded(change.name);
+    return wn('member recovery-key', { key: showDevice(change.key) });
+  if (!('name' in change)) return wn('member list');
+  const { name } = change;
   switch (change.change) {
     case 'set':
-      return `wn member set ${name}${flagsFor(replica, change.terms, timeMs)}`;
+      return wn('member set', [name], flagsFor(replica, change.terms, timeMs));
     case 'rename':
-      return `wn member set ${name} --name ${shellQuoteIfNeeded(change.to)}`;
+      return wn('member set', [name], { name: change.to });
     case 'remove':
-      return `wn member remove ${name}`;
+      return wn('member remove', [name]);
     case 'removeKeys':
-      return change.keys.map((key) => `wn device revoke ${showDevice(key)}`).join(' && ');
+      return joinTexts(
+        change.keys.map((key) => wn('device revoke', [showDevice(key)])),
+        ' && ',
+      );
     default: {
-      const keys = change.keys.map(({ key }) => ` --key ${showDevice(key)}`).join('');
+      const key = change.keys.map((each) => showDevice(each.key));
       return change.change === 'add'
-        ? `wn member add ${name}${flagsFor(replica, change.terms, timeMs)}${keys}`
-        : `wn member invite ${name}${keys}`;
+        ? wn('member add', [name], { ...flagsFor(replica, change.terms, timeMs), key })
+        : wn('member invite', [name], { key });
     }
   }
 }
 
-function flagsFor(replica: Replica, terms: MemberTerms, timeMs: number): string {
+function flagsFor(
+  replica: Replica,
+  terms: MemberTerms,
+  timeMs: number,
+): CommandFlags<'member set'> {
   const { role, act, exp } = terms;
   const path = pathOf(replica, terms);
   const hours = Math.max(1, Math.round(((exp ?? 0) - timeMs) / 3_600_000));
-  return [
-    ` --role ${role}`,
-    act === ROLE_RIGHTS[role] ? '' : ` --act ${formatRights(act)}`,
-    path ? ` --path ${pathAsShellArgument(path)}` : '',
-    exp === null ? '' : ` --expires ${hours % 24 === 0 ? `${hours / 24}d` : `${hours}h`}`,
-  ].join('');
+  return {
+    role,
+    act: act === ROLE_RIGHTS[role] ? null : formatRights(act),
+    path: path ? workspacePath(path) : null,
+    expires: exp === null ? null : hours % 24 === 0 ? `${hours / 24}d` : `${hours}h`,
+  };
 }

@@ -1,5 +1,6 @@
 /** The warning for those who may act on files with conflicts. */
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Repository } from '../workspace/repository.js';
 import { firstFew } from './counted.js';
 
@@ -9,17 +10,15 @@ const FILES_NAMED_MAX = 10;
 export function openConflictsText(
   repository: Repository | null,
   conflicted: readonly string[],
-): string {
+): UserText {
   const paths = [...new Set(conflicted)];
   const choose = repository === null ? 'to choose, run in a copy' : 'to choose';
-  if (paths.length > 1)
-    return `${firstFew(paths, FILES_NAMED_MAX)} still have conflicts; ${choose}: wn conflicts`;
-  const [path = ''] = paths;
-  const argument = pathAsShellArgument(repository?.pathFromCurrentFolder(path) ?? path);
-  return `${path} still has a conflict; ${choose}: wn conflicts ${argument}`;
+  const command = wn('conflicts', paths.length > 1 ? [] : [workspacePath(paths[0] ?? '')]);
+  const have = paths.length > 1 ? 'have conflicts' : 'has a conflict';
+  return say`${firstFew(paths, FILES_NAMED_MAX)} still ${have}; ${choose}: ${repository === null ? elsewhere(command) : command}`;
 }
 
 /** For a job that reads with `--ticket`. */
 export function disputedReadText(path: string): string {
-  return `wn: ${path} has a conflict, so this version may lack changes; to choose, run in a copy: wn conflicts ${pathAsShellArgument(path)}`;
+  return `wn: ${path} has a conflict, so this version may lack changes; to choose, run in a copy: ${elsewhere(wn('conflicts', [workspacePath(path)]))}`;
 }

@@ -6,7 +6,8 @@ import { asArray, decodeCanonical, encodeCanonical } from '../../core/encoding/c
 import { encodeRecord, readRecord } from '../../core/model/frame.js';
 import { TREE_RECORD_BYTES_MAX } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { asTyped, wn, workspacePath } from '../../core/hints/commandLine.js';
+import type { UserText } from '../../core/phrase.js';
 import { overriddenOwnChanges, type OverriddenChange } from '../../tree/conflicts/overridden.js';
 import { whyDeleteIgnored } from '../../tree/fields/owned.js';
 import type { Repository } from '../workspace/repository.js';
@@ -21,7 +22,7 @@ export interface OverriddenChangeResult {
   readonly by: string;
   readonly byName: string | null;
   /** The command that repeats the delete or rename, or that shows or restores the waiting edits. */
-  readonly hint: string;
+  readonly hint: UserText;
 }
 
 const TOLD = 'tree/told';
@@ -85,15 +86,15 @@ function overriddenResult(
   { node, kind, path, wanted, by, author }: OverriddenChange,
 ): OverriddenChangeResult {
   const { replica } = repository;
-  const here = (at: string): string => pathAsShellArgument(repository.pathFromCurrentFolder(at));
-  const level = whyDeleteIgnored(replica.view.record(node).strong) === null ? '' : ' --strong';
+  const file = workspacePath(path);
+  const strong = whyDeleteIgnored(replica.view.record(node).strong) !== null;
   const hint = {
-    delete: `wn rm ${here(path)}${level}`,
-    move: `wn mv ${here(path)} ${here(wanted)}`,
-    name: `wn mv ${here(path)} NEW-NAME`,
-    waiting: `wn conflicts ${here(path)}`,
-    lacking: `wn conflicts ${here(path)}`,
-    deletedWaiting: `wn conflicts ${here(path)} --resolve theirs`,
+    delete: wn('rm', [file], { strong }),
+    move: wn('mv', [file, workspacePath(wanted)]),
+    name: wn('mv', [file, asTyped('NEW-NAME')]),
+    waiting: wn('conflicts', [file]),
+    lacking: wn('conflicts', [file]),
+    deletedWaiting: wn('conflicts', [file], { resolve: 'theirs' }),
   }[kind];
   const { by: device, byName } = authorship(replica, by, author);
   return { path, kind, wanted, by: device, byName, hint };

@@ -5,6 +5,7 @@ import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { showDevice } from '../../core/model/ids.js';
+import type { UserText } from '../../core/phrase.js';
 import {
   QUARANTINE_REPORTED_MS,
   isTakenOutUntold,
@@ -56,7 +57,7 @@ export function quarantineAdvice(count: number): Advice {
   return { message, repair: 'if this was honest work, see: wn quarantine list' };
 }
 
-export const quarantineText = (count: number): string => adviceText(quarantineAdvice(count));
+export const quarantineText = (count: number): UserText => adviceText(quarantineAdvice(count));
 
 export interface RepairedTexts {
   /** Files that were edited on top of void work, and whose text this device has corrected. */

@@ -6,6 +6,7 @@ import { LONG_MESSAGE_REFUSAL } from '../../core/model/commit.js';
 import { groupBy } from '../../core/collections.js';
 import { WnError, type Advice, adviceText } from '../../core/errors.js';
 import { logId, showId } from '../../core/model/ids.js';
+import { say, type UserText } from '../../core/phrase.js';
 import {
   BAD_SIGNATURE,
   FORK_REFUSAL,
@@ -174,7 +175,7 @@ export function incompleteCommitsAdvice(ids: readonly string[] = []): readonly A
 export function missingContentNotes(
   replica: Replica,
   paths: readonly string[] = [],
-): readonly string[] {
+): readonly UserText[] {
   const commits = incompleteCommitsAdvice(incompleteCommitIds(replica)).map(adviceText);
   if (paths.length === 0) return commits;
   const files =
@@ -187,5 +188,5 @@ export function missingContentNotes(
 /** Gives a bundle or backup the exit code 3 if incomplete commits kept a part of the history out. */
 export function partlyIfIncomplete<Result>(replica: Replica, result: Result): Outcome<Result> {
   const [text = null] = incompleteCommitsAdvice(incompleteCommitIds(replica)).map(adviceText);
-  return partlyIf(result, text && `${text}, then write the file again`);
+  return partlyIf(result, text && say`${text}, then write the file again`);
 }

@@ -38,8 +38,9 @@ import { countWithNoun } from './counted.js';
 import { listedCommitBack, listedCommits } from './listedCommits.js';
 import type { TimelineCommit } from './timeline.js';
 import { parseLocalTime } from '../../core/text/localTime.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { parseGitTime } from '../../core/text/gitTime.js';
+import { wn, asTyped } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { frontierOfLogHeads } from '../../repo/runs.js';
 import { loadRemoteState } from '../../sync/remoteFiles.js';
 
@@ -104,7 +105,7 @@ export async function resolveRevision(
   if (text === 'HEAD') return atHead(replica);
   if (RANGE.test(text)) {
     throw new WnError('usage', `${text} is a range, and only one revision fits here`, {
-      hint: `to list its commits: wn log ${shellQuoteIfNeeded(text)}`,
+      hint: say`to list its commits: ${wn('log', [asTyped(text)])}`,
     });
   }
   if (ANCESTOR.test(text)) return resolveAncestor(replica, text, nowMs);
@@ -218,7 +219,7 @@ async function atRemote(replica: Replica, remote: string): Promise<Revision> {
   const state = await loadRemoteState(ports.storage, remote);
   if (state === null) {
     throw new WnError('not_found', `this copy doesn’t know yet what ${remote} has`, {
-      hint: `it knows after the first exchange: wn pull ${remote}`,
+      hint: say`it knows after the first exchange: ${wn('pull', [remote])}`,
     });
   }
   const shared = commonFrontier([frontierNow(history), frontierOfLogHeads(state.have)]);
@@ -249,13 +250,13 @@ export function tagPlaceNamed(replica: Replica, text: string): TagPlace | null {
     if (count++ < Number(steps ?? 0)) continue;
     if (isTagPlace(move)) return move;
     throw new WnError('not_found', `the tag ${name} was deleted`, {
-      hint: `its place before that is ${name}@{${count}}; see wn tag --show ${name}`,
+      hint: say`its place before that is ${name}@{${count}}; see ${wn('tag', { show: true }, [name])}`,
     });
   }
   if (steps === undefined) return null;
   if (count === 0) throw noSuchTag(name);
   throw new WnError('not_found', `the tag ${name} has had only ${countWithNoun(count, 'place')}`, {
-    hint: `see wn tag --show ${name}`,
+    hint: say`see ${wn('tag', { show: true }, [name])}`,
   });
 }
 

@@ -1,5 +1,6 @@
 /** How results show a save that lacked received changes. */
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { isRestorable, type StaleSave } from '../../tree/text/staleSaveNotes.js';
 
 export interface StaleSaveResult {
@@ -11,7 +12,7 @@ export interface StaleSaveResult {
   /** The lines and sentences that wn took out, or that the save dropped. */
   readonly removed: readonly string[];
   /** The command that brings back what the save dropped. */
-  readonly hint?: string;
+  readonly hint?: UserText;
 }
 
 export function staleSaveResult({ path, note }: StaleSave): StaleSaveResult {
@@ -37,10 +38,10 @@ export function lackedLines(
   return lines.length > max ? [...lines.slice(0, max), `… and ${lines.length - max} more`] : lines;
 }
 
-export function restoreSaveCommand(path: string): string {
-  return `wn conflicts ${pathAsShellArgument(path)} --stale-save restore`;
+export function restoreSaveCommand(path: string): UserText {
+  return wn('conflicts', [workspacePath(path)], { 'stale-save': 'restore' });
 }
 
-export function undoStaleSaveHint(path: string): string {
-  return `to keep the file as you saved it: wn conflicts ${pathAsShellArgument(path)} --stale-save undo`;
+export function undoStaleSaveHint(path: string): UserText {
+  return say`to keep the file as you saved it: ${wn('conflicts', [workspacePath(path)], { 'stale-save': 'undo' })}`;
 }

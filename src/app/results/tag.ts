@@ -1,6 +1,8 @@
 /** Tags and their moves, for `--json` and for people. */
 import type { Advice } from '../../core/errors.js';
 import { showId } from '../../core/model/ids.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Tag, TagMove } from '../../repo/tags/api.js';
 import { deviceNameOrShortKey, type DeviceIdAndName } from './authorship.js';
@@ -56,5 +58,5 @@ export function rivalsAdvice({ name, state, rivals }: TagResult): readonly Advic
   });
   const kept = shortStateId(state ?? '');
   const message = `the tag ${name} is at ${kept}, but ${lost.join(' and ')} at the same time`;
-  return [{ message, repair: `to keep it there: wn tag --force ${name} ${kept}` }];
+  return [{ message, repair: say`to keep it there: ${wn('tag', { force: true }, [name, kept])}` }];
 }

@@ -184,7 +184,7 @@ function voidCommitEvent(replica: Replica, ref: CommitRef): VoidOrHeldCommitEven
   return {
     what: history.record(ref)?.state === 'held' ? 'held' : 'dead',
     ...auditEventBaseOf(replica, ref),
-    // Prints ids in their usual form.
+    // Peers get the same text, with ids in hex. This prints those in their usual form.
     why: why.replace(/\b[0-9a-f]{64}\b/g, showId),
     ops: history.record(ref)?.ops ?? 0,
   };

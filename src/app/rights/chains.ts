@@ -97,7 +97,8 @@ export function explainCap(replica: Replica, word: string | null): CapWithChain 
   const signed = word === null ? widestCapOf(replica, replica.device) : capByPrefix(replica, word);
   if (signed === null) {
     throw new WnError('not_found', 'this copy knows of no right that this device ever had', {
-      hint: 'nothing was changed; get newer commits with wn pull, or see who has one: wn cap list',
+      safe: 'nothing was changed',
+      hint: 'get newer commits with wn pull, or see who has one: wn cap list',
     });
   }
   const holders = new CapHolderLookup(replica);
@@ -112,7 +113,8 @@ export function capByPrefix(replica: Replica, word: string): SignedCap {
   const one = requireUnambiguousMatch(word, 'capabilities', found);
   if (one !== undefined) return one.signed;
   throw new WnError('not_found', `no capability here has an id that begins with ${word}`, {
-    hint: 'nothing was changed; their ids: wn cap list',
+    safe: 'nothing was changed',
+    hint: 'their ids: wn cap list',
   });
 }
 

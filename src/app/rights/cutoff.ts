@@ -1,8 +1,9 @@
 /** Turns the value of `--since` into the commits that a revocation leaves valid. */
 import type { SignedCap } from '../../caps/cap.js';
-import { nullOn, withHint, WnError } from '../../core/errors.js';
+import { nullOn, withHint, WnError, joinHints } from '../../core/errors.js';
 import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { LogId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import { frontierArrivedBy } from '../../repo/arrivals.js';
 import { frontierAtTime, type Frontier } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -41,7 +42,10 @@ export async function prepareCutoff(
 /** A stolen device must not stay in while its owner looks for the right revision. */
 function refuseCutoff(error: unknown): never {
   if (!(error instanceof WnError)) throw error;
-  throw withHint(error, `${WITHOUT_SINCE_HINT}; for --since, ${error.hint ?? 'see wn log'}`);
+  throw withHint(
+    error,
+    joinHints(WITHOUT_SINCE_HINT, say`for --since, ${error.wording.hint ?? 'see wn log'}`),
+  );
 }
 
 function isTime({ commit, tag, isByPosition }: Revision): boolean {
@@ -87,6 +91,6 @@ function seenBy(
   const genesis = history.find(replica.ws);
   if (genesis !== null && time < history.lastTimeOf(genesis)) return history.frontierOf(genesis);
   throw new WnError('not_found', 'this copy doesn’t know which commits it had at that time', {
-    hint: `${WITHOUT_SINCE_HINT}; for --since, name a commit instead (wn log)`,
+    hint: say`${WITHOUT_SINCE_HINT}; for --since, name a commit instead (wn log)`,
   });
 }

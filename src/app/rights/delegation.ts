@@ -10,6 +10,7 @@ import {
 import type { SignedCap } from '../../caps/cap.js';
 import { DENY_MESSAGES } from '../../caps/reasons.js';
 import { WnError } from '../../core/errors.js';
+import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
 import { checkMoreRights } from '../group/roster/moreRights.js';
@@ -83,7 +84,8 @@ export function planDelegation(replica: Replica, options: DelegationOptions): De
   const asMember = hasRights(own.cap.act, RIGHT_BITS.delegate) ? null : howMemberGetsRight(replica);
   if (asMember !== null) {
     throw new WnError('denied', `no capability was issued: ${DENY_MESSAGES.no_delegate}`, {
-      hint: `nothing was changed; that needs the right delegate; ${asMember}`,
+      safe: 'nothing was changed',
+      hint: say`that needs the right delegate; ${asMember}`,
     });
   }
   const scope = options.path === null ? own.cap.scope : asked;

@@ -163,7 +163,8 @@ export async function renameDevice(
     cap.aud !== replica.device && holders.nameOf(cap.aud) === name;
   if (capsInForce(replica).some(isTaken)) {
     throw new WnError('exists', `another device here is called ${name}`, {
-      hint: 'nothing was changed; take another name, or see whose it is: wn device list',
+      safe: 'nothing was changed',
+      hint: 'take another name, or see whose it is: wn device list',
     });
   }
   const message = `rename device ${holder.deviceName ?? ''} to ${name}`;
@@ -175,12 +176,14 @@ export async function renameDevice(
 export function checkDeviceName(name: string): void {
   if (name === RECOVERY_KEY_NAME) {
     throw new WnError('invalid', `${name} is a reserved name`, {
-      hint: 'nothing was changed; take another name',
+      safe: 'nothing was changed',
+      hint: 'take another name',
     });
   }
   const isShort = utf8(name).byteLength <= NAME_BYTES_MAX;
   if (name.trim() !== '' && isShort && !/\p{C}/u.test(name) && !name.startsWith('did:key:')) return;
   throw new WnError('invalid', `${JSON.stringify(name.slice(0, 40))} can’t be a device’s name`, {
-    hint: `nothing was changed; a name has 1 to ${NAME_BYTES_MAX} bytes, none of them control characters`,
+    safe: 'nothing was changed',
+    hint: `a name has 1 to ${NAME_BYTES_MAX} bytes, none of them control characters`,
   });
 }

@@ -167,7 +167,8 @@ export async function retireOwnDevice(
       'invalid',
       `${countWithNoun(left, 'change')} would stay uncommitted for ever`,
       {
-        hint: 'nothing was changed; commit first (wn commit), or add --force to leave them as files',
+        safe: 'nothing was changed',
+        hint: 'commit first (wn commit), or add --force to leave them as files',
       },
     );
   }

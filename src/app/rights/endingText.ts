@@ -1,6 +1,7 @@
 /** Words for the end of a right, for the terminal and the board. They fit a screen with any number of members. */
 import { groupBy } from '../../core/collections.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { shortTime } from '../results/authorship.js';
 import { rightText } from '../results/capabilities.js';
 import { countWithNoun, firstFew } from '../results/counted.js';
@@ -22,7 +23,7 @@ export interface EndingWords {
 }
 
 /** What ends and what stays, but not what the user has to do next. */
-export function endingLines(result: RevokeResult, given: EndingWords = {}): readonly string[] {
+export function endingLines(result: RevokeResult, given: EndingWords = {}): readonly UserText[] {
   const words = { isOwn: false, time: shortTime, again: 'run this again', ...given };
   const { isOwn, time } = words;
   const { revoked, left = [], logins = [], dryRun } = result;
@@ -47,7 +48,7 @@ export function endingLines(result: RevokeResult, given: EndingWords = {}): read
     ...atMost(
       result.cutOff ?? [],
       ({ name, url }) =>
-        `${name} has no right, so it never learns of this, and devices whose right has ended can still pull what it has; by hand: delete the copy at ${url}; here: wn remote remove ${shellQuoteIfNeeded(name)}`,
+        say`${name} has no right, so it never learns of this, and devices whose right has ended can still pull what it has; by hand: delete the copy at ${url}; here: ${wn('remote remove', [name])}`,
     ),
   ];
 }
@@ -55,7 +56,7 @@ export function endingLines(result: RevokeResult, given: EndingWords = {}): read
 function stayingLines(
   { kept, sameTicket = [], inviters = [], remaining = [] }: RevokeResult,
   { isOwn, time, again }: Required<EndingWords>,
-): readonly string[] {
+): readonly UserText[] {
   const staying = (devices: readonly CapHolder[], which: string): string =>
     `${countWithNoun(devices.length, 'device')} that ${which} ${devices.length === 1 ? 'stays' : 'stay'}: ${firstFew(devices.map(holderText))}`;
   return [
@@ -67,16 +68,16 @@ function stayingLines(
     ...atMost(
       [...groupBy(sameTicket, ({ ticket }) => ticket)],
       ([ticket, devices]) =>
-        `${staying(devices, 'joined with the same ticket')}; to end ${devices.length === 1 ? 'it' : 'them'}, too: wn cap revoke ${ticket.slice(0, 10)} --with-invited`,
+        say`${staying(devices, 'joined with the same ticket')}; to end ${devices.length === 1 ? 'it' : 'them'}, too: ${wn('cap revoke', [ticket.slice(0, 10)], { 'with-invited': true })}`,
     ),
     ...atMost(
       inviters,
       (inviter) =>
-        `${holderText(inviter)} let it in, and stays; if the same person has both: wn device revoke ${inviter.device}`,
+        say`${holderText(inviter)} let it in, and stays; if the same person has both: ${wn('device revoke', [inviter.device])}`,
     ),
     ...atMost(remaining, (cap) =>
       cap.kind === 'ticket'
-        ? `the ticket that it joined with stays, and lets anybody join again; its maker or an administrator can end it: wn cap revoke ${cap.cap.slice(0, 10)}`
+        ? `the ticket that it joined with stays, and lets anybody join again; its maker or an administrator can end it: ${elsewhere(wn('cap revoke', [cap.cap.slice(0, 10)]))}`
         : `stays: ${holderText(cap)}, ${rightText(cap, time)}`,
     ),
   ];
@@ -107,9 +108,9 @@ function unknownLines({ unknown = [] }: RevokeResult): readonly string[] {
 function workLines(
   result: RevokeResult,
   { isOwn, again }: Required<EndingWords>,
-): readonly string[] {
+): readonly UserText[] {
   const { fetched, voids, quarantined, unreached = [], dryRun } = result;
-  const lines: string[] = [];
+  const lines: UserText[] = [];
   if (fetched !== undefined && !isOwn) {
     lines.push(
       `fetched ${countWithNoun(fetched, 'new commit')} that it made, which ${fetched === 1 ? 'stays' : 'stay'}; if it was stolen, ${again} with --since TIME`,
@@ -148,7 +149,7 @@ function repairLines({ repaired = [], toCheck = [], dryRun }: RevokeResult): rea
   ];
 }
 
-function voidedEarlierLines({ voidedEarlier = [] }: RevokeResult): readonly string[] {
+function voidedEarlierLines({ voidedEarlier = [] }: RevokeResult): readonly UserText[] {
   if (voidedEarlier.length === 0) return [];
   const ids = voidedEarlier.slice(0, ENDED_LINES_MAX).map(({ commit }) => commit.slice(0, 10));
   const more = voidedEarlier.length - ids.length;
@@ -156,28 +157,28 @@ function voidedEarlierLines({ voidedEarlier = [] }: RevokeResult): readonly stri
     'these are stamped before that point, but void, because a thief can set the clock back:',
     ...ids.map((id, at) => `  ${id} ${firstFew(voidedEarlier[at]!.paths)}`),
     ...(more > 0 ? [`  and ${more} more in wn quarantine list`] : []),
-    `check each with wn show COMMIT; to bring them back: wn quarantine adopt ${ids.join(' ')}`,
+    say`check each with ${wn('show', ['COMMIT'])}; to bring them back: ${wn('quarantine adopt', [...ids])}`,
   ];
 }
 
-function groupLines(result: RevokeResult, isOwn: boolean): readonly string[] {
+function groupLines(result: RevokeResult, isOwn: boolean): readonly UserText[] {
   const { strong = [], claims = [], voters = [], needsRecovery, dryRun } = result;
   return [
     ...atMost(
       strong,
       ({ commit, paths }) =>
-        `a strong commit stays: ${commit.slice(0, 10)}, ${firstFew(paths)}; to see how to take it back: wn undo ${commit.slice(0, 10)}`,
+        say`a strong commit stays: ${commit.slice(0, 10)}, ${firstFew(paths)}; to see how to take it back: ${wn('undo', [commit.slice(0, 10)])}`,
     ),
     ...atMost(claims, ({ path, token }) =>
       dryRun && isOwn
         ? `would release: ${path}`
-        : `still claimed: ${path}; to free it: wn release --token ${token}`,
+        : say`still claimed: ${path}; to free it: ${wn('release', { token })}`,
     ),
     ...voters.map(({ device, votes }) => {
       if (dryRun) return `${device} would no longer vote on strong commits`;
       if (!votes) return `${device} no longer votes on strong commits`;
-      const next = needsRecovery ? 'recover' : `remove ${device}`;
-      return `${device} still votes on strong commits; to end that: wn anchors ${next}`;
+      const next = needsRecovery ? wn('anchors recover') : wn('anchors remove', [device]);
+      return say`${device} still votes on strong commits; to end that: ${next}`;
     }),
   ];
 }
@@ -195,9 +196,9 @@ export function loginText({ kind, url }: RemoteLogin): string {
 
 function atMost<T>(
   items: readonly T[],
-  line: (item: T) => string,
+  line: (item: T) => UserText,
   max = LINES_MAX,
-): readonly string[] {
+): readonly UserText[] {
   if (items.length <= max) return items.map(line);
   return [...items.slice(0, max - 1).map(line), `and ${items.length - max + 1} more`];
 }

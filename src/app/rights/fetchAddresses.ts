@@ -2,6 +2,8 @@
 import { RIGHT_BITS } from '../../caps/acts.js';
 import { orNull } from '../../core/errors.js';
 import { TICKET_ADDRESSES_MAX } from '../../core/limits.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import { decidingSshRemoteOf } from '../group/sshVoter.js';
@@ -59,14 +61,14 @@ function serverAddress({ replica, location }: Repository): readonly string[] {
 export function adviceOnAddresses(
   { replica, location }: Repository,
   addresses: readonly string[],
-): readonly string[] {
+): readonly UserText[] {
   const [first = ''] = addresses;
   if (addresses.length > 1) return [];
   if (isSshAddress(first, location.root))
     return [`whoever joins must log in by SSH at ${first}; for somebody who can’t, use: wn pair`];
   const [remote] = replica.config.remotes;
   return first === location.root && remote !== undefined
-    ? [`for a ticket that leads to ${remote.url}: wn invite --via ${remote.name}`]
+    ? [say`for a ticket that leads to ${remote.url}: ${wn('invite', { via: remote.name })}`]
     : [];
 }
 

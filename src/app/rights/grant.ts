@@ -3,6 +3,7 @@
  * capability travels as an operation in this device's log. Every member that has it admits the new
  * device, so no ticket is needed.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { delegateCap } from '../../caps/attenuate.js';
 import { encodeSignedCap } from '../../caps/cap.js';
 import { DENY_MESSAGES } from '../../caps/reasons.js';
@@ -10,7 +11,8 @@ import type { CapRequest } from '../../caps/request.js';
 import { WnError } from '../../core/errors.js';
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
 import { CAP_DEPTH_MAX } from '../../core/limits.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn, elsewhere, workspacePath, type CommandFlags } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { checkMoreRights } from '../group/roster/moreRights.js';
 import { beyondRoleWarning } from './otherRights.js';
@@ -37,7 +39,7 @@ export interface GrantResult extends DeviceGrant {
   readonly addresses: readonly string[];
   /** The command to run on that device. */
   readonly next: string;
-  readonly warnings: readonly string[];
+  readonly warnings: readonly UserText[];
 }
 
 /** Commits the grant. Throws `denied`. */
@@ -49,7 +51,8 @@ export async function grantRequestedRights(
   const { replica, location } = repository;
   if (request.device === replica.device) {
     throw new WnError('usage', 'this device made that request itself', {
-      hint: 'nothing was changed; give the line to somebody who may invite others: wn cap grant LINE',
+      safe: 'nothing was changed',
+      hint: 'give the line to somebody who may invite others: wn cap grant LINE',
     });
   }
   const { terms } = planDelegation(replica, options);
@@ -65,7 +68,7 @@ export async function grantRequestedRights(
     ...granted,
     addresses,
     // A known device has a copy already, so it only needs to sync.
-    next: isNew ? `wn clone ${shellQuoteIfNeeded(addresses[0] ?? '')}` : 'wn sync',
+    next: isNew ? elsewhere(wn('clone', [addresses[0] ?? ''])) : 'wn sync',
     warnings: [
       ...(isNew ? warnings : otherTermsWarning(granted, former)),
       ...(await beyondRoleWarning(replica, request.device)),
@@ -74,27 +77,29 @@ export async function grantRequestedRights(
 }
 
 /** A renewal with the default terms could take a right away, or open more folders than before. */
-function otherTermsWarning(granted: DeviceGrant, former: readonly string[] | null): string[] {
-  if (former === null || former.join(' ') === flagsOfRight(granted).join(' ')) return [];
-  const again = ['wn cap grant', granted.device, ...former].join(' ');
+function otherTermsWarning(granted: DeviceGrant, former: GrantFlags | null): UserText[] {
+  if (former === null || isDeepStrictEqual(former, flagsOfRight(granted))) return [];
+  const again = wn('cap grant', [granted.device], former);
   return [
-    `the expired right of ${granted.deviceName} had other terms; to renew those instead: wn cap revoke ${granted.cap.slice(0, 10)}, then: ${again}`,
+    say`the expired right of ${granted.deviceName} had other terms; to renew those instead: ${wn('cap revoke', [granted.cap.slice(0, 10)])}, then: ${again}`,
   ];
 }
 
 /** The flags of `wn cap grant` for the device's last right, if that has expired. Else null. */
-export function expiredRightFlags(replica: Replica, device: DeviceId): readonly string[] | null {
+export function expiredRightFlags(replica: Replica, device: DeviceId): GrantFlags | null {
   const last = widestCapOf(replica, device);
   const right = last && rightResult(replica, last);
   return right?.why === DENY_MESSAGES.expired ? flagsOfRight(right) : null;
 }
 
-function flagsOfRight({ act, path }: RightResult): readonly string[] {
+type GrantFlags = CommandFlags<'cap grant'>;
+
+function flagsOfRight({ act, path }: RightResult): GrantFlags {
   const acts = actsText(act);
-  return [
-    ...(acts === 'write' ? [] : ['--act', acts === 'everything' ? act.join(',') : acts]),
-    ...(path ? ['--path', shellQuoteIfNeeded(path)] : []),
-  ];
+  return {
+    act: acts === 'write' ? null : acts === 'everything' ? act.join(',') : acts,
+    path: path ? workspacePath(path) : null,
+  };
 }
 
 /** What is left to do after a grant with the default addresses. */
@@ -140,7 +145,8 @@ export async function signGrant(
       'denied',
       'this device can’t pass rights on: its own came through too many devices',
       {
-        hint: 'nothing was changed; run it on the device that made the workspace',
+        safe: 'nothing was changed',
+        hint: 'run it on the device that made the workspace',
       },
     );
   }

@@ -9,7 +9,8 @@ import type { RosterMember } from '../../caps/roster/records.js';
 import { ANCHOR_RIGHTS, exceedsTerms } from '../../caps/roster/terms.js';
 import { groupBy } from '../../core/collections.js';
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { isGuestTicket, memberOfChain } from '../../repo/rights/api.js';
 import { votingDevices } from '../group/summary.js';
@@ -105,14 +106,14 @@ export function rightsOfKeys(
 export async function beyondRoleWarning(
   replica: Replica,
   device: DeviceId,
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   const id = showDevice(device);
   const rights = await rightsBesideRoles(replica);
   const right = rights.find((one) => one.device === id && one.heldBy === 'member');
   if (right === undefined) return [];
-  const name = shellQuoteIfNeeded(right.member ?? '');
+  const name = right.member ?? '';
   return [
-    `${holderText(right)} may do more than the role of ${name} allows; to change the role, or to end that right: wn member set ${name} --role ROLE`,
+    say`${holderText(right)} may do more than the role of ${name} allows; to change the role, or to end that right: ${wn('member set', [name], { role: 'ROLE' })}`,
   ];
 }
 

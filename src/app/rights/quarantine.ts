@@ -171,12 +171,14 @@ function changeOf(
   const name = showId(record?.id ?? '').slice(0, 10);
   if (adopted.some(isIn)) {
     throw new WnError('invalid', `${name} is adopted already`, {
-      hint: 'nothing was changed; wn log names the commit that did it, and wn undo takes that back',
+      safe: 'nothing was changed',
+      hint: 'wn log names the commit that did it, and wn undo takes that back',
     });
   }
   const why =
     record?.state === 'live' ? 'it counts' : 'it is void for another reason than a revoked right';
   throw new WnError('invalid', `${name} can’t be adopted: ${why}`, {
-    hint: 'nothing was changed; see wn quarantine list, and for what else is void: wn audit',
+    safe: 'nothing was changed',
+    hint: 'see wn quarantine list, and for what else is void: wn audit',
   });
 }

@@ -6,9 +6,11 @@
 import { ALL_RIGHTS, hasRights, formatRights, WRITE_RIGHTS } from '../../caps/acts.js';
 import type { SignedCap } from '../../caps/cap.js';
 import { DENY_MESSAGES } from '../../caps/reasons.js';
-import { orNull, WnError } from '../../core/errors.js';
+import { orNull, WnError, safeAndNext } from '../../core/errors.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say, joinTexts } from '../../core/phrase.js';
 import type { Draft } from '../../repo/draft.js';
 import { requireUnambiguousMatch, type Frontier } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -21,8 +23,10 @@ import { adviceIfMajorityLost, type LostMajorityAdvice } from './effectsOnGroup.
 import { RevocationPlan } from './revocationPlan.js';
 import { CapHolderLookup, holderText } from './holders.js';
 
-export const WITHOUT_SINCE_HINT =
-  'nothing was changed; to end the rights at once, run this without --since, which can follow later';
+export const WITHOUT_SINCE_HINT = safeAndNext(
+  'nothing was changed',
+  'to end the rights at once, run this without --since, which can follow later',
+);
 
 /** The rights that a command ends, and how. */
 export interface Ending {
@@ -78,7 +82,8 @@ export async function planRevocation(
     ];
     const more = flags.length > 0 ? `add ${flags.join(' or ')}` : 'give --since an earlier time';
     throw new WnError('invalid', `there is nothing to revoke: ${what} has no right here`, {
-      hint: `nothing was changed; to revoke more, ${more}; to see all rights: wn cap list`,
+      safe: 'nothing was changed',
+      hint: `to revoke more, ${more}; to see all rights: wn cap list`,
     });
   }
   // This error takes precedence over the checks below.
@@ -96,7 +101,8 @@ export async function planRevocation(
     return ending;
   }
   throw new WnError('invalid', 'too few voters would be left to decide claims and strong commits', {
-    hint: `nothing was changed; first ${undecided.steps}; with --force, ${undecided.forced}`,
+    safe: 'nothing was changed',
+    hint: `first ${undecided.steps}; with --force, ${undecided.forced}`,
   });
 }
 
@@ -142,10 +148,10 @@ function notAllowed(
   }
   const who = ways.join(', ') || 'only that device itself, with wn device retire';
   const first = new RevocationPlan(replica, [signed], null).mayEnd(signed)
-    ? `${WITHOUT_SINCE_HINT}; who may use --since`
-    : 'nothing was changed; who may';
+    ? say`${WITHOUT_SINCE_HINT}; who may use --since`
+    : safeAndNext('nothing was changed', 'who may');
   return new WnError('denied', `this device may not end the rights of ${what} in this way`, {
-    hint: `${first}: ${who}`,
+    hint: say`${first}: ${who}`,
   });
 }
 
@@ -166,16 +172,17 @@ function checkAdminRemains(
   const who = recovery == null ? 'nobody' : 'only the recovery key';
   const own = administrators.find(({ cap }) => cap.aud === replica.device);
   const [invite, file] = replica.authority.roster.isStarted
-    ? ['wn member invite', 'FILE']
-    : [`wn invite --act ${rightsOfSuccessor(own)} --expires 0`, 'TICKET'];
+    ? [wn('member invite'), 'FILE']
+    : [wn('invite', { act: rightsOfSuccessor(own), expires: '0' }), 'TICKET'];
   const steps = [
-    `invite another one (${invite})`,
-    `let it join (wn join ${file}) and sync with this device`,
+    say`invite another one (${invite})`,
+    `let it join (${elsewhere(wn('join', [file]))}) and sync with this device`,
     ...(undecided === null ? [] : [undecided.steps]),
   ];
   const forced = `${who} can invite others${undecided === null ? '' : `, and ${undecided.forced}`}`;
   throw new WnError('invalid', 'no administrator of this workspace would be left', {
-    hint: `nothing was changed; first ${steps.join(', then ')}; or add --force: then ${forced}`,
+    safe: 'nothing was changed',
+    hint: say`first ${joinTexts(steps, ', then ')}; or add --force: then ${forced}`,
   });
 }
 
@@ -229,7 +236,8 @@ export function findDeviceByNameOrId(replica: Replica, word: string): DeviceId {
       return notes.length === 0 ? id : `${id} (${notes.join(', ')})`;
     });
     throw new WnError('invalid', `several devices are called ${word}`, {
-      hint: `nothing was changed; say which: ${which.join(', ')}`,
+      safe: 'nothing was changed',
+      hint: `say which: ${which.join(', ')}`,
     });
   }
   const begun = devices.filter(({ id }) => id.startsWith(word) && word.length >= ID_CHARS_MIN);
@@ -238,11 +246,13 @@ export function findDeviceByNameOrId(replica: Replica, word: string): DeviceId {
   const member = replica.authority.roster.isStarted && replica.authority.roster.memberNamed(word);
   if (member && member.removedMs === null) {
     throw new WnError('not_found', `${member.name} is a member, not a device`, {
-      hint: `nothing was changed; to see its devices: wn member list ${member.name}; to remove it with all of them: wn member remove ${member.name}`,
+      safe: 'nothing was changed',
+      hint: say`to see its devices: ${wn('member list', [member.name])}; to remove it with all of them: ${wn('member remove', [member.name])}`,
     });
   }
   throw new WnError('not_found', `no device here is called ${word}`, {
-    hint: 'nothing was changed; give a name or an id as they stand in wn device list; wn pull fetches newer ones',
+    safe: 'nothing was changed',
+    hint: 'give a name or an id as they stand in wn device list; wn pull fetches newer ones',
   });
 }
 

@@ -6,8 +6,10 @@ import { leafOf, verifyChain, withExtraCaps } from '../../caps/attenuate.js';
 import { encodeSignedCap, GUEST_TICKET_NBF } from '../../caps/cap.js';
 import { decodeTicket, encodeTicket, createTicket, type Ticket } from '../../caps/ticket.js';
 import { repositoryFormat } from '../../repo/config/api.js';
-import { orNull, WnError } from '../../core/errors.js';
+import { orNull, WnError, safeAndNext } from '../../core/errors.js';
 import { showId, type CapId } from '../../core/model/ids.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Context } from '../workspace/context.js';
 import { withRepositoryAt, type Repository } from '../workspace/repository.js';
@@ -26,7 +28,7 @@ export { encodeTicket };
 /** The default lifetime of a ticket. */
 export const DEFAULT_TICKET_LIFETIME_MS = 7 * 86_400_000;
 
-const OTHER_FILE = 'nothing was changed; name another file: wn invite --out FILE';
+const OTHER_FILE = safeAndNext('nothing was changed', 'name another file: wn invite --out FILE');
 
 export interface TicketOptions extends DelegationOptions {
   readonly via: readonly string[];
@@ -114,23 +116,27 @@ export function grantWarnings(
   { scope, act }: DelegationPlan['terms'],
   addresses: readonly string[],
   guessed: boolean,
+  noun: 'ticket' | 'invitation' = 'ticket',
 ): readonly string[] {
-  const readsAll = scope.length > 1 && hasRights(act, RIGHT_BITS.read) ? [READS_ALL] : [];
-  if (guessed) return [ONLY_HERE, ...readsAll];
+  const readsAll =
+    scope.length > 1 && hasRights(act, RIGHT_BITS.read)
+      ? [
+          `anybody who joins with this ${noun} can read the whole workspace; --path limits only changes`,
+        ]
+      : [];
+  const onlyHere = `the ${noun} works only on this machine, because its address is this folder; name other addresses with --via`;
+  if (guessed) return [onlyHere, ...readsAll];
+  const onlyPaths = `the ${noun} works only where the same disk is, because every address is a path`;
   const isLocal = addresses.every((one) => isAbsolute(one) || one.startsWith('file://'));
-  return isLocal ? [ONLY_PATHS, ...readsAll] : readsAll;
+  return isLocal ? [onlyPaths, ...readsAll] : readsAll;
 }
-
-const ONLY_HERE =
-  'the ticket works only on this machine, because its address is this folder; name other addresses with --via';
-const ONLY_PATHS = 'the ticket works only where the same disk is, because every address is a path';
-const READS_ALL =
-  'anybody who joins with this ticket can read the whole workspace; --path limits only changes';
 
 /** Reads a ticket from a file, from standard input for `-`, or from the argument itself. */
 export function readTicketArgument(context: Context, argument: string): Promise<TextArgument> {
-  const hint =
-    'nothing was changed; give the file that wn invite --out wrote, or - for standard input';
+  const hint = safeAndNext(
+    'nothing was changed',
+    'give the file that wn invite --out wrote, or - for standard input',
+  );
   return readTextArgument(context, argument, 'wn-ticket-', hint);
 }
 
@@ -155,7 +161,8 @@ async function revokeLost(
   failure: WnError,
 ): Promise<WnError> {
   const id = showId(cap);
-  let hint = 'nobody got the ticket, so wn revoked it; mend the output, then run the command again';
+  let hint: UserText =
+    'nobody got the ticket, so wn revoked it; mend the output, then run the command again';
   try {
     await withRepositoryAt({ ...context, inBatch: false }, location, (repository) => {
       const lost = { caps: [capByPrefix(repository.replica, id)], what: 'a lost ticket', ...ALONE };
@@ -164,7 +171,7 @@ async function revokeLost(
     });
   } catch (error) {
     const why = toWnError(error).message;
-    hint = `nobody got the ticket, but its right is still listed (${why}); to end it: wn cap revoke ${id}`;
+    hint = say`nobody got the ticket, but its right is still listed (${why}); to end it: ${wn('cap revoke', [id])}`;
   }
   return new WnError(failure.code, failure.message, { hint, cause: failure });
 }

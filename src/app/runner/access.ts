@@ -1,5 +1,7 @@
 /** What a CI job can ask of a workspace without a copy. `open.ts` chooses who answers. */
 import { WnError } from '../../core/errors.js';
+import { wn, elsewhere } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { ClaimConflicts } from '../claims/claimConflicts.js';
 import type { ClaimResult, LeaseOptions } from '../claims/claims.js';
 import type { Warn } from '../claims/findCurrent.js';
@@ -84,6 +86,7 @@ export interface RunnerAccess {
 /** The error for a command or flag that can't work with `--ticket`. */
 export function needsCopyError(what: string): WnError {
   return new WnError('usage', `${what} needs a copy of the workspace, and --ticket makes none`, {
-    hint: 'nothing was changed; make a copy: wn join TICKET DIR --as ci; then run the command there, without --ticket',
+    safe: 'nothing was changed',
+    hint: `make a copy: ${elsewhere(wn('join', ['TICKET', 'DIR'], { as: 'ci' }))}; then run the command there, without --ticket`,
   });
 }

@@ -6,12 +6,14 @@ import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
 import { requestId } from '../../consensus/strong/request.js';
 import type { Proof, Request } from '../../consensus/strong/types.js';
 import { toHex, utf8 } from '../../core/bytes.js';
-import { hasCode, WnError, rethrowIfBug } from '../../core/errors.js';
+import { hasCode, WnError, rethrowIfBug, safeAndNext } from '../../core/errors.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import { showTime, showWallTime } from '../../core/model/hlc.js';
 import { logId, rootNode, showDevice, showId, type NodeId } from '../../core/model/ids.js';
 import { isPlaceholderWrite, namePlaceholderId } from '../../core/model/strong.js';
 import { retry } from '../../core/retry.js';
+import { asTyped, wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { Draft } from '../../repo/draft.js';
 import { placeholderNameOfTag, tagOp } from '../../repo/tags/api.js';
 import { initialContent } from '../../tree/commit/edit.js';
@@ -242,7 +244,7 @@ export class AnchorAccess implements RunnerAccess {
         throw rejectionOf(decision);
       }
       if (token === null) {
-        const hint = 'claim it again if it is free: wn claim PATH';
+        const hint = say`claim it again if it is free: ${wn('claim', [asTyped('PATH')])}`;
         throw new WnError('fenced', 'the claim was made, but has expired since', { hint });
       }
       this.claims.set(token, { node: plan.node, entry: proof.entry.index });
@@ -280,7 +282,8 @@ export class AnchorAccess implements RunnerAccess {
         needsGroup ? code : 'unreachable',
         `no anchor of the ticket answers: ${why}`,
         {
-          hint: `nothing was changed; try again later; if all anchors have moved, ask for a new ticket: ${newTicketCommand(this.runner)}`,
+          safe: 'nothing was changed',
+          hint: `try again later; if all anchors have moved, ask for a new ticket: ${newTicketCommand(this.runner)}`,
           cause,
         },
       );
@@ -417,7 +420,8 @@ export class AnchorAccess implements RunnerAccess {
     await this.lease('renew', token, null, timeoutMs).catch((error: unknown) => {
       if (rethrowIfBug(error).code !== 'unknown_outcome') throw error;
       throw new WnError('no_quorum', 'the consensus group didn’t confirm the claim in time', {
-        hint: 'nothing was changed; run the command again once the group can be reached',
+        safe: 'nothing was changed',
+        hint: 'run the command again once the group can be reached',
         cause: error,
       });
     });
@@ -429,7 +433,7 @@ export class AnchorAccess implements RunnerAccess {
     const place = await this.anchors.call('planCommit', { node: null }, { timeoutMs });
     await this.store(place, this.newDraft('join'), null, timeoutMs).catch((error: unknown) => {
       const { code, message } = rethrowIfBug(error);
-      const hint = 'nothing was changed; try again later';
+      const hint = safeAndNext('nothing was changed', 'try again later');
       throw code === 'unknown_outcome' ? new WnError('no_quorum', message, { hint }) : error;
     });
     this.facts = { ...this.facts, isIntroduced: true };
@@ -507,6 +511,9 @@ function rejectionOf(
     refusal?.code === plain.code && refusal.details['reason'] === reason ? refusal : plain;
   const isRace = ['index', 'value', 'owned'].includes(reason) && relative.size > 0;
   if (!isRace || !failed.every((at) => relative.has(at))) return error;
-  const hint = 'nothing was changed, because others were faster each time; run it again';
+  const hint = safeAndNext(
+    'nothing was changed, because others were faster each time',
+    'run it again',
+  );
   return new OvertakenError(error.code, error.message, { hint, details: error.details });
 }

@@ -7,8 +7,9 @@ import { formatRights, hasRights, parseRights, RIGHT_BITS } from '../../caps/act
 import { leafOf, type CapChain } from '../../caps/attenuate.js';
 import { decodeTicket, redeemTicket, type Ticket } from '../../caps/ticket.js';
 import { utf8 } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, safeAndNext } from '../../core/errors.js';
 import { hash, signerFromSeed, type Signer } from '../../core/model/crypto.js';
+import { wn, elsewhere } from '../../core/hints/commandLine.js';
 import { capAllowsTags } from '../../repo/tags/api.js';
 import { checkDeviceName } from '../rights/devices.js';
 import type { Context } from '../workspace/context.js';
@@ -27,8 +28,10 @@ export interface Runner {
   readonly caps: CapChain;
 }
 
-const SOURCE_HINT =
-  'nothing was changed; give a file, - for standard input, or env:NAME for a variable';
+const SOURCE_HINT = safeAndNext(
+  'nothing was changed',
+  'give a file, - for standard input, or env:NAME for a variable',
+);
 
 /** `source` is the value of `--ticket`. Throws `invalid_ticket`, `expired` and `not_found`. */
 export async function runnerOfTicket(
@@ -70,17 +73,19 @@ export function requireRightToTag(runner: Runner, isStrong: boolean): void {
   if (capAllowsTags(cap) && (!isStrong || hasRights(cap.act, RIGHT_BITS.strong))) return;
   const right = capAllowsTags(cap) ? 'strong' : 'execute';
   throw new WnError('denied', `the ticket lacks the right ${right} in the whole workspace`, {
-    hint: `nothing was changed; servers deploy what a tag names, so make a ticket with that right: ${newTicketCommand(runner, 'write,strong,execute')}`,
+    safe: 'nothing was changed',
+    hint: `servers deploy what a tag names, so make a ticket with that right: ${newTicketCommand(runner, 'write,strong,execute')}`,
     details: { reason: 'right_to_tag' },
   });
 }
 
 /** How to replace the runner's ticket, with these rights if given. A member's secret comes from the list of members. */
 export function newTicketCommand({ ticket }: Runner, act?: string): string {
-  if (leafOf(ticket.caps).cap.isMember !== true)
-    return act === undefined ? 'wn invite' : `wn invite --act ${act}`;
+  if (leafOf(ticket.caps).cap.isMember !== true) return elsewhere(wn('invite', { act }));
   const wanted = ticket.act | (act === undefined ? 0 : parseRights(act));
   const set =
-    wanted === ticket.act ? '' : `wn member set NAME --act ${formatRights(wanted)}, then `;
+    wanted === ticket.act
+      ? ''
+      : `${elsewhere(wn('member set', ['NAME'], { act: formatRights(wanted) }))}, then `;
   return `${set}wn member invite NAME --out FILE`;
 }

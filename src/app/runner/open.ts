@@ -1,7 +1,9 @@
 /** Opens a workspace for one command with `--ticket`. */
+import { CLAIM_AGAIN } from '../group/requests/refusals.js';
 import { stopReasonOf } from '../../consensus/strong/draws.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, safeAndNext } from '../../core/errors.js';
 import { retry, isRefusedLogin } from '../../core/retry.js';
+import type { UserText } from '../../core/phrase.js';
 import { EXCHANGE_RETRY_POLICY } from '../remotes/exchangeOne.js';
 import { notice, type Context } from '../workspace/context.js';
 import type { RunnerAccess } from './access.js';
@@ -92,7 +94,7 @@ class AnchorsOrCopy implements RunnerAccess {
 /** Replaces advice that holds only for a device with one copy of its own. */
 function wordedForRunner(runner: Runner, error: WnError): WnError {
   const { code, message, details, result } = error;
-  const reworded = (text: string, advice: string): WnError =>
+  const reworded = (text: string, advice: UserText): WnError =>
     new WnError(code, text, { hint: advice, details, result, cause: error });
   if (code === 'unknown_outcome') {
     const next = 'running the command again is safe, but may skip a number, or meet its own claim';
@@ -103,8 +105,10 @@ function wordedForRunner(runner: Runner, error: WnError): WnError {
   if (code === 'denied' && !isRefusedLogin(error) && details['reason'] !== 'right_to_tag') {
     const text = details['reason'] === 'right' ? 'the ticket lacks the right for that' : message;
     const next = `if the ticket is revoked or has too few rights, make a new one: ${newTicketCommand(runner, 'write,strong')}`;
-    return reworded(text, `nothing was changed; ${next}`);
+    return reworded(text, safeAndNext('nothing was changed', next));
   }
+  // An anchor's hint lacks the job's flags.
+  if (code === 'fenced' && details['reason'] === 'fenced') return reworded(message, CLAIM_AGAIN);
   return details['reason'] === 'claimed'
     ? reworded(message, 'to wait for it, add --wait 10m')
     : error;

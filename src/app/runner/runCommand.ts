@@ -11,6 +11,7 @@ import type { ResultWithExitCode } from '../workspace/outcome.js';
 import type { RunnerAccess } from './access.js';
 import type { Runner } from './identity.js';
 import { OwnReleaseMark } from './ownRelease.js';
+import { say } from '../../core/phrase.js';
 
 /**
  * Returns the command's own exit code. Throws `conflict` if a conflict keeps the command from
@@ -29,7 +30,7 @@ export async function runUnderRunnersClaim(
     const cause = hidingConflictError(null, hiding, COMMAND_NOT_RUN);
     throw await errorAfterRelease(held.claimed, cause, access.release(token, held.timeoutMs));
   }
-  if (open.length > 0) await warnEvenIfQuiet(context, `wn: ${openConflictsText(null, open)}`);
+  if (open.length > 0) await warnEvenIfQuiet(context, say`wn: ${openConflictsText(null, open)}`);
   const released = new OwnReleaseMark(context, token);
   const kept: KeptClaim = {
     async renew(timeoutMs) {

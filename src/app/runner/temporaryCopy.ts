@@ -2,11 +2,12 @@
  * Serves a job from a copy in a temporary folder, where no anchor answers for it: with a storage, an
  * SSH host, or an anchor of an earlier version. The copy writes no files, and is removed afterwards.
  */
-import { withHint, WnError } from '../../core/errors.js';
+import { withHint, WnError, safeAndNext, joinHints } from '../../core/errors.js';
 import { DEVICE_LOGS_MAX } from '../../core/limits.js';
 import type { Commit } from '../../core/model/commit.js';
 import { forEachPiece } from '../../core/progress.js';
 import { sleep } from '../../core/retry.js';
+import { say, joinTexts } from '../../core/phrase.js';
 import { loadOrCreateDeviceKey } from '../../node/home.js';
 import { Draft } from '../../repo/draft.js';
 import { frontierNow } from '../../repo/history/api.js';
@@ -333,7 +334,8 @@ const JOB_LOGS_MAX = DEVICE_LOGS_MAX - 256;
 function checkRoomForLog({ history, device }: Replica): void {
   if (history.allLogs().filter(({ dev }) => dev === device).length < JOB_LOGS_MAX) return;
   throw new WnError('too_large', `${JOB_LOGS_MAX} jobs have committed under this ticket and name`, {
-    hint: 'nothing was changed; give the jobs a new name, such as: --as ci-2',
+    safe: 'nothing was changed',
+    hint: 'give the jobs a new name, such as: --as ci-2',
   });
 }
 
@@ -350,8 +352,8 @@ async function joinAsRunner(
   const options = { dir, serveCommand: undefined, runnerName: runner.name, settings };
   const { gaps = [] } = await joinWorkspace(context, runner.ticketText, options).catch(
     (error: unknown) => {
-      if (!(error instanceof WnError) || error.hint?.includes(dir) !== true) throw error;
-      const hint = 'nothing was changed; run the command again';
+      if (!(error instanceof WnError) || error.details['isUnfinishedCopy'] !== true) throw error;
+      const hint = safeAndNext('nothing was changed', 'run the command again');
       throw withHint(error, hint);
     },
   );
@@ -363,8 +365,11 @@ function incompleteCopyError(
   { ticket }: Runner,
   gaps: readonly Gap[],
 ): WnError {
-  const message = gaps.map(({ message }) => message).join('; ');
-  const hint = 'nothing was changed';
+  const message = joinTexts(
+    gaps.map(({ message }) => message),
+    '; ',
+  );
+  const hint = safeAndNext('nothing was changed');
   // A storage gets new keys when a ticket is revoked.
   if (gaps.some(({ kind }) => kind === 'right' || kind === 'key'))
     return new WnError('denied', message, { hint });
@@ -375,9 +380,12 @@ function incompleteCopyError(
     return new WnError('unreachable', message, { hint });
   return new WnError(
     'unreachable',
-    `the decisions are at ${deciding}, and this job couldn’t get them: ${message}`,
+    say`the decisions are at ${deciding}, and this job couldn’t get them: ${message}`,
     {
-      hint: `${hint}; if the ticket’s address is the same storage and no mirror, an administrator can declare that: ${secondAddressCommand(deciding, url)}`,
+      hint: joinHints(
+        hint,
+        `if the ticket’s address is the same storage and no mirror, an administrator can declare that: ${secondAddressCommand(deciding, url)}`,
+      ),
     },
   );
 }

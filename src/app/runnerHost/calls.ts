@@ -22,8 +22,9 @@ import {
   type Decoded,
 } from '../../core/encoding/codec.js';
 import { asValue } from '../../core/encoding/value.js';
-import { EXIT_BY_ERROR_CODE, WnError, type ErrorCode } from '../../core/errors.js';
+import { EXIT_BY_ERROR_CODE, WnError, receivedHint, type ErrorCode } from '../../core/errors.js';
 import { HLC_CODEC } from '../../core/model/commit.js';
+import { printTextsIn } from '../../core/phrase.js';
 import { TAG_STATE_CODEC } from '../../repo/tags/api.js';
 import { toFieldValue } from '../../tree/fields/field.js';
 import { encodeJson } from '../workspace/outcome.js';
@@ -56,11 +57,14 @@ const ERROR = record('error', {
 
 export const ERROR_CODEC: Codec<WnError> = {
   encode: ({ code, message, hint = null, details }) =>
-    ERROR.encode({ code, message, hint, details }),
+    ERROR.encode({ code, message, hint, details: printTextsIn(details) }),
   decode(value) {
     const { code, message, hint, details } = ERROR.decode(value);
     const known = Object.hasOwn(EXIT_BY_ERROR_CODE, code) ? (code as ErrorCode) : 'failed';
-    return new WnError(known, message, { details: { ...details }, ...(hint !== null && { hint }) });
+    return new WnError(known, message, {
+      details: { ...details },
+      hint: receivedHint(hint ?? undefined),
+    });
   },
 };
 

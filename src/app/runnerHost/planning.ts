@@ -231,13 +231,14 @@ export class RunnerPlanner {
     const node = nodeOfToken(this.replica, token);
     const claim = node === null ? null : claimOn(this.replica, node);
     if (node !== null && claim?.owner === this.device) return { node, claim };
-    const [message, next] =
+    const [message, next, reason] =
       claim === null
-        ? ['is over', 'claim it again if it is free: wn claim PATH']
-        : ['belongs to another device', 'give the same --ticket and --as as to wn claim'];
+        ? ['is over', 'claim it again if it is free: wn claim PATH', 'fenced']
+        : ['belongs to another device', 'give the same --ticket and --as as to wn claim', 'owner'];
     throw new WnError('fenced', `the claim with token ${token} ${message}`, {
-      hint: `nothing was changed; ${next}`,
-      details: { token },
+      safe: 'nothing was changed',
+      hint: next,
+      details: { token, reason },
     });
   }
 

@@ -14,13 +14,15 @@ import { entryByKey } from '../../repo/spelling.js';
 export function pathFromTop(argument: string): string {
   if (argument === '') {
     throw new WnError('usage', 'the path is empty', {
-      hint: 'nothing was changed; is a variable not set?',
+      safe: 'nothing was changed',
+      hint: 'is a variable not set?',
     });
   }
   const path = posix.normalize(argument).replace(/\/$/, '');
   if (!/^(?:$|\/|\.\.(?:\/|$))/.test(path)) return path === '.' ? '' : path;
   throw new WnError('usage', `${argument} is outside the workspace`, {
-    hint: 'nothing was changed; with --ticket, a path begins at the top of the workspace',
+    safe: 'nothing was changed',
+    hint: 'with --ticket, a path begins at the top of the workspace',
   });
 }
 

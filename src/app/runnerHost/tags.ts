@@ -1,6 +1,7 @@
 /** Resolves a job's revisions and lists its tags, in an anchor or in the job's temporary copy. */
 import { WnError } from '../../core/errors.js';
 import { isTagName } from '../../core/text/tagName.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { isIdPrefix } from '../../repo/history/api.js';
 import { stateAtMomentSync, type FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -8,7 +9,7 @@ import type { TagState } from '../../repo/tags/api.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import type { TagRequest } from '../history/moveTag.js';
 import { startOfRevision, type TagOrder } from '../history/tagOrder.js';
-import { stateOfRevision } from '../history/tagStates.js';
+import { openConflictsHint, stateOfRevision } from '../history/tagStates.js';
 import { countWithNoun } from '../results/counted.js';
 import { isTimeRevision, resolveRevision, type Revision } from '../results/revision.js';
 
@@ -21,7 +22,8 @@ async function revisionForRunner(replica: Replica, text: string): Promise<Revisi
     if (revision.remote === undefined) return revision;
   }
   throw new WnError('usage', `with --ticket, a revision is a tag, an id or HEAD, not: ${text}`, {
-    hint: 'nothing was changed; for other revisions, make a copy: wn join TICKET DIR --as ci',
+    safe: 'nothing was changed',
+    hint: 'for other revisions, make a copy: wn join TICKET DIR --as ci',
   });
 }
 
@@ -41,7 +43,9 @@ export async function tagRequestForRunner(replica: Replica, order: TagOrder): Pr
   const conflicts = rev === null && !isDelete ? countConflicts(replica) : 0;
   if (conflicts > 0) {
     throw new WnError('conflict', `the files have ${countWithNoun(conflicts, 'open conflict')}`, {
-      hint: `nothing was tagged; in a copy, see wn conflicts, or tag the files as they are with wn tag ${name} @`,
+      safe: 'nothing was tagged',
+      hint: openConflictsHint(elsewhere(wn('tag', [name, '@']))),
+      details: { reason: 'open_conflicts' },
     });
   }
   const expected = expect === null ? undefined : (await stateOf(expect)).id;

@@ -123,12 +123,14 @@ export function cronLine(plan: SchedulePlan): string {
   const line = `${fieldsOf(plan)} ${command} # wn-schedule:${plan.id} ${span}`;
   if (command.includes('%')) {
     throw new WnError('usage', 'cron takes % for the end of the line, and one is in a path', {
-      hint: 'nothing was scheduled; rename the folder, or take a timer: --using systemd',
+      safe: 'nothing was scheduled',
+      hint: 'rename the folder, or take a timer: --using systemd',
     });
   }
   if (Buffer.byteLength(line) > CRON_LINE_BYTES_MAX) {
     throw new WnError('usage', 'the line is too long for cron', {
-      hint: 'nothing was scheduled; take a timer: --using systemd',
+      safe: 'nothing was scheduled',
+      hint: 'take a timer: --using systemd',
     });
   }
   return line;
@@ -153,7 +155,8 @@ function fieldsOf({ id, everyMs }: SchedulePlan): string {
   }
   if (everyMs === DAY_MS) return `${minute} ${offset % 24} * * *`;
   throw new WnError('usage', `cron can’t start something every ${showDuration(everyMs)}`, {
-    hint: 'nothing was changed; a part of an hour or a day that is even (15m, 6h), or: --using systemd',
+    safe: 'nothing was changed',
+    hint: 'a part of an hour or a day that is even (15m, 6h), or: --using systemd',
   });
 }
 
@@ -214,7 +217,8 @@ function writeTable(env: Env, table: string): void {
 function refused(stderr: string): WnError {
   const why = stderr.trim().split('\n', 1)[0] ?? '';
   return new WnError('failed', `crontab refused: ${why === '' ? 'it said nothing' : why}`, {
-    hint: 'nothing was changed; ask who looks after this machine, or: --using systemd',
+    safe: 'nothing was changed',
+    hint: 'ask who looks after this machine, or: --using systemd',
   });
 }
 
@@ -228,7 +232,8 @@ function crontab(env: Env, args: readonly string[], input: string) {
   });
   if (error === undefined) return { status, stdout, stderr };
   throw new WnError('failed', `crontab can’t be run (${error.message})`, {
-    hint: 'nothing was changed; install cron, or: --using systemd',
+    safe: 'nothing was changed',
+    hint: 'install cron, or: --using systemd',
     cause: error,
   });
 }

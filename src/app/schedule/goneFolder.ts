@@ -2,7 +2,8 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { tryOr, WnError } from '../../core/errors.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Context } from '../workspace/context.js';
 import { findRepositoryOrNull, repositoryLocationAt } from '../workspace/location.js';
 import { scheduleId } from './plan.js';
@@ -24,21 +25,21 @@ export function checkScheduledFolder(context: Context, variablesFile: string | n
     exists ? 'no_repository' : 'usage',
     `the schedule can’t sync ${cwd}, because ${exists ? 'it is no workspace any more' : 'that folder is gone'}`,
     {
-      hint: `no file was deleted on other devices; ${again}; to stop the schedule: ${removalCommand(cwd)}`,
+      hint: say`no file was deleted on other devices; ${again}; to stop the schedule: ${removalCommand(cwd)}`,
     },
   );
 }
 
 /** Looks beside the old folder. The id of a schedule stays the same when its folder is renamed. */
-function renamedHint(context: Context, id: string): string | null {
+function renamedHint(context: Context, id: string): UserText | null {
   const parent = dirname(context.cwd);
   for (const name of tryOr([], () => readdirSync(parent))) {
     const location = tryOr(null, () => repositoryLocationAt(join(parent, name)));
     if (location === null || tryOr('', () => scheduleId(location)) !== id) continue;
     const [schedule] = readSchedules(context, location, [id]);
-    const again = schedule ? scheduleAgainCommand(schedule) : 'wn schedule';
-    const there = `wn -C ${shellQuoteIfNeeded(location.root)}${again.slice('wn'.length)}`;
-    return `it was renamed to ${name}; to sync it there: ${there}`;
+    const { root } = location;
+    const there = schedule ? scheduleAgainCommand(schedule, root) : wn('schedule', { C: root });
+    return say`it was renamed to ${name}; to sync it there: ${there}`;
   }
   return null;
 }

@@ -101,7 +101,8 @@ function agentLaunch(env: Env, id: string): ScheduledLaunch | null {
 async function installSchedule(env: Env, plan: SchedulePlan, clock: Clock): Promise<void> {
   if (!LAUNCHD_SCHEDULER.isHere(env)) {
     throw new WnError('failed', 'launchctl is not on this machine; it is part of macOS', {
-      hint: 'nothing was changed; leave out --using',
+      safe: 'nothing was changed',
+      hint: 'leave out --using',
     });
   }
   const job = jobOfPlan(plan);

@@ -12,6 +12,7 @@ import { endLoginPause } from '../remotes/connect/logins.js';
 import { endpointOrNull, isBySsh, type Endpoint } from '../remotes/endpoint.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../../core/errors.js';
+import { say, joinTexts } from '../../core/phrase.js';
 import { openCurrentRepository, type Repository } from '../workspace/repository.js';
 import type { ScheduleObstacle } from './plan.js';
 import { probeSchedule, type FailedRemote } from './probe.js';
@@ -70,7 +71,7 @@ function temporaryProgram(
   if (path === undefined) return null;
   return {
     message: `scheduled runs need ${path}, which the system removes when you log out`,
-    repair: `install it in a folder that stays, then: ${scheduleAgainCommand(schedule)}`,
+    repair: say`install it in a folder that stays, then: ${scheduleAgainCommand(schedule)}`,
     isAfterLogout: true,
   };
 }
@@ -102,7 +103,7 @@ async function loginObstacles(
   const ownKey = await ownKeyRepair(context, config, schedule, bySsh);
   const obstacles = now.map(({ name, message, hint, isRefused }): ScheduleObstacle => {
     const needsKey = isRefused && bySsh.some(({ remote }) => remote.name === name);
-    const remedy = `${repairOf({ hint }, 'correct the login')}; then: ${scheduleAgainCommand(schedule)}`;
+    const remedy = say`${repairOf({ hint }, 'correct the login')}; then: ${scheduleAgainCommand(schedule)}`;
     return {
       message: `scheduled runs can’t log in at ${name}: ${message}`,
       ...(needsKey ? ownKey : { repair: remedy }),
@@ -147,11 +148,12 @@ async function ownKeyRepair(
   const storages = remotes.flatMap(({ storage, remote }) => (storage ? remote.name : []));
   const again = scheduleAgainCommand(schedule);
   const lead = `${proxies}give the schedule a key of its own, without a passphrase`;
-  if (storages.length === 0) return { repair: `${lead}: ${[...commands, again].join(' && ')}` };
+  if (storages.length === 0)
+    return { repair: say`${lead}: ${joinTexts([...commands, again], ' && ')}` };
   const first = commands.length === 0 ? '' : `${commands.join(' && ')}; `;
   const where = `at ${storages.join(', ')} as a key that may write`;
   return {
-    repair: `${lead}: ${first}add ${file}.pub ${where}; then: ${again}`,
+    repair: say`${lead}: ${first}add ${file}.pub ${where}; then: ${again}`,
     steps: [
       { purpose: lead, ...(commands.length > 0 && { command: commands.join(' && ') }) },
       {

@@ -5,6 +5,7 @@ import { isAbsolute } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { SCHEDULE_EVERY_MS_MAX, SCHEDULE_EVERY_MS_MIN } from '../../core/limits.js';
 import type { Clock } from '../../core/ports.js';
+import type { UserText } from '../../core/phrase.js';
 import { placeMark } from '../../node/disk/copyIdentity.js';
 import type { Context } from '../workspace/context.js';
 import type { RepositoryLocation } from '../workspace/location.js';
@@ -59,7 +60,7 @@ export interface ScheduledLaunch {
 /** A reason why scheduled runs don't sync. */
 export interface ScheduleObstacle {
   readonly message: string;
-  readonly repair: string;
+  readonly repair: UserText;
   /** True if runs work until the user logs out. */
   readonly isAfterLogout?: boolean;
   /** For a screen: a repair that isn't one command, step by step. */
@@ -69,7 +70,7 @@ export interface ScheduleObstacle {
 export interface RepairStep {
   readonly purpose: string;
   /** Absent for what is done elsewhere, as on a web page. */
-  readonly command?: string;
+  readonly command?: UserText;
 }
 
 export interface ScheduleEntry {
@@ -178,13 +179,15 @@ function checkedJitterMs({ everyMs, jitterMs }: SchedulePlanOptions): number {
   const wholeSeconds = everyMs % 1_000 === 0;
   if (everyMs < SCHEDULE_EVERY_MS_MIN || everyMs > SCHEDULE_EVERY_MS_MAX || !wholeSeconds) {
     throw new WnError('usage', 'that is no interval for a schedule', {
-      hint: 'nothing was changed; from 1m to 7d, as in --every 15m',
+      safe: 'nothing was changed',
+      hint: 'from 1m to 7d, as in --every 15m',
     });
   }
   const jitter = jitterMs ?? everyMs / 10;
   if (jitter >= everyMs) {
     throw new WnError('usage', 'the jitter is not shorter than the interval', {
-      hint: 'nothing was changed; without --jitter it is a tenth of it',
+      safe: 'nothing was changed',
+      hint: 'without --jitter it is a tenth of it',
     });
   }
   return Math.floor(jitter / 1_000) * 1_000;

@@ -28,6 +28,7 @@ export async function checkKeyOpensInBackground(
   const failure = await keyFailureInBackground(context, location);
   if (failure === null) return;
   throw new WnError(failure.code, `in the background, ${failure.message}`, {
-    hint: `nothing was set up; ${failure.hint ?? 'see: wn help id'}`,
+    hint: failure.wording.hint ?? 'see: wn help id',
+    safe: 'nothing was set up',
   });
 }

@@ -2,6 +2,7 @@
 import { rethrowIfBug } from '../../core/errors.js';
 import { stampTime, hlcMs } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
+import { say, printText } from '../../core/phrase.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import { sidesOfConflict } from '../../tree/conflicts/conflictSides.js';
 import { conflictsInProgramFiles } from '../../tree/conflicts/programConflicts.js';
@@ -41,8 +42,8 @@ export async function remindOfConflicts(
   if (Object.values(toldMs).some((ms) => nowMs - ms >= WEEK_MS)) {
     const paths = conflicts.map(({ path }) => path);
     const text = openConflictsText(repository, paths);
-    await warnEvenIfQuiet(context, `wn: ${text}`);
-    await notify(context, repository, text);
+    await warnEvenIfQuiet(context, say`wn: ${text}`);
+    await notify(context, repository, printText(text));
     for (const { node } of conflicts) toldMs[node] = nowMs;
   }
   if (JSON.stringify(toldMs) !== JSON.stringify(before))

@@ -3,7 +3,8 @@
  */
 import { existsSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { withHint, WnError } from '../../core/errors.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, joinTexts, type UserText } from '../../core/phrase.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import { checkOwner } from '../../node/disk/trustedRoot.js';
 import { SYSTEM } from '../../node/system/current.js';
@@ -111,8 +112,8 @@ export function removeScheduleOf(context: Context, location: RepositoryLocation)
 }
 
 /** Works even if the folder is gone. */
-export function removalCommand(folder: string): string {
-  return `wn -C ${shellQuoteIfNeeded(folder)} schedule --remove`;
+export function removalCommand(folder: string): UserText {
+  return wn('schedule', { C: folder, remove: true });
 }
 
 /**
@@ -136,8 +137,11 @@ function schedulesHere(context: Context): {
     return { location, ids: idsOf(context, location) };
   } catch (error) {
     if (!(error instanceof WnError) || orphans.length === 0) throw error;
-    const commands = orphans.map(([, folder]) => removalCommand(folder)).join('; ');
-    throw withHint(error, `to stop a schedule whose workspace is gone: ${commands}`);
+    const commands = joinTexts(
+      orphans.map(([, folder]) => removalCommand(folder)),
+      '; ',
+    );
+    throw withHint(error, say`to stop a schedule whose workspace is gone: ${commands}`);
   }
 }
 
@@ -205,10 +209,10 @@ export function schedulerObstacle(
 }
 
 /** The command that makes this schedule again, with the variables and the program of this shell. */
-export function scheduleAgainCommand(schedule: ScheduleWithCommand): string {
+export function scheduleAgainCommand(schedule: ScheduleWithCommand, folder?: string): UserText {
   const { using, every, jitter, commit, words } = schedule;
   const tolerate = wordAfter('--tolerate', words) ?? '0';
-  return `wn schedule --every ${every} --jitter ${jitter} --tolerate ${tolerate} --using ${using}${commit ? ' --commit' : ''}`;
+  return wn('schedule', { C: folder, every, jitter, tolerate, using, commit });
 }
 
 export function readSchedules(
@@ -271,7 +275,8 @@ function schedulerHere({ env }: Context): SchedulerName {
     'failed',
     `no scheduler is on this machine; not found: ${schedulers.join(', ')}`,
     {
-      hint: 'nothing was changed; have another scheduler run: wn -C DIR schedule run --quiet',
+      safe: 'nothing was changed',
+      hint: say`have another scheduler run: ${wn('schedule run', { C: 'DIR', quiet: true })}`,
     },
   );
 }

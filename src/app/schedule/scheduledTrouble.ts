@@ -1,5 +1,6 @@
 /** Makes the trouble of a scheduled run visible, since nobody may ever read its output. */
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { say, printTextsIn, type UserText } from '../../core/phrase.js';
 import { readFilesStatus } from '../findings/fileFindings.js';
 import type { CopyFinding, FindingKind } from '../findings/finding.js';
 import { findingsIn, readStoredStatus } from '../findings/listFindings.js';
@@ -52,12 +53,13 @@ export async function showProblemsOfRun(
   const notified = new Map<string, LiveProblem>();
   const note = (kind: LiveProblem['kind'], subject: string, { message, hint }: Advice): void => {
     const problem = { kind, subject, message, ...(hint && { hint }), sinceMs };
-    notified.set(`${kind} ${subject}`, problem);
+    notified.set(`${kind} ${subject}`, printTextsIn(problem));
   };
   for (const { kind, check, subject, message, repair, line, holdsWork } of found) {
     const failure = check === 'remotes' ? failureOf(subject) : undefined;
     if (check === 'remotes') note('remote', subject, failure ?? { message, hint: repair });
-    else if (kind === 'left_out') note(kind, subject, { message: `left out ${line}` });
+    else if (kind === 'left_out')
+      note(kind, subject, { message: say`left out ${line ?? message}` });
     // The desktop of the other copy shows what that copy can't write.
     else if (holdsWork && kind !== 'unwritten_elsewhere')
       note(PROBLEM_OF_KIND[kind] ?? 'files', subject, { message, hint: repair });
@@ -75,8 +77,8 @@ export async function showProblemsOfRun(
 }
 
 interface Advice {
-  readonly message: string;
-  readonly hint?: string | undefined;
+  readonly message: UserText;
+  readonly hint?: UserText | undefined;
 }
 
 /** All other findings that hold work keep received changes from the files. */

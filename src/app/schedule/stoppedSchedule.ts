@@ -2,6 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { orNull } from '../../core/errors.js';
+import { say } from '../../core/phrase.js';
 import { parseDuration } from '../../tree/fields/dates.js';
 import { finding, type CopyFinding } from '../findings/finding.js';
 import { remoteStatuses } from '../remotes/remotes.js';
@@ -48,7 +49,7 @@ export async function stoppedScheduleFindings(
   return obstacles.flatMap((obstacle) => {
     if (obstacle === null) return [];
     const { message, repair } = obstacle;
-    const line = `${message}; to repair that: ${repair}`;
+    const line = say`${message}; to repair that: ${repair}`;
     return finding('schedule_stopped', { message, repair, line });
   });
 }
@@ -84,7 +85,7 @@ export function brokenEntry(schedule: ScheduleWithCommand): ScheduleObstacle | n
   if (active) return null;
   return {
     message: `${using} doesn’t run the schedule`,
-    repair: `make sure that ${using} runs, then: ${repair}`,
+    repair: say`make sure that ${using} runs, then: ${repair}`,
   };
 }
 
@@ -103,7 +104,7 @@ export function whyNotStarted(
   if (idleMs <= OVERDUE_INTERVALS * (orNull(() => parseDuration(every)) ?? Infinity)) return null;
   return {
     message: `${using} should sync every ${every}, but doesn’t: ${lastRunText(context, lastRunMs)}`,
-    repair: `unless this machine was asleep, make sure that ${using} runs, then: ${scheduleAgainCommand(schedule)}`,
+    repair: say`unless this machine was asleep, make sure that ${using} runs, then: ${scheduleAgainCommand(schedule)}`,
   };
 }
 

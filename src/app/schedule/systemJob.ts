@@ -6,6 +6,7 @@ import { existsSync, realpathSync, statSync } from 'node:fs';
 import { delimiter, isAbsolute, join, resolve, sep } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import type { Clock } from '../../core/ports.js';
+import type { UserText } from '../../core/phrase.js';
 import { lastingHomeFolder, userHomeFolder } from '../../node/home.js';
 import { spawnSync } from '../../node/system/childProcess.js';
 import type { Context } from '../workspace/context.js';
@@ -30,7 +31,7 @@ export interface ServiceManager {
    * Installs and starts the job. A running job is restarted only if it has changed. Returns null if
    * this manager can't start it now.
    */
-  start(env: Env, job: SystemJob, clock: Clock): Promise<{ readonly note?: string } | null>;
+  start(env: Env, job: SystemJob, clock: Clock): Promise<{ readonly note?: UserText } | null>;
   /** Stops the job too. Returns false if there was none. */
   remove(env: Env, name: string): boolean;
 }
@@ -104,6 +105,7 @@ export function checkNoControlCharacters({ words, env }: Pick<SystemJob, 'words'
   const text = [...words, ...Object.values(env)].find((each) => /[\u0000-\u001f\u007f]/.test(each));
   if (text === undefined) return;
   throw new WnError('usage', `a control character is in ${JSON.stringify(text)}`, {
-    hint: 'nothing was scheduled; no scheduler takes such a path, so rename the folder',
+    safe: 'nothing was scheduled',
+    hint: 'no scheduler takes such a path, so rename the folder',
   });
 }

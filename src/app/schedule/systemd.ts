@@ -29,6 +29,7 @@ import {
   type SystemJob,
 } from './systemJob.js';
 import { writeIfChanged } from './variables.js';
+import { say } from '../../core/phrase.js';
 
 const SPAN = /^# wn-schedule every=(\S+) jitter=(\S+)$/m;
 
@@ -98,7 +99,7 @@ async function startService(env: Env, job: SystemJob): ReturnType<ServiceManager
   }
   const lingers = lingerIfHeadless(env);
   const obstacle = lingers === undefined ? endsAtLogout(env) : null;
-  const note = obstacle ? `${obstacle.message}; to change that: ${obstacle.repair}` : lingers;
+  const note = obstacle ? say`${obstacle.message}; to change that: ${obstacle.repair}` : lingers;
   return note === undefined ? {} : { note };
 }
 

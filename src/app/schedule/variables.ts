@@ -131,7 +131,8 @@ export function withStoredVariables(context: Context, file: string): Context {
   const stored = readVariables(resolveTyped(context.cwd, file));
   if (stored === null) {
     throw new WnError('invalid', `the schedule’s variables can’t be read from ${file}`, {
-      hint: 'nothing was synced; to store them again, run wn schedule as you did before',
+      safe: 'nothing was synced',
+      hint: 'to store them again, run wn schedule as you did before',
     });
   }
   const variables = withoutEndedAgent(stored);

@@ -181,7 +181,8 @@ function taskXml({ description, words }: SystemJob, script: string, timing: Task
   if (/%.*%/.test(line)) {
     const path = paths.find((each) => each.includes('%'));
     throw new WnError('usage', `Windows would take % for the start of a variable in ${path}`, {
-      hint: 'nothing was scheduled; rename that folder',
+      safe: 'nothing was scheduled',
+      hint: 'rename that folder',
     });
   }
   return [
@@ -216,13 +217,15 @@ function taskXml({ description, words }: SystemJob, script: string, timing: Task
 function refused({ error, stderr }: ReturnType<typeof schtasks>): WnError {
   if (error !== undefined) {
     return new WnError('failed', `schtasks of Windows can’t be run (${error.message})`, {
-      hint: 'nothing was changed; on another system, leave out --using',
+      safe: 'nothing was changed',
+      hint: 'on another system, leave out --using',
       cause: error,
     });
   }
   const why = stderr.trim().split(/\r?\n/, 1)[0] || 'it said nothing';
   return new WnError('failed', `the Task Scheduler refused: ${why}`, {
-    hint: 'nothing was changed; ask who looks after this machine',
+    safe: 'nothing was changed',
+    hint: 'ask who looks after this machine',
   });
 }
 

@@ -38,7 +38,8 @@ export async function allowWorkspace(
   // Doesn't create the folder: a misspelt path would make an anchor that nobody runs.
   if (owner === undefined) {
     throw new WnError('not_found', `there is no folder ${root}`, {
-      hint: 'nothing was changed; give the --root of the anchor, or make a new folder: mkdir -m 700 DIR',
+      safe: 'nothing was changed',
+      hint: 'give the --root of the anchor, or make a new folder: mkdir -m 700 DIR',
     });
   }
   return asOwner(root, owner, () => addByTicket(context, new AnchorFolder(root), ticket));
@@ -78,7 +79,8 @@ function switchUser(root: string, uid: number, gid: number): void {
     if (program !== undefined) closeSync(openSync(program, 'r'));
   } catch (error) {
     throw new WnError('unreadable', `can’t work as the owner of ${root} (user ${uid})`, {
-      hint: 'nothing was changed; install wn where that user can read it, then run the command again',
+      safe: 'nothing was changed',
+      hint: 'install wn where that user can read it, then run the command again',
       cause: error,
     });
   }

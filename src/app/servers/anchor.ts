@@ -245,7 +245,8 @@ function requireDht(context: Context): DhtAccess {
   const access = allowedDht(context);
   if (access !== null) return access;
   throw new WnError('usage', '--dht needs your yes to the public DHT, or a private DHT', {
-    hint: 'nothing is served; set WN_DHT=HOST:PORT, or run: wn config discovery.internet true',
+    safe: 'nothing is served',
+    hint: 'set WN_DHT=HOST:PORT, or run: wn config discovery.internet true',
   });
 }
 

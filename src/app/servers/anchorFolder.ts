@@ -64,7 +64,8 @@ export class AnchorFolder {
     });
     if (unlock !== null) return unlock;
     throw new WnError('busy', `another wn anchor runs with ${this.root}`, {
-      hint: 'nothing was changed, and that one goes on; stop it first, or give another --root',
+      safe: 'nothing was changed, and that one goes on',
+      hint: 'stop it first, or give another --root',
     });
   }
 
@@ -173,7 +174,8 @@ export class AnchorFolder {
     }
     if (existsSync(this.removalMark(workspace))) {
       throw new WnError('busy', 'the anchor is still removing that workspace', {
-        hint: 'nothing was changed; run the command again in a minute, while the anchor runs',
+        safe: 'nothing was changed',
+        hint: 'run the command again in a minute, while the anchor runs',
       });
     }
     // An interrupted attempt may have left a part of a copy.

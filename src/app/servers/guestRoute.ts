@@ -59,7 +59,8 @@ export class AnchorGuestRoute implements Decider {
     const index = await confirmMajority(decider, options);
     if (await this.untilApplied(decider, index, options)) return index;
     throw new WnError('no_quorum', 'the newest decisions haven’t reached this anchor yet', {
-      hint: 'nothing was changed; try again later',
+      safe: 'nothing was changed',
+      hint: 'try again later',
     });
   }
 
@@ -91,7 +92,8 @@ export class AnchorGuestRoute implements Decider {
     const { configuration } = (await openLedger(repository.replica)).state;
     if (voterRemotes(repository, configuration).length > 0) return this.otherVoters;
     throw new WnError('no_quorum', 'this anchor doesn’t vote, and knows no anchor that does', {
-      hint: 'nothing was changed; to see who decides: wn anchors status; to let this anchor vote: wn anchors add ADDRESS',
+      safe: 'nothing was changed',
+      hint: 'to see who decides: wn anchors status; to let this anchor vote: wn anchors add ADDRESS',
     });
   }
 
@@ -120,7 +122,8 @@ async function confirmMajority(decider: Decider, options: CallOptions): Promise<
   return decider.refresh({ ...options, timeoutMs }).catch((cause: unknown) => {
     if (!hasCode(cause, 'no_quorum')) throw cause;
     throw new WnError('no_quorum', 'too few anchors answer to decide this', {
-      hint: 'nothing was changed; try again later; to see who answers: wn anchors status',
+      safe: 'nothing was changed',
+      hint: 'try again later; to see who answers: wn anchors status',
       cause,
     });
   });

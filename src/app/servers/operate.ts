@@ -4,7 +4,7 @@
  */
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { nullOn, orNull, WnError } from '../../core/errors.js';
+import { nullOn, orNull, WnError, safeAndNext } from '../../core/errors.js';
 import { parseDevice, showDevice, showId, type WorkspaceId } from '../../core/model/ids.js';
 import { sleep } from '../../core/retry.js';
 import { openDiskStorage } from '../../node/disk/storage.js';
@@ -106,13 +106,15 @@ export function showOrSetOwner(
       const device = orNull(() => parseSshPublicKey(key)?.device ?? parseDevice(key));
       if (device === null) {
         throw new WnError('usage', `${key} isn’t the key of a device`, {
-          hint: 'nothing was changed; give the did:key:… that wn id prints on the new owner’s device',
+          safe: 'nothing was changed',
+          hint: 'give the did:key:… that wn id prints on the new owner’s device',
         });
       }
       if (config.owners !== null) {
         const file = join(folder.root, CONFIG_FILE);
         throw new WnError('usage', `${file} names the owners of this anchor`, {
-          hint: 'nothing was changed; change owners in that file, and send the anchor SIGHUP',
+          safe: 'nothing was changed',
+          hint: 'change owners in that file, and send the anchor SIGHUP',
         });
       }
       updateAnchorSpareFile(folder.root);
@@ -135,7 +137,8 @@ export function markAnchorRestored(context: Context, root: string): Promise<Rest
     const unlock = await folder.lock().catch(nullOn('busy'));
     if (unlock === null) {
       throw new WnError('busy', `the anchor in ${folder.root} runs already`, {
-        hint: 'nothing was changed; stop it at once, then run this command again',
+        safe: 'nothing was changed',
+        hint: 'stop it at once, then run this command again',
       });
     }
     try {
@@ -162,7 +165,8 @@ function inAnchorFolder<T>(
   const folder = new AnchorFolder(resolveTyped(cwd, root));
   if (!existsSync(folder.home)) {
     throw new WnError('not_found', `no anchor has run in ${folder.root}`, {
-      hint: 'nothing was changed; give the --root of wn anchor, as a user who may read it',
+      safe: 'nothing was changed',
+      hint: 'give the --root of wn anchor, as a user who may read it',
     });
   }
   return asOwner(folder.root, statSync(folder.root), () => work(folder));
@@ -193,7 +197,7 @@ function findWorkspace(folder: AnchorFolder, given: string): WorkspaceId {
   const byId = all.filter((id) => isPrefix && showId(id).startsWith(given.toLowerCase()));
   const [found, other] = byId.length > 0 ? byId : all.filter((id) => nameOf(folder, id) === given);
   if (found !== undefined && other === undefined) return found;
-  const hint = 'nothing was changed; give an id from: wn anchor list --root DIR';
+  const hint = safeAndNext('nothing was changed', 'give an id from: wn anchor list --root DIR');
   throw found === undefined
     ? new WnError('not_found', `this anchor hosts no workspace ${given}`, { hint })
     : new WnError('usage', `${given} names several workspaces`, { hint });

@@ -66,7 +66,8 @@ export async function serveLan(
   const place = parseListenAddress(listen);
   if (isLoopbackHost(place.host)) {
     throw new WnError('usage', `the local network can’t reach ${place.host}`, {
-      hint: 'nothing is served; give --listen an address of a network, or :PORT',
+      safe: 'nothing is served',
+      hint: 'give --listen an address of a network, or :PORT',
     });
   }
   const host = createCopyHost(context, folder);

@@ -5,7 +5,8 @@
 import { groupBy, memoize } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
-import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { isOwned } from '../../repo/fold/api.js';
 import { commitKey, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -70,7 +71,7 @@ export interface Conversion {
   readonly path: string;
   readonly field: string;
   /** Null if `wn set` can't spell the field's name. */
-  readonly command: string | null;
+  readonly command: UserText | null;
 }
 
 export interface StatsAdvice {
@@ -292,10 +293,8 @@ function conversionsTo(
     if (!isPlain || isOwned(replica.view.record(node).strong, [field])) return [];
     const value = readField(replica, node, path, field) ?? null;
     if (value === null || value === 0 || flowText(value) === '[]') return [];
-    const set = (text: string): string =>
-      `wn set ${pathAsShellArgument(path)} ${field.startsWith('-') ? '-- ' : ''}` +
-      shellQuoteIfNeeded(`${field}=${text}`);
-    const command = `${kind === 'counter' ? `${set('')} && ` : ''}${set(flowText(value))}`;
+    const set = (text: string): UserText => wn('set', [workspacePath(path), `${field}=${text}`]);
+    const command = say`${kind === 'counter' ? say`${set('')} && ` : ''}${set(flowText(value))}`;
     return [{ path, field, command: canBeSet ? command : null }];
   });
 }

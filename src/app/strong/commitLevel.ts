@@ -7,7 +7,6 @@ import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
 import type { CommitOutcome, CommitOptions, WorkCopy } from '../../tree/commit/workCopy.js';
 import type { ChangeCommitter } from '../../tree/commit/edit.js';
-import type { CommitConditions } from '../../tree/commit/failedCommand.js';
 import { ConsensusClient } from '../group/client.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
@@ -25,7 +24,6 @@ export interface CommitLevelFlags {
 
 /** Commits either the edits that a command makes (`change`) or the changes on disk (`commit`). */
 export interface Committer extends ChangeCommitter<CommitOutcome> {
-  readonly conditions?: CommitConditions;
   commit(options: CommitOptions): Promise<CommitOutcome>;
 }
 

@@ -7,6 +7,8 @@ import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath } from '../../core/model/op.js';
 import type { StrongWrite } from '../../core/model/strong.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { decodeRequest } from '../../consensus/strong/request.js';
 import type { Expectation, RejectionReason, SignedRequest } from '../../consensus/strong/types.js';
@@ -79,7 +81,8 @@ export function requireExpectation(replica: Replica, one: Expectation, text: str
 
 function falseExpectation(message: string, reason: string, value: Value | undefined): WnError {
   return new WnError('conflict', message, {
-    hint: 'nothing was changed; look at it (wn show), then decide again',
+    safe: 'nothing was changed',
+    hint: say`look at it (${wn('show')}), then decide again`,
     details: { reason, value: value ?? null },
   });
 }
@@ -176,7 +179,7 @@ export function withValueOfFailedField(
   const { value: _, ...others } = error.details;
   const value = failed.path === null ? undefined : currentValue(replica, failed.node, failed.path);
   const details = { ...others, ...(value !== undefined && { value: fieldValueForJson(value) }) };
-  return new WnError(error.code, error.message, { hint: error.hint, details });
+  return new WnError(error.code, error.message, { hint: error.wording.hint, details });
 }
 
 interface FailedField {

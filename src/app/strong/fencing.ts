@@ -18,7 +18,6 @@ import { shownFieldAt } from '../../crdt/registry.js';
 import { Draft, type OpSink } from '../../repo/draft.js';
 import { isOwned } from '../../repo/fold/api.js';
 import type { ChangeCommitter } from '../../tree/commit/edit.js';
-import type { CommitConditions } from '../../tree/commit/failedCommand.js';
 import { keyOfField, StrongDraft, type FieldOfNode } from '../../tree/commit/strongDraft.js';
 import type { CommitOutcome, CommitOptions, StrongCommitInfo } from '../../tree/commit/workCopy.js';
 import { mergesByLatestDate } from '../../tree/fields/latestDate.js';
@@ -69,10 +68,6 @@ export class FencedCommitter implements ChangeCommitter<CommitOutcome> {
     /** With `release`, the request that writes the fields also ends the claim. */
     private readonly withWrite: 'renew' | 'release' = 'renew',
   ) {}
-
-  get conditions(): CommitConditions {
-    return { token: this.token };
-  }
 
   /**
    * Throws `fenced`, or `conflict` if the group has a write that this copy hadn't seen. Throws
@@ -179,7 +174,8 @@ export class FencedCommitter implements ChangeCommitter<CommitOutcome> {
       if (!hasCode(error, 'unknown_outcome')) throw error;
       // Only the renewal is in doubt. The change itself has certainly not been made.
       throw new WnError('no_quorum', 'the consensus group didn’t confirm the claim in time', {
-        hint: 'nothing was changed; run the command again once the group can be reached',
+        safe: 'nothing was changed',
+        hint: 'run the command again once the group can be reached',
         cause: error,
       });
     });
@@ -279,7 +275,8 @@ export class FencedCommitter implements ChangeCommitter<CommitOutcome> {
       (error: unknown) => {
         if (!hasCode(error, 'fenced')) throw error;
         // The error names the token, whether this device or the group noticed that the claim is over.
-        const { message, hint, details } = error;
+        const { details } = error;
+        const { message, hint } = error.wording;
         throw new WnError('fenced', message, { hint, details: { token, ...details } });
       },
     );

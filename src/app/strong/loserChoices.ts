@@ -3,6 +3,7 @@ import type { Action, Expectation } from '../../consensus/strong/types.js';
 import { hasCode } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { marksPlaceholderId, namePlaceholderId } from '../../core/model/strong.js';
+import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { LostRaceError, lostRaceChoices, type LostFile } from '../../tree/commit/lostRace.js';
 import type { TakenSaves } from './savedEdits.js';
@@ -45,18 +46,14 @@ export function withChoices(
  * A sync may commit the loser's new file before the loser has typed `wn restore --discard`. It then has
  * another name, and is no uncommitted edit any more. Call this before the saves are closed.
  */
-export function losersBeyondDiscard(
-  replica: Replica,
-  path: string,
-  folder: string,
-): readonly SkippedPath[] {
+export function losersBeyondDiscard(replica: Replica, path: string): readonly SkippedPath[] {
   const { view } = replica;
   return savedFilesBelow(replica, path).flatMap((file) => {
     const [winner, shownAt] = [view.entry(file.path), view.pathOf(file.node)];
     if (winner === null || shownAt === null || winner.node === file.node) return [];
     if (view.record(winner.node).strong === null) return [];
     const why = `a sync has committed your version as ${shownAt}`;
-    return [{ path: file.path, why: `${why}; ${lostRaceChoices(replica, file, { folder })}` }];
+    return [{ path: file.path, why: say`${why}; ${lostRaceChoices(replica, file)}` }];
   });
 }
 

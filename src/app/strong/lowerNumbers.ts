@@ -7,7 +7,8 @@ import { isLowering } from '../../consensus/strong/draws.js';
 import type { Action } from '../../consensus/strong/types.js';
 import { lastStrongWrite } from '../../consensus/strong/worknodes.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
-import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { LostFile } from '../../tree/commit/lostRace.js';
 import { StrongDraft } from '../../tree/commit/strongDraft.js';
@@ -83,7 +84,7 @@ export async function confirmLowering(
   { context, repository, route, mayAskUser }: ConsensusClient,
   actions: readonly Action[],
   warnsOfAnyNumber: boolean,
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   const lowered = loweredNumbers(repository.replica, await route.copy.open(), actions);
   const counters = lowered.filter((one) => one.isCounter);
   if (counters.length > 0 && mayAskUser) {
@@ -97,7 +98,7 @@ export async function confirmLowering(
       });
   }
   return (warnsOfAnyNumber ? lowered : counters).map(({ file, field, from, to }) => {
-    const undo = `wn set ${pathAsShellArgument(repository.pathFromCurrentFolder(file))} ${shellQuoteIfNeeded(`${field}+=${from - to}`)} --strong`;
-    return `${field} in ${file} goes back from ${from} to ${to}; if jobs draw from it, numbers go out twice, unless you run: ${undo}`;
+    const undo = wn('set', [workspacePath(file), `${field}+=${from - to}`], { strong: true });
+    return say`${field} in ${file} goes back from ${from} to ${to}; if jobs draw from it, numbers go out twice, unless you run: ${undo}`;
   });
 }

@@ -2,6 +2,8 @@
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
+import { asTyped, wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { lastEntryChanging } from '../../consensus/strong/fresh.js';
 import { encodeReceipt } from '../../consensus/receipts/receiptText.js';
 import { confChangeIndexesBetween } from '../../consensus/strong/recovery.js';
@@ -26,7 +28,7 @@ export async function receiptOf(
   const before = lastEntryChanging((await group.ledger()).state, node);
   if (before === null) {
     throw new WnError('not_found', 'no strong commit has written that', {
-      hint: 'make one: wn commit --strong, or wn set PATH K=V --strong',
+      hint: say`make one: ${wn('commit', { strong: true })}, or ${wn('set', [asTyped('PATH'), 'K=V'], { strong: true })}`,
     });
   }
   // A storage signs nothing, so only a caller who needs that proof gets an error.

@@ -10,6 +10,8 @@ import { CREATION_CHAIN_IDS_MAX } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { FieldPath } from '../../core/model/op.js';
 import type { StrongWrite } from '../../core/model/strong.js';
+import { asTyped, wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { register } from '../../crdt/register.js';
 import { pathKey } from '../../crdt/registry.js';
 import {
@@ -44,19 +46,21 @@ export function requireMarksAllowed(
       'denied',
       'a right for certain fields can’t give a field to the group, or take one back',
       {
-        hint: 'nothing was changed; write it without --strong, or ask a member whose right covers the whole file',
+        safe: 'nothing was changed',
+        hint: 'write it without --strong, or ask a member whose right covers the whole file',
       },
     );
   }
   if (size > STRONG_ACTIONS_MAX) {
     throw new WnError('too_large', `the group can’t decide ${writes.length} changes at once`, {
-      hint: `nothing was changed; change at most ${CHANGES_THAT_FIT} fields or files with each command, as in: wn commit --strong PATH`,
+      safe: 'nothing was changed',
+      hint: say`change at most ${CHANGES_THAT_FIT} fields or files with each command, as in: ${wn('commit', { strong: true }, [asTyped('PATH')])}`,
     });
   }
   for (const write of writes.filter((each) => each.action !== 'create')) {
     const refuse = (what: string, next: string): never => {
       const message = `${lastKnownPath(view, write.node)}: ${what} for the group`;
-      throw new WnError('too_large', message, { hint: `nothing was changed; ${next}` });
+      throw new WnError('too_large', message, { safe: 'nothing was changed', hint: next });
     };
     if ((authority.creationChainOf(write.node)?.length ?? 0) >= CREATION_CHAIN_IDS_MAX) {
       refuse('the file was created too many folders deep', 'copy it to a higher folder');

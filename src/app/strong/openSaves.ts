@@ -3,20 +3,16 @@
  * `savedEdits.ts` turns them into writes.
  */
 import { pushTo } from '../../core/collections.js';
-import type { WnError } from '../../core/errors.js';
+import { WnError } from '../../core/errors.js';
 import { hlcFromMs } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { lastSeqAtTime, type CommitRef } from '../../repo/history/api.js';
 import { autosaveOf } from '../../repo/historyTables.js';
 import type { Autosave } from '../../repo/indexQueries.js';
 import type { Replica } from '../../repo/replica.js';
 import { newestOwnSeq } from '../../tree/commit/claimedFiles.js';
-import {
-  pathArgument,
-  StrongCommitError,
-  strongCommitLine,
-  type FailedCommand,
-} from '../../tree/commit/failedCommand.js';
 import { autosaveReader } from '../../tree/history/autosaveRuns.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath, matchesPathFilter } from '../../tree/paths/names.js';
@@ -176,13 +172,9 @@ function unnamedError(what: string, files: readonly SavedFile[]): WnError {
 
 /** Its hint names a strong commit of `paths`, which `chosen` describes. */
 export function nameTheFilesError(what: string, chosen: string, paths: readonly string[]): WnError {
-  const choices = (command: FailedCommand): string => {
-    const line = strongCommitLine(command, ...paths.map((path) => pathArgument(command, path)));
-    return `to leave all as ordinary commits: wn commit; to have ${chosen} decided: ${line}`;
-  };
-  return new StrongCommitError(
-    'usage',
-    `${what}; name the files that the group is to decide`,
-    choices,
-  );
+  const line = wn('commit', { strong: true }, paths.map(workspacePath));
+  return new WnError('usage', `${what}; name the files that the group is to decide`, {
+    safe: 'nothing was changed',
+    hint: say`to leave all as ordinary commits: ${wn('commit')}; to have ${chosen} decided: ${line}`,
+  });
 }

@@ -36,7 +36,7 @@ export function withLargestFile(replica: Replica, draft: StrongDraft, error: unk
   const largest = sizes.find(({ bytes }) => bytes > all / 2);
   if (largest === undefined) return error;
   const message = `${pathOf(replica, draft, largest.node)}: ${error.message}`;
-  return new WnError(error.code, message, { hint: error.hint, cause: error });
+  return new WnError(error.code, message, { hint: error.wording.hint, cause: error });
 }
 
 function fieldWritesByNode({ writes }: StrongDraft) {

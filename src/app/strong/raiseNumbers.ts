@@ -3,6 +3,7 @@ import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { asRaiseNonce, type NumberWrite } from '../../consensus/strong/draws.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import type { StrongWrite } from '../../core/model/strong.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { isOwned } from '../../repo/fold/api.js';
 import { StrongDraft } from '../../tree/commit/strongDraft.js';
 import { raisedText, showNumber, type ShownNumber } from '../anchors/settleFork.js';
@@ -107,7 +108,7 @@ async function raiseOne(
 export async function settleVoidDecisions(
   group: ConsensusClient,
   timeoutMs = STRONG_TIMEOUT_MS,
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   const { replica, signer } = group.repository;
   const raised = await raiseTrustedNumbers(group, timeoutMs).catch(rethrowIfBug);
   // In a live workspace, each write notifies the listeners, and one of them calls this function.
@@ -116,7 +117,7 @@ export async function settleVoidDecisions(
   const stopped = stoppingNumbers(replica, await openLedger(replica));
   const own = voidBranches(replica).filter(({ by }) => by === replica.device);
   return [
-    ...own.map(({ count }) => `${voidDecisionsText('this copy', count)}; ${VOID_REPAIR}`),
+    ...own.map(({ count }) => say`${voidDecisionsText('this copy', count)}; ${VOID_REPAIR}`),
     ...(raised instanceof WnError ? [] : raised.map(raisedText)),
     ...stopped.map((number) => `${drawsStoppedText(replica, number)}; ${RAISE_REPAIR}`),
   ];
@@ -126,7 +127,7 @@ export async function settleVoidDecisions(
 export async function voidNotesAfterExchange(
   context: Context,
   repository: Repository,
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   const { replica } = repository;
   if (!hasVoidNotes(replica) && !hasFormerLedger(replica)) return [];
   return settleVoidDecisions(new ConsensusClient(context, repository));

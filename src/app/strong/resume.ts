@@ -1,5 +1,7 @@
 /** `wn commit --resume`: settles requests whose outcome is still unknown. */
 import { EXIT, rethrowIfBug, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { unknownOutcomeError } from '../../consensus/driver/waiters.js';
 import { decodeRequest } from '../../consensus/strong/request.js';
 import {
@@ -84,8 +86,7 @@ function summary(failures: readonly WnError[], result: ResumeResult): WnError {
   );
 }
 
-const STILL_PENDING =
-  'the group may still accept it; run wn commit --resume again once the group can be reached';
+const STILL_PENDING = say`the group may still accept it; run ${wn('commit', { resume: true })} again once the group can be reached`;
 
 /** Ranks damage as the worst, then an unknown outcome. */
 function severity({ exit }: WnError): number {

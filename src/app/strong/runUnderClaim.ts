@@ -1,6 +1,8 @@
 /** Runs the command of `wn claim -- COMMAND`, and hands its work in. A `LeaseKeeper` keeps the claim. */
 import { join } from 'node:path';
 import { orNull, WnError, rethrowIfBug, type ExitCode } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import { variablesOfClaim } from '../claims/token.js';
@@ -157,7 +159,7 @@ class ClaimEnding {
   async warnOfUncommitted(): Promise<void> {
     const { context, repository } = this.group;
     repository.replica.catchUp();
-    for (const { path, why } of this.refused) await notice(context, `left out ${path}: ${why}`);
+    for (const { path, why } of this.refused) await notice(context, say`left out ${path}: ${why}`);
     const left = await uncommittedWork(repository, this.held.claimed.path, this.hasChanged);
     if (left.length > 0) await notice(context, uncommittedWorkText(left));
   }
@@ -169,11 +171,11 @@ class ClaimEnding {
     if (commitFault !== null) {
       const isHeld = commitFault.code !== 'fenced';
       const next = isHeld
-        ? `while the claim lasts: wn commit --token ${token} && wn release --token ${token}; later: `
+        ? say`while the claim lasts: ${wn('commit', { token })} && ${wn('release', { token })}; later: `
         : 'to send them: ';
       const message = `the command succeeded, but its changes aren’t committed: ${commitFault.message}`;
       throw new WnError(commitFault.code, message, {
-        hint: `they are in your files; ${next}wn sync -m MESSAGE`,
+        hint: say`they are in your files; ${next}${wn('sync', { m: 'MESSAGE' })}`,
         cause: commitFault,
       });
     }
@@ -183,7 +185,7 @@ class ClaimEnding {
         code,
         `the command succeeded, but the next holder may not get its commits`,
         {
-          hint: `they are safe here; to send them while the claim lasts: wn release --token ${token}; later: wn sync`,
+          hint: say`they are safe here; to send them while the claim lasts: ${wn('release', { token })}; later: ${wn('sync')}`,
           cause: releaseFault,
         },
       );
@@ -193,7 +195,7 @@ class ClaimEnding {
       'partly',
       `the command succeeded, but the next holder won’t see ${refused.path}`,
       {
-        hint: 'don’t repeat the command; wn status says how to commit what was left out; then run: wn sync',
+        hint: say`don’t repeat the command; ${wn('status')} says how to commit what was left out; then run: ${wn('sync')}`,
         details: { refused: this.refused },
       },
     );

@@ -6,11 +6,12 @@
 import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { isLowering, numberWritesIn, withCountedFields } from '../../consensus/strong/draws.js';
 import type { Action, Expectation, SignedRequest } from '../../consensus/strong/types.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, safeAndNext } from '../../core/errors.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import type { StrongWrite } from '../../core/model/strong.js';
 import { retry } from '../../core/retry.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { pathKey } from '../../crdt/registry.js';
 import type { Replica } from '../../repo/replica.js';
 import type { StrongDraft } from '../../tree/commit/strongDraft.js';
@@ -111,7 +112,10 @@ export async function sendWrites(
     const error = withValueOfFailedField(replica, rejected, thrown);
     const failed = request.expects?.filter((each) => !expectationHolds(replica, each)) ?? [];
     if (relative.size === 0 || !failed.every((each) => relative.has(each))) throw error;
-    const hint = 'nothing was changed, because others were faster each time; run it again';
+    const hint = safeAndNext(
+      'nothing was changed, because others were faster each time',
+      'run it again',
+    );
     throw new OvertakenError(error.code, error.message, { hint, details: error.details });
   }
 }
@@ -152,13 +156,13 @@ export function fieldsNotWrittenError(
   const [first] = writes;
   if (first === undefined) return error;
   const fields = writes.map(({ path }) => path.join('.'));
-  const file = pathAsShellArgument(lastKnownPath(view, first.node));
+  const file = workspacePath(lastKnownPath(view, first.node));
   const next =
     error.code === 'fenced'
-      ? 'the next holder may have begun without the commit; to send it anyway: wn sync'
-      : `to write only what is missing: wn set ${file} FIELD=VALUE --token TOKEN`;
+      ? say`the next holder may have begun without the commit; to send it anyway: ${wn('sync', { token: null })}`
+      : say`to write only what is missing: ${wn('set', [file, 'FIELD=VALUE'], { token: 'TOKEN' })}`;
   return new WnError('partly', `committed all but ${fields.join(', ')}: ${error.message}`, {
-    hint: `don’t repeat the command; ${next}`,
+    hint: say`don’t repeat the command; ${next}`,
     details: { ...error.details, notWritten: fields },
     cause: error,
   });

@@ -12,6 +12,7 @@ import { checkCommitMessage } from '../../core/model/gate.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { type FieldPath, BODY_FIELD_PATH } from '../../core/model/op.js';
 import { namePlaceholderId, type StrongWrite } from '../../core/model/strong.js';
+import { say } from '../../core/phrase.js';
 import { pathKey } from '../../crdt/registry.js';
 import { asValue, type Value } from '../../crdt/value.js';
 import type { OpSink } from '../../repo/draft.js';
@@ -29,7 +30,6 @@ import {
   type WorkCopy,
 } from '../../tree/commit/workCopy.js';
 import { beginDeciding } from '../../tree/commit/decidingLock.js';
-import { StrongCommitError, type CommitConditions } from '../../tree/commit/failedCommand.js';
 import { LostRaceError } from '../../tree/commit/lostRace.js';
 import { forgetGoneFiles } from '../../tree/commit/revival.js';
 import type { TreeState } from '../../tree/snapshot/state.js';
@@ -80,10 +80,6 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
     private readonly options: StrongCommitOptions,
   ) {}
 
-  get conditions(): CommitConditions {
-    return this.options;
-  }
-
   /** Throws `conflict`, `fenced`, `denied`, `no_quorum` or `unknown_outcome`. */
   change(message: string | null, fill: (draft: OpSink) => void): Promise<CommitOutcome> {
     const { replica } = this.group.repository;
@@ -123,11 +119,8 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       const { strong } = outcome;
       return { ...outcome, ...(strong && { strong: { ...strong, undecided: saves.older } }) };
     } catch (error) {
-      if (!(error instanceof StrongCommitError)) throw error;
-      const isLost = error instanceof LostRaceError;
-      const mine = isLost ? await keepCountersAdvice(this.group, error.file) : undefined;
-      const folder = orNull(() => this.group.repository.path('.')) ?? '';
-      throw error.after({ ...this.options, folder, mine });
+      if (!(error instanceof LostRaceError)) throw error;
+      throw error.withAdvice(await keepCountersAdvice(this.group, error.file));
     } finally {
       endDeciding?.();
     }
@@ -198,7 +191,7 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
     await this.group.write(() => commitDeferredEdits(own, draft));
     const { noRoomText } = this.group.route.carrier;
     if (hasChunks && noRoomText !== null)
-      throw new WnError('partly', `the strong commit is decided, but ${noRoomText}`);
+      throw new WnError('partly', say`the strong commit is decided, but ${noRoomText}`);
     return { ...NOTHING_COMMITTED, ops, refused, strong };
   }
 

@@ -6,6 +6,8 @@ import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { rethrowIfBug } from '../../core/errors.js';
 import type { Commit } from '../../core/model/commit.js';
 import { isDeviceRefused } from '../../core/retry.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { OpSink } from '../../repo/draft.js';
 import type { StrongCommitInfo, WorkCopy } from '../../tree/commit/workCopy.js';
@@ -69,7 +71,10 @@ async function sendToDecider(group: ConsensusClient, { log, header }: Commit): P
     if ((await delivery.catch(rethrowIfBug)) === undefined) return;
   }
   if (deciders.length > 0)
-    await notice(group.context, 'the change is decided, but its message isn’t sent yet: wn sync');
+    await notice(
+      group.context,
+      say`the change is decided, but its message isn’t sent yet: ${wn('sync')}`,
+    );
 }
 
 /** None if this copy decides alone: then a sync takes the decision and the message together. */

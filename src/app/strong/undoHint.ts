@@ -3,10 +3,11 @@
  * override the group. So its error lists the commands that can. `tree/history` has undo itself.
  */
 import { isLowering, type NumberWrite } from '../../consensus/strong/draws.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, joinHints, safeAndNext } from '../../core/errors.js';
 import { showHlc } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
-import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { asTyped, wn, workspacePath, type PathArgument } from '../../core/hints/commandLine.js';
+import { say, joinTexts, type UserText } from '../../core/phrase.js';
 import { pathKey } from '../../crdt/registry.js';
 import { frontierAtTime, type CommitRefWithRecord } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -29,7 +30,8 @@ const COMMANDS_MAX = 3;
 export async function refuseUndoIfNewestIsStrong(repository: Repository): Promise<void> {
   const { replica } = repository;
   const ordinary = newestUndoableChange(replica);
-  const older = ordinary === null ? '' : `; the change before it: wn undo ${name(ordinary.record)}`;
+  const older =
+    ordinary === null ? '' : say`the change before it: ${wn('undo', [name(ordinary.record)])}`;
   const strong = newerOwnStrongCommit(replica, ordinary);
   if (strong !== null) await refuseUndoOfStrongCommit(repository, strong, older);
 }
@@ -49,17 +51,18 @@ export function newerOwnStrongCommit(
 export async function refuseUndoOfStrongCommit(
   repository: Repository,
   commit: StrongCommit,
-  further = '',
+  further: UserText = '',
 ): Promise<never> {
   const id = name({ id: commit.request });
   const { nodes } = repository.replica.purges.scope;
   if (commit.writes.every(({ node }) => nodes.has(node))) {
     throw new WnError('invalid', `the files of ${id} were purged, and nothing brings them back`, {
-      hint: `nothing was changed${further}`,
+      hint: joinHints(safeAndNext('nothing was changed'), further),
     });
   }
   throw new WnError('invalid', `${id} is a strong commit, which wn undo can’t take back`, {
-    hint: `nothing was changed; ${await undoAdvice(repository, commit)}${further}`,
+    safe: 'nothing was changed',
+    hint: joinHints(await undoAdvice(repository, commit), further),
   });
 }
 
@@ -68,7 +71,7 @@ function name({ id }: { readonly id: string }): string {
 }
 
 /** Offers no command that turns a counter back, since others may have drawn from it by now. */
-async function undoAdvice(repository: Repository, commit: StrongCommit): Promise<string> {
+async function undoAdvice(repository: Repository, commit: StrongCommit): Promise<UserText> {
   const { replica } = repository;
   const { index, request, writes } = commit;
   const time = commit.hlc - 1n;
@@ -83,12 +86,12 @@ async function undoAdvice(repository: Repository, commit: StrongCommit): Promise
       isLowering(value, before.view.fields(node).get(path.join('.'))?.value),
     );
   if (nodes.length > COMMANDS_MAX && risen.length === 0) {
-    const all = `for each path that wn show ${name({ id: request })} lists`;
-    return `to take it back: wn restore PATH --at ${showHlc(time)}, ${all}`;
+    const all = say`for each path that ${wn('show', [name({ id: request })])} lists`;
+    return say`to take it back: ${wn('restore', [asTyped('PATH')], { at: showHlc(time) })}, ${all}`;
   }
   const kept = new Set<NumberWrite>();
   const commands = nodes.flatMap((node) => {
-    const path = pathAsShellArgument(lastKnownPath(replica.view, node));
+    const path = workspacePath(lastKnownPath(replica.view, node));
     const counters = risen.filter((counter) => counter.node === node);
     const own = writes.filter((write) => {
       const counter = counters.find(
@@ -101,31 +104,32 @@ async function undoAdvice(repository: Repository, commit: StrongCommit): Promise
     const { command, isWholeFile } = commandFor(path, own, before, showHlc(time));
     if (!isWholeFile || counters.length === 0) return command;
     for (const counter of counters) kept.add(counter);
-    return `edit ${path} and run wn commit --strong`;
+    return say`edit ${path} and run ${wn('commit', { strong: true })}`;
   });
   const stays = [...kept].map(
     ({ node, path, value }) =>
       `${path.join('.')} in ${lastKnownPath(replica.view, node)} stays at ${value}, because a lower number would go out twice`,
   );
-  const rest = `to take ${stays.length > 0 ? 'the rest' : 'it'} back: ${commands.join(', ')}`;
-  return [...stays, ...(commands.length > 0 ? [rest] : [])].join('; ');
+  const rest = say`to take ${stays.length > 0 ? 'the rest' : 'it'} back: ${joinTexts(commands, ', ')}`;
+  return joinTexts([...stays, ...(commands.length > 0 ? [rest] : [])], '; ');
 }
 
 function commandFor(
-  path: string,
+  path: PathArgument,
   writes: readonly WriteEffect[],
   before: FoldedState,
   time: string,
-): { readonly command: string; readonly isWholeFile: boolean } {
-  const whole = (command: string) => ({ command, isWholeFile: true });
+): { readonly command: UserText; readonly isWholeFile: boolean } {
+  const whole = (command: UserText) => ({ command, isWholeFile: true });
   const did = new Set(writes.map(({ effect }) => effect));
-  if (did.has('created')) return whole(`wn rm ${path} --strong`);
-  if (did.has('deleted')) return whole(`wn restore ${path} --at ${time}`);
+  if (did.has('created')) return whole(wn('rm', [path], { strong: true }));
+  if (did.has('deleted')) return whole(wn('restore', [path], { at: time }));
   // A write under a claim releases its fields at once, so ordinary commits can change them.
-  const level = did.has('set') && did.has('released') ? '' : ' --strong';
-  const assignments = new Set(writes.map((write) => assignmentOf(write, before)));
-  if (assignments.has(null)) return whole(`wn restore ${path} --at ${time}${level}`);
-  return { command: `wn set ${path} ${[...assignments].join(' ')}${level}`, isWholeFile: false };
+  const strong = !(did.has('set') && did.has('released'));
+  const assignments = [...new Set(writes.map((write) => assignmentOf(write, before)))];
+  const [first, ...more] = assignments.every((each) => each !== null) ? assignments : [];
+  if (first === undefined) return whole(wn('restore', [path], { at: time, strong }));
+  return { command: wn('set', [path, first, ...more], { strong }), isWholeFile: false };
 }
 
 /** The assignment that restores a field's former value. Null if no assignment can express it. */
@@ -133,8 +137,8 @@ function assignmentOf(write: WriteEffect, before: FoldedState): string | null {
   const [key, ...nested] = 'path' in write ? write.path : [];
   if (typeof key !== 'string' || nested.length > 0) return null;
   const field = fieldShown(before, write.node, key);
-  if (field === undefined || field === 'unset') return shellQuoteIfNeeded(`${key}=`);
+  if (field === undefined || field === 'unset') return `${key}=`;
   const { value } = field;
   const text = isScalar(value) ? String(value) : '';
-  return equalValues(parseValue(text), value) ? shellQuoteIfNeeded(`${key}=${text}`) : null;
+  return equalValues(parseValue(text), value) ? `${key}=${text}` : null;
 }

@@ -11,6 +11,8 @@ import { decodeReceipt } from '../../consensus/receipts/receiptText.js';
 import type { Effect, MemberId, Receipt } from '../../consensus/strong/types.js';
 import type { Value } from '../../core/encoding/value.js';
 import { marksPlaceholderId } from '../../core/model/strong.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { readText } from '../../node/disk/readFile.js';
 import type { Context } from '../workspace/context.js';
 import { findRepositoryOrNull } from '../workspace/location.js';
@@ -28,7 +30,7 @@ export interface EffectResult {
 export interface ReceiptCheckResult {
   readonly valid: boolean;
   /** The reason why it isn't valid. */
-  readonly why?: string;
+  readonly why?: UserText;
   /** The workspace that the receipt claims to be from. */
   readonly workspace: string;
   readonly index: number;
@@ -131,10 +133,10 @@ export function checkReceipt(
   return { valid: true, ...facts, latest, signers: namesOf(certificate.signatures) };
 }
 
-function nonceFault({ fresh }: Receipt, nonce: string | undefined): string | null {
+function nonceFault({ fresh }: Receipt, nonce: string | undefined): UserText | null {
   if (nonce === undefined || fresh?.inquiry.nonce === nonce) return null;
   return fresh === null
-    ? 'it has no signatures that it is the latest; for those, run: wn show PATH --strong --receipt --nonce TEXT'
+    ? say`it has no signatures that it is the latest; for those, run: ${wn('show', ['PATH'], { strong: true, receipt: true, nonce: 'TEXT' })}`
     : 'it answers another nonce: it may be older than yours';
 }
 

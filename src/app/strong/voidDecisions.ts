@@ -16,6 +16,8 @@ import { showTime } from '../../core/model/hlc.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import type { StrongWrite } from '../../core/model/strong.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { asValue } from '../../crdt/value.js';
 import type { Replica } from '../../repo/replica.js';
 import { keyOfField, StrongDraft } from '../../tree/commit/strongDraft.js';
@@ -97,7 +99,8 @@ export function findVoidDecision(all: readonly VoidDecision[], prefix: string): 
   if (found !== undefined && other === undefined) return found;
   const what = found === undefined ? 'no void decision here has' : 'several void decisions have';
   throw new WnError('not_found', `${what} the id ${prefix}`, {
-    hint: 'nothing was changed; to list them, and the devices that have others: wn anchors void',
+    safe: 'nothing was changed',
+    hint: say`to list them, and the devices that have others: ${wn('anchors void')}`,
   });
 }
 
@@ -262,7 +265,8 @@ function isPassedDraw(
 function cannotRecommit(id: string, why: string, next: string): WnError {
   const short = id.slice(0, VOID_ID_CHARS);
   return new WnError('invalid', `${short} can’t be committed again: ${why}`, {
-    hint: `nothing was changed; ${next}; to read this decision: wn anchors void ${short}`,
+    safe: 'nothing was changed',
+    hint: say`${next}; to read this decision: ${wn('anchors void', [short])}`,
   });
 }
 
@@ -281,7 +285,8 @@ export async function dismissVoidDecisions(
   if (own.size === 0 && others.length > 0 && !force) {
     const holders = [...new Set(others.map(({ by }) => deviceLabel(replica, by)))].join(', ');
     throw new WnError('conflict', `this copy can’t read the void decisions of ${holders}`, {
-      hint: 'nothing was changed; dismiss them there; for an anchor or a lost device: wn anchors void --dismiss --force',
+      safe: 'nothing was changed',
+      hint: say`dismiss them there; for an anchor or a lost device: ${wn('anchors void', { dismiss: true, force: true })}`,
     });
   }
   const branches = [...own, ...(force ? others.map(({ branch }) => branch) : [])];

@@ -1,5 +1,6 @@
 /** Checks that `wn pull --old-versions` has got them all, because the user may wipe the remote next. */
 import { EXIT } from '../../core/errors.js';
+import { joinTexts } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { chunkPlanOf, missingOldVersions } from '../../repo/upkeep/api.js';
 import { FETCH_OLD_VERSIONS, oldVersionsText } from '../results/oldVersions.js';
@@ -20,7 +21,7 @@ export async function partlyIfOldVersionsMissing(
   return new ResultWithExitCode(
     result,
     pulled.exit,
-    [pulled.message ?? [], lack].flat().join('; '),
+    joinTexts([pulled.message ?? [], lack].flat(), '; '),
   );
 }
 

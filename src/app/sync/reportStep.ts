@@ -1,7 +1,8 @@
 /** The last step of a sync: builds its result, and chooses the exit code. */
 import { nonEmpty } from '../../core/collections.js';
-import { EXIT, WnError } from '../../core/errors.js';
+import { EXIT, WnError, joinHints, messageAndHint } from '../../core/errors.js';
 import { isRetryable } from '../../core/retry.js';
+import { joinTexts, type UserText } from '../../core/phrase.js';
 import type { Remote } from '../../repo/config/api.js';
 import { claimedAndChangedSince } from '../../tree/commit/claimedFiles.js';
 import { NOTICES } from '../findings/noticeTable.js';
@@ -83,7 +84,7 @@ export async function reportSync(
     }),
     ...nonEmpty({ blocked, combined }),
     ...(takenIn && { folder: await adoptedFilesResult(repository.work, takenIn) }),
-    ...(allNotes.length > 0 && { note: allNotes.join('; ') }),
+    ...(allNotes.length > 0 && { note: joinTexts(allNotes, '; ') }),
   };
   const hasNotices = noticesIn(notices, ({ quiet }) => !isQuiet || quiet).length > 0;
   const said = { notes, gaps: isTolerated ? [] : gaps, hasNotices };
@@ -156,7 +157,8 @@ async function areGapsTolerated(
 /** The error of a sync whose commit was held back. It carries the outcome of the exchange. */
 export function heldBackError(heldBack: WnError, ending: Outcome<SyncResult> | WnError): WnError {
   if (ending instanceof WnError) return withNotes(heldBack, [`the sync failed: ${ending.message}`]);
-  const { code, message, details, hint } = heldBack;
+  const { code, details } = heldBack;
+  const { message, hint } = heldBack.wording;
   const result = ending instanceof ResultWithExitCode ? ending.result : ending;
   return new WnError(code, message, { hint, details, result });
 }
@@ -172,7 +174,7 @@ async function judgeResult(
     notes,
     gaps,
     hasNotices,
-  }: { notes: readonly string[]; gaps: readonly Gap[]; hasNotices: boolean },
+  }: { notes: readonly UserText[]; gaps: readonly Gap[]; hasNotices: boolean },
 ): Promise<Outcome<SyncResult>> {
   const { remotes: results, refused } = result;
   const failed = failuresAmong(repository, results);
@@ -186,16 +188,15 @@ async function judgeResult(
     skippedPathsMessage(refused, result.unwritten) ??
     (waits && 'the commit waits; the rest is done') ??
     leftBehindText(result, options);
-  const ofHook =
-    arrivalFailure === null ? [] : [arrivalFailure.message, arrivalFailure.hint ?? []].flat();
-  const partly = [undone ?? [], ofHook].flat().join('; ') || null;
+  const ofHook = arrivalFailure && messageAndHint(arrivalFailure);
+  const partly = joinHints(undone, ofHook) || null;
   const [only] = ends;
   if (only?.error && isTotalFailure(remotes, failed, results)) {
     // The error must include local results, such as paths that weren't committed.
     const hasLocalResults = partly !== null || hasNotices || 'combined' in result;
     throw withNotes(
       only.error,
-      [refusal ?? [], notes, ofHook].flat(),
+      [refusal ?? [], notes, ofHook ?? []].flat(),
       hasLocalResults || ends.length > 1 || options.namesFiles === true ? result : undefined,
     );
   }
@@ -205,8 +206,8 @@ async function judgeResult(
     );
     const names = failed.map(({ name }) => name).join(', ');
     const failure = `${failed.length} of ${results.length} remotes failed (${names}); the rest is done`;
-    const summary = [refusal ?? [], failure, gapsText(denials) ?? [], ofHook];
-    return new ResultWithExitCode(result, EXIT.partly, summary.flat().join('; '));
+    const summary = [refusal ?? [], failure, gapsText(denials) ?? [], ofHook ?? []];
+    return new ResultWithExitCode(result, EXIT.partly, joinTexts(summary.flat(), '; '));
   }
   if (exitCodeOfGaps(gaps) === EXIT.denied)
     return new ResultWithExitCode(result, EXIT.denied, partly ?? undefined);
@@ -242,7 +243,7 @@ function isTotalFailure(
 /** The ending of a sync in which no remote failed. `partly` says what was left undone. */
 function withExitCode(
   result: SyncResult,
-  partly: string | null,
+  partly: UserText | null,
   { failOnConflict, failOnUndelivered }: SynchroniseOptions,
 ): Outcome<SyncResult> {
   if (partly !== null) return new ResultWithExitCode(result, EXIT.partly, partly);
@@ -262,7 +263,8 @@ async function resultOf(
   const counts = { sent, received, bytes, ms, ...(through !== undefined && { through }) };
   if (error === null)
     return { name, ok: true, ...counts, ...(mailbox && { mailbox }), ...(files && { files }) };
-  const { code, message, hint } = error;
+  const { code, message } = error;
+  const { hint } = error.wording;
   const failure = { code, message, ...(hint !== undefined && { hint }) };
   if (coveredBy !== undefined) return { name, ok: false, ...counts, error: failure, coveredBy };
   const sinceMs = isRetryable(error) ? await msSinceLastSync(repository, name) : null;
@@ -279,10 +281,9 @@ async function msSinceLastSync({ replica }: Repository, name: string): Promise<n
 }
 
 /** Adds notes to an error's hint, since an error has no other place for them. */
-function withNotes(error: WnError, notes: readonly string[], result?: SyncResult): WnError {
+function withNotes(error: WnError, notes: readonly UserText[], result?: SyncResult): WnError {
   if (notes.length === 0 && result === undefined) return error;
-  const { code, message, details } = error;
-  const hints = [error.hint, ...notes].filter((each) => each !== undefined);
-  const hint = hints.length === 0 ? undefined : hints.join('; ');
-  return new WnError(code, message, { hint, details, result, cause: error });
+  const { code, wording, details } = error;
+  const hint = joinHints(wording.hint, ...notes) || undefined;
+  return new WnError(code, wording.message, { hint, details, result, cause: error });
 }

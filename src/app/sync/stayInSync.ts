@@ -15,6 +15,8 @@ import { endpointOrNull } from '../remotes/endpoint.js';
 import { warnOfUndelivered } from '../remotes/fileTrouble.js';
 import { presentNotices, untoldNotices } from '../findings/presentNotices.js';
 import { semaphore } from '../../core/pool.js';
+import { printText, type UserText } from '../../core/phrase.js';
+import { invocationOf } from '../workspace/invocation.js';
 import { chooseRemotes, isWanted, NO_REMOTE } from './chooseRemotes.js';
 import { commitBeforeExchange } from './commitStep.js';
 import type { SynchroniseOptions } from './types.js';
@@ -42,7 +44,8 @@ export async function stayInSync(
   if (waits !== null) await context.stderr.write(`${waits}\n`);
   if (remotes.length === 0) throw new WnError('usage', 'nothing to follow', { hint: NO_REMOTE });
   await tryIntroduceDevice(context, repository);
-  const warn = (text: string): Promise<void> => context.stderr.write(`${escapeTerminal(text)}\n`);
+  const warn = (text: UserText): Promise<void> =>
+    context.stderr.write(`${escapeTerminal(printText(text, invocationOf(context)))}\n`);
   if (options.commit !== null && !commitsSaves)
     await warn('under a claim, wn commits only once; for later changes, run wn commit');
   await withLiveWorkspace(context, repository, (live) => {

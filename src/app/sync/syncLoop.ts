@@ -4,6 +4,7 @@
  * that another device has deleted, and the remotes should get that commit from the same sync.
  */
 import { rethrowIfBug, type WnError } from '../../core/errors.js';
+import { uniqueTexts, type UserText } from '../../core/phrase.js';
 import { UNREPORTED_ERASURE } from '../../repo/purge/api.js';
 import { isDeviceMarkOutdated } from '../../repo/trustedCommands.js';
 import type { UpkeepBudget } from '../../repo/upkeep/api.js';
@@ -52,7 +53,7 @@ export class SyncLoop {
   /** The last exchange has offered this copy's commits up to `seq`, and so many purges. */
   private offered = { seq: -1, purges: 0, keeping: null as string | null };
   private delivery: Delivery | null = null;
-  private readonly voidNotes: string[] = [];
+  private readonly voidNotes: UserText[] = [];
   private readonly purgeNotes: string[] = [];
 
   constructor(
@@ -153,7 +154,7 @@ export class SyncLoop {
   private async result(done: Exchanges, committed: SyncCommit): Promise<SyncExchange> {
     const all = {
       ...done.exchanged,
-      notes: [...done.exchanged.notes, ...new Set(this.purgeNotes), ...new Set(this.voidNotes)],
+      notes: [...done.exchanged.notes, ...new Set(this.purgeNotes), ...uniqueTexts(this.voidNotes)],
     };
     const exchanged = withDamageReport(this.repository, all);
     return { ...done, ...this.delivery!, committed, exchanged };

@@ -10,6 +10,7 @@ import type { FileUpdateTotals } from '../workspace/fileUpdater.js';
 import { type WithRefusedCommits } from '../results/refusedCommits.js';
 import type { ReceivedFiles } from './changedFiles.js';
 import type { BlockedPath } from '../trouble/blockedPaths.js';
+import type { UserText } from '../../core/phrase.js';
 
 export interface SynchroniseOptions extends Pick<
   ExchangeSettings,
@@ -57,7 +58,7 @@ export interface RemoteResult extends Pick<
   readonly mailbox?: true;
   /** Present if the remote has the commits, but couldn't write files or run its hook. */
   readonly files?: FileTrouble;
-  readonly error?: { readonly code: string; readonly message: string; readonly hint?: string };
+  readonly error?: { readonly code: string; readonly message: string; readonly hint?: UserText };
   /**
    * Present if the failure is tolerated because the last successful exchange was recent.
    * Milliseconds since then.
@@ -94,5 +95,5 @@ export interface SyncResult
   readonly changed?: SyncSummary;
   /** Only for a terminal: the commit before the exchange, or null. */
   readonly commit?: string | null;
-  readonly note?: string;
+  readonly note?: UserText;
 }

@@ -2,8 +2,9 @@
  * Adds a task, adds a note to it, and finishes it. Under a claim, each step sends one request with
  * its commits, because a storage that decides needs one push for each request.
  */
-import { WnError, rethrowIfBug } from '../../core/errors.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { WnError, rethrowIfBug, safeAndNext } from '../../core/errors.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { createWorknode } from '../../tree/commit/edit.js';
 import { replaceTextOps, requireFieldSupport, setFields } from '../../tree/commit/setFields.js';
 import type { CommitOutcome } from '../../tree/commit/workCopy.js';
@@ -67,7 +68,8 @@ export async function noteTask(
 ): Promise<TaskChanged> {
   if (note.trim() === '') {
     throw new WnError('usage', 'the note is empty', {
-      hint: 'nothing was changed; is a variable not set?',
+      safe: 'nothing was changed',
+      hint: 'is a variable not set?',
     });
   }
   const { task, token } = await chooseTask(group, choice);
@@ -133,13 +135,17 @@ async function commitNote(
   return await own.change(FILE_MESSAGES.note(path), (draft) => {
     if (replica.view.content(node).kind !== 'text') {
       throw new WnError('invalid', `${path} isn’t text`, {
-        hint: 'nothing was changed; save it as UTF-8',
+        safe: 'nothing was changed',
+        hint: 'save it as UTF-8',
       });
     }
 
     const by = { name: deviceLabel(replica, replica.device), ms: replica.ports.clock.wallMs() };
     const text = withNote(withQuotedHandles(replica.view.text(node)), note, by);
-    const hint = `nothing was changed; first release its text: wn strong release ${pathAsShellArgument(path)} body`;
+    const hint = safeAndNext(
+      'nothing was changed',
+      say`first release its text: ${wn('strong release', [workspacePath(path), 'body'])}`,
+    );
     addOpsUnlessOwned(draft, replica, replaceTextOps(own, draft, node, text), hint);
   });
 }
@@ -176,16 +182,17 @@ async function refuseOthersTask(
   const held = claimOn(replica, node);
   if (held === null) return;
   throw new WnError('conflict', `${holderName(group.repository, node, held)} has claimed ${path}`, {
-    hint: `nothing was changed; to set its status anyway: wn set ${pathAsShellArgument(path)} status=VALUE`,
+    safe: 'nothing was changed',
+    hint: say`to set its status anyway: ${wn('set', [workspacePath(path), 'status=VALUE'])}`,
   });
 }
 
 function notClosedError({ code, message, details }: WnError, path: string): WnError {
   const next =
     code === 'fenced'
-      ? 'to send it anyway: wn sync'
-      : `to try again: wn close ${pathAsShellArgument(path)}`;
-  return new WnError(code, message, { hint: `your work is committed here; ${next}`, details });
+      ? say`to send it anyway: ${wn('sync')}`
+      : say`to try again: ${wn('close', [workspacePath(path)])}`;
+  return new WnError(code, message, { hint: say`your work is committed here; ${next}`, details });
 }
 
 /** Members that only sync with a remote need the commits there, too. */

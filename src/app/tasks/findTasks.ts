@@ -48,7 +48,8 @@ export function taskNamedOrNull(repository: Repository, word: string): Task | nu
   if (task === null || (path !== null && work.dir.stat(path) !== null)) return null;
   if (other === undefined) return task;
   throw new WnError('usage', `${task.path} and ${other.path} both have the id ${word}`, {
-    hint: 'nothing was changed; name the task by its path',
+    safe: 'nothing was changed',
+    hint: 'name the task by its path',
   });
 }
 
@@ -62,7 +63,8 @@ export function taskNamed(repository: Repository, word: string): Task {
   const task = taskNamedOrNull(repository, word);
   if (task !== null) return task;
   throw new WnError('not_found', `there is no task ${shellQuoteIfNeeded(word)}`, {
-    hint: 'nothing was changed; see wn list; a new file is known once it is committed',
+    safe: 'nothing was changed',
+    hint: 'see wn list; a new file is known once it is committed',
   });
 }
 

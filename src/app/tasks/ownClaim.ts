@@ -64,7 +64,8 @@ export async function chooseTask(
   if (!isClaimedHere(repository, task.node, last)) {
     const taker = holderName(repository, task.node, last);
     throw new WnError('fenced', `your claim on ${task.path} ran out, and ${taker} took the task`, {
-      hint: 'nothing was changed; take another: wn claim --next ready',
+      safe: 'nothing was changed',
+      hint: 'take another: wn claim --next ready',
     });
   }
   const held = claimOn(replica, task.node);
@@ -100,6 +101,7 @@ function onlyOne({ view }: Replica, claims: readonly { readonly node: NodeId }[]
   const why =
     task === undefined ? 'have claimed no task' : `have claimed ${others.length + 1} tasks`;
   throw new WnError('usage', `you ${why}`, {
-    hint: 'nothing was changed; name the task by its path; to see the claims: wn list claimed',
+    safe: 'nothing was changed',
+    hint: 'name the task by its path; to see the claims: wn list claimed',
   });
 }

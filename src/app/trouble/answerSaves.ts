@@ -36,7 +36,8 @@ export async function answerStaleSaves(
     .filter((note) => answer !== 'restore' || note.kind === 'restored' || isRestorable(note));
   if (notes.length === 0) {
     throw new WnError('not_found', `there is no stale save to ${answer} at ${under || '.'}`, {
-      hint: 'nothing was changed; to list them: wn conflicts',
+      safe: 'nothing was changed',
+      hint: 'to list them: wn conflicts',
     });
   }
   const changesFile = ({ kind }: StaleSaveNote): boolean =>
@@ -86,7 +87,8 @@ export async function reverseChoice(
     const bytes = bytesOfOtherChoice(replica, entry, newest ?? note);
     if (bytes === null) {
       throw new WnError('conflict', `that place in ${path} has changed since`, {
-        hint: 'nothing was changed; edit the file instead',
+        safe: 'nothing was changed',
+        hint: 'edit the file instead',
       });
     }
     const { made, failure } = await own.dir.writeAll([{ path, content: () => [bytes], over }]);

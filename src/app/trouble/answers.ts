@@ -1,5 +1,6 @@
 /** Carries out the answer to one of `questions.ts`. No answer lifts a guard for other paths. */
 import { WnError } from '../../core/errors.js';
+import { say } from '../../core/phrase.js';
 import { discardEdits } from '../../tree/history/restore.js';
 import { addIgnoreRules } from '../../tree/scan/ruleFiles.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
@@ -56,5 +57,5 @@ async function decideFile(
   const allowed = new Set(answer === 'other' ? [path] : []);
   const { refused } = await commitUnlessBranchSwitched(repository, { ...AUTOMATIC, allowed });
   const why = refused.find((each) => each.path === path)?.why;
-  if (why !== undefined) throw new WnError('failed', `left out ${path}: ${why}`);
+  if (why !== undefined) throw new WnError('failed', say`left out ${path}: ${why}`);
 }

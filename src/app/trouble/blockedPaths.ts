@@ -6,12 +6,13 @@ import { LocalPaths } from '../../tree/private/localPaths.js';
 import type { TreeState } from '../../tree/snapshot/state.js';
 import { blockingPath } from '../../tree/write/onDisk.js';
 import { orNull } from '../../core/errors.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { FILE_CHANGE_RIGHTS } from '../../repo/author.js';
 
 export interface BlockedPath {
   readonly path: string;
-  readonly hint: string;
+  readonly hint: UserText;
   /** True if the local file is ignored or kept back. Otherwise this device may not commit it. */
   readonly ignored?: true;
 }
@@ -41,7 +42,7 @@ export function blockedByIgnored(
     if (at === null || (entries.get(at)?.type ?? 'folder') !== 'folder') return [];
     if (orNull(() => local.hasAllOf(at)) !== true) return [];
     // Under another name in the workspace, the file might no longer be ignored.
-    const hint = `move your ${pathAsShellArgument(at)} out of the workspace, then run: wn sync`;
+    const hint = say`move your ${workspacePath(at)} out of the workspace, then run: ${wn('sync')}`;
     return [{ path, hint, ignored: true }];
   });
 }
@@ -65,7 +66,7 @@ async function blockedByDenied(
     if (at === undefined) return [];
     const hint = edited.has(at)
       ? discardHint(at, false)
-      : `move ${pathAsShellArgument(at)} away, then run wn pull`;
+      : say`move ${workspacePath(at)} away, then run ${wn('pull')}`;
     return [{ path, hint }];
   });
 }

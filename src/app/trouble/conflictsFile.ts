@@ -30,6 +30,7 @@ import {
 import { isAboutSave, listQuestions } from './questions.js';
 import { removeVersionCopies, writeVersionCopies } from '../../tree/conflicts/versionCopies.js';
 import { groupBy } from '../../core/collections.js';
+import { printText } from '../../core/phrase.js';
 import { answerQuestion } from './answers.js';
 
 const NOTES_PATH = 'conflict-notes.json';
@@ -215,7 +216,7 @@ async function carryOut(
   const error = await decide(repository, note, answer).catch(rethrowIfBug);
   if (!(error instanceof WnError)) return null;
   if (error.code === 'busy') throw error;
-  return messageAndHint(error);
+  return printText(messageAndHint(error));
 }
 
 async function decide(

@@ -3,7 +3,7 @@
  * that the user ticks in any editor. Text from users is indented or quoted, so it can't tick a box.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { isDataFile } from '../../crdt/merge/data/mergeData.js';
 import { deviceNameOrShortKey, shortTime } from '../results/authorship.js';
 import { inItsLine, type ConflictResult, type LosingValue } from '../results/conflict.js';
@@ -225,7 +225,9 @@ function describeTypedOver(conflict: ConflictResult): Description {
 function lostVersions({ kind, path, lost, place }: ConflictResult): readonly string[] {
   return lost.flatMap((side) => {
     const isWholeFile = kind === 'body' && side.commit !== null && typeof side.value !== 'string';
-    const command = `wn show ${pathAsShellArgument(path)} --at ${side.commit?.slice(0, 10)} --raw`;
+    const command = elsewhere(
+      wn('show', [workspacePath(path)], { at: side.commit?.slice(0, 10), raw: true }),
+    );
     return [
       `The other version, by ${author(side)}:`,
       block(

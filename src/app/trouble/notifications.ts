@@ -2,6 +2,7 @@
 import { basename } from 'node:path';
 import { adviceText, rethrowIfBug, messageAndHint, type WnError } from '../../core/errors.js';
 import type { Storage } from '../../core/ports.js';
+import { printText } from '../../core/phrase.js';
 import { settingOf } from '../../repo/config/api.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import { CONFLICTS_FILE } from '../../tree/scan/ignore.js';
@@ -79,7 +80,7 @@ export async function notifyOfTakenOut(
     await notify(
       context,
       repository,
-      text.replace(/^./, (first) => first.toUpperCase()),
+      printText(text).replace(/^./, (first) => first.toUpperCase()),
     );
   // A copy on a full disk can still sync.
   await markTakenOutTold(repository.replica, 'desktop').catch(rethrowIfBug);
@@ -148,7 +149,11 @@ export class OutageNotifier {
       code === 'no_repository'
         ? `${root} is gone; syncing goes on when it is back; if you have moved it, run wn up at its new place`
         : messageAndHint({ message, hint });
-    void context.notify(`wn: ${basename(root)}`, `This folder doesn’t sync: ${why}`, context.env);
+    void context.notify(
+      `wn: ${basename(root)}`,
+      `This folder doesn’t sync: ${printText(why)}`,
+      context.env,
+    );
   }
 }
 

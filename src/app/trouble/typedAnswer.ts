@@ -4,7 +4,8 @@
  */
 import { WnError } from '../../core/errors.js';
 import type { Stamp } from '../../core/model/hlc.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { isWaitingChange } from '../../crdt/text/clashes.js';
 import type { Replica } from '../../repo/replica.js';
 import { rivalWrites, type AuthorChoice } from '../../tree/conflicts/authorsSide.js';
@@ -42,8 +43,8 @@ export async function choiceAtTerminal(
   typed: ValueChoice,
 ): Promise<ConflictChoice | AuthorChoice> {
   const { replica } = repository;
-  const shown = pathAsShellArgument(repository.pathFromCurrentFolder(path) || '.');
-  const hint = `to see the choices: wn conflicts ${shown}`;
+
+  const hint = say`to see the choices: ${wn('conflicts', [workspacePath(path)])}`;
   const fitting = conflictsForChoice(typed, conflicts);
   const meant =
     disputedValue(replica, fitting, typed) ??
@@ -107,7 +108,7 @@ function namedAuthor(
   replica: Replica,
   conflicts: readonly Conflict[],
   text: string,
-  hint: string,
+  hint: UserText,
 ): AuthorChoice | null {
   const hasWritten = (at: Stamp): boolean => {
     const { by, byName } = authorship(replica, at);
@@ -118,7 +119,8 @@ function namedAuthor(
     .map((conflict) => rivalWrites(replica, conflict));
   if (sides.some(({ shown, hidden }) => shown.some(hasWritten) && hidden.some(hasWritten))) {
     throw new WnError('usage', `both versions are by ${text}`, {
-      hint: `nothing was changed; ${hint}`,
+      safe: 'nothing was changed',
+      hint,
     });
   }
   const isAuthor = sides.some(({ shown, hidden }) => [...shown, ...hidden].some(hasWritten));

@@ -1,6 +1,7 @@
 /** Keeps the conflicts file and the notifications of a live workspace current. */
 import type { BackgroundTask } from '../../core/backgroundTask.js';
 import { adviceText, orNull, WnError, rethrowIfBug } from '../../core/errors.js';
+import { printText } from '../../core/phrase.js';
 import { privacyChanges, privacyAdvice } from '../../tree/commit/privacyChanges.js';
 import { conflictsOfFile, listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
 import { CONFLICTS_FILE } from '../../tree/scan/ignore.js';
@@ -110,7 +111,7 @@ export function watchTakenOut(live: LiveWorkspace, log: (text: string) => unknow
   const task = live.start(async () => {
     const takenOut = await live.read(() => untoldTakenOut(repository.replica, 'desktop'));
     if (takenOut !== undefined) {
-      for (const text of takenOutTexts(takenOut)) await log(adviceText(text));
+      for (const text of takenOutTexts(takenOut)) await log(printText(adviceText(text)));
       await notifyOfTakenOut(context, repository, takenOut);
     }
     // Another process may write the files.
@@ -129,8 +130,9 @@ export function watchPrivacyChanges(live: LiveWorkspace, log: (text: string) => 
     reported = new Set(paths.map(({ path }) => path));
     if (first === undefined) return undefined;
     const more = others.length > 0 ? `; wn status lists ${others.length} more` : '';
-    await log(adviceText(privacyAdvice(first)) + more);
-    await notify(context, repository, adviceText(privacyAdvice(first)) + more);
+    const text = printText(adviceText(privacyAdvice(first))) + more;
+    await log(text);
+    await notify(context, repository, text);
     return undefined;
   });
   live.signal.addEventListener(

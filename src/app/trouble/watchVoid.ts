@@ -4,6 +4,7 @@ import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import { settleVoidDecisions } from '../strong/raiseNumbers.js';
 import { hasVoidNotes } from '../workspace/voidRecord.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { printTextsIn } from '../../core/phrase.js';
 
 const CHANGE_DELAY_MS = 1_000;
 const RETRY_MS = 60_000;
@@ -15,7 +16,7 @@ export function watchVoidDecisions(live: LiveWorkspace, tell: (text: string) => 
     if (!(await live.read(() => hasVoidNotes(live.repository.replica)))) return undefined;
     const texts = await settleVoidDecisions(sharedConsensusClient(live)).catch(rethrowIfBug);
     if (texts instanceof WnError) return RETRY_MS;
-    for (const text of texts.filter((each) => !told.has(each))) {
+    for (const text of printTextsIn(texts).filter((each) => !told.has(each))) {
       told.add(text);
       tell(text);
     }

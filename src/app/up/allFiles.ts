@@ -1,5 +1,6 @@
 /** A folder that goes up syncs files of any kind: the preview before the question, and the setting. */
 import { sizeText } from '../../core/text/sizes.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { withoutLargeOrSecret } from '../../tree/scan/accidents.js';
 import { withoutNewColons } from '../../tree/scan/colons.js';
@@ -28,7 +29,7 @@ export async function allowAllFiles(replica: Replica): Promise<void> {
 }
 
 /** Lines that say what `wn up` would sync of the current folder, which is no workspace yet. */
-export function previewFolder(context: Context): readonly string[] {
+export function previewFolder(context: Context): readonly UserText[] {
   const dir = openFolder(context, context.cwd);
   const state = { entries: new TreeEntries(), leftovers: new Set<string>() };
   const scanned = scan(dir, state, { nowMs: context.clock.wallMs() });
@@ -50,7 +51,7 @@ export function previewFolder(context: Context): readonly string[] {
   const more = refused.length + ignored.length - shown.length;
   return [
     `to sync: ${countWithNoun(files.length, 'file')}, ${sizeText(bytes)}`,
-    ...shown.map(({ path, why }) => `${path} stays behind: ${why}`),
+    ...shown.map(({ path, why }) => say`${path} stays behind: ${why}`),
     ...(more > 0
       ? [`… and ${countWithNoun(more, 'more path')}; later, wn status PATH says why`]
       : []),

@@ -4,6 +4,7 @@
  */
 import type { Storage } from '../../core/ports.js';
 import { sleep } from '../../core/retry.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Remote } from '../../repo/config/api.js';
 import { repairOf } from '../findings/finding.js';
 import { isBySsh, endpointOrNull } from '../remotes/endpoint.js';
@@ -22,7 +23,7 @@ export async function warningsOfFirstLogins(
   storage: Storage,
   remotes: readonly Remote[],
   okSinceMs: number,
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   const untilMs = clock.monotonicMs() + WAIT_MS;
   // An earlier failure may be that of a process which had no agent yet.
   const openedMs = clock.wallMs();
@@ -31,7 +32,7 @@ export async function warningsOfFirstLogins(
     if (failedAt !== undefined) return Date.parse(failedAt) >= openedMs;
     return Date.parse((await loadRemoteState(storage, name))?.lastOkAt ?? '') >= okSinceMs;
   };
-  const warnings: string[] = [];
+  const warnings: UserText[] = [];
   for (const remote of remotes) {
     const { name } = remote;
     const endpoint = endpointOrNull(remote, cwd);
@@ -41,7 +42,7 @@ export async function warningsOfFirstLogins(
     const failure = await loadSyncFailure(storage, name);
     if (failure === null) continue;
     const repair = repairOf(failure, 'to see more: wn doctor');
-    warnings.push(`warning: it can’t sync with ${name}: ${failure.message}; ${repair}`);
+    warnings.push(say`warning: it can’t sync with ${name}: ${failure.message}; ${repair}`);
   }
   return warnings;
 }

@@ -14,6 +14,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { sleep } from '../../core/retry.js';
+import type { UserText } from '../../core/phrase.js';
 import { ensureFolder } from '../../node/disk/durable.js';
 import { deviceHomeFolder, upLogFile } from '../../node/home.js';
 import { isStandalone } from '../../node/standalone.js';
@@ -53,7 +54,7 @@ const DETACHED_NOTE =
 export interface InstalledService {
   readonly kind: ManagerName | 'detached';
   /** What the user should know about the time for which the service runs. */
-  readonly note?: string;
+  readonly note?: UserText;
 }
 
 /** Starts the service unless it runs already, and doesn't wait for it. Throws `usage` or `failed`. */

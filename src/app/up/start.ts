@@ -1,8 +1,9 @@
 /** `wn up` and `wn down`: change the list of workspaces, and wait until the process has followed. */
-import { WnError } from '../../core/errors.js';
+import { WnError, receivedHint } from '../../core/errors.js';
 import { checkOwner } from '../../node/disk/trustedRoot.js';
 import { sleep } from '../../core/retry.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import type { UserText } from '../../core/phrase.js';
 import { readConfig } from '../../repo/config/api.js';
 import { makeWorkspace } from '../copies/create.js';
 import { prepareForNotesPrograms } from '../copies/notesPrograms.js';
@@ -49,7 +50,7 @@ export interface UpResult {
   readonly pid: number;
   /** Present if the process listens at an address that the user gave. */
   readonly address?: string;
-  readonly notes: readonly string[];
+  readonly notes: readonly UserText[];
 }
 
 export interface DownResult {
@@ -64,7 +65,7 @@ export interface DownResult {
 /** The workspace around the current folder. At a terminal, offers to make one if there is none. */
 export async function findOrOfferWorkspace(
   context: Context,
-  note: (text: string) => Promise<void>,
+  note: (text: UserText) => Promise<void>,
 ): Promise<RepositoryLocation> {
   const { cwd, env, interactive, prompter } = context;
   const isOffered = interactive && !env['WN_DIR'] && findRepositoryOrNull(cwd, env) === null;
@@ -99,7 +100,8 @@ export async function bringUp(
   await askAboutInternet(context);
   if (isForeground && listen !== undefined) {
     throw new WnError('busy', 'wn up --foreground runs, and keeps the address that it was given', {
-      hint: 'nothing was changed; leave out --listen, or stop that process first',
+      safe: 'nothing was changed',
+      hint: 'leave out --listen, or stop that process first',
     });
   }
   const listenBefore = await registry.listenAddress();
@@ -143,7 +145,7 @@ async function untilOpened(
     if (info !== null && opened !== undefined) {
       const error = opened.error ?? (listen === undefined ? undefined : info.listenError);
       if (error === undefined) return { ...opened, pid: info.pid };
-      throw new WnError(error.code, error.message, { hint: error.hint });
+      throw new WnError(error.code, error.message, { hint: receivedHint(error.hint) });
     }
     if (info === null && clock.monotonicMs() - startMs > starts * START_MS) {
       if (++starts > 2) break;

@@ -3,6 +3,7 @@ import { statSync } from 'node:fs';
 import { BackgroundTask } from '../../core/backgroundTask.js';
 import { WnError, rethrowIfBug, messageAndHint } from '../../core/errors.js';
 import type { SecureChannel } from '../../core/ports.js';
+import { printText } from '../../core/phrase.js';
 import type { HostPort } from '../../node/net/tcp.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { WayName } from '../live/followSessions.js';
@@ -181,7 +182,7 @@ export class UpWorkspace {
     const { context, live, links, options } = this;
     live.problems.listen((problem) => {
       const subject = problem?.kind === 'remote' ? `${problem.subject}: ` : '';
-      if (problem !== null) options.log(subject + messageAndHint(problem));
+      if (problem !== null) options.log(subject + printText(messageAndHint(problem)));
       this.changed();
     });
     await live.commit(() => tryIntroduceDevice(context, live.repository));

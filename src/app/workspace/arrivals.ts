@@ -12,7 +12,8 @@ import { join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
 import { WnError, rethrowIfBug, messageAndHint } from '../../core/errors.js';
 import type { Storage } from '../../core/ports.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { pathForShell } from '../../core/hints/commandLine.js';
+import { printText } from '../../core/phrase.js';
 import { PURGED_IN_HOOK, type PurgedNames } from '../../repo/purge/api.js';
 import { distrustText, isDistrusted } from '../../repo/trustedCommands.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
@@ -55,7 +56,7 @@ export interface SettleOptions {
 /** For a failure that no command's result carries. */
 export async function printFailure({ stderr }: Context, failure: WnError): Promise<void> {
   if (failure.code === 'interrupted') return;
-  await stderr.write(`${messageAndHint(failure)}\n`).catch(rethrowIfBug);
+  await stderr.write(`${printText(messageAndHint(failure))}\n`).catch(rethrowIfBug);
 }
 
 export class Arrivals {
@@ -190,7 +191,7 @@ export class Arrivals {
     }
     const message = `hooks.arrived failed: ${failure.why}`;
     await storage.replace(FAILED, utf8(message), false);
-    const log = pathAsShellArgument(join(copy.location.data, hookLogPath('arrived')));
+    const log = pathForShell(join(copy.location.data, hookLogPath('arrived')));
     const hint = 'the files are written, and the next sync runs the hook again';
     return new WnError('failed', message, {
       hint: failure.output === '' ? hint : `${hint}; its output is in ${log}`,

@@ -51,6 +51,7 @@ export async function restoreCarriedKey(
 /** A new key would be no use in such a copy, and would hide that the user's home is out of reach. */
 export function unreachableHomeError(known: string): WnError {
   return new WnError('unreadable', `this copy’s key is in ${known}, but HOME doesn’t lead there`, {
-    hint: 'nothing was changed; set WN_HOME to that folder; if the key is lost, set WN_HOME to a new folder, and join again here: wn join TICKET .',
+    safe: 'nothing was changed',
+    hint: 'set WN_HOME to that folder; if the key is lost, set WN_HOME to a new folder, and join again here: wn join TICKET .',
   });
 }

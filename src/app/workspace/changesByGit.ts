@@ -8,8 +8,9 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { orNull } from '../../core/errors.js';
 import { hlcMs, stampTime } from '../../core/model/hlc.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { pathInside, relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import { readText } from '../../node/disk/readFile.js';
 import { gitIndexTimesMs, gitOutputOrNull, isGitWriting } from '../../node/workDir/gitCheckout.js';
@@ -25,7 +26,6 @@ import type { TreeState } from '../../tree/snapshot/state.js';
 import { notesIn } from '../../tree/tasks/notes.js';
 import { readField } from '../../tree/text/readFields.js';
 import type { RepositoryLocation } from './location.js';
-import { forceCommand } from '../../tree/scan/forceCommand.js';
 
 interface Checkout {
   readonly location: RepositoryLocation;
@@ -70,8 +70,8 @@ function withFolders(path: string): readonly string[] {
 }
 
 function leftOut(path: string, what: string): SkippedPath {
-  const restoring = `wn restore ${pathAsShellArgument(path)} --at @`;
-  const repair = `to undo that: ${restoring}; to commit it: ${forceCommand(path)}`;
+  const restoring = wn('restore', [workspacePath(path)], { at: '@' });
+  const repair = say`to undo that: ${restoring}; to commit it: ${wn('commit', [workspacePath(path)], { force: true })}`;
   return { ...skippedPath(path, { message: `Git ${what}`, repair }), outdated: true };
 }
 

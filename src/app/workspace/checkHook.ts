@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { pathForShell } from '../../core/hints/commandLine.js';
 import type { Context } from './context.js';
 import { hasHook, hookLogPath, runHook, type CopyWithHooks } from './runHook.js';
 
@@ -28,7 +28,7 @@ export async function runCheck(
   const variables = { WN_CHECK: purpose };
   const failure = await runHook(context, copy, 'check', { ...call, variables });
   if (failure === null) return null;
-  const log = pathAsShellArgument(join(copy.location.data, hookLogPath('check')));
+  const log = pathForShell(join(copy.location.data, hookLogPath('check')));
   const [what, hint] =
     purpose === 'commit'
       ? [

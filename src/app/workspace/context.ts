@@ -14,8 +14,8 @@ import type { ProgressPort } from '../../core/progress.js';
 import type { TerminalAccess } from '../../core/terminal.js';
 import type { Bandwidth } from '../../sync/tokenBucket.js';
 import type { WarmRun } from './warmRun.js';
-import { printText, type RepeatedFlags, type UserText } from '../../core/hints/phrase.js';
-import { invocationOf } from './invocation.js';
+import { printText, type UserText } from '../../core/phrase.js';
+import { invocationOf, type InvokedCommand } from './invocation.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import { wrapMessage } from '../../core/text/wrapMessage.js';
 
@@ -65,13 +65,7 @@ export interface ProcessState {
   handIn?: (() => Promise<void>) | undefined;
 }
 
-export interface RunningCommand {
-  /** Such as `remote add`. */
-  readonly name?: string | undefined;
-  /** For hints to repeat. */
-  flags?: RepeatedFlags;
-  /** The workspace that hints are about, if it isn't the one around the current folder. */
-  otherFolder?: string;
+export interface RunningCommand extends InvokedCommand {
   /** Each marks something as told, and is called once the command's output was written. */
   readonly afterOutput: (() => Promise<void>)[];
   /** The notices of a sync's commit. A sync that runs again has nothing left to commit. */

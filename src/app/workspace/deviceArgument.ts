@@ -1,7 +1,7 @@
 /** Reads arguments that name a device by its key: a request, a `did:key`, or an SSH public key. */
 import { join } from 'node:path';
 import { decodeCapRequest } from '../../caps/request.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, safeAndNext } from '../../core/errors.js';
 import { whyBadPublicKey } from '../../core/model/crypto.js';
 import { parseDevice, showDevice, type DeviceId } from '../../core/model/ids.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
@@ -35,8 +35,10 @@ export async function readDeviceKeyArgument(
 ): Promise<DeviceKeyArgument> {
   const key = keyIn(argument) ?? keyIn(smallFileAt(context, argument) ?? '');
   if (key !== null) return key;
-  const hint =
-    'nothing was changed; give the line that wn request printed, an SSH public key, a file with either, or -';
+  const hint = safeAndNext(
+    'nothing was changed',
+    'give the line that wn request printed, an SSH public key, a file with either, or -',
+  );
   const { text } = await readTextArgument(context, argument, 'wn-request-', hint);
   return keyIn(text.slice(0, KEY_FILE_BYTES_MAX)) ?? { ...decodeCapRequest(text), isSshKey: false };
 }

@@ -2,7 +2,7 @@
  * Converts thrown values to `WnError`. Errors of the system get a code and a hint. Unknown errors
  * are bugs in wn: they become `internal`, with a hint on how to report them.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, joinHints } from '../../core/errors.js';
 import { sizeText } from '../../core/text/sizes.js';
 import { errnoOf, toFileError } from '../../node/disk/faults.js';
 import { diskSpaceAt } from '../../node/disk/room.js';
@@ -35,8 +35,12 @@ export function withSpaceToFree(error: WnError, folder: string): WnError {
   const { freeBytes, reserveBytes } = diskSpaceAt(folder);
   if (freeBytes >= reserveBytes) return error;
   const enough = `${sizeText(reserveBytes - freeBytes)} is enough for wn purge and wn gc`;
-  const { code, message, hint, details, cause } = error;
-  return new WnError(code, message, { hint: hint ? `${hint}; ${enough}` : enough, details, cause });
+  const { code, wording, details, cause } = error;
+  return new WnError(code, wording.message, {
+    hint: joinHints(wording.hint, enough),
+    details,
+    cause,
+  });
 }
 
 export function interruptedError(hint?: string): WnError {

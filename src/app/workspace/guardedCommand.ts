@@ -8,7 +8,7 @@
 import type { ChildProcess, SpawnOptions } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { constants } from 'node:os';
-import { WnError, type ExitCode } from '../../core/errors.js';
+import { WnError, safeAndNext, type ExitCode } from '../../core/errors.js';
 import { sleep } from '../../core/retry.js';
 import type { Context } from './context.js';
 import { spawn, spawnShell } from '../../node/system/childProcess.js';
@@ -105,7 +105,10 @@ export class GuardedCommand {
       return exit;
     } catch (cause) {
       if (cause instanceof WnError) throw cause;
-      const hint = 'nothing was run; name a program that exists and that you may run';
+      const hint = safeAndNext(
+        'nothing was run',
+        'name a program that exists and that you may run',
+      );
       const name = 'line' in this.command ? this.command.line : this.command[0];
       throw new WnError('failed', `${name} can’t be run`, { hint, cause });
     } finally {

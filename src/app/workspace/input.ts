@@ -9,6 +9,7 @@ import { STDIN_BYTES_MAX } from '../../core/limits.js';
 import { interruptedError } from './failure.js';
 import { forbidRepeating } from './repeatAction.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
+import type { UserText } from '../../core/phrase.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 export interface TextArgument {
@@ -33,13 +34,13 @@ export async function readTextArgument(
   context: Context,
   argument: string,
   prefix: keyof typeof KINDS,
-  hint: string,
+  hint: UserText,
 ): Promise<TextArgument> {
   const given = await read(context, argument, prefix, hint);
   const begin = extractPastedWord(given.text.slice(0, BEGIN_CHARS));
   for (const [kind, [name, use]] of Object.entries(KINDS)) {
     if (kind === prefix || !begin.startsWith(kind)) continue;
-    throw new WnError('invalid', `this is ${name}`, { hint: `nothing was changed; ${use}` });
+    throw new WnError('invalid', `this is ${name}`, { safe: 'nothing was changed', hint: use });
   }
   return given;
 }
@@ -50,7 +51,7 @@ async function read(
   context: Context,
   argument: string,
   prefix: string,
-  hint: string,
+  hint: UserText,
 ): Promise<TextArgument> {
   if (argument === '-') {
     return { text: decodeSettingsFile(await readStdin(context)), literal: false };

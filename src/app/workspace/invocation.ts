@@ -1,7 +1,25 @@
 /** Says how the user has started the running command, so that the commands in its hints work there. */
 import { resolve } from 'node:path';
-import type { Invocation } from '../../core/hints/phrase.js';
-import type { Context } from './context.js';
+import type { Invocation, RepeatedFlags } from '../../core/phrase.js';
+
+export interface InvokedCommand {
+  /** Such as `remote add`. */
+  readonly name?: string | undefined;
+  /** For hints to repeat. */
+  flags?: RepeatedFlags;
+  /** The workspace that hints are about, if it isn't the one around the current folder. */
+  otherFolder?: string;
+}
+
+/** The part of a command's context that hints depend on. */
+interface Context {
+  readonly cwd: string;
+  readonly directory?: string | undefined;
+  readonly shared: {
+    readonly session: { pathFromCurrentFolder?(path: string): string } | undefined;
+    readonly command?: InvokedCommand | undefined;
+  };
+}
 
 /** `--expect` is left out, because it is outdated once the command has written. */
 export function invocationOf(context: Context): Invocation {

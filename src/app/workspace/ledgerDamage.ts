@@ -57,7 +57,8 @@ export function isBehindIndex({ strong }: Replica, { state }: Ledger): boolean {
 export function checkLacksNoEntries(replica: Replica, ledger: Ledger): void {
   if (!lacksEntries(replica, ledger)) return;
   throw new WnError('no_quorum', `${lostDecisionsText(ledger)}, and can’t decide without them`, {
-    hint: `nothing was changed; ${LOST_DECISIONS_REPAIR}`,
+    safe: 'nothing was changed',
+    hint: LOST_DECISIONS_REPAIR,
     details: LEDGER_DAMAGE_DETAILS,
   });
 }

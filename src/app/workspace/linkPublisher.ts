@@ -9,7 +9,7 @@
  */
 import { dirname } from 'node:path';
 import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
-import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { WnError, rethrowIfBug, receivedHint } from '../../core/errors.js';
 import { showId } from '../../core/model/ids.js';
 import { toFileError } from '../../node/disk/faults.js';
 import { PublishedLink, type DraftFolder } from '../../node/disk/publishedLink.js';
@@ -96,7 +96,9 @@ export class LinkPublisher implements Publisher {
     const isKnown =
       record?.key === key && record.folder === current && (isWhole || current === null);
     if (isKnown && record.problem !== null && !retries)
-      return new WnError('failed', record.problem.message, { hint: record.problem.hint });
+      return new WnError('failed', record.problem.message, {
+        hint: receivedHint(record.problem.hint),
+      });
     if (isKnown && record.problem === null && this.oldFolders(link).expired(record).length === 0)
       return null;
     const checkMs = 1_000 * settingOf(this.work.replica.config, 'hooks.timeout');

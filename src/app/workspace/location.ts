@@ -17,8 +17,9 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import type { Environment } from '../../core/ports.js';
 import { gitFolder, gitWorkTreeRoot, sharedGitFolder } from '../../node/workDir/gitCheckout.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { utf8 } from '../../core/bytes.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import {
   ensureFolderDurably,
   replaceFileAtomically,
@@ -57,7 +58,8 @@ export function findRepository(cwd: string, env: Environment): RepositoryLocatio
   if (found !== null) return found;
   if (env['WN_DIR']) {
     throw new WnError('no_repository', `WN_DIR names ${env['WN_DIR']}, which is no wn repository`, {
-      hint: 'nothing was changed; give the folder of a workspace, or unset WN_DIR',
+      safe: 'nothing was changed',
+      hint: 'give the folder of a workspace, or unset WN_DIR',
     });
   }
   const ofCheckout = repositoryOfCheckout(cwd, env);
@@ -67,18 +69,18 @@ export function findRepository(cwd: string, env: Environment): RepositoryLocatio
   });
 }
 
-function hintWithoutRepository(cwd: string): string {
+function hintWithoutRepository(cwd: string): UserText {
   const [left] = orphanedDataFolders(cwd);
   if (left !== undefined)
-    return `a removed Git worktree has left its workspace behind; to get its files: wn clone ${shellQuoteIfNeeded(left)} FOLDER`;
+    return say`a removed Git worktree has left its workspace behind; to get its files: ${wn('clone', [left, 'FOLDER'])}`;
   const top = gitWorkTreeRoot(cwd);
   const tasks = TASK_FOLDERS.map((name) => join(top ?? cwd, name)).find((folder) =>
     existsSync(join(folder, 'wn.yaml')),
   );
   if (top === null || tasks === undefined)
     return 'to make one here: wn init; to join one: wn join TICKET';
-  const folder = shellQuoteIfNeeded(relativeWithSlashes(cwd, tasks) || '.');
-  return `Git has copied the tasks, but not their claims and history; to share those: wn join TICKET ${folder}; for a list of its own: wn init ${folder} --tasks`;
+  const folder = relativeWithSlashes(cwd, tasks) || '.';
+  return say`Git has copied the tasks, but not their claims and history; to share those: ${wn('join', ['TICKET', folder])}; for a list of its own: ${wn('init', [folder], { tasks: true })}`;
 }
 
 /**

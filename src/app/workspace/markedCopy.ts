@@ -22,12 +22,13 @@ import { WorkCopy, type CommitOptions, type CommitOutcome } from '../../tree/com
 import { skippedPath, type SkippedPath } from '../../tree/paths/names.js';
 import { isPlaceNew } from '../../tree/restored/placeNote.js';
 import { forgetRemovedFiles, type SparedPaths } from '../../tree/restored/removedFiles.js';
-import { forceCommand } from '../../tree/scan/forceCommand.js';
 import type { DetectedMoves } from '../../tree/scan/moves.js';
 import type { ScanResult } from '../../tree/scan/scan.js';
 import type { TreeState } from '../../tree/snapshot/state.js';
 import { NOTHING_MATERIALISED, type MaterialiseResult } from '../../tree/write/materialise.js';
 import { utf8 } from '../../core/bytes.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { withoutChangesByGit } from './changesByGit.js';
 import {
   isOrphanedWorktreeData,
@@ -189,7 +190,7 @@ export class MarkedCopy extends WorkCopy {
       this.listedByGit('ls-files', '-z').length === 0 &&
       this.listedByGit('ls-tree', '-z', '--name-only', 'HEAD@{1}').length > 0;
     if (!isLeftByGit) return null;
-    const repair = `switch back to a branch that has them, or delete them on every device: ${forceCommand('.')}`;
+    const repair = say`switch back to a branch that has them, or delete them on every device: ${wn('commit', [workspacePath('')], { force: true })}`;
     return skippedPath('.', { message: 'Git has removed all files', repair });
   }
 

@@ -10,7 +10,7 @@ import {
   type ErrorCode,
   type ExitCode,
 } from '../../core/errors.js';
-import type { UserText } from '../../core/hints/phrase.js';
+import type { UserText } from '../../core/phrase.js';
 
 /**
  * A result other than plain success: `new ResultWithExitCode(result, EXIT.partly, 'a remote

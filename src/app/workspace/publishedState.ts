@@ -1,7 +1,7 @@
 /** Builds a published state again, and the next one if a conflict holds some of its files back. */
 import { WnError } from '../../core/errors.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
 import type { FolderList } from '../../node/disk/publishedFolder.js';
 import { liveOpLocationsOnNode } from '../../repo/fold/api.js';
 import { includes } from '../../repo/history/api.js';
@@ -64,7 +64,7 @@ export function undisputedState(
   const [now, disputes] = [currentStateOf(replica), openDisputes(replica)];
   if (disputes[0] === undefined) return withFiles(replica, now);
   const refusal = new WnError('conflict', `${disputes[0].path} has a conflict`, {
-    hint: `decide in a copy that may write: wn conflicts ${pathAsShellArgument(disputes[0].path)}`,
+    hint: `decide in a copy that may write: ${elsewhere(wn('conflicts', [workspacePath(disputes[0].path)]))}`,
   });
   if (shown === undefined || !isInHistory(replica, shown)) throw refusal;
   const held = nodesToHold(replica, disputes, publishedFilesOf(replica, shown));

@@ -28,7 +28,8 @@ export function readRecoveryKey(
   const genesis = replica.authority.genesis();
   if (ws === replica.ws && genesis === null) {
     throw new WnError('not_found', 'the history of this workspace is not here yet', {
-      hint: 'nothing was changed; run it in a copy that has it, or restore one: wn restore-backup FILE DIR',
+      safe: 'nothing was changed',
+      hint: 'run it in a copy that has it, or restore one: wn restore-backup FILE DIR',
     });
   }
   const { roster } = replica.authority;
@@ -42,14 +43,16 @@ export function readRecoveryKey(
       ? 'use the present one'
       : 'if the owners have chosen it, first run wn pull';
     throw new WnError('denied', `that recovery key ${what}`, {
-      hint: `nothing was changed; ${next}`,
+      safe: 'nothing was changed',
+      hint: next,
     });
   }
   if (ws === replica.ws && genesis?.recovery === key.publicKey) {
     return { key, root: rootCap(ws, genesis.creator, key.publicKey) };
   }
   throw new WnError('denied', 'that recovery key is of another workspace', {
-    hint: `nothing was changed; this one is ${showId(replica.ws)}`,
+    safe: 'nothing was changed',
+    hint: `this one is ${showId(replica.ws)}`,
   });
 }
 
@@ -58,7 +61,8 @@ function readText(file: string): string {
     return decodeSettingsFile(readFileSync(file));
   } catch (cause) {
     throw new WnError('not_found', `the recovery key can’t be read: ${file}`, {
-      hint: 'nothing was changed; name the file that wn init wrote',
+      safe: 'nothing was changed',
+      hint: 'name the file that wn init wrote',
       cause,
     });
   }

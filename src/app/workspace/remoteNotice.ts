@@ -1,5 +1,7 @@
 /** In Git, `origin/main` is what a fetch has brought. Here only a sync moves it, so `wn` says so. */
 import { getOrInsert } from '../../core/collections.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { notice, type Context } from './context.js';
 
 const explained = new WeakMap<Context, Set<string>>();
@@ -15,6 +17,6 @@ export async function explainRemoteRevision(
   names.add(remote);
   await notice(
     context,
-    `this is ${remote} as of the last sync; to see what is new there: wn pull ${remote} --dry-run -p`,
+    say`this is ${remote} as of the last sync; to see what is new there: ${wn('pull', [remote], { 'dry-run': true, p: true })}`,
   );
 }

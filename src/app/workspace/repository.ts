@@ -8,8 +8,7 @@ import { dirname, join } from 'node:path';
 import type { Decider } from '../../consensus/driver/decider.js';
 import { utf8 } from '../../core/bytes.js';
 import { signerFromSeed, type Signer } from '../../core/model/crypto.js';
-import { hasCode, nullOn, WnError } from '../../core/errors.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { hasCode, nullOn, WnError, safeAndNext } from '../../core/errors.js';
 import type { DiamondTypes } from '../../crdt/text/diamond.js';
 import { nodeDeflate } from '../../node/deflate.js';
 import { deviceMark } from '../../node/deviceMark.js';
@@ -82,6 +81,7 @@ import {
 } from './location.js';
 import { pathInside, relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import { NO_PROGRESS } from '../../core/progress.js';
+import { pathForShell } from '../../core/hints/commandLine.js';
 import { cutHistoryError } from '../../repo/damage/record.js';
 import { openReplica } from '../../repo/openReplica.js';
 import { openDiskRoom } from '../../node/disk/room.js';
@@ -169,7 +169,7 @@ export class Repository implements RepositorySession {
     });
     if (fromTop === undefined) return null;
     const meant = this.pathFromCurrentFolder(fromTop);
-    return `paths begin at the current folder, so write ${pathAsShellArgument(meant)}`;
+    return `paths begin at the current folder, so write ${pathForShell(meant)}`;
   }
 
   /** Like `under`, but throws `not_found` if a path is neither in the workspace nor on disk. */
@@ -180,7 +180,9 @@ export class Repository implements RepositorySession {
       if (isThere || this.work.dir.stat(path) !== null) continue;
       const argument = argv[index] ?? path;
       throw new WnError('not_found', `nothing is at ${argument}`, {
-        hint: hintForRevision(argument) ?? 'nothing was changed; see wn list and wn status',
+        hint:
+          hintForRevision(argument) ??
+          safeAndNext('nothing was changed', 'see wn list and wn status'),
       });
     }
     return paths;

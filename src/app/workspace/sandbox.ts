@@ -6,6 +6,8 @@ import { closeSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path';
 import { withHint, WnError } from '../../core/errors.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { fsyncFolder } from '../../node/disk/durable.js';
 import { errnoOf, withFileErrors } from '../../node/disk/faults.js';
 import { gitFolder, gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
@@ -24,13 +26,13 @@ export function withSandboxHint<Thrown>(
 ): Thrown | WnError {
   if (!(error instanceof WnError) || !isWriteRefused(error)) return error;
   if (gitWorkTreeRoot(root) === null || isWritable(join(data, 'config'))) return error;
-  const folder = shellQuoteIfNeeded(root);
+
   const inSandbox =
     dirname(data) === root
-      ? `in a sandbox, allow writes to the workspace, as with codex --add-dir ${folder}`
-      : `if a sandbox protects .git, run this once outside of it: wn init ${folder} --sandbox`;
-  const { hint } = error;
-  return withHint(error, hint === undefined ? inSandbox : `${inSandbox}; otherwise ${hint}`);
+      ? `in a sandbox, allow writes to the workspace, as with codex --add-dir ${shellQuoteIfNeeded(root)}`
+      : say`if a sandbox protects .git, run this once outside of it: ${wn('init', [root], { sandbox: true })}`;
+  const { hint } = error.wording;
+  return withHint(error, hint === undefined ? inSandbox : say`${inSandbox}; otherwise ${hint}`);
 }
 
 /** Opens the file, because `access` doesn't know the rules of Landlock. */
@@ -75,6 +77,7 @@ export async function moveDataBesideFiles(from: RepositoryLocation): Promise<Rep
   });
   if (moved !== null) return moved;
   throw new WnError('busy', 'another process is using this workspace', {
-    hint: 'nothing was changed; end wn up, wn mcp and wn serve, then try again',
+    safe: 'nothing was changed',
+    hint: 'end wn up, wn mcp and wn serve, then try again',
   });
 }

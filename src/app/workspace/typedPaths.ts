@@ -26,7 +26,8 @@ export class TypedPaths {
       // An empty path usually comes from an unset variable in a script, so it mustn't mean
       // everything.
       throw new WnError('usage', 'the path is empty', {
-        hint: 'nothing was changed; is a variable not set? For everything here, write .',
+        safe: 'nothing was changed',
+        hint: 'is a variable not set? For everything here, write .',
       });
     }
     const path = this.pathOrNull(argument);

@@ -28,7 +28,8 @@ export async function upgradeFormat(
   if (replica.history.hasTeamFormat) return { from: to, to, upgraded: false };
   if (!mayUpgradeFormat(replica)) {
     throw new WnError('denied', 'only an administrator of the workspace can upgrade its format', {
-      hint: 'nothing was changed; run the command on a device with the right admin, such as the one that made the workspace',
+      safe: 'nothing was changed',
+      hint: 'run the command on a device with the right admin, such as the one that made the workspace',
     });
   }
   // The file is ahead of the history if an earlier try was killed.

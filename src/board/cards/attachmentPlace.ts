@@ -71,13 +71,15 @@ export function attachmentPath(repository: Repository, note: ViewEntry, name: st
     .find((one) => mayCreateIn(replica, one));
   if (folder === undefined) {
     throw new WnError('denied', `this device may not add files beside ${note.path}`, {
-      hint: 'nothing was added; ask a member for the right to create files there',
+      safe: 'nothing was added',
+      hint: 'ask a member for the right to create files there',
     });
   }
   const path = joinPath(folder, name);
   if (!isIgnored(repository, path)) return path;
   throw new WnError('denied', `the workspace’s ignore rules leave out ${path}`, {
-    hint: 'nothing was added; to sync such files, change .wnignore or .gitignore',
+    safe: 'nothing was added',
+    hint: 'to sync such files, change .wnignore or .gitignore',
   });
 }
 

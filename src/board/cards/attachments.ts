@@ -4,6 +4,7 @@ import { SECRET_SCAN_BYTES } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, BODY_FIELD_PATH, type Op } from '../../core/model/op.js';
 import { decodeText, type EolAndBom } from '../../core/text/textForm.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { asValue, type Value } from '../../crdt/value.js';
 import { SpillBuffer } from '../../node/disk/spool.js';
 import { encodeBlobRef } from '../../repo/blobs/api.js';
@@ -92,7 +93,8 @@ export async function addAttachment(
     }
     if (received.size !== attachment.size) {
       throw new WnError('invalid', 'the file didn’t arrive with the size that was announced', {
-        hint: 'nothing was added; add it again',
+        safe: 'nothing was added',
+        hint: 'add it again',
       });
     }
     refuseSecret(attachment.name, received.read(0, SECRET_SCAN_BYTES));
@@ -130,7 +132,8 @@ function planAttachment(
   const path = attachmentPath(repository, note, name.file);
   if (replica.view.entry(path) !== null || work.dir.stat(path) !== null) {
     throw new WnError('exists', `${path} exists already`, {
-      hint: 'nothing was added; add the file again, which gives it another name',
+      safe: 'nothing was added',
+      hint: 'add the file again, which gives it another name',
     });
   }
   return { note, path, link: attachmentLink(note.path, path, name) };
@@ -139,18 +142,21 @@ function planAttachment(
 function checkTakesLinks({ view, author }: Replica, { node, path }: ViewEntry): void {
   if (!author.may(['write'], [node])) {
     throw new WnError('denied', `this device may not change ${path}`, {
-      hint: 'nothing was added; ask a member for the right to change it',
+      safe: 'nothing was added',
+      hint: 'ask a member for the right to change it',
     });
   }
   if (!supportsFields(path) || view.content(node).kind !== 'text') {
     throw new WnError('invalid', `${path} is no Markdown text, so it can’t link to a file`, {
-      hint: 'nothing was added; add the file to a note',
+      safe: 'nothing was added',
+      hint: 'add the file to a note',
     });
   }
   const why = whyWriteIgnored(view.record(node).strong, [BODY_FIELD_PATH]);
   if (why !== null) {
     throw new WnError('conflict', `${path}: ${why}`, {
-      hint: 'nothing was added; add the file to another note',
+      safe: 'nothing was added',
+      hint: 'add the file to another note',
     });
   }
 }
@@ -163,7 +169,8 @@ function checkNameAndSize(session: BoardSession, { name: given, key, size }: New
     : ['commit.newFileBytesMax', limits.otherBytesMax];
   if (size > bytesMax) {
     throw new WnError('too_large', `${name} has ${size} bytes, and the limit is ${bytesMax}`, {
-      hint: `nothing was added; to raise the limit, on the device that serves the board: wn config ${setting} SIZE`,
+      safe: 'nothing was added',
+      hint: `to raise the limit, on the device that serves the board: ${elsewhere(wn('config', [setting, 'SIZE']))}`,
     });
   }
   refuseSecret(given, new Uint8Array());
@@ -173,7 +180,8 @@ function refuseSecret(name: string, head: Uint8Array): void {
   const looksLike = describeLikelySecret(name, head);
   if (looksLike === null) return;
   throw new WnError('denied', `that file looks like ${looksLike}, which every member could read`, {
-    hint: 'nothing was added; to share it anyway, put it into a copy’s folder: wn commit --force PATH',
+    safe: 'nothing was added',
+    hint: 'to share it anyway, put it into a copy’s folder: wn commit --force PATH',
   });
 }
 

@@ -52,7 +52,7 @@ export function resolveConflict(
     return resolveConflicts(work, { path: found.path, matches, choice }, own);
   }
   throw new WnError('not_found', 'somebody has resolved this conflict already', {
-    hint: 'nothing was changed',
+    safe: 'nothing was changed',
   });
 }
 

@@ -57,7 +57,8 @@ export function toAssignments(set: Readonly<Record<string, Json>>): readonly Ass
   return Object.entries(set).map(([key, value]) => {
     if (!isValidFieldKey(key) || key.trim() !== key) {
       throw new WnError('invalid', `a field can’t be called ${JSON.stringify(key)}`, {
-        hint: 'nothing was changed; choose another name',
+        safe: 'nothing was changed',
+        hint: 'choose another name',
       });
     }
     return { key, operator: '=', text: toFieldText(value) };

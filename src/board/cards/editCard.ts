@@ -116,7 +116,8 @@ async function change(
       'invalid',
       `${entry.path} can’t show fields, because its front matter is broken`,
       {
-        hint: 'nothing was changed; open the file, and correct its text',
+        safe: 'nothing was changed',
+        hint: 'open the file, and correct its text',
       },
     );
   }

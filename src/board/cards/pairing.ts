@@ -1,6 +1,6 @@
 /** `wn pair` on the board: shows the four words, and keeps the outcome for the page. */
 import { WnError } from '../../core/errors.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import type { LiveWorkspace } from '../../app/live/liveWorkspace.js';
 import { ownPersonName } from '../../app/members/pairedDevice.js';
 import { chooseMeetingWays } from '../../app/pairing/chooseWays.js';
@@ -44,9 +44,14 @@ export class BoardPairing {
     const { words, ways, expires } = await opening;
     if (signal.aborted) return;
     const relay = ways.find((way) => way.relay !== null)?.relay ?? null;
-    const flag = relay === null ? '' : ` --relay ${shellQuoteIfNeeded(showRelayLocation(relay))}`;
+    const flags = { relay: relay && showRelayLocation(relay) };
     const isLocalOnly = ways.every(({ name }) => name === 'lan');
-    const shown = { words, command: `wn join ${words}${flag}`, expires, isLocalOnly };
+    const shown = {
+      words,
+      command: elsewhere(wn('join', words.split(' ') as [string, string, string, string], flags)),
+      expires,
+      isLocalOnly,
+    };
     this.status = { state: 'waiting', ...shown, deviceName: null, remark: null };
   }
 
@@ -88,6 +93,7 @@ function remarkOn({ fetched, expires, endsEarly }: PairedDevice): string | null 
 
 export function pairingUnavailable(): WnError {
   return new WnError('denied', 'only the browser on the machine itself can add a device', {
-    hint: 'nothing was changed; run wn pair on a device of yours',
+    safe: 'nothing was changed',
+    hint: 'run wn pair on a device of yours',
   });
 }

@@ -2,6 +2,8 @@
 import { ALL_RIGHTS, countRights } from '../../caps/acts.js';
 import { WnError } from '../../core/errors.js';
 import { parseDevice } from '../../core/model/ids.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import type { UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import {
   type RightResult,
@@ -125,12 +127,13 @@ export async function revokeDeviceOrInvitation(
   { context, repository, live, host }: BoardSession,
   id: string,
   dryRun: boolean,
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   const { replica } = repository;
   const isDevice = id.startsWith('did:key:');
   if (isDevice && isInRoster(replica, id)) {
     throw new WnError('denied', 'the board can’t revoke the device of a member', {
-      hint: `nothing was changed; run: wn device revoke ${id}`,
+      safe: 'nothing was changed',
+      hint: `run: ${elsewhere(wn('device revoke', [id]))}`,
     });
   }
   const select = (): Ending => ({
@@ -139,7 +142,9 @@ export async function revokeDeviceOrInvitation(
     ...{ since: null, withInvited: false, withTickets: isDevice, force: false },
   });
   const result = await endRights(context, repository, select, { dryRun, live, host });
-  return endingLines(result, { again: `run wn ${isDevice ? 'device' : 'cap'} revoke ${id}` });
+  return endingLines(result, {
+    again: `run ${elsewhere(wn(isDevice ? 'device revoke' : 'cap revoke', [id]))}`,
+  });
 }
 
 /** A plain revocation would leave such a device's open invitations valid. */

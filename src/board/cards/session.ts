@@ -4,6 +4,7 @@
 import { Listeners } from '../../core/listeners.js';
 import { showId } from '../../core/model/ids.js';
 import { semaphore } from '../../core/pool.js';
+import { printText } from '../../core/phrase.js';
 import { JOBS_FOLDER } from '../../jobs/model/job.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
@@ -81,7 +82,7 @@ export class BoardSession {
     const result = await live.commit(change);
     // Within the commit, a slow remote would block all other requests, and the background sync.
     for (const message of await fetchRevivedBlobs(context, repository, live.shared))
-      this.news.publish({ notice: { message } });
+      this.news.publish({ notice: { message: printText(message) } });
     return result;
   }
 

@@ -12,6 +12,7 @@ import { answerQuestion } from '../../app/trouble/answers.js';
 import { refreshConflictsFile } from '../../app/trouble/conflictsFile.js';
 import { isAboutSave, listQuestions, type QuestionAnswer } from '../../app/trouble/questions.js';
 import { WnError } from '../../core/errors.js';
+import { say, printText } from '../../core/phrase.js';
 import type { BoardSession } from './session.js';
 
 const ITEMS_MAX = 50;
@@ -40,14 +41,17 @@ export async function trouble({ live, isGuest }: BoardSession): Promise<Trouble>
     ...schema.map(({ why }) => why),
     ...groupSimilar(others).map(
       ({ shown, rest }) =>
-        `${shown.message}; ${shown.repair}${rest === null ? '' : ` (and ${rest})`}`,
+        say`${shown.message}; ${shown.repair}${rest === null ? '' : ` (and ${rest})`}`,
     ),
     ...questions
       .filter(isAboutSave)
       .map(({ title }) => `You saved ${title} without changes of another device`),
   ];
   // The board and `wn up` may have the same problem, and a file may have several conflicts.
-  const all: readonly TroubleItem[] = [...texts.map((text) => ({ text })), ...conflicts];
+  const all: readonly TroubleItem[] = [
+    ...texts.map((text) => ({ text: printText(text) })),
+    ...conflicts,
+  ];
   const items = [...new Map(all.map((item) => [item.text, item])).values()];
   return {
     items: items.slice(0, ITEMS_MAX),
@@ -74,7 +78,8 @@ export async function answerOnBoard(
 ): Promise<void> {
   if (isGuest) {
     throw new WnError('denied', 'a guest can’t decide about the files on this device', {
-      hint: 'nothing was changed; ask the person who runs the board',
+      safe: 'nothing was changed',
+      hint: 'ask the person who runs the board',
     });
   }
   await live

@@ -1,6 +1,8 @@
 /** Takes changes back. A change of several files needs the user's yes to their number. */
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say, printTextsIn } from '../../core/phrase.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { isAutosave } from '../../tree/history/autosaveRuns.js';
@@ -17,7 +19,8 @@ export async function findOrdinaryCommit(replica: Replica, commit: string): Prom
   const found = await resolveRevision(replica, commit, replica.ports.clock.wallMs());
   if (found.commit !== null) return found.commit;
   throw new WnError('invalid', 'a decision of the consensus group can’t be undone here', {
-    hint: `nothing was changed; to see how: wn undo ${commit.slice(0, 10)}`,
+    safe: 'nothing was changed',
+    hint: `to see how: ${elsewhere(wn('undo', [commit.slice(0, 10)]))}`,
   });
 }
 
@@ -34,7 +37,8 @@ export async function undoChange(
   const files = filesChangedBy(replica, commitsOfEntry(replica, ref));
   if ('only' in scope && [...files].some((node) => node !== scope.only)) {
     throw new WnError('invalid', 'this change affects other files, so the card doesn’t undo it', {
-      hint: `nothing was changed; to undo it in all files, open Activity, or run: wn undo ${commit.slice(0, 10)}`,
+      safe: 'nothing was changed',
+      hint: `to undo it in all files, open Activity, or run: ${elsewhere(wn('undo', [commit.slice(0, 10)]))}`,
     });
   }
   if ('files' in scope && files.size > 1 && files.size !== scope.files)
@@ -42,7 +46,7 @@ export async function undoChange(
   const outcome = await (isAutosave(replica, ref) ? undoRun : undo)(own, ref);
   const notUndone = outcome.notUndone.map((part) => {
     const { path, field, why } = notUndonePartResult(part);
-    return `${path}${field === undefined ? '' : ` (${field})`}: ${why}`;
+    return say`${path}${field === undefined ? '' : ` (${field})`}: ${why}`;
   });
-  return { commit: commitIdOrNull(outcome), notUndone };
+  return { commit: commitIdOrNull(outcome), notUndone: printTextsIn(notUndone) };
 }

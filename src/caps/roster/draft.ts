@@ -39,7 +39,7 @@ export function rosterRefusal(
   message: string,
   next = 'see all members: wn member list',
 ): WnError {
-  return new WnError(code, message, { hint: `nothing was changed; ${next}` });
+  return new WnError(code, message, { safe: 'nothing was changed', hint: next });
 }
 
 /** A later ending may have an earlier cut, as when a theft is noticed late. */

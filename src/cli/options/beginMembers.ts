@@ -13,6 +13,7 @@ import { notice } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { showDevice } from '../../core/model/ids.js';
+import { invocationOf } from '../../app/workspace/invocation.js';
 import { isTerminal } from '../../node/tty.js';
 import type { CommandContext } from '../context.js';
 import { styleFor, TextOutput } from '../output.js';
@@ -39,7 +40,7 @@ export async function offerToBeginMembers(
   let remote = null as string | null;
   const confirm = async (preview: MoveOverResult): Promise<boolean> => {
     remote = await remoteThatShouldDecide(repository);
-    const out = new TextOutput(styleFor(context));
+    const out = new TextOutput(styleFor(context), false, invocationOf(context));
     out.prose('This workspace has no list of members yet. It would begin with:');
     const servers = new Set([...serverDevices(repository)].map(showDevice));
     const persons = preview.members.filter(

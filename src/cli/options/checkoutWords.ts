@@ -3,7 +3,8 @@ import type { DeletedFiles } from '../../app/history/deletedFiles.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { orNull, WnError } from '../../core/errors.js';
 import { isPathPattern } from '../../core/text/pathPattern.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { asTyped, wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { isPresent } from './historyWords.js';
 
 /** The first word is a revision unless it is or was a path. Throws `usage` for a revision alone. */
@@ -19,8 +20,8 @@ export function sortCheckoutWords(
     (isPresent(repository, path) || isPathPattern(path) || deleted.at(path).length > 0);
   if (isPath) return { revision: undefined, words };
   if (rest.length > 0) return { revision: first, words: rest };
-  const name = shellQuoteIfNeeded(first);
-  throw new WnError('usage', `wn has no branches, and no file is or was at ${name}`, {
-    hint: `if it is a revision: wn restore . --at ${name} --to ../old`,
+
+  throw new WnError('usage', `wn has no branches, and no file is or was at ${first}`, {
+    hint: say`if it is a revision: ${wn('restore', [asTyped('.')], { at: first, to: '../old' })}`,
   });
 }

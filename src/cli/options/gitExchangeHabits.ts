@@ -1,6 +1,8 @@
 /** Git's flags and arguments of push and pull, as far as wn has the same idea or needs none. */
 import { WnError } from '../../core/errors.js';
 import { isTagName } from '../../core/text/tagName.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { currentRemotes } from '../../app/remotes/learnedRemotes.js';
 import { newestSentSeq } from '../../app/remotes/remotes.js';
 import { ownPathsAfter } from '../../app/sync/changedFiles.js';
@@ -60,7 +62,7 @@ export async function withoutBranchNames(
   const unknown = rest.find((word) => !names.has(word) && !isIncluded(word));
   if (unknown !== undefined && names.has(first))
     throw new WnError('not_found', `no remote is named ${unknown}`, {
-      hint: `there are: ${[...names].join(', ')}; wn has no branches, so this covers everything: wn ${options.mode} ${first}`,
+      hint: say`there are: ${[...names].join(', ')}; wn has no branches, so this covers everything: ${wn(options.mode === 'follow' ? 'sync' : options.mode, [first])}`,
     });
   return { ...options, remotes: [first, ...rest.filter((word) => names.has(word))] };
 }
@@ -78,6 +80,7 @@ export async function requireFastForward(
   const isAhead = found.outgoing.length > 0 || (found.commits && found.uncommitted.length > 0);
   if (!isAhead || found.incoming.length === 0) return;
   throw new WnError('conflict', 'both sides have new commits, so the pull would merge them', {
-    hint: 'nothing was changed; to look first: wn sync --dry-run; to merge: wn pull',
+    safe: 'nothing was changed',
+    hint: 'to look first: wn sync --dry-run; to merge: wn pull',
   });
 }

@@ -2,7 +2,7 @@
 import { countWithNoun } from '../../app/results/counted.js';
 import type { TaskSource } from '../../app/tasks/import/exported.js';
 import { importTasks, type TaskImportResult } from '../../app/tasks/import/importTasks.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { Args, Flags, partlyIf, WnCommand, type Outcome, type TextOutput } from '../command.js';
 
 export const IMPORT_TASKS_HELP =
@@ -58,7 +58,7 @@ export abstract class ImportTasksCommand extends WnCommand<
     }
     for (const { path, why } of result.warnings ?? []) out.line`  ${path}: ${why}`;
     for (const { path, parts } of replaced) {
-      out.line`  ${path}: replaced your change of ${parts.join(', ')}; to see it: wn log ${pathAsShellArgument(path)}`;
+      out.line`  ${path}: replaced your change of ${parts.join(', ')}; to see it: ${wn('log', [workspacePath(path)])}`;
     }
   }
 }

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import type { Context } from '../../app/workspace/context.js';
 import { checkIsFolder } from '../../app/copies/folderArgument.js';
 import { readTextArgument, type TextArgument } from '../../app/workspace/input.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, safeAndNext } from '../../core/errors.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import { PAIRING_WORD_LIST, type PairingWords } from '../../sync/pairing/words.js';
 import { ask } from '../prompt.js';
@@ -16,8 +16,10 @@ export type JoinArgument = { readonly dir: string | undefined } & (
 );
 
 const WORDS_CHARS_MAX = 200;
-const HINT =
-  'nothing was changed; give the four words of wn pair, the file that wn invite --out wrote, or - for standard input';
+const HINT = safeAndNext(
+  'nothing was changed',
+  'give the four words of wn pair, the file that wn invite --out wrote, or - for standard input',
+);
 
 /** Takes all positional arguments. Throws `invalid` for a mistyped word, before any try is made. */
 export async function readJoinArgument(
@@ -89,7 +91,10 @@ function looksLikeWords(text: string): boolean {
 
 function parseWords(text: string): PairingWords {
   const words = splitWords(text.slice(0, WORDS_CHARS_MAX));
-  const hint = 'nothing was changed, and no try was used; type the words as wn pair shows them';
+  const hint = safeAndNext(
+    'nothing was changed, and no try was used',
+    'type the words as wn pair shows them',
+  );
   if (words.length !== 4) {
     throw new WnError('invalid', `wn pair shows four words, not ${words.length}`, { hint });
   }

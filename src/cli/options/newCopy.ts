@@ -1,5 +1,7 @@
 /** The flags with which `wn join` and `wn clone` set the new copy up, and what they do. */
+import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import type { InferredFlags } from '@oclif/core/interfaces';
+import { pointHintsAt } from '../../app/workspace/invocation.js';
 import { Flags, type Outcome } from '../command.js';
 import { notice, type Context } from '../../app/workspace/context.js';
 import {
@@ -36,6 +38,7 @@ export function newCopySetup(context: Context, flags: InferredFlags<typeof newCo
   const finish = async <Copy extends CopyResult & { readonly path: string }>(
     copy: Copy,
   ): Promise<Outcome<Copy>> => {
+    pointHintsAt(context, relativeWithSlashes(context.cwd, copy.path));
     for (const text of await omitInCopy(context, copy.path, flags.without))
       await notice(context, text);
     return endingOfCopy(copy, await applyGivenSettings(context, copy.path, config));

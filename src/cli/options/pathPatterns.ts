@@ -32,7 +32,8 @@ export function expandPatterns(
     const files = filesMatching(view, path);
     if (files.length > 0) return files;
     throw new WnError('not_found', `no committed file matches ${path}`, {
-      hint: 'nothing was changed; see wn list, and for deleted files: wn list --deleted',
+      safe: 'nothing was changed',
+      hint: 'see wn list, and for deleted files: wn list --deleted',
     });
   });
 }

@@ -52,6 +52,7 @@ export function requireToken({ token }: TicketSession, path: string | undefined)
   if (token !== undefined && path === undefined) return token;
   // All jobs of a ticket are one device, so the claim on a path may be another job's.
   throw new WnError('usage', 'with --ticket, only its token names a claim', {
-    hint: 'nothing was changed; give --token N or set WN_TOKEN, and leave out the path',
+    safe: 'nothing was changed',
+    hint: 'give --token N or set WN_TOKEN, and leave out the path',
   });
 }

@@ -10,7 +10,7 @@ import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { namesInProse } from '../../app/results/inWords.js';
 import { FORKED_REPAIR, FORKED_TEXT } from '../../app/workspace/ledgerForks.js';
 import { groupBy } from '../../core/collections.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { printText } from '../../core/phrase.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { TextOutput } from '../output.js';
 import { addressText } from './addresses.js';
@@ -40,15 +40,15 @@ export function renderAnchorsScreen(
     );
     out.prose(outcomeText(status));
   }
-  for (const [problem, group] of groupBy(members, (each) => each.problem))
+  for (const [problem, group] of groupBy(members, ({ problem }) => problem && out.printed(problem)))
     if (problem !== undefined) out.prose`${mark} ${namesInProse(group.map(nameOf))}: ${problem}`;
   for (const member of members) {
     const { device, hint, rightless } = member;
     const name = nameOf(member);
     const isRemote = remotes.some(({ url }) => url === member.address);
-    const argument = isRemote ? shellQuoteIfNeeded(name) : device;
+    const argument = isRemote ? name : device;
     if (hint !== undefined && !forked)
-      out.prose`${mark} ${name} can’t vote: ${whyVoteless(member)}; to let it vote again: ${hint.replace(device, () => argument)}`;
+      out.prose`${mark} ${name} can’t vote: ${whyVoteless(member)}; to let it vote again: ${printText(hint, { ...out.invocation, nameOf: () => argument })}`;
     if (rightless === true) {
       const { what, goal, command } = rightlessAdvice(member, needsRecovery, argument);
       out.prose`${mark} ${name} ${what}; ${goal}: ${command}`;

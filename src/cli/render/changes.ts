@@ -5,6 +5,7 @@ import { countWithNoun } from '../../app/results/counted.js';
 import { fileDiffResult } from '../../app/results/fileDiff.js';
 import type { ShownCommit } from '../../app/history/shownCommit.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
+import { wn } from '../../core/hints/commandLine.js';
 import type { FileComparison } from '../../tree/history/compare.js';
 import type { TextOutput } from '../output.js';
 import type { ChangeView, PatchView } from './changeView.js';
@@ -40,7 +41,8 @@ export function renderCommit(shown: ShownCommit, view: ChangeView, out: TextOutp
   for (const file of shown.files) renderFileDiff(file, out);
   out.line();
   if (shown.adopted === true) out.line('void because of a revoked right, but adopted since');
-  else out.prose`void because of a revoked right; to bring it back: wn quarantine adopt ${name}`;
+  else
+    out.prose`void because of a revoked right; to bring it back: ${wn('quarantine adopt', [name])}`;
 }
 
 interface CountsAndChanges {

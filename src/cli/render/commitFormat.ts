@@ -3,6 +3,8 @@ import { authorText, type DeviceAndMember } from '../../app/results/authorship.j
 import { WnError } from '../../core/errors.js';
 import { escapeTerminalMultiline } from '../../core/text/escapeTerminal.js';
 import { gitDatePrinter, type DatePrinter } from '../../core/text/gitDate.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { StyledText, type Style } from '../output.js';
 
 export interface FormattedCommit extends DeviceAndMember {
@@ -126,6 +128,6 @@ function placeholders(date: DatePrinter, nowMs: number): ReadonlyMap<string, Val
 
 function unknownFormat(text: string): WnError {
   return new WnError('usage', `--format doesn’t know ${text}`, {
-    hint: `it takes ${Object.keys(NAMED).join(', ')}, or a text with %H, %h, %s, %b, %B, %an, %ad, %ar, %ai, %at and %n; for all facts: wn log --json`,
+    hint: say`it takes ${Object.keys(NAMED).join(', ')}, or a text with %H, %h, %s, %b, %B, %an, %ad, %ar, %ai, %at and %n; for all facts: ${wn('log', { json: true })}`,
   });
 }

@@ -3,6 +3,7 @@ import type { ChangedLineCounts } from '../../app/history/changes.js';
 import { FILES_COUNTED_MAX, type CommittedFiles } from '../../app/history/committedFiles.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import type { OutputCell, Style, TextOutput } from '../output.js';
+import { wn } from '../../core/hints/commandLine.js';
 
 export function renderCommittedFiles(commit: string, files: CommittedFiles, out: TextOutput): void {
   const { named, unchanged, more, isCut } = files;
@@ -12,7 +13,8 @@ export function renderCommittedFiles(commit: string, files: CommittedFiles, out:
     ...named.map((file) => rowOf(file, out.style)),
     ...unchanged.map((path) => ['  unchanged', out.style.path(path)]),
   ]);
-  if (more > 0 || isCut) out.line`  … and ${isCut ? 'many' : more} more: wn show ${id} --stat`;
+  if (more > 0 || isCut)
+    out.line`  … and ${isCut ? 'many' : more} more: ${wn('show', [id], { stat: true })}`;
 }
 
 /** Sums up lines only if those of all files are counted. */

@@ -4,7 +4,7 @@ import { inItsLine, type ConflictResult, type LosingValue } from '../../app/resu
 import { sizeText } from '../../app/results/inWords.js';
 import { sideOf } from '../../app/trouble/conflictNotes.js';
 import { placeText } from '../../app/trouble/conflictsText.js';
-import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { isDataFile } from '../../crdt/merge/data/mergeData.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { lineOfFile, type Style, type TextOutput } from '../output.js';
@@ -73,7 +73,7 @@ export function renderConflictVersions(conflict: ConflictResult, out: TextOutput
     renderVersion(conflict.isWaiting ? 'Waiting' : 'The other version', side, side.value);
     if (kind !== 'body' || side.commit === null || typeof side.value === 'string') continue;
     const at = side.commit.slice(0, 10);
-    out.nextStep('  To read it', `wn show ${pathAsShellArgument(path)} --at ${at} --raw`);
+    out.nextStep('  To read it', wn('show', [workspacePath(path)], { at, raw: true }));
   }
 }
 
@@ -83,31 +83,26 @@ export function renderConflictChoices(
   out: TextOutput,
 ): void {
   const { kind, path, place, field, isWaiting } = conflict;
-  const only =
-    place !== undefined
-      ? ` --line ${place.line}`
-      : field !== null && kind !== 'body'
-        ? ` --field ${shellQuoteIfNeeded(field)}`
-        : '';
-  const command = `wn conflicts ${pathAsShellArgument(out.style.path(path))}${only} --resolve`;
+  const only = { line: place?.line, field: place === undefined && kind !== 'body' ? field : null };
+  const command = (resolve: string) => wn('conflicts', [workspacePath(path)], { ...only, resolve });
   const first = place?.keptWaits ? 'To take the change that waits here' : 'To keep the first';
   const { keep = first, other = 'To take the other' } = WITHOUT_VERSIONS[kind] ?? {};
   const isAlsoDecided = (each: ConflictResult): boolean =>
     each !== conflict && matchesPathFilter(each.path, [path]);
-  if (only === '' && listed.some(isAlsoDecided))
+  if ((only.line ?? only.field) === null && listed.some(isAlsoDecided))
     out.line('  These commands also decide the other conflicts at this path.');
   const isInSameLine = (each: ConflictResult): boolean =>
     each !== conflict && each.path === path && each.place?.line === place?.line;
   if (place !== undefined && listed.some(isInSameLine))
     out.line('  These commands also decide the other conflicts in this line.');
   if (isWaiting) {
-    out.nextStep('  To drop the change', `${command} kept`);
-    return out.nextStep('  To take it', `${command} lost`);
+    out.nextStep('  To drop the change', command('kept'));
+    return out.nextStep('  To take it', command('lost'));
   }
-  out.nextStep(`  ${keep}`, `${command} ${sideOf(conflict, true)}`);
-  out.nextStep(`  ${other}`, `${command} ${sideOf(conflict, false)}`);
+  out.nextStep(`  ${keep}`, command(sideOf(conflict, true)));
+  out.nextStep(`  ${other}`, command(sideOf(conflict, false)));
   if (kind === 'body' || (place !== undefined && !isDataFile(path)))
-    out.nextStep('  To keep both', `${command} both`);
+    out.nextStep('  To keep both', command('both'));
 }
 
 function authorText({ by, byName, time }: Author, { when }: Style): string {

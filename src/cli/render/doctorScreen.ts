@@ -55,7 +55,7 @@ export function countFindings(
 function renderRepairs(findings: Findings, diagnosis: Diagnosis, out: TextOutput): void {
   const repairOf = (name: string): string | null => {
     const last = findings.findLast((each) => each.subject === name && explains(diagnosis, each));
-    return last === undefined || last.level === 'ok' ? null : last.repair;
+    return last === undefined || last.level === 'ok' ? null : out.printed(last.repair);
   };
   for (const [repair, names] of groupBy(diagnosis.remotes, repairOf))
     if (repair !== null) out.prose`  repair for ${namesInProse(names)}: ${repair}`;

@@ -2,7 +2,7 @@
 import { authorText } from '../../app/results/authorship.js';
 import { countWithNoun, firstFew } from '../../app/results/counted.js';
 import type { ChangesOfAuthor, DryRunResult, HistoryOnlyFile } from '../../app/history/dryRun.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, asTyped, workspacePath } from '../../core/hints/commandLine.js';
 import type { TextOutput } from '../output.js';
 import { renderFileChange } from './changes.js';
 import { renderFileRows, type FileRow } from './fileRows.js';
@@ -56,9 +56,13 @@ export function renderDryRun(result: DryRunResult, command: string, out: TextOut
 function renderPurgeSteps(historyOnly: readonly HistoryOnlyFile[], out: TextOutput): void {
   for (const deleted of new Set(historyOnly.map((file) => file.deleted))) {
     const files = historyOnly.filter((file) => file.deleted === deleted);
-    const path = files.length > 1 ? 'PATH' : pathAsShellArgument(out.style.path(files[0]!.path));
-    if (deleted) out.nextStep('To erase a deleted file first', `wn purge ${path}`);
-    else out.nextStep('To erase all earlier versions of a file first', `wn purge ${path} --keep`);
+    const path = files.length > 1 ? asTyped('PATH') : workspacePath(files[0]!.path);
+    if (deleted) out.nextStep('To erase a deleted file first', wn('purge', [path]));
+    else
+      out.nextStep(
+        'To erase all earlier versions of a file first',
+        wn('purge', [path], { keep: true }),
+      );
   }
   if (historyOnly.length > 1)
     out.prose('A purge ends with a sync, which sends the files that you haven’t erased yet.');

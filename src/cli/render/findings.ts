@@ -4,8 +4,9 @@ import { groupSimilar, NAMES_SHOWN } from '../../app/findings/mergeEqual.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import { namesInProse } from '../../app/results/inWords.js';
 import { groupBy } from '../../core/collections.js';
-import { pathAsShellArgument, withPathArgument } from '../../core/text/shellQuote.js';
-import type { Style, TextOutput } from '../output.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { printText, type UserText } from '../../core/phrase.js';
+import type { TextOutput } from '../output.js';
 
 /** Other lines begin with `!`. */
 const MARKS: Partial<Record<FindingKind, string>> = {
@@ -50,10 +51,10 @@ export function renderFindingLines(
     const limit = showsAll ? undefined : LIMITS[kind];
     const group =
       out.style.isPlain && !showsAll
-        ? withEachCauseOnce(ofKind, out.style)
-        : ofKind.map((each) => fromCurrentFolder(each, out.style));
+        ? withEachCauseOnce(ofKind, out)
+        : ofKind.map((each) => fromCurrentFolder(each, out));
     for (const { line, message } of group.slice(0, limit?.linesMax)) {
-      const mark = kind === 'pending' && line === message ? '' : (MARKS[kind] ?? '!');
+      const mark = kind === 'pending' && line === out.printed(message) ? '' : (MARKS[kind] ?? '!');
       if (mark === '') out.prose`${line}`;
       else out.prose`${out.style.yellow(mark)} ${line}`;
     }
@@ -62,32 +63,37 @@ export function renderFindingLines(
   }
 }
 
-/** Rewrites the path of a finding where it begins the line, and where a command names it. */
-function replacePath(
-  { check, subject, line }: CopyFinding,
-  first: string,
-  inCommand: string,
-): string {
-  if (check !== 'files' || subject === '' || !line?.startsWith(subject)) return line ?? '';
-  return first + withPathArgument(line.slice(subject.length), subject, inCommand);
+type PrintedFinding = CopyFinding & { readonly line: string };
+
+function fromCurrentFolder(
+  finding: CopyFinding,
+  { style, invocation }: TextOutput,
+): PrintedFinding {
+  const nameOf = finding.check === 'files' ? style.path : undefined;
+  return { ...finding, line: printText(finding.line ?? '', { ...invocation, nameOf }) };
 }
 
-function fromCurrentFolder(finding: CopyFinding, style: Style): CopyFinding {
-  const path = finding.check === 'files' ? style.path(finding.subject) : finding.subject;
-  if (path === finding.subject) return finding;
-  return { ...finding, line: replacePath(finding, path, pathAsShellArgument(path)) };
+/** The line with `names` in place of its path, and with a placeholder for that in its commands. */
+function lineFor({ check, subject, line }: CopyFinding, names: string, out: TextOutput): string {
+  if (check !== 'files') return out.printed(line ?? '');
+  const { pathFromHere: here = String } = out.invocation;
+  const pathFromHere = (path: string): string => (path === subject ? 'PATH' : here(path));
+  return printText(line ?? '', { ...out.invocation, pathFromHere, nameOf: () => names });
 }
 
 /** Files with the same trouble share a line. */
-function withEachCauseOnce(findings: readonly CopyFinding[], style: Style): readonly CopyFinding[] {
-  const groups = groupBy(findings, (each) => replacePath(each, '', 'PATH'));
+function withEachCauseOnce(
+  findings: readonly CopyFinding[],
+  out: TextOutput,
+): readonly PrintedFinding[] {
+  const groups = groupBy(findings, (each) => lineFor(each, '', out));
   return [...groups.values()].map((group) => {
     const first = group[0]!;
-    if (group.length === 1) return fromCurrentFolder(first, style);
-    const paths = group.map(({ subject }) => style.path(subject));
-    const more = paths.length > PATHS_PER_CAUSE_MAX ? '; to list all: wn status --all' : '';
-    const line = replacePath(first, namesInProse(paths, PATHS_PER_CAUSE_MAX), 'PATH');
-    return { ...first, line: line + more };
+    if (group.length === 1) return fromCurrentFolder(first, out);
+    const paths = group.map(({ subject }) => out.style.path(subject));
+    const all = out.printed(wn('status', { all: true }));
+    const more = paths.length > PATHS_PER_CAUSE_MAX ? `; to list all: ${all}` : '';
+    return { ...first, line: lineFor(first, namesInProse(paths, PATHS_PER_CAUSE_MAX), out) + more };
   });
 }
 
@@ -95,8 +101,8 @@ interface TableRow {
   readonly check: string;
   readonly level: keyof typeof COLOURS;
   readonly subject?: string;
-  readonly message: string;
-  readonly repair?: string;
+  readonly message: UserText;
+  readonly repair?: UserText;
 }
 
 const COLOURS = { ok: 'green', warning: 'yellow', problem: 'red' } as const;
@@ -120,7 +126,7 @@ export function renderFindingTable(
       const { level, message, repair } = shown;
       // With this, the rows add up to the number that the summary gives.
       const tally = count > 1 && level !== 'ok' ? ` (${countWithNoun(count, level)})` : '';
-      const text = out.style.isPlain ? message + tally : message;
+      const text = out.printed(message) + (out.style.isPlain ? tally : '');
       out.fittedTable([[out.style[COLOURS[level]](level.padEnd(7)), check.padEnd(8), text]]);
       if (repair !== undefined && out.style.isPlain) out.prose`  repair: ${repair}`;
       else if (repair !== undefined) out.line`         repair:   ${repair}`;

@@ -12,6 +12,8 @@ import { endingLines } from '../../app/rights/endingText.js';
 import { holderText } from '../../app/rights/holders.js';
 import type { OtherRight } from '../../app/rights/otherRights.js';
 import { visibleWidth } from '../../core/text/wrapMessage.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, joinTexts, type UserText } from '../../core/phrase.js';
 import { PLAIN_STYLE, TextOutput, type Style } from '../output.js';
 
 const DEVICES_NAMED_MAX = 3;
@@ -30,7 +32,7 @@ export function renderMemberTable(
     facts: memberFacts(member, out.style, member.state !== 'removed' && exceeding.has(member.name)),
   }));
   const rows = parts.map(({ head, facts }) => [...head, ...facts]);
-  const whole = new TextOutput(out.style);
+  const whole = new TextOutput(out.style, out.isQuiet, out.invocation);
   whole.table(rows);
   const lines = String(whole.content()).split('\n');
   if (lines.every((line) => visibleWidth(line) <= out.style.columns)) return out.table(rows);
@@ -88,7 +90,7 @@ function renderLasting(
   if (lasting.length > 0)
     out.prose('--since takes back no decision about members, so these stand:');
   for (const { time, text, undo } of lasting)
-    out.prose`  ${out.style.time(time)} ${text}${undo.length === 0 ? '' : `; to take that back: ${undo.join(' && ')}`}`;
+    out.prose`  ${out.style.time(time)} ${text}${undo.length === 0 ? '' : say`; to take that back: ${joinTexts(undo, ' && ')}`}`;
   if (exposedRecoveryKey === undefined) return;
   const why = exposedRecoveryKey === 'made' ? 'was made on that device' : 'was used since then';
   out.prose`the recovery key ${why}, and still gives full control; if a thief may have it, an owner must replace it now: wn member recovery-key --out FILE`;
@@ -103,9 +105,9 @@ export function renderRemoval(result: RemovalResult, out: TextOutput): void {
   const { member, otherDevices, addedTo } = result;
   renderEnded(result, out);
   if (otherDevices?.length === 0)
-    out.prose`${member} stays a member, without a device; to add one: wn member invite ${member}`;
+    out.prose`${member} stays a member, without a device; to add one: ${wn('member invite', [member])}`;
   else if (otherDevices !== undefined)
-    out.prose`${member} stays a member, with ${firstFew(otherDevices.map(holderText))}; to end that: wn member remove ${member}`;
+    out.prose`${member} stays a member, with ${firstFew(otherDevices.map(holderText))}; to end that: ${wn('member remove', [member])}`;
   if (addedTo !== undefined)
     out.prose`what it has added to ${firstFew(addedTo)} stays; if a thief may have done that, check: wn device list`;
   renderLeftovers(member, result, out);
@@ -120,7 +122,7 @@ export function renderLeftovers(
   if (letIn !== undefined)
     out.prose`these members stay, and wn can’t know whether they are machines of ${member}: ${firstFew(letIn, LET_IN_NAMED_MAX)}; to end one: wn member remove NAME`;
   for (const name of knownSecrets.slice(0, DEVICES_NAMED_MAX))
-    out.prose`${member} has made the secret of ${name}, and may still have it; to replace it: wn member invite ${name} --out FILE`;
+    out.prose`${member} has made the secret of ${name}, and may still have it; to replace it: ${wn('member invite', [name], { out: 'FILE' })}`;
   if (knownSecrets.length > DEVICES_NAMED_MAX)
     out.prose`the same holds for ${firstFew(knownSecrets.slice(DEVICES_NAMED_MAX))}`;
 }
@@ -129,17 +131,17 @@ export function renderLeftovers(
 export function invitationLines(
   result: InvitationResult,
   { time, folder }: Style = PLAIN_STYLE,
-): readonly string[] {
+): readonly UserText[] {
   const { member, file, expires, next, vote } = result;
   const { name, kind, invitations } = member;
   const terms = `${name}: ${termsText(member, time)}`;
   if (vote !== undefined) return [`once the owners agree, ${terms}`];
-  if (next !== undefined) return [terms, `on that device, run: ${next}`];
+  if (next !== undefined) return [terms, say`on that device, run: ${next}`];
   const until = expires === null ? '' : `, until ${time(expires)}`;
   const where = file === null ? '' : ` in ${folder(file)}`;
   if (kind !== 'ci')
     return [terms, `the invitation${where} works once${until}; on the new device: wn join FILE`];
-  const old = `older secrets still work; once the jobs have this one: wn member set ${name} --end-old-secrets`;
+  const old = say`older secrets still work; once the jobs have this one: ${wn('member set', [name], { 'end-old-secrets': true })}`;
   return [
     terms,
     `the secret${where} works for any number of jobs${until}; give it to them with --ticket`,

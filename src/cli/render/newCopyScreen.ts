@@ -10,8 +10,7 @@ import { repositoryLocationAt } from '../../app/workspace/location.js';
 import { ResultWithExitCode, type Outcome } from '../../app/workspace/outcome.js';
 import { withRepositoryAt } from '../../app/workspace/repository.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
-import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import type { CommandContext } from '../context.js';
 import { styleFor, type TextOutput } from '../output.js';
@@ -42,7 +41,6 @@ export async function withFileCount<Result extends JoinResult>(
 
 export function renderClonedScreen(
   result: Counted<CloneResult | HostCloneResult>,
-  cwd: string,
   out: TextOutput,
 ): void {
   const { bold, folder, when } = out.style;
@@ -61,15 +59,11 @@ export function renderClonedScreen(
   if (remote !== null && result.folder !== undefined)
     out.line('That folder had files already. wn on that machine reports:');
   renderRemarks(result, out);
-  if (remote === null) renderHowToSync(result, cwd, out);
+  if (remote === null) renderHowToSync(result, out);
   else out.nextStep('To add your next device', 'wn member invite --out FILE');
 }
 
-export function renderJoinedScreen(
-  result: Counted<JoinResult>,
-  cwd: string,
-  out: TextOutput,
-): void {
+export function renderJoinedScreen(result: Counted<JoinResult>, out: TextOutput): void {
   const { bold, folder, when } = out.style;
   const { name, path, files, member, expires = null } = result;
   const count = files === undefined ? '' : `: ${countWithNoun(files, 'file')}`;
@@ -78,7 +72,7 @@ export function renderJoinedScreen(
     out.prose`This device belongs to ${bold(member.name)}: ${termsText(member, when)}.`;
   else if (expires !== null) out.prose`${grantEndText('Your access', { expires }, when)}.`;
   renderRemarks(result, out);
-  renderHowToSync(result, cwd, out);
+  renderHowToSync(result, out);
 }
 
 function renderRemarks({ folder, unwritten = [], note }: JoinResult, out: TextOutput): void {
@@ -88,9 +82,7 @@ function renderRemarks({ folder, unwritten = [], note }: JoinResult, out: TextOu
 }
 
 /** For a folder that had files, `renderAdoptedFiles` names the next step. */
-function renderHowToSync({ path, folder }: JoinResult, cwd: string, out: TextOutput): void {
+function renderHowToSync({ folder }: JoinResult, out: TextOutput): void {
   if (folder !== undefined) return;
-  const way = relativeWithSlashes(cwd, path);
-  const where = way === '' ? '' : ` -C ${pathAsShellArgument(way)}`;
-  out.nextStep('To sync it later', `wn${where} sync`);
+  out.nextStep('To sync it later', wn('sync'));
 }

@@ -3,6 +3,7 @@ import { rightText } from '../../app/results/capabilities.js';
 import { holderText } from '../../app/rights/holders.js';
 import type { OtherRight } from '../../app/rights/otherRights.js';
 import type { TextOutput } from '../output.js';
+import { wn } from '../../core/hints/commandLine.js';
 
 export function renderOtherRights(
   rights: readonly OtherRight[],
@@ -24,7 +25,7 @@ export function renderOtherRights(
     out.prose`and ${rights.length - linesMax} more; for all, add --limit 0`;
   const unknown = rights.find(({ heldBy, kind }) => heldBy === 'unknown' && kind === 'device');
   if (unknown === undefined) return;
-  out.prose`if you know whose device ${holderText(unknown)} is: wn member invite NAME --key ${unknown.device}`;
+  out.prose`if you know whose device ${holderText(unknown)} is: ${wn('member invite', ['NAME'], { key: unknown.device })}`;
 }
 
 function whoHasText({ heldBy, kind }: OtherRight): string {

@@ -1,7 +1,7 @@
 /** Shows what `wn restore` has done without a commit. */
 import type { RestoreAdvice } from '../../app/history/restoreAdvice.js';
 import { firstFew } from '../../app/results/counted.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, asTyped, workspacePath } from '../../core/hints/commandLine.js';
 import { isBelowAnyFolder } from '../../tree/paths/names.js';
 import type { TextOutput } from '../output.js';
 
@@ -35,7 +35,7 @@ export function renderDiscarded(
   const tops = back.filter((path) => !isBelowAnyFolder(path, all)).map(shown);
   if (revision === undefined && tops.length > 0)
     out.prose`${firstFew(tops)} ${tops.length === 1 ? 'is' : 'are'} back.`;
-  const [first, ...more] = dropped.map(shown);
+  const [first, ...more] = dropped;
   if (first === undefined) {
     if (revision === undefined && tops.length === 0) out.line('The committed files are in place.');
     return;
@@ -44,8 +44,11 @@ export function renderDiscarded(
     return out.line(
       'discarded uncommitted edits; to get one back within 7 days: wn restore FILE --saved',
     );
-  const what = more.length === 0 ? first : `${more.length + 1} files`;
-  const file = more.length === 0 ? pathAsShellArgument(first) : 'FILE';
+  const what = more.length === 0 ? shown(first) : `${more.length + 1} files`;
+  const file = more.length === 0 ? workspacePath(first) : asTyped('FILE');
   out.line`Dropped your edits of ${what}.${mayStillCount ? '' : ' Nobody else gets them.'}`;
-  out.nextStep('To get them back and commit them, within 7 days', `wn restore ${file} --saved`);
+  out.nextStep(
+    'To get them back and commit them, within 7 days',
+    wn('restore', [file], { saved: true }),
+  );
 }

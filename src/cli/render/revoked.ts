@@ -3,6 +3,7 @@ import { firstFew } from '../../app/results/counted.js';
 import { endingLines } from '../../app/rights/endingText.js';
 import type { RevokeResult } from '../../app/rights/endRights.js';
 import type { TextOutput } from '../output.js';
+import { wn } from '../../core/hints/commandLine.js';
 
 export const DRY_RUN_TEXT = 'no right has ended; to go on, leave out --dry-run';
 
@@ -12,7 +13,7 @@ export function renderRevoked(result: RevokeResult, out: TextOutput, isOwn = fal
   for (const line of endingLines(result, { isOwn, time: out.style.time })) out.prose`${line}`;
   if (dryRun) return void out.line(DRY_RUN_TEXT);
   if (sentTo.length > 0) out.prose`sent to ${firstFew(sentTo)}`;
-  if (unsent.length > 0) out.line`next, tell the others: wn ${isOwn ? 'push' : 'sync'}`;
+  if (unsent.length > 0) out.line`next, tell the others: ${wn(isOwn ? 'push' : 'sync')}`;
   else if (sentTo.length === 0) {
     const why = hasRemotes ? 'no remote of this copy has a right' : 'this copy has no remote';
     out.prose`${why}; the others hear of it when they sync with this copy`;

@@ -5,7 +5,7 @@ import type { TextOutput } from '../output.js';
 
 /** Warnings with the same repair share it. Each command of a longer repair can be copied by itself. */
 export function renderObstacles(obstacles: readonly ScheduleObstacle[], out: TextOutput): void {
-  for (const [repair, group] of groupBy(obstacles, (each) => each.repair)) {
+  for (const [repair, group] of groupBy(obstacles, (each) => out.printed(each.repair))) {
     for (const { message } of group) out.prose`warning: ${message}`;
     const { steps = [] } = group[0]!;
     out.prose(steps.length === 0 ? `repair: ${repair}` : 'repair:');

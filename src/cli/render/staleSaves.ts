@@ -1,11 +1,12 @@
 /** Shows saves that lacked received changes. */
 import { lackedLines, type StaleSaveResult } from '../../app/results/staleSave.js';
 import { groupBy } from '../../core/collections.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import type { TextOutput } from '../output.js';
 
 export function renderStaleSaveList(
   all: readonly StaleSaveResult[],
-  argumentOf: (path: string) => string,
+
   out: TextOutput,
 ): void {
   const { style } = out;
@@ -21,11 +22,13 @@ export function renderStaleSaveList(
             ];
       for (const line of lines) out.line`  ${line}`;
     }
-    const command = `wn conflicts ${argumentOf(path)} --stale-save`;
-    if (saves.some(({ hint }) => hint !== undefined))
-      out.line`  ${style.dim(`to bring the changes back: ${command} restore`)}`;
+    const offer = (purpose: string, answer: string): void => {
+      const command = wn('conflicts', [workspacePath(path)], { 'stale-save': answer });
+      out.line`  ${style.dim(`${purpose}: ${out.printed(command)}`)}`;
+    };
+    if (saves.some(({ hint }) => hint !== undefined)) offer('to bring the changes back', 'restore');
     if (saves.some(({ kind }) => kind === 'restored'))
-      out.line`  ${style.dim(`to keep the file as you saved it: ${command} undo`)}`;
-    out.line`  ${style.dim(`to leave it as it is now: ${command} dismiss`)}`;
+      offer('to keep the file as you saved it', 'undo');
+    offer('to leave it as it is now', 'dismiss');
   }
 }

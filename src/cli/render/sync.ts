@@ -13,6 +13,8 @@ import type { RemoteResult, SyncResult, SyncSummary } from '../../app/sync/types
 import { discardHint } from '../../tree/commit/forbidden.js';
 import { isBelowAnyFolder } from '../../tree/paths/names.js';
 import type { BlockedIncomingChange } from '../../tree/write/plan.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 
 /** `renderReceived` lists the files that came. */
 export function renderSync(
@@ -137,23 +139,24 @@ function renderWaiting(
     const { path, here, elsewhere } = crossing;
     if (isBelowAnyFolder(path, crossed)) continue;
     const did = here === 'gone' ? 'deleted or moved' : 'changed';
-    out.prose`${mark} ${path} was ${elsewhere} elsewhere, and you have ${did} it: ${nextFor({ ...crossing, path: out.pathFromHere(path) })}`;
+    out.prose`${mark} ${path} was ${elsewhere} elsewhere, and you have ${did} it: ${nextFor(crossing)}`;
   }
   const hints = new Map(
     blocked.map(({ path, hint, ignored }) => [
       path,
-      `a file of yours is in its way, which ${ignored ? 'stays on this device' : 'this device may not commit'}; ${hint}`,
+      say`a file of yours is in its way, which ${ignored ? 'stays on this device' : 'this device may not commit'}; ${hint}`,
     ]),
   );
   for (const path of waiting) {
     if (crossed.has(path) || isBelowAnyFolder(path, crossed)) continue;
-    const why = hints.get(path) ?? 'it waits until you commit your change: wn commit';
+    const why = hints.get(path) ?? say`it waits until you commit your change: ${wn('commit')}`;
     out.prose`${mark} ${path} has arrived, but ${why}`;
   }
 }
 
-function nextFor({ path, elsewhere, denied }: BlockedIncomingChange): string {
+function nextFor({ path, elsewhere, denied }: BlockedIncomingChange): UserText {
   const isDeleted = elsewhere === 'deleted';
-  if (denied !== true) return `wn commit ${isDeleted ? 'keeps it' : 'keeps that change, too'}`;
-  return `this device may not commit that; ${discardHint(path, isDeleted)}`;
+  if (denied !== true)
+    return say`${wn('commit')} ${isDeleted ? 'keeps it' : 'keeps that change, too'}`;
+  return say`this device may not commit that; ${discardHint(path, isDeleted)}`;
 }

@@ -4,7 +4,7 @@ import { countWithNoun } from '../../app/results/counted.js';
 import { namesInProse } from '../../app/results/inWords.js';
 import type { RemoteResult, SyncResult, SyncSummary } from '../../app/sync/types.js';
 import { groupBy } from '../../core/collections.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import type { TextOutput } from '../output.js';
 import type { TerminalDetails } from '../terminalDetails.js';
 import { renderCommittedFiles } from './committedFiles.js';
@@ -106,8 +106,8 @@ function renderNextSteps(
   const { conflicts, conflicted: [first, second] = [] } = result;
   if (received.files.length > 0) out.nextStep('To see the changes', 'wn log -p --last-sync');
   if (first !== undefined) {
-    const path = second === undefined ? ` ${pathAsShellArgument(out.style.path(first.path))}` : '';
-    out.nextStep('To choose a version', `wn conflicts${path}`);
+    const path = second === undefined ? workspacePath(first.path) : undefined;
+    out.nextStep('To choose a version', wn('conflicts', [path]));
   } else if (conflicts > 0)
     out.nextStep(`To settle ${countWithNoun(conflicts, 'open conflict')}`, 'wn conflicts');
   const inTheWay = new Set(result.waiting);
@@ -118,7 +118,7 @@ function renderNextSteps(
   const { ready = [], blocked = [] } = result.uncommitted ?? {};
   if (ready.length > 0) {
     out.prose`Not sent, because not committed: ${pathsText(ready, out)}`;
-    out.nextStep('To send that, too', `wn ${mode} -m MESSAGE`);
+    out.nextStep('To send that, too', wn(mode === 'push' ? mode : 'sync', { m: 'MESSAGE' }));
   }
   if (blocked.length > 0) {
     out.prose`Not sent, because a commit isn’t possible now: ${pathsText(blocked, out)}`;

@@ -4,6 +4,7 @@ import { countWithNoun } from '../../app/results/counted.js';
 import type { TextOutput } from '../output.js';
 import { renderNotUndone } from './committed.js';
 import { renderNotices } from './notices.js';
+import { wn } from '../../core/hints/commandLine.js';
 
 const FILES_SHOWN_MAX = 10;
 const DEVICES_SHOWN_MAX = 5;
@@ -29,8 +30,8 @@ export function renderUndoneAuthor(result: UndoAuthorResult, out: TextOutput): v
     out.line`  ${change.padEnd(8)}  ${from === undefined ? path : `${from} -> ${path}`}${style.dim(what)}`;
   }
   if (commit !== null && shown.length < changes.length)
-    out.line`  … and ${changes.length - shown.length} more: wn show ${commit.slice(0, 10)} --stat`;
+    out.line`  … and ${changes.length - shown.length} more: ${wn('show', [commit.slice(0, 10)], { stat: true })}`;
   renderNotices(result, out);
   renderNotUndone(result.notUndone, out);
-  if (commit !== null) out.line`to bring that work back: wn undo ${commit.slice(0, 10)}`;
+  if (commit !== null) out.line`to bring that work back: ${wn('undo', [commit.slice(0, 10)])}`;
 }

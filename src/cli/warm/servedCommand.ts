@@ -79,7 +79,8 @@ export class ServedCommand implements WarmRun {
   handBack(why: string): never {
     if (!this.client.isRepeatable) {
       throw new WnError('failed', `the background process can’t finish this command: ${why}`, {
-        hint: 'nothing is lost; see wn status, and put WN_KEEP_WARM=0 before the command',
+        safe: 'nothing is lost',
+        hint: 'see wn status, and put WN_KEEP_WARM=0 before the command',
       });
     }
     this.whyCold ??= why;

@@ -4,6 +4,7 @@ import { allowWorkspace, type AllowResult } from '../../app/servers/allow.js';
 import { isWildcardAddress, ANCHOR_ADDRESS_HINT } from '../../app/remotes/connect/address.js';
 import { LITERAL_TICKET_WARNING, readTicketArgument } from '../../app/rights/tickets.js';
 import { anchorRootFlag } from '../../cli/options/anchorFlags.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 
 export default class AnchorAllow extends WnCommand<typeof AnchorAllow, AllowResult> {
   static override readonly summary = 'Let an anchor host a workspace';
@@ -41,6 +42,6 @@ export default class AnchorAllow extends WnCommand<typeof AnchorAllow, AllowResu
     if (address === null) out.line`the anchor has no address yet: start it with wn anchor`;
     else if (isWildcardAddress(address))
       out.line`members can’t call ${address}: ${ANCHOR_ADDRESS_HINT}`;
-    else out.line`members add it: wn remote add anchor ${address}`;
+    else out.line`members add it: ${elsewhere(wn('remote add', ['anchor', address]))}`;
   }
 }

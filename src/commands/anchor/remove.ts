@@ -5,8 +5,8 @@ import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { anchorRootFlag } from '../../cli/options/anchorFlags.js';
 import { confirm } from '../../cli/prompt.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import { sizeText } from '../../core/text/sizes.js';
+import { wn, asTyped, elsewhere } from '../../core/hints/commandLine.js';
 
 export default class AnchorRemove extends WnCommand<typeof AnchorRemove, ListedWorkspace> {
   static override readonly summary = 'Delete a workspace from an anchor';
@@ -41,7 +41,7 @@ export default class AnchorRemove extends WnCommand<typeof AnchorRemove, ListedW
     const lines = [
       `This deletes the anchor’s copy of ${describe(listed)} for good.`,
       'It may be the only copy of old versions, and of commits that no device has fetched.',
-      `To keep those: wn -C ${pathAsShellArgument(listed.path)} backup FILE`,
+      `To keep those: ${elsewhere(wn('backup', { C: asTyped(listed.path) }, ['FILE']))}`,
       `Or let a member fetch them first: ${FETCH_OLD_VERSIONS}`,
       ...(listed.mayVote
         ? [

@@ -3,7 +3,8 @@ import { Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
 import { raisedText } from '../../app/anchors/settleFork.js';
 import { settleVoidDecisions } from '../../app/strong/raiseNumbers.js';
-import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn, asTyped, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import {
   followStorage,
@@ -97,10 +98,12 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
     const { skip } = this.flags;
     const [first] = skip === undefined ? counters : [];
     const gap = `${first?.field ?? 'FIELD'}+=${skip ?? USUAL_SKIP}`;
-    const set = `wn set ${first ? pathAsShellArgument(first.path) : 'FILE'} ${shellQuoteIfNeeded(gap)} --strong`;
+    const set = wn('set', [first ? workspacePath(first.path) : asTyped('FILE'), gap], {
+      strong: true,
+    });
     if (skip !== undefined)
       return out.prose`--skip covers only counters that this copy has seen drawn; for any other, run before the jobs go on: ${set}`;
-    const way = dryRun && first ? `add --skip ${USUAL_SKIP}` : `run for each counter: ${set}`;
+    const way = dryRun && first ? `add --skip ${USUAL_SKIP}` : say`run for each counter: ${set}`;
     out.prose`CI jobs keep no copy, so they may have drawn later numbers, which would go out twice; to leave a gap, ${way}`;
   }
 }

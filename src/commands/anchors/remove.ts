@@ -10,6 +10,7 @@ import { warnOfLastCopy } from '../../app/remotes/lastCopyWarning.js';
 import { fetchBeforeEnding } from '../../app/rights/endingExchange.js';
 import { withSshKeyAsId } from '../../app/workspace/deviceArgument.js';
 import { parseDevice } from '../../core/model/ids.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { endingFlags } from '../../cli/options/revokeCommand.js';
 
 interface Removal extends RemoveAnchorResult {
@@ -70,7 +71,8 @@ export default class AnchorsRemove extends WnCommand<typeof AnchorsRemove, Remov
     else if (storage === true)
       out.line`it ${decides}; this repository ${dryRun ? 'would' : 'does'}`;
     else out.line`it ${votes}; voters: ${voters}`;
-    if (keepsRight) out.line`its right to read stays; to end that: wn device revoke ${device}`;
+    if (keepsRight)
+      out.line`its right to read stays; to end that: ${wn('device revoke', [device])}`;
     if (warning !== undefined) out.line(warning);
     if (dryRun) out.line('no vote has ended; to go on, leave out --dry-run');
   }

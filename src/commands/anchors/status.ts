@@ -14,6 +14,7 @@ import { checkGroup, type GroupCheckResult } from '../../app/doctor/groupCheck.j
 import { FORKED_REPAIR, FORKED_TEXT } from '../../app/workspace/ledgerForks.js';
 import { renderAnchorsScreen } from '../../cli/render/anchorsScreen.js';
 import type { Remote } from '../../repo/config/api.js';
+import { joinTexts, say } from '../../core/phrase.js';
 
 export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, GroupCheckResult> {
   static override readonly summary = 'Show who votes, who answers, and who lags';
@@ -44,7 +45,7 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
     this.#remotes = repository.replica.config.remotes;
     const messages = (status.findings ?? []).map(({ message }) => message);
     if (messages.length === 0) return status;
-    return new ResultWithExitCode(status, EXIT.conditionNotMet, messages.join('; '));
+    return new ResultWithExitCode(status, EXIT.conditionNotMet, joinTexts(messages, '; '));
   }
 
   protected render(shown: GroupCheckResult, out: TextOutput): void {
@@ -68,7 +69,7 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
       }
       const where = address === '' ? 'a repository without an address' : address;
       const lag = lacks === undefined ? '' : ` (lags: lacks ${anchorLagText(lacks)})`;
-      const why = problem === undefined ? '' : ` (${problem})`;
+      const why = problem === undefined ? '' : say` (${problem})`;
       out.line`${out.style.bold(state)} ${name ?? device} ${role} ${where}${lag}${why}`;
     }
     for (const member of members) {

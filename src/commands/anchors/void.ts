@@ -27,7 +27,7 @@ import { ownVoidBranches } from '../../app/workspace/voidRecord.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
 import { WnError } from '../../core/errors.js';
-import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
 
 const VALUE_CHARS_MAX = 40;
 
@@ -94,7 +94,8 @@ export default class AnchorsVoid extends WnCommand<typeof AnchorsVoid, VoidResul
     const { recommit, raise, dismiss, force, timeout } = this.flags;
     if (id === undefined ? recommit : raise || dismiss) {
       throw new WnError('usage', '--recommit needs an id, and --raise and --dismiss take none', {
-        hint: 'nothing was changed; to list the ids: wn anchors void',
+        safe: 'nothing was changed',
+        hint: 'to list the ids: wn anchors void',
       });
     }
     const group = await this.group();
@@ -136,7 +137,7 @@ export default class AnchorsVoid extends WnCommand<typeof AnchorsVoid, VoidResul
     renderElsewhere(elsewhere, out);
     for (const { path, field, value, device, deviceName, proven } of numbers) {
       const seen = `${deviceNameOrShortKey(device, deviceName)} has seen ${field} in ${path} at ${value}`;
-      const set = `wn set ${pathAsShellArgument(path)} ${shellQuoteIfNeeded(`${field}=${value}`)} --strong`;
+      const set = wn('set', [workspacePath(path), `${field}=${value}`], { strong: true });
       if (proven) out.prose`${seen}, so its draws have stopped; to go on: wn anchors void --raise`;
       else out.prose`${seen}, but has no proof, so draws go on; if you believe it: ${set}`;
     }

@@ -2,6 +2,7 @@
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { answerJob, type AnswerJobResult } from '../../jobs/client/control.js';
 import { workCopyAfterClaimCheck } from '../../app/strong/commitLevel.js';
+import { wn } from '../../core/hints/commandLine.js';
 
 export default class JobAnswer extends WnCommand<typeof JobAnswer, AnswerJobResult> {
   static override readonly summary = 'Answer a job’s question';
@@ -26,6 +27,7 @@ export default class JobAnswer extends WnCommand<typeof JobAnswer, AnswerJobResu
 
   protected render({ job, question, answer, waits }: AnswerJobResult, out: TextOutput): void {
     out.line`${out.style.bold(job)}: ${question} ${answer}`;
-    if (waits !== undefined) out.line`workers refuse it for now: ${waits}; see: wn job show ${job}`;
+    if (waits !== undefined)
+      out.line`workers refuse it for now: ${waits}; see: ${wn('job show', [job])}`;
   }
 }

@@ -32,7 +32,7 @@ export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {
     const { style } = out;
     out.line`${style.bold(job)}: ${state}`;
     const rows = [
-      ...waitsFor.map((wait) => ['waits', wait] as const),
+      ...waitsFor.map((wait) => ['waits', out.printed(wait)] as const),
       ...Object.entries(rest).filter(([, value]) => !isEmpty(value)),
     ];
     out.table(rows.map(([key, value]) => [style.dim(key), text(value)]));

@@ -29,7 +29,8 @@ import { jobExitStatus, waitForJob } from '../../jobs/client/wait.js';
 import { isWasmPath } from '../../jobs/engine/engine.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 interface SubmitResult extends JobStatus {
   /** False if a job with this key existed already. */
@@ -199,12 +200,14 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     const isScript = script !== undefined && !isWasmPath(script);
     if (isScript && words.length + this.trailing.length > 0) {
       throw new WnError('usage', 'a script gets its values by name', {
-        hint: `nothing was submitted; write wn job submit ${shellQuoteIfNeeded(script)} --input NAME=VALUE`,
+        safe: 'nothing was submitted',
+        hint: say`write ${wn('job submit', [script], { input: 'NAME=VALUE' })}`,
       });
     }
     if (!isScript && this.flags.input !== undefined) {
       throw new WnError('usage', '--input is for scripts', {
-        hint: 'nothing was submitted; give a command its values as words, or with --env K=V',
+        safe: 'nothing was submitted',
+        hint: 'give a command its values as words, or with --env K=V',
       });
     }
   }

@@ -59,7 +59,8 @@ export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverRes
     const { context } = this;
     if (!context.interactive) {
       throw new WnError('usage', 'nobody can be asked here whether that is right', {
-        hint: 'nothing was changed; to go on, add --yes',
+        safe: 'nothing was changed',
+        hint: 'to go on, add --yes',
         result: preview,
       });
     }

@@ -46,7 +46,8 @@ export default class MemberRecoveryKey extends WnCommand<
       return endingOfVote(await agreeToRecoveryKey(context, repository, flags.key, options));
     if (flags.out === undefined) {
       throw new WnError('usage', 'the new recovery key needs a file', {
-        hint: 'nothing was changed; name one outside of the workspace: wn member recovery-key --out FILE',
+        safe: 'nothing was changed',
+        hint: 'name one outside of the workspace: wn member recovery-key --out FILE',
       });
     }
     const file = resolveTyped(context.cwd, flags.out);

@@ -23,6 +23,8 @@ import {
   renderLeftovers,
   termsText,
 } from '../../cli/render/members.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 
 export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeResult> {
   static override readonly summary = 'Change a member’s role, name or end';
@@ -92,25 +94,20 @@ export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeR
     renderEnded(result, out);
     renderLeftovers(member.name, result, out);
     for (const right of result.beyondRole ?? [])
-      out.prose`not ended: ${holderText(right)}, ${rightText(right, time)}; to see who can end it: wn cap revoke ${right.cap.slice(0, 10)}`;
+      out.prose`not ended: ${holderText(right)}, ${rightText(right, time)}; to see who can end it: ${wn('cap revoke', [right.cap.slice(0, 10)])}`;
     if (member.kind === 'ci') renderSecrets(result, out);
     renderDelivery(result, out);
   }
 }
 
-function voteEndWarning(name: string, until: string): string {
-  return (
-    `warning: ${name} votes on strong commits, and with this change its vote ends ${shortTime(until)}; ` +
-    `syncs with ${name} stop then, too; if the group then lacks a majority, a renewal needs wn anchors recover; ` +
-    `to keep the vote: wn member set ${name} --expires 0; ` +
-    'or let others decide before then: wn anchors add ADDRESS, then wn anchors remove NAME'
-  );
+function voteEndWarning(name: string, until: string): UserText {
+  return say`warning: ${name} votes on strong commits, and with this change its vote ends ${shortTime(until)}; syncs with ${name} stop then, too; if the group then lacks a majority, a renewal needs wn anchors recover; to keep the vote: ${wn('member set', [name], { expires: '0' })}; or let others decide before then: ${wn('anchors add', ['ADDRESS'])}, then ${wn('anchors remove', ['NAME'])}`;
 }
 
 /** A secret keeps the rights and the end with which it was made. */
 function renderSecrets({ before, member }: MemberChangeResult, out: TextOutput): void {
   const { name, invitations } = member;
-  const renew = `wn member invite ${name} --out FILE`;
+  const renew = wn('member invite', [name], { out: 'FILE' });
   if (invitations.length === 0)
     out.prose`with that, ${name} has no secret, so its jobs fail; make one: ${renew}`;
   else if (termsText(member) !== termsText(before))

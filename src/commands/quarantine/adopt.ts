@@ -65,7 +65,8 @@ export default class QuarantineAdopt extends WnCommand<typeof QuarantineAdopt, A
     const words = this.args.commit ?? [];
     if (words.length > 0 === (all || device !== undefined)) {
       throw new WnError('usage', 'no commit to adopt was named', {
-        hint: 'nothing was changed; name commits of wn quarantine list, or add --device NAME or --all',
+        safe: 'nothing was changed',
+        hint: 'name commits of wn quarantine list, or add --device NAME or --all',
       });
     }
     if (device !== undefined)

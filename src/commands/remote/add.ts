@@ -8,6 +8,7 @@ import { completeAddress } from '../../app/remotes/changeAddress.js';
 import { openRepositoryToHeal } from '../../app/workspace/repository.js';
 import { serveCommandFlag } from '../../cli/options/newCopy.js';
 import { addressText } from '../../cli/render/addresses.js';
+import { wn } from '../../core/hints/commandLine.js';
 
 interface RemoteAddResult {
   readonly name: string;
@@ -67,6 +68,6 @@ export default class RemoteAdd extends WnCommand<typeof RemoteAdd, RemoteAddResu
     const { style } = out;
     if (!style.isPlain) return out.line`${style.bold(name)} is ${url}`;
     out.prose`Added the remote ${style.bold(name)}: ${addressText(url, style)}`;
-    out.nextStep('To sync with it', `wn sync ${name}`);
+    out.nextStep('To sync with it', wn('sync', [name]));
   }
 }

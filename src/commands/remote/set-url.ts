@@ -3,6 +3,7 @@ import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { changeAddress, type AddressChange } from '../../app/remotes/changeAddress.js';
 import { withLastCopyWarning } from '../../app/remotes/lastCopyWarning.js';
 import { openRepositoryToHeal } from '../../app/workspace/repository.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 
 export default class RemoteSetUrl extends WnCommand<typeof RemoteSetUrl, AddressChange> {
   static override readonly summary = 'Change the address of a remote';
@@ -29,6 +30,6 @@ export default class RemoteSetUrl extends WnCommand<typeof RemoteSetUrl, Address
   protected render({ name, url, oldUrlDecides }: AddressChange, out: TextOutput): void {
     out.line`${out.style.bold(name)} is ${url}`;
     if (oldUrlDecides)
-      out.line`claims go to the old address until an administrator has run: wn anchors add ${name}`;
+      out.line`claims go to the old address until an administrator has run: ${elsewhere(wn('anchors add', [name]))}`;
   }
 }

@@ -5,7 +5,7 @@
  */
 import { STOP_REASONS, STOP_TEXTS } from '../strong/draws.js';
 import { batches } from '../../core/collections.js';
-import { WnError, type ErrorCode } from '../../core/errors.js';
+import { WnError, safeAndNext, type ErrorCode } from '../../core/errors.js';
 import { STRONG_RECEIVED_BYTES_MAX } from '../../core/limits.js';
 import { onAbort } from '../../core/listeners.js';
 import {
@@ -191,15 +191,20 @@ const NO_EFFECT_CODES: readonly ErrorCode[] = [
   'clock',
 ];
 
-const MISSING_RIGHT_HINT =
-  'nothing was changed; wn cap list shows this device’s rights; claims need strong: ask a member for a ticket (wn invite --act write,strong) and use it here (wn join TICKET)';
+const MISSING_RIGHT_HINT = safeAndNext(
+  'nothing was changed',
+  'wn cap list shows this device’s rights; claims need strong: ask a member for a ticket (wn invite --act write,strong) and use it here (wn join TICKET)',
+);
 
 function refused(code: string, text: string): WnError {
   const known = NO_EFFECT_CODES.find((one) => one === code);
   if (known === undefined) return new WnError('unreachable', text);
   const reason = STOP_REASONS.find((one) => STOP_TEXTS[one] === text);
   if (reason !== undefined)
-    return new NoEffect(known, text, { hint: 'nothing was changed', details: { reason } });
+    return new NoEffect(known, text, {
+      hint: safeAndNext('nothing was changed'),
+      details: { reason },
+    });
   const ofRight = { hint: MISSING_RIGHT_HINT, details: { reason: 'no_right' } };
   return new NoEffect(known, text, known === 'denied' ? ofRight : {});
 }

@@ -88,6 +88,7 @@ export function unknownOutcomeError(cause?: unknown): WnError {
 
 export function tooManyRequestsError(): WnError {
   return new WnError('busy', 'too many requests wait for an answer here', {
-    hint: 'nothing was asked; try again in a moment',
+    safe: 'nothing was asked',
+    hint: 'try again in a moment',
   });
 }

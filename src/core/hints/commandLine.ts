@@ -3,7 +3,7 @@
  * Printing it quotes its words, and makes it work in the user's folder and with the user's flags.
  */
 import { shellQuoteIfNeeded } from '../text/shellQuote.js';
-import { Phrase, printText, type Invocation, type UserText } from './phrase.js';
+import { Phrase, printText, type Invocation, type Subject, type UserText } from '../phrase.js';
 import { SHARED_FLAGS, type Signatures } from './signatures.js';
 
 /** In a sentence, it is a word for another program, such as `chmod`, which knows nothing of `-C`. */
@@ -28,7 +28,7 @@ function pathWord(path: string): string {
 }
 
 export type PathArgument = WorkspacePath | { readonly asTyped: string };
-export type Word = string | number | PathArgument;
+export type Word = string | number | PathArgument | Subject;
 
 /** A path from the workspace's top. It is printed from the current folder. */
 export function workspacePath(path: string): WorkspacePath {
@@ -38,6 +38,11 @@ export function workspacePath(path: string): WorkspacePath {
 /** A path that is printed as it is: one that the user has typed, or a placeholder such as `PATH`. */
 export function asTyped(path: string): PathArgument {
   return { asTyped: path };
+}
+
+/** A path for another program that doesn't depend on the workspace, such as an absolute one. */
+export function pathForShell(path: string): string {
+  return pathWord(path);
 }
 
 export type CommandName = keyof Signatures;
@@ -86,7 +91,7 @@ class CommandLine extends Phrase {
   print(given: Invocation): string {
     const own = { ...this.before, ...this.after };
     // A command with a folder of its own is about another workspace.
-    const folder = own['C'] ?? own['directory'];
+    const folder = own['C'] === undefined ? own['directory'] : own['C'];
     const invocation = folder === undefined ? given : {};
     const directory = (folder ?? invocation.directory) as Word | null | undefined;
     const print = (word: Word): string => printWord(word, invocation);
@@ -142,6 +147,7 @@ function printFlag(
 
 function printWord(word: Word, invocation: Invocation): string {
   if (word instanceof WorkspacePath) return word.argument(invocation);
+  if (word instanceof Phrase) return shellQuoteIfNeeded(word.print(invocation));
   const text = typeof word === 'object' ? word.asTyped : String(word);
   // CI keeps hints in its logs.
   if (/wn-ticket-\d+\.[\w-]{20}/.test(text)) return 'TICKET';

@@ -22,7 +22,8 @@ export function makeReadableCommit(...parts: Parameters<typeof makeCommit>): Rea
   } catch (error) {
     if (!(error instanceof WnError)) throw error;
     throw new WnError('invalid', `other devices couldn’t read this commit: ${error.message}`, {
-      hint: 'nothing was committed; use shorter names or values, or change less at once',
+      safe: 'nothing was committed',
+      hint: 'use shorter names or values, or change less at once',
       cause: error,
     });
   }

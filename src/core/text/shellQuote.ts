@@ -22,18 +22,3 @@ export function shellQuoteLiteral(word: string): string {
 export function shellQuoteIfNeeded(word: string): string {
   return /^[A-Za-z0-9_./:@%+=,-]+$/.test(word) ? word : shellQuote(word);
 }
-
-/** Gives `argument` to each `wn` command in the text that names `path`. */
-export function withPathArgument(text: string, path: string, argument: string): string {
-  const quoted = pathAsShellArgument(path).replace(/[^\w]/g, '\\$&');
-  const inCommand = new RegExp(`(?<=\\bwn [a-z]+(?: --[a-z-]+)* )${quoted}(?=$|[ ;,])`, 'g');
-  return text.replace(inCommand, () => argument);
-}
-
-/**
- * Formats a workspace path as an argument of `wn`. Adds `./` where it would look like an option or
- * the user folder (`~`).
- */
-export function pathAsShellArgument(path: string): string {
-  return shellQuoteIfNeeded(/^[-~]/.test(path) ? `./${path}` : path);
-}

@@ -2,7 +2,8 @@
 import { firstFew } from '../../app/results/counted.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { changesForCancel, isFinished, type Job } from '../model/job.js';
@@ -45,7 +46,8 @@ function hasEndedError(name: string, { state }: Job, descendants: readonly strin
   const [first] = descendants;
   if (first === undefined) {
     return new WnError('conflict', `${name} has ended: ${state}`, {
-      hint: `nothing was changed; see how: wn job show ${name}`,
+      safe: 'nothing was changed',
+      hint: say`see how: ${wn('job show', [name])}`,
     });
   }
   const names = firstFew(descendants, NAMED_JOBS_MAX);
@@ -53,7 +55,8 @@ function hasEndedError(name: string, { state }: Job, descendants: readonly strin
     'conflict',
     `${name} has ended: ${state}; jobs that it submitted go on: ${names}`,
     {
-      hint: `nothing was changed; cancel each of them: wn job cancel ${shellQuoteIfNeeded(first)}`,
+      safe: 'nothing was changed',
+      hint: say`cancel each of them: ${wn('job cancel', [first])}`,
       details: { descendants },
     },
   );

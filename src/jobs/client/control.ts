@@ -25,7 +25,8 @@ import { checkExecuteRight } from './submit.js';
 import { shownFieldAt } from '../../crdt/registry.js';
 import { registerWriteOp } from '../../tree/fields/fieldOps.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 export interface JobStatus {
   readonly job: string;
@@ -67,7 +68,8 @@ function checkSubmission(replica: Replica, found: LoadedJob): void {
   const why = whySubmissionIsRefused(replica, found);
   if (why === null) return;
   throw new WnError('denied', `workers refuse ${found.job.name}: ${why}`, {
-    hint: `nothing was changed; read its command with wn job show ${shellQuoteIfNeeded(found.job.name)}, and submit that as a new job`,
+    safe: 'nothing was changed',
+    hint: say`read its command with ${wn('job show', [found.job.name])}, and submit that as a new job`,
   });
 }
 
@@ -88,7 +90,8 @@ export async function retryJob(
     if (refusal !== null && !job.claimed) return changesForRefusedRetry(job);
     if (isFinished(job) || hasLostWorker(job)) return changesForRetry();
     throw new WnError('conflict', `${name} has not ended: ${job.state}`, {
-      hint: `nothing was changed; end it first: wn job cancel ${name}`,
+      safe: 'nothing was changed',
+      hint: say`end it first: ${wn('job cancel', [name])}`,
     });
   });
 }
@@ -139,7 +142,8 @@ export async function answerJob(
   const question = readJobField(replica, node, 'question');
   if (typeof question !== 'string' || isFinished(job)) {
     throw new WnError('conflict', `${job.name} asks nothing`, {
-      hint: `nothing was changed; see what it does: wn job show ${job.name}`,
+      safe: 'nothing was changed',
+      hint: say`see what it does: ${wn('job show', [job.name])}`,
     });
   }
   checkSubmission(replica, found);

@@ -11,11 +11,12 @@ import { WaitExplainer, workerCommandFor } from './explainWaits.js';
 import { findJobOrThrow } from './findByName.js';
 import { readJobField, submitterOf } from './load.js';
 import { jobStatusByName, type JobStatus } from './control.js';
+import { say, type UserText } from '../../core/phrase.js';
 
 export interface JobDetails extends JobStatus, Pick<JobSpec, 'env' | 'retries'> {
   readonly after: readonly string[];
   /** Each thing that the job waits for. `waits` sums up those that need more than a worker. */
-  readonly waitsFor: readonly string[];
+  readonly waitsFor: readonly UserText[];
   /** Present if the job has succeeded, but workers don't trust that result. */
   readonly warning?: string;
   /** The job that submitted this one. */
@@ -70,7 +71,7 @@ export async function jobDetails(
   const isDue = waits.length === 0 && !job.claimed && !isFinished(job);
   return {
     ...jobStatusByName(replica, job.name, nowMs),
-    waitsFor: isDue ? [`for a worker: ${workerCommandFor(job)}`] : waits,
+    waitsFor: isDue ? [say`for a worker: ${workerCommandFor(job)}`] : waits,
     ...(job.state === 'succeeded' &&
       refusal !== null && { warning: `jobs that wait for this one won’t start: ${refusal}` }),
     ...(job.parent !== null && { parent: job.parent.name }),

@@ -6,7 +6,8 @@ import { showWallTime } from '../../core/model/hlc.js';
 import { hasLostWorker, isFinished, type Job } from '../model/job.js';
 import { JOB_DUE_MS_MAX } from '../model/limits.js';
 import { waitReasons, type WaitReason } from '../model/scheduling.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn } from '../../core/hints/commandLine.js';
+import type { UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { DEFAULT_QUEUE, findJob, runnableJob, type LoadedJob } from './load.js';
 
@@ -142,8 +143,8 @@ export class WaitExplainer {
 }
 
 /** The command that starts a worker for this job. */
-export function workerCommandFor({ queue }: Job): string {
-  return queue === DEFAULT_QUEUE ? 'wn worker' : `wn worker --queue ${shellQuoteIfNeeded(queue)}`;
+export function workerCommandFor({ queue }: Job): UserText {
+  return wn('worker', { queue: queue === DEFAULT_QUEUE ? null : queue });
 }
 
 function waitText(wait: Exclude<WaitReason, { readonly for: 'worker' }>): string {

@@ -19,11 +19,13 @@ export function findJobOrThrow(replica: Replica, name: string): LoadedJob {
   const cleared = findClearedKey(replica, isPath ? basename(name, JOB_EXTENSION) : name);
   if (cleared !== null) {
     throw new WnError('not_found', `${name} has ended (${cleared.state}), and was cleared away`, {
-      hint: 'nothing was changed; its key stays used, so submit it with another key to run it again',
+      safe: 'nothing was changed',
+      hint: 'its key stays used, so submit it with another key to run it again',
     });
   }
   throw new WnError('not_found', `no job is called ${name}`, {
-    hint: 'nothing was changed; see all jobs: wn job list',
+    safe: 'nothing was changed',
+    hint: 'see all jobs: wn job list',
   });
 }
 
@@ -42,7 +44,8 @@ function findJobByProgram(replica: Replica, program: string): LoadedJob | null {
   const [open, other] = all.filter(({ job }) => !isFinished(job));
   if (open === undefined || other === undefined) return open ?? all[0] ?? null;
   throw new WnError('conflict', `${program} could mean ${open.job.name} or ${other.job.name}`, {
-    hint: 'nothing was changed; give the whole name, as in: wn job list',
+    safe: 'nothing was changed',
+    hint: 'give the whole name, as in: wn job list',
   });
 }
 

@@ -85,7 +85,8 @@ export function readSavedInputs(
   const inputs = new InputFiles(
     (limits) =>
       new WnError('too_large', 'the files that the arguments name are too large for a module', {
-        hint: `nothing was submitted; a module may get ${limits}: split the work into several jobs`,
+        safe: 'nothing was submitted',
+        hint: `a module may get ${limits}: split the work into several jobs`,
       }),
   );
   const local = new LocalPaths(replica.ports.storage, dir);
@@ -118,7 +119,8 @@ export function readSavedInputs(
       if (secret !== null || isReadLater) inputs.files.delete(path);
     } else if (isNamed) {
       throw new WnError('usage', `${path} is a link or a device, and a module gets only files`, {
-        hint: 'nothing was submitted; name the file itself',
+        safe: 'nothing was submitted',
+        hint: 'name the file itself',
       });
     }
   };
@@ -198,12 +200,14 @@ function addCommitted(inputs: InputFiles, replica: Replica, path: string, whole:
 
 function notShared(path: string, why: string): WnError {
   return new WnError('usage', `${path} ${why}, and every member can read the files of a job`, {
-    hint: 'nothing was submitted; leave the file out, or name a copy that wn commit takes',
+    safe: 'nothing was submitted',
+    hint: 'leave the file out, or name a copy that wn commit takes',
   });
 }
 
 function unreached(word: string): WnError {
   return new WnError('usage', `the module couldn't open ${word}: it sees only the current folder`, {
-    hint: 'nothing was submitted; submit in a folder of the workspace that has the file, and write its path from there',
+    safe: 'nothing was submitted',
+    hint: 'submit in a folder of the workspace that has the file, and write its path from there',
   });
 }

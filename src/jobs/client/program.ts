@@ -85,7 +85,8 @@ async function packModule(
   const module = await readSource(root, entry);
   if (module.byteLength > JOB_MODULE_BYTES_MAX) {
     throw new WnError('too_large', `${entry} is too large for a job`, {
-      hint: `nothing was submitted; a module may have ${JOB_MODULE_BYTES_MAX / 2 ** 20} MiB`,
+      safe: 'nothing was submitted',
+      hint: `a module may have ${JOB_MODULE_BYTES_MAX / 2 ** 20} MiB`,
     });
   }
   const files = readSavedInputs(repository, call);
@@ -144,7 +145,8 @@ function importsOf(parse: Parse, path: string, text: string): readonly string[] 
   } catch (cause) {
     const line = text.slice(0, Number((cause as { readonly idx?: number }).idx ?? 0)).split('\n');
     throw new WnError('invalid', `${path}:${line.length} isn't valid JavaScript`, {
-      hint: `nothing was submitted; see the error: node --check ${path}`,
+      safe: 'nothing was submitted',
+      hint: `see the error: node --check ${path}`,
       cause,
     });
   }
@@ -152,7 +154,8 @@ function importsOf(parse: Parse, path: string, text: string): readonly string[] 
   const foreign = names.find((name) => !/^\.{1,2}\//.test(name));
   if (foreign === undefined) return names;
   throw new WnError('invalid', `${path} imports ${foreign}, and scripts can't use packages`, {
-    hint: 'nothing was submitted; import a file beside it, or run a program with job.run',
+    safe: 'nothing was submitted',
+    hint: 'import a file beside it, or run a program with job.run',
   });
 }
 
@@ -162,7 +165,8 @@ async function readSource(root: string, path: string): Promise<Uint8Array> {
   } catch (cause) {
     const why = errnoOf(cause) === 'ENOENT' ? "doesn't exist" : "can't be read";
     throw new WnError('not_found', `the script ${path} ${why}`, {
-      hint: 'nothing was submitted; for a command, write -- before it: wn job submit -- make test',
+      safe: 'nothing was submitted',
+      hint: 'for a command, write -- before it: wn job submit -- make test',
       cause,
     });
   }
@@ -173,13 +177,15 @@ function workspacePath(root: string, file: string): string {
   const path = pathInside(root, resolve(root, file));
   if (path !== null) return path;
   throw new WnError('invalid', `${file} is outside of the workspace`, {
-    hint: `nothing was submitted; put the script into ${root}`,
+    safe: 'nothing was submitted',
+    hint: `put the script into ${root}`,
   });
 }
 
 function tooLarge(path: string): WnError {
   return new WnError('too_large', `${path} and its imports are too large for a job`, {
-    hint: `nothing was submitted; the limit is ${JOB_PACKED_PROGRAM_BYTES_MAX / 1024} KiB compressed; leave the larger work to a program, and call that with job.run`,
+    safe: 'nothing was submitted',
+    hint: `the limit is ${JOB_PACKED_PROGRAM_BYTES_MAX / 1024} KiB compressed; leave the larger work to a program, and call that with job.run`,
   });
 }
 

@@ -2,11 +2,12 @@
 import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { sleep } from '../../core/retry.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
 import { rethrowIfBug } from '../../core/errors.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { FILE_BESIDE_JOB } from '../model/job.js';
 import { cancelJob } from './cancel.js';
 import { hasJobEnded, isJobsFolder, JOB_SPEC_FIELD, jobNameOfNode, readJobField } from './load.js';
@@ -47,7 +48,7 @@ export async function stopJobs(
   group: ConsensusClient,
   nodes: readonly NodeId[],
   timeoutMs: number,
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   const { replica } = group.repository;
   const { clock } = replica.ports;
   const open = nodes.filter((node) => isJob(replica, node) && !hasJobEnded(replica, node));
@@ -70,6 +71,6 @@ export async function stopJobs(
     const name = hasJobEnded(replica, node) ? null : jobNameOfNode(replica, node);
     if (name === null) return [];
     const output = outputPath(name, Number(readJobField(replica, node, 'attempt')));
-    return `the worker of ${name} hasn’t answered; if its output arrives later, run: wn purge ${pathAsShellArgument(output)}`;
+    return say`the worker of ${name} hasn’t answered; if its output arrives later, run: ${wn('purge', [workspacePath(output)])}`;
   });
 }

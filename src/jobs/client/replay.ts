@@ -3,6 +3,8 @@
  * results, without carrying out any step.
  */
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { isWasmPath, type Engine, type ExecutionState, type Program } from '../engine/engine.js';
 import type { StepRequest, BegunStep, EndedStep, StepHistory } from '../model/record.js';
 import type { ConsensusClient } from '../../app/group/client.js';
@@ -64,7 +66,7 @@ export async function replayJob(
   if (job.script === null || job.attempt === 0) {
     const why = job.script === null ? 'is a command, and has no steps' : 'has not begun yet';
     throw new WnError('conflict', `${job.name} ${why}`, {
-      hint: `see what it has printed: wn job logs ${job.name}`,
+      hint: say`see what it has printed: ${wn('job logs', [job.name])}`,
     });
   }
   const record = await loadStepHistory(group, found);

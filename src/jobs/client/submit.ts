@@ -36,7 +36,8 @@ import { findJobOrThrow, programWord } from './findByName.js';
 import { findJob, jobPath, JOB_SPEC_FIELD } from './load.js';
 import { tokenFromFlagOrEnv } from '../../app/claims/token.js';
 import { parseDuration } from '../../tree/fields/dates.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { asTyped, wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { howMemberGetsRight } from '../../repo/rights/api.js';
 
 /** The value of the field `run`, with only those settings that the submitter gave. */
@@ -67,7 +68,10 @@ export function randomJobName({ ports }: Replica, command: readonly string[]): s
 export function checkExecuteRight(replica: Replica): void {
   if (replica.author.held.some(({ cap }) => hasRights(cap.act, RIGHT_BITS.execute))) return;
   throw new WnError('denied', 'this device lacks the right execute here', {
-    hint: `nothing was changed; ${howMemberGetsRight(replica) ?? 'ask for a ticket with it: wn invite --act write,strong,execute'}`,
+    safe: 'nothing was changed',
+    hint:
+      howMemberGetsRight(replica) ??
+      'ask for a ticket with it: wn invite --act write,strong,execute',
   });
 }
 
@@ -80,7 +84,8 @@ export function checkCommand(command: unknown): void {
   }
   if (command.length > 0) return;
   throw new WnError('usage', 'the command is missing', {
-    hint: 'nothing was submitted; write it after --: wn job submit -- make test',
+    safe: 'nothing was submitted',
+    hint: 'write it after --: wn job submit -- make test',
   });
 }
 
@@ -88,7 +93,8 @@ export function checkCommand(command: unknown): void {
 export function checkScriptPath(path: string): void {
   if (isScriptOrWasmPath(path)) return;
   throw new WnError('usage', `${path} isn't a script (.js, .mjs) or a module (.wasm)`, {
-    hint: `nothing was submitted; write a command after --: wn job submit -- ${shellQuoteIfNeeded(path)}`,
+    safe: 'nothing was submitted',
+    hint: say`write a command after --: ${wn('job submit', { '--': path })}`,
   });
 }
 
@@ -136,7 +142,8 @@ function givenSettings(
   const { env, queue, priority, after, timeout, retries } = flags;
   if (timeout !== undefined && parseDuration(timeout) <= 0) {
     throw new WnError('usage', 'the time-out of a job must be above 0', {
-      hint: 'nothing was submitted; for no limit, leave out --timeout',
+      safe: 'nothing was submitted',
+      hint: 'for no limit, leave out --timeout',
     });
   }
   const given: readonly [string, Value | undefined][] = [
@@ -167,7 +174,8 @@ export function parseEnvAssignment(text: string): readonly [string, string] {
   const [, name, value] = /^([^=\0]+)=([^\0]*)$/.exec(text) ?? [];
   if (name !== undefined && value !== undefined) return [name, value];
   throw new WnError('usage', `not NAME=VALUE: ${text}`, {
-    hint: 'nothing was submitted; write a name, = and the value: --env PORT=80',
+    safe: 'nothing was submitted',
+    hint: 'write a name, = and the value: --env PORT=80',
   });
 }
 
@@ -262,7 +270,8 @@ async function prepareSubmission(
   const why = whyBadName(`${name}.md`);
   if (why !== null) {
     throw new WnError('usage', `no job can be called ${name}: the name ${why}`, {
-      hint: 'nothing was submitted; choose another',
+      safe: 'nothing was submitted',
+      hint: 'choose another',
     });
   }
   if (encodeCanonical(submission.run).byteLength > REGISTER_BYTES_MAX) {
@@ -270,7 +279,8 @@ async function prepareSubmission(
       'too_large',
       `a job’s arguments and variables may have ${REGISTER_BYTES_MAX / 1024} KiB`,
       {
-        hint: 'nothing was submitted; name a folder instead of its files, or write the values into a file',
+        safe: 'nothing was submitted',
+        hint: 'name a folder instead of its files, or write the values into a file',
       },
     );
   }
@@ -334,12 +344,14 @@ function addJobFile(
 ): NodeId {
   if (replica.view.entry(jobPath(name)) !== null) {
     throw new WnError('exists', `there is a job called ${name}`, {
-      hint: `nothing was submitted; choose another name, or run it again: wn job retry ${name}`,
+      safe: 'nothing was submitted',
+      hint: say`choose another name, or run it again: ${wn('job retry', [name])}`,
     });
   }
   if ((replica.view.entry(JOBS_FOLDER)?.type ?? 'folder') !== 'folder') {
     throw new WnError('invalid', `${JOBS_FOLDER} is not a folder here, and jobs need one`, {
-      hint: `nothing was submitted; give that another name: wn mv ${JOBS_FOLDER} NAME`,
+      safe: 'nothing was submitted',
+      hint: say`give that another name: ${wn('mv', [workspacePath(JOBS_FOLDER), asTyped('NAME')])}`,
     });
   }
   const folder = known ?? draft.create(replica.root, JOBS_FOLDER, 'folder');

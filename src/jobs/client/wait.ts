@@ -4,6 +4,8 @@
  */
 import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { EXIT, WnError, type ExitCode } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { isFinished, type Job } from '../model/job.js';
 import type { Context } from '../../app/workspace/context.js';
 import { interruptedError } from '../../app/workspace/failure.js';
@@ -27,7 +29,7 @@ const OBSTACLE_WAIT_MS = 3_000;
 /** Interval for checking a job that hasn't changed, because callers have time limits. */
 const RECHECK_MS = 500;
 
-type Warn = (text: string) => Promise<void>;
+type Warn = (text: UserText) => Promise<void>;
 
 /**
  * Calls `isDone` with the job, now and after each change, until it returns true. `warn` receives
@@ -60,7 +62,7 @@ export async function watchJob(
       if (obstacle?.isCertain !== true) giveUpMs = nowMs + OBSTACLE_WAIT_MS;
       else if (nowMs >= giveUpMs) {
         throw new WnError('failed', `${name} can’t go on: ${obstacle.text}`, {
-          hint: `it stays ${found.job.state}; see what it waits for: wn job show ${name}`,
+          hint: say`it stays ${found.job.state}; see what it waits for: ${wn('job show', [name])}`,
         });
       }
     }
@@ -123,15 +125,15 @@ export async function waitForJob(
       if (clock.monotonicMs() > hintMs) {
         hintMs = Infinity;
         const { waits } = jobStatusByName(replica, name, clock.wallMs());
-        const noWorker = `no worker has taken it yet; start one on a machine of the workspace: ${workerCommandFor(job)}`;
+        const noWorker = say`no worker has taken it yet; start one on a machine of the workspace: ${workerCommandFor(job)}`;
         if (refusal === null)
-          await warn(`${name}: ${waits === undefined ? noWorker : `queued (${waits})`}`);
+          await warn(say`${name}: ${waits === undefined ? noWorker : `queued (${waits})`}`);
       }
       return refusal === null && isFinished(job);
     },
   );
   if (!(await waitForOutput(context, repository, name, job.attempt, warn))) {
-    await warn(`${name}: not all of its output is here yet: wn job logs ${name}`);
+    await warn(say`${name}: not all of its output is here yet: ${wn('job logs', [name])}`);
   }
   return jobExitStatus(
     job,

@@ -1,13 +1,13 @@
 /** Commits the files that a compiled module has written. */
-import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { WnError, rethrowIfBug, adviceOf } from '../../core/errors.js';
 import { hlcMs, stampTime } from '../../core/model/hlc.js';
+import { say, type UserText } from '../../core/phrase.js';
 import {
   joinPath,
   parentPath,
   splitPath,
   whyBadPath,
   type SkippedPath,
-  adviceOfSkipped,
 } from '../../tree/paths/names.js';
 import { LocalPaths } from '../../tree/private/localPaths.js';
 import { hashOfFile } from '../../tree/text/fileBytes.js';
@@ -76,7 +76,7 @@ async function writeAllOrNone(
   const undos: (readonly [OutputFile, () => void])[] = [];
   const onRefused = (refused: SkippedPath): never => {
     // The repair is for somebody who edits files.
-    throw notKept(refused.path, adviceOfSkipped(refused).message);
+    throw notKept(refused.path, adviceOf(refused.why).message);
   };
   try {
     for (const output of outputs) {
@@ -162,6 +162,6 @@ function whyWorkWouldBeLost(
   return null;
 }
 
-function notKept(path: string, why: string): WnError {
-  return new WnError('invalid', `its file ${path} can’t be kept: ${why}`);
+function notKept(path: string, why: UserText): WnError {
+  return new WnError('invalid', say`its file ${path} can’t be kept: ${why}`);
 }

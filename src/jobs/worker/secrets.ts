@@ -88,6 +88,7 @@ function readSecrets(file: string): Table {
 
 function refused(what: string, file: string): WnError {
   return new WnError('denied', what, {
-    hint: `nothing was sent; the user of this worker can add it to ${file}`,
+    safe: 'nothing was sent',
+    hint: `the user of this worker can add it to ${file}`,
   });
 }

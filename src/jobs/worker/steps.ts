@@ -6,6 +6,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { whenAborted } from '../../core/listeners.js';
+import { say } from '../../core/phrase.js';
 import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
 import type { StepRequest, StepError } from '../model/record.js';
 import { JOB_STEP_OUTPUT_CHARS_MAX } from '../model/limits.js';
@@ -244,7 +245,7 @@ async function writeFile(
     return own.commit({ message: null, under: [name], skipsCheck: true });
   });
   const [first] = refused;
-  if (first !== undefined) throw new WnError('invalid', `${first.path}: ${first.why}`);
+  if (first !== undefined) throw new WnError('invalid', say`${first.path}: ${first.why}`);
   return null;
 }
 

@@ -10,7 +10,6 @@ import { onAbort } from '../../core/listeners.js';
 import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { isRetryable } from '../../core/retry.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { JOB_DRAIN_MS_MAX } from '../model/limits.js';
 import { changesForStart, type Job, type JobState } from '../model/job.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -42,6 +41,8 @@ import { jobPath, readJobField, type LoadedJob } from '../client/load.js';
 import { stepHistoryStartWrite } from '../client/recorder.js';
 import { ScriptRun } from './scriptRun.js';
 import { WakeableSleep } from '../../core/wakeUp.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import {
   pollGroupDecisions,
   sharedConsensusClient,
@@ -539,7 +540,7 @@ export class Worker {
 export function noJobDueError({ queue, job }: JobSelection): WnError {
   if (job !== undefined) {
     return new WnError('condition_not_met', `the job ${job} isn’t due`, {
-      hint: `it may have ended, or run elsewhere; see: wn job show ${shellQuoteIfNeeded(job)}`,
+      hint: say`it may have ended, or run elsewhere; see: ${wn('job show', [job])}`,
     });
   }
   return new WnError('condition_not_met', `no job is due in the queue ${queue}`, {

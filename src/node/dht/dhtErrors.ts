@@ -36,7 +36,8 @@ export function dialError(dhtName: string, code: string | undefined): WnError {
 
 function unreachable(reason: string, message: string, remedy: string): WnError {
   return new WnError('unreachable', message, {
-    hint: `nothing was exchanged; ${remedy}`,
+    safe: 'nothing was exchanged',
+    hint: remedy,
     details: { reason },
   });
 }

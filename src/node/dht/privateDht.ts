@@ -59,7 +59,8 @@ async function ipv4Of(host: string): Promise<string> {
   const found = isIPv4(host) ? host : (await lookup(host, 4).catch(() => null))?.address;
   if (found !== undefined && isIPv4(found)) return found;
   throw new WnError('usage', `a DHT needs an IPv4 address, and ${host} has none`, {
-    hint: 'nothing is served; give an IPv4 address, or a name that has one',
+    safe: 'nothing is served',
+    hint: 'give an IPv4 address, or a name that has one',
   });
 }
 
@@ -69,7 +70,8 @@ function onlyOwnAddress(): string {
   );
   if (only !== undefined && other === undefined) return only.address;
   throw new WnError('usage', 'wn can’t tell at which address devices reach this machine', {
-    hint: 'nothing is served; name it: --public-host HOST',
+    safe: 'nothing is served',
+    hint: 'name it: --public-host HOST',
   });
 }
 
@@ -84,7 +86,8 @@ async function checkFree(host: string, port: number): Promise<void> {
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException;
     throw new WnError('usage', `can’t listen on UDP port ${port}: ${code ?? message}`, {
-      hint: 'nothing is served; a DHT needs the UDP port of --listen and the next two',
+      safe: 'nothing is served',
+      hint: 'a DHT needs the UDP port of --listen and the next two',
       cause,
     });
   } finally {

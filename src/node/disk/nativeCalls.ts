@@ -17,7 +17,8 @@ export async function loadNativeCalls(): Promise<NativeCalls> {
 /** Explains why a package with a native part didn't load. */
 export function nativePackageError(name: string, cause: unknown): WnError {
   return new WnError('failed', `no build of the package ${name} for this system can be loaded`, {
-    hint: 'nothing is lost; wn supports only 64-bit Linux, macOS and Windows (x64 or arm64). On those, install wn again, on a disk that isn’t mounted with noexec',
+    safe: 'nothing is lost',
+    hint: 'wn supports only 64-bit Linux, macOS and Windows (x64 or arm64). On those, install wn again, on a disk that isn’t mounted with noexec',
     cause,
   });
 }

@@ -6,7 +6,8 @@
 import { realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { WnError } from '../../core/errors.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { SYSTEM } from '../system/current.js';
 import { ignoringSystemErrors } from './faults.js';
 import { pathInside } from './nativePaths.js';
@@ -33,14 +34,12 @@ export function refuseNetworkDrive(path: string): void {
   const declared = ownFolders();
   if (declared === 'all' || declared.some((folder) => pathInside(folder, real) !== null)) return;
   const drive = topOfDrive(real);
-  const value = shellQuoteIfNeeded([...declared, drive].join(','));
+  const value = [...declared, drive].join(',');
   throw new WnError(
     'busy',
     `can’t write here: locks on a network drive (${kind}) are not reliable`,
     {
-      hint:
-        `${READ_HERE}; or, if no other machine runs wn in ${drive}, say so: ` +
-        `wn config disk.onlyWriter ${value} (for a service or container: WN_ONLY_WRITER=1)`,
+      hint: say`${READ_HERE}; or, if no other machine runs wn in ${drive}, say so: ${wn('config', ['disk.onlyWriter', value])} (for a service or container: WN_ONLY_WRITER=1)`,
       details: { reason: 'network_file_system', fileSystem: kind },
     },
   );

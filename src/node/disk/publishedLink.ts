@@ -64,7 +64,8 @@ export class PublishedLink {
     const there = ignoringSystemErrors(() => fs.lstatSync(this.path));
     if (there === undefined || there.isSymbolicLink()) return;
     throw new WnError('exists', `${this.path} exists, and is no symlink`, {
-      hint: 'nothing was changed; move it away, or name another path',
+      safe: 'nothing was changed',
+      hint: 'move it away, or name another path',
     });
   }
 

@@ -96,7 +96,8 @@ export class IndexFolder {
     } catch (cause) {
       if (!['EBUSY', 'EPERM'].includes(errnoOf(cause) ?? '')) throw cause;
       throw new WnError('busy', 'can’t replace the index while another program has it open', {
-        hint: 'nothing is lost; stop the workers and servers of this copy, then run the command again',
+        safe: 'nothing is lost',
+        hint: 'stop the workers and servers of this copy, then run the command again',
         cause,
       });
     }

@@ -21,7 +21,8 @@ export function reasonInNotice(line: string): string | null {
 
 export function busyListenerError(why: string): WnError {
   return new WnError('unreachable', `the other side is busy: ${why}`, {
-    hint: 'nothing was exchanged, and nothing is lost; try again later',
+    safe: 'nothing was exchanged, and nothing is lost',
+    hint: 'try again later',
     details: { reason: 'no_connection', overloaded: true },
   });
 }

@@ -1,6 +1,6 @@
 /** Starts a server at a given host and port. */
 import type { AddressInfo, ListenOptions, Server } from 'node:net';
-import { WnError } from '../../core/errors.js';
+import { WnError, safeAndNext } from '../../core/errors.js';
 import type { HostPort } from './tcp.js';
 
 /** The wildcard host, with which a server listens on all addresses of this machine. */
@@ -40,7 +40,7 @@ export async function listenAt(
   if (cause !== null) {
     const { code = 'failed' } = cause;
     const where = `${host}${port === 0 ? '' : `, port ${port}`}`;
-    const hint = `nothing is served; ${advice}`;
+    const hint = safeAndNext('nothing is served', advice);
     throw new WnError('usage', `can’t listen on ${where}: ${WHY[code] ?? code}`, { hint, cause });
   }
   const { address, port: taken } = server.address() as AddressInfo;

@@ -28,7 +28,8 @@ export async function listenLocal(
   const why = SYSTEM.files.whyNoSocket(path);
   if (why !== null) {
     throw new WnError('usage', `can’t listen at ${path}: ${why}`, {
-      hint: 'nothing is served; give another path',
+      safe: 'nothing is served',
+      hint: 'give another path',
     });
   }
   // Removes a stale socket that a killed process left. A regular file also refuses connections, so
@@ -39,7 +40,8 @@ export async function listenLocal(
   const cause = await tryToListen(server, { path });
   if (cause === null) return () => server.close();
   throw new WnError('usage', `can’t listen at ${path}: ${describeSocketError(cause)}`, {
-    hint: 'nothing is served; give a path in a folder of yours that is free',
+    safe: 'nothing is served',
+    hint: 'give a path in a folder of yours that is free',
     cause,
   });
 }

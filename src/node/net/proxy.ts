@@ -4,9 +4,10 @@
  */
 import { request, STATUS_CODES } from 'node:http';
 import { isIP, type Socket } from 'node:net';
-import { tryOr, WnError } from '../../core/errors.js';
+import { tryOr, WnError, safeAndNext } from '../../core/errors.js';
 import { firstConnection } from '../../core/firstConnection.js';
 import { CONNECT_MS, HTTP_HEAD_BYTES_MAX } from '../../core/limits.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { nodeClock } from '../clock.js';
 import { proxyUrlFor } from './proxyChoice.js';
 import {
@@ -76,11 +77,13 @@ export async function dialDirectOrViaProxy(
   );
   if ('connection' in first) return first.connection;
   const errors = first.failures.map(({ error }) => error);
-  throw failed(errors.map(({ message }) => message).join('; '), errors.at(-1)?.hint ?? '');
+  throw failed(errors.map(({ message }) => message).join('; '), errors.at(-1)?.wording.hint ?? '');
 }
 
-const SERVER_HINT =
-  'nothing was exchanged; is the address right, and does a firewall let this machine through?';
+const SERVER_HINT = safeAndNext(
+  'nothing was exchanged',
+  'is the address right, and does a firewall let this machine through?',
+);
 
 /** Opens a tunnel to `place` through the proxy at the URL `named`. Throws `unreachable`. */
 async function connectThrough(
@@ -100,7 +103,7 @@ async function connectThrough(
       `no connection to ${target} through the proxy ${proxy.host}: ${describeSocketError(error)}`,
       withoutProxy(
         place,
-        `nothing was exchanged; check ${setting ?? 'HTTPS_PROXY and HTTP_PROXY'}`,
+        safeAndNext('nothing was exchanged', `check ${setting ?? 'HTTPS_PROXY and HTTP_PROXY'}`),
       ),
     );
     const isLoginRefused = describeSocketError(error).includes(' 407 ');
@@ -190,10 +193,10 @@ const bracketed = (host: string): string => (isIP(host) === 6 ? `[${host}]` : ho
 
 const authorityOf = ({ host, port }: HostPort): string => `${bracketed(host)}:${port}`;
 
-function withoutProxy({ host }: HostPort, besides: string): string {
-  return `${besides}; to go there without a proxy: NO_PROXY=${bracketed(host)}`;
+function withoutProxy({ host }: HostPort, besides: UserText): UserText {
+  return say`${besides}; to go there without a proxy: NO_PROXY=${bracketed(host)}`;
 }
 
-function failed(message: string, hint: string): WnError {
+function failed(message: string, hint: UserText): WnError {
   return new WnError('unreachable', message, { hint, details: { reason: 'no_connection' } });
 }

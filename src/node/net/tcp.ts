@@ -3,10 +3,11 @@
  * Nagle's algorithm on (330 ms to connect instead of 8), and accept any number of connections.
  */
 import { createServer, type Socket } from 'node:net';
-import { WnError } from '../../core/errors.js';
+import { WnError, safeAndNext } from '../../core/errors.js';
 import { CONNECT_MS } from '../../core/limits.js';
 import { whenAborted } from '../../core/listeners.js';
 import type { SecureChannel } from '../../core/ports.js';
+import type { UserText } from '../../core/phrase.js';
 import { AcceptedCallers, type CallerHandlers } from './acceptedCallers.js';
 import { connectToFirstReachable } from './happyEyeballs.js';
 import { listenAt } from './listen.js';
@@ -27,7 +28,7 @@ export interface DialOptions {
 export async function dialTcp(
   place: HostPort,
   dialOptions: DialOptions = {},
-  hint?: string,
+  hint?: UserText,
 ): Promise<Socket> {
   try {
     return await connectTcp(place, dialOptions);
@@ -37,13 +38,18 @@ export async function dialTcp(
 }
 
 const NO_NETWORK = /^ENET(UNREACH|DOWN)$/;
-const NO_NETWORK_HINT =
-  'nothing was exchanged; this machine isn’t connected to that network; try again when it is';
+const NO_NETWORK_HINT = safeAndNext(
+  'nothing was exchanged',
+  'this machine isn’t connected to that network; try again when it is',
+);
 
 export function noConnectionError(
   { host, port }: HostPort,
   reason: string,
-  hint = 'nothing was exchanged; does wn serve or wn anchor run there, and does a firewall let it through?',
+  hint: UserText = safeAndNext(
+    'nothing was exchanged',
+    'does wn serve or wn anchor run there, and does a firewall let it through?',
+  ),
 ): WnError {
   return new WnError('unreachable', `no connection to ${host}, port ${port}: ${reason}`, {
     hint: NO_NETWORK.test(reason) ? NO_NETWORK_HINT : hint,

@@ -92,7 +92,8 @@ function clientContext(socket: Socket, { authorities, identity }: TlsClientOptio
   } catch (cause) {
     socket.destroy();
     throw new WnError('invalid', 'the client certificate or its key can’t be used', {
-      hint: 'nothing was exchanged; wn needs both in PEM, and the key without a password',
+      safe: 'nothing was exchanged',
+      hint: 'wn needs both in PEM, and the key without a password',
       cause,
     });
   }

@@ -283,7 +283,8 @@ function retryAfterMs({ status, headers }: WebResponse): number | null {
 function overloaded({ host }: URL, status: number): WnError {
   const statusLine = `${status} ${STATUS_CODES[status] ?? ''}`.trimEnd();
   return new WnError('unreachable', `${host} can’t answer now (${statusLine})`, {
-    hint: 'nothing is lost; run the same command again in a few minutes',
+    safe: 'nothing is lost',
+    hint: 'run the same command again in a few minutes',
     details: { host, reason: 'unavailable' },
   });
 }
@@ -291,14 +292,16 @@ function overloaded({ host }: URL, status: number): WnError {
 function rateLimited({ host }: URL, waitMs: number): WnError {
   const minutes = Math.ceil(waitMs / 60_000);
   return new WnError('unreachable', `${host} limits requests, and asks to wait ${minutes} min`, {
-    hint: 'nothing is lost; run the same command again after that time',
+    safe: 'nothing is lost',
+    hint: 'run the same command again after that time',
     details: { host, reason: 'rate_limit', retry_after_ms: waitMs },
   });
 }
 
 function cutShort({ host }: URL, cause: unknown): WnError {
   return new WnError('unreachable', `the connection to ${host} broke: ${errorText(cause)}`, {
-    hint: 'nothing is lost; run the same command again',
+    safe: 'nothing is lost',
+    hint: 'run the same command again',
     details: { host, reason: 'cut_short' },
     cause,
   });

@@ -54,7 +54,8 @@ export class RelaySocket implements RelayConnection {
       if (!(await this.change())) {
         this.close();
         throw new WnError('unreachable', 'the relay does not answer', {
-          hint: 'nothing was exchanged; does wn relay run there?',
+          safe: 'nothing was exchanged',
+          hint: 'does wn relay run there?',
           details: { reason: 'no_answer' },
         });
       }
@@ -99,7 +100,8 @@ export async function dialRelay(
 
 function hungUp(): WnError {
   return new WnError('unreachable', 'the relay hung up', {
-    hint: 'nothing is lost; try again, the next sync goes on where this one ended',
+    safe: 'nothing is lost',
+    hint: 'try again, the next sync goes on where this one ended',
     details: { reason: 'hung_up' },
   });
 }

@@ -41,7 +41,8 @@ export async function wrapTlsPsk(
   } catch (cause) {
     stream.destroy();
     throw new WnError('unreachable', 'another program answers there, or none any more', {
-      hint: 'nothing was exchanged; try again, and check the address if it stays so',
+      safe: 'nothing was exchanged',
+      hint: 'try again, and check the address if it stays so',
       cause,
     });
   } finally {

@@ -55,7 +55,8 @@ export function upgradeToWebSocket(
       stream.destroy();
       reject(
         new WnError('unreachable', `no WebSocket to a relay at ${at}:${port}: ${cause.message}`, {
-          hint: 'nothing was exchanged; is it a relay of wn that runs there, and is /wn passed on to it?',
+          safe: 'nothing was exchanged',
+          hint: 'is it a relay of wn that runs there, and is /wn passed on to it?',
           details: { reason: cause === silent ? 'no_answer' : 'not_a_relay' },
           cause,
         }),

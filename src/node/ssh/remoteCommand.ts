@@ -5,6 +5,8 @@
 import type { Readable } from 'node:stream';
 import { WnError } from '../../core/errors.js';
 import { shellQuote, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { launched, NEEDS_NODE_TEXT, NOT_INSTALLED_TEXT } from './hostLauncher.js';
 
 /** Length of a remote program's standard error that is kept. */
@@ -88,8 +90,8 @@ export function stderrSuffix(stderr: string): string {
 }
 
 /** The command that uploads this program to the host of `url`. */
-export function uploadCommand(url = 'HOST:DIR'): string {
-  return `wn clone . ${shellQuoteIfNeeded(url)} --install`;
+export function uploadCommand(url = 'HOST:DIR'): UserText {
+  return wn('clone', ['.', url], { install: true });
 }
 
 const NO_REPOSITORY = 'no wn repository';
@@ -110,26 +112,29 @@ export function noWnAnswerError(
   const found = stderr.split(`${NEEDS_NODE_TEXT}, but found `)[1]?.split('\n')[0];
   if (found !== undefined) {
     return new WnError('unreachable', `on ${host}, ${NEEDS_NODE_TEXT}, but found ${found}`, {
-      hint: 'nothing was exchanged; install the current LTS release there, for example with nvm, then repeat this command',
+      safe: 'nothing was exchanged',
+      hint: 'install the current LTS release there, for example with nvm, then repeat this command',
       details: { ...details, reason: NODE_MISSING_REASON },
     });
   }
   const elsewhere =
     'if wn is elsewhere there, name it when you join, clone or add the remote: --serve-command /path/to/wn';
   const git = 'for a Git repository, write git+ssh://HOST/PATH';
-  const upload = `upload it from a copy of the workspace: ${uploadCommand(url)}`;
+  const upload = say`upload it from a copy of the workspace: ${uploadCommand(url)}`;
   if (stderr.includes(NOT_INSTALLED_TEXT)) {
     return new WnError('unreachable', `${host} has Node.js, but no wn`, {
-      hint: `nothing was exchanged; ${upload}; ${elsewhere}; ${git}`,
+      safe: 'nothing was exchanged',
+      hint: say`${upload}; ${elsewhere}; ${git}`,
       details: { ...details, reason: WN_MISSING_REASON },
     });
   }
-  const install = String(words) === 'wn' ? `${upload}; or ${INSTALL_HINT}` : INSTALL_HINT;
+  const install = String(words) === 'wn' ? say`${upload}; or ${INSTALL_HINT}` : INSTALL_HINT;
   const remedy = stderr.includes(NO_REPOSITORY)
     ? 'correct the path, or make a first copy there: wn clone . HOST:FOLDER'
-    : `if wn is missing there, ${install}; ${elsewhere}`;
+    : say`if wn is missing there, ${install}; ${elsewhere}`;
   return new WnError('unreachable', `${host} doesn’t answer as ${program}${stderrSuffix(stderr)}`, {
-    hint: `nothing was exchanged; ${remedy}; ${git}`,
+    safe: 'nothing was exchanged',
+    hint: say`${remedy}; ${git}`,
     details,
   });
 }

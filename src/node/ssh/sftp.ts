@@ -3,7 +3,7 @@
  * the user's own `ssh`, whose configuration `ssh2` doesn't read.
  */
 import { posix } from 'node:path';
-import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { rethrowIfBug, WnError, safeAndNext } from '../../core/errors.js';
 import { RemoteProgram } from './sshProgram.js';
 import type { SystemSshSettings, SshTarget } from './sshArguments.js';
 import { mapConcurrent } from '../../core/pool.js';
@@ -84,7 +84,10 @@ export class SftpError extends WnError {
   ) {
     const isDenied = status === STATUS.denied;
     super(isDenied ? 'denied' : 'unreachable', `${host} refuses by SFTP: ${reason}`, {
-      hint: 'nothing is lost; may this user read and write the folder there, and has its disk space?',
+      hint: safeAndNext(
+        'nothing is lost',
+        'may this user read and write the folder there, and has its disk space?',
+      ),
       ...(isFull && { details: { full: 'disk' } }),
     });
   }
@@ -360,7 +363,8 @@ export class SftpClient {
 
 function strange(): WnError {
   return new WnError('unreachable', 'the host’s answer is not SFTP', {
-    hint: 'nothing is lost; if a start-up file of the shell there prints something, have it do so at a terminal only',
+    safe: 'nothing is lost',
+    hint: 'if a start-up file of the shell there prints something, have it do so at a terminal only',
   });
 }
 

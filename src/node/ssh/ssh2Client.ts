@@ -7,11 +7,12 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import type { AnyAuthMethod, Client, ClientChannel, ServerHostKeyAlgorithm } from 'ssh2';
-import { WnError } from '../../core/errors.js';
+import { WnError, safeAndNext } from '../../core/errors.js';
 import { CHANNEL_LINGER_MS, SSH_HANDSHAKE_TIMEOUT_MS, SSH_LOGIN_MS } from '../../core/limits.js';
 import { onAbort } from '../../core/listeners.js';
 import type { Environment } from '../../core/ports.js';
 import { LOGIN_REFUSED_REASON, waitAtMost } from '../../core/retry.js';
+import type { UserText } from '../../core/phrase.js';
 import { nodeClock } from '../clock.js';
 import { FramedChannel } from '../net/framing.js';
 import { userHomeFolder } from '../home.js';
@@ -133,7 +134,8 @@ function ownUserName(host: string, { USER, LOGNAME }: Ssh2Options['env']): strin
   const name = userAccount()?.username ?? (USER || LOGNAME);
   if (name) return name;
   throw new WnError('unreachable', `this user has no name with which to log in at ${host}`, {
-    hint: `nothing was exchanged; put the name into the address, as in USER@${host}, or set USER`,
+    safe: 'nothing was exchanged',
+    hint: `put the name into the address, as in USER@${host}, or set USER`,
   });
 }
 
@@ -151,7 +153,11 @@ export async function startCommand(
   const verifier = new HostVerifier(knownHostsName(host, place.port), home, options.prompts);
   const [{ default: ssh2 }, socket] = await Promise.all([
     import('ssh2'),
-    dialTcp(place, options.dialOptions, `nothing was exchanged; does sshd run there? ${NO_CONFIG}`),
+    dialTcp(
+      place,
+      options.dialOptions,
+      safeAndNext('nothing was exchanged', `does sshd run there? ${NO_CONFIG}`),
+    ),
   ]);
   const { kex, cipher, compress } = SSH_ALGORITHMS;
   const client = new ssh2.Client();
@@ -229,17 +235,23 @@ class HostVerifier {
       }
       this.refusal = hostRefused(
         `the host ${name} is not known here; its key is ${keyText}`,
-        `nothing was exchanged; if that is its key, add to ~/.ssh/known_hosts: ${knownHostLine(name, key)}`,
+        safeAndNext(
+          'nothing was exchanged',
+          `if that is its key, add to ~/.ssh/known_hosts: ${knownHostLine(name, key)}`,
+        ),
       );
     } else if (verdict === 'changed') {
       this.refusal = hostRefused(
         `the key of the host ${name} has changed: it is ${keyText} now. Somebody may be intercepting the connection`,
-        `nothing was exchanged; if its owner changed it, remove the old one from ~/.ssh/known_hosts`,
+        safeAndNext(
+          'nothing was exchanged',
+          `if its owner changed it, remove the old one from ~/.ssh/known_hosts`,
+        ),
       );
     } else {
       this.refusal = hostRefused(
         `the key of the host ${name} is revoked: ${keyText}`,
-        'nothing was exchanged; ask its owner',
+        safeAndNext('nothing was exchanged', 'ask its owner'),
       );
     }
     return false;
@@ -282,7 +294,8 @@ async function* authMethods(
 
 function unreachable(host: string, why: string): WnError {
   return new WnError('unreachable', `can’t reach ${host}${stderrSuffix(why)}`, {
-    hint: 'nothing was exchanged; run it again, or install OpenSSH, which knows more ways',
+    safe: 'nothing was exchanged',
+    hint: 'run it again, or install OpenSSH, which knows more ways',
     details: { host, reason: 'no_connection' },
   });
 }
@@ -293,12 +306,13 @@ function loginFailed(user: string, host: string, error: Error & { level?: string
     'unreachable',
     `${host} refuses the user ${user} with the keys on this machine`,
     {
-      hint: 'nothing was exchanged; start an ssh-agent with the key, or put it into ~/.ssh/id_ed25519',
+      safe: 'nothing was exchanged',
+      hint: 'start an ssh-agent with the key, or put it into ~/.ssh/id_ed25519',
       details: { host, reason: LOGIN_REFUSED_REASON },
     },
   );
 }
 
-function hostRefused(message: string, hint: string): WnError {
+function hostRefused(message: string, hint: UserText): WnError {
   return new WnError('unreachable', message, { hint, details: { reason: 'host_key' } });
 }

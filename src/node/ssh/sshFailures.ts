@@ -2,9 +2,10 @@
  * Classes each failure of the system's `ssh`, once for all commands. `details.reason` tells callers
  * whether a person must act, and `details.brokenLogin` that another attempt may work at once.
  */
-import { WnError } from '../../core/errors.js';
+import { WnError, safeAndNext } from '../../core/errors.js';
 import { DEAD_LOGIN_REASON, LOGIN_REFUSED_REASON } from '../../core/retry.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import type { UserText } from '../../core/phrase.js';
 import { stderrSuffix } from './remoteCommand.js';
 import { byHand, type SshTarget, type SystemSshSettings } from './sshArguments.js';
 
@@ -50,7 +51,8 @@ export function sshFailedError(
   const details = { host, stderr, ...(reason && { reason }), ...(isBusy && { brokenLogin: true }) };
   if (/subsystem request failed/.test(stderr)) {
     return new WnError('unreachable', `${host} takes the login, but offers no SFTP`, {
-      hint: 'nothing was exchanged; its sshd_config needs the line: Subsystem sftp internal-sftp',
+      safe: 'nothing was exchanged',
+      hint: 'its sshd_config needs the line: Subsystem sftp internal-sftp',
       details,
     });
   }
@@ -63,7 +65,10 @@ export function sshFailedError(
     hint:
       reason === 'host_key'
         ? hostKeyHint(target, stderr)
-        : `nothing was exchanged; ${unasked}try by hand${command}: ${byHand(target)}`,
+        : safeAndNext(
+            'nothing was exchanged',
+            `${unasked}try by hand${command}: ${byHand(target)}`,
+          ),
     details,
   });
 }
@@ -71,7 +76,8 @@ export function sshFailedError(
 export function unansweredPromptError(target: SshTarget): WnError {
   const message = `ssh has asked for something to reach ${target.host}, and nobody has answered`;
   return new WnError('unreachable', message, {
-    hint: `nothing was exchanged; load the key into an agent (ssh-add), or try by hand: ${byHand(target)}`,
+    safe: 'nothing was exchanged',
+    hint: `load the key into an agent (ssh-add), or try by hand: ${byHand(target)}`,
     details: { host: target.host, reason: LOGIN_REFUSED_REASON },
   });
 }
@@ -80,7 +86,8 @@ export function unansweredPromptError(target: SshTarget): WnError {
 export function silentHostError(target: SshTarget, stderr: string): WnError {
   const { host } = target;
   return new WnError('unreachable', `${host} gives no answer in time${stderrSuffix(stderr)}`, {
-    hint: `nothing was exchanged; try by hand: ${byHand(target)}`,
+    safe: 'nothing was exchanged',
+    hint: `try by hand: ${byHand(target)}`,
     details: { host, stderr, reason: 'no_answer' },
   });
 }
@@ -90,7 +97,8 @@ export function deadLoginError(target: SshTarget, socket: string, isReplaced: bo
   const { host } = target;
   const end = byHand(target, `ssh -O exit -S ${shellQuoteIfNeeded(socket)}`);
   return new WnError('unreachable', `the shared SSH login at ${host} no longer answers`, {
-    hint: `nothing was exchanged; end that login, and run the command again: ${end}`,
+    safe: 'nothing was exchanged',
+    hint: `end that login, and run the command again: ${end}`,
     details: isReplaced
       ? { host, reason: DEAD_LOGIN_REASON, brokenLogin: true }
       : { host, reason: 'no_answer' },
@@ -109,10 +117,16 @@ export function cannotRunSshError(
 }
 
 /** Returns the hint for a rejected host key: remove a changed key, or verify a new host by hand. */
-function hostKeyHint(target: SshTarget, stderr: string): string {
+function hostKeyHint(target: SshTarget, stderr: string): UserText {
   // `ssh` names the host as `known_hosts` has it, which an alias or a port changes.
   const known = /Host key for (\S+) has changed/.exec(stderr)?.[1] ?? target.host;
   return /changed|revoked/i.test(stderr)
-    ? `nothing was exchanged; if the host’s key was changed by its owner, remove the old one: ssh-keygen -R ${shellQuoteIfNeeded(known)}`
-    : `nothing was exchanged; this host is new here: connect once by hand, and compare the fingerprint that it shows: ${byHand(target)}`;
+    ? safeAndNext(
+        'nothing was exchanged',
+        `if the host’s key was changed by its owner, remove the old one: ssh-keygen -R ${shellQuoteIfNeeded(known)}`,
+      )
+    : safeAndNext(
+        'nothing was exchanged',
+        `this host is new here: connect once by hand, and compare the fingerprint that it shows: ${byHand(target)}`,
+      );
 }

@@ -113,7 +113,8 @@ export function isUserRefusedBySsh({ words, cwd, env }: SshSpawnOptions): boolea
   if (program === 'ssh' && words.length === 1) return true;
   const user = process.geteuid?.();
   throw new WnError('unreachable', `ssh doesn’t run for user ${user}, who isn’t in /etc/passwd`, {
-    hint: 'nothing was exchanged; add that user, or name no ssh command: wn then logs in by itself, with ssh-agent or the keys in $HOME/.ssh',
+    safe: 'nothing was exchanged',
+    hint: 'add that user, or name no ssh command: wn then logs in by itself, with ssh-agent or the keys in $HOME/.ssh',
   });
 }
 

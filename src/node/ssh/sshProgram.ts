@@ -83,7 +83,8 @@ export class RemoteProgram {
         target.host,
       );
     throw new WnError('unreachable', `there is no program ${command.words[0]} here`, {
-      hint: 'nothing was exchanged; install OpenSSH, or name another program in WN_SSH_COMMAND',
+      safe: 'nothing was exchanged',
+      hint: 'install OpenSSH, or name another program in WN_SSH_COMMAND',
     });
   }
 
@@ -146,7 +147,8 @@ export class RemoteProgram {
       'unreachable',
       `${host} refuses${stderrSuffix(stderr) || ' without a word'}`,
       {
-        hint: 'nothing is lost; is the path right, and may this key read and write there?',
+        safe: 'nothing is lost',
+        hint: 'is the path right, and may this key read and write there?',
         details: { host, stderr },
       },
     );

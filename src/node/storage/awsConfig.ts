@@ -89,7 +89,8 @@ async function findCredentials(profile: Profile, env: Environment): Promise<AwsC
   if (inEnv !== null) return inEnv;
   if (env['AWS_ACCESS_KEY_ID']) {
     throw new WnError('denied', 'AWS_ACCESS_KEY_ID is set, but AWS_SECRET_ACCESS_KEY is not', {
-      hint: 'nothing was exchanged; set both variables, or neither',
+      safe: 'nothing was exchanged',
+      hint: 'set both variables, or neither',
     });
   }
   const { name, config, secrets } = profile;
@@ -129,7 +130,8 @@ async function keysOfAwsCli(profile: string, env: Environment): Promise<AwsCrede
       : 'for a login, run aws sso login';
     const none = `there are no AWS credentials here for the profile ${profile}`;
     throw new WnError('denied', isMissing ? none : `${none}; ${cause.message}`, {
-      hint: `nothing was exchanged; ${SET_KEYS}; ${login} (version 2.9 or newer)`,
+      safe: 'nothing was exchanged',
+      hint: `${SET_KEYS}; ${login} (version 2.9 or newer)`,
       cause,
     });
   }
@@ -163,7 +165,8 @@ async function keysOfProgram(
 
 function noKeysFrom(program: string, why: string, cause?: Error): WnError {
   return new WnError('denied', `${program} gives no AWS credentials: ${why}`, {
-    hint: 'nothing was exchanged; log in again (aws sso login), or correct ~/.aws/config',
+    safe: 'nothing was exchanged',
+    hint: 'log in again (aws sso login), or correct ~/.aws/config',
     cause,
   });
 }

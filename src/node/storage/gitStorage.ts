@@ -506,7 +506,8 @@ function pushRefused(why: string, prefix: string, blocking: string | null): WnEr
       ? `if a rule of the host forbids it, allow pushes to branches ${prefix}/…, or let all devices use others: add #branches=PREFIX to the address`
       : `rename the branch ${blocking} there, since Git can’t have it beside branches ${prefix}/…`;
   return new WnError('unreachable', `the Git server refuses the push: ${why}`, {
-    hint: `nothing is lost; ${remedy}`,
+    safe: 'nothing is lost',
+    hint: remedy,
     details: { reason: 'push_refused' },
   });
 }

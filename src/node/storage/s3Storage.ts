@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { STATUS_CODES } from 'node:http';
 import { utf8 } from '../../core/bytes.js';
 import { slicesOf } from '../../core/collections.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, safeAndNext } from '../../core/errors.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import type {
   ConditionalWrites,
@@ -246,7 +246,8 @@ export class S3Storage implements FileStorage {
   private badListing(): WnError {
     const { host } = this.locate('');
     return new WnError('unreachable', `${host} sends no valid list of ${this.place.bucket}`, {
-      hint: 'nothing is lost; check that the endpoint is that of the S3 API, and that this network needs no login',
+      safe: 'nothing is lost',
+      hint: 'check that the endpoint is that of the S3 API, and that this network needs no login',
       details: { host },
     });
   }
@@ -257,17 +258,20 @@ export class S3Storage implements FileStorage {
     const code = codeOf(answer) ?? `${answer.status} ${STATUS_CODES[answer.status] ?? ''}`.trim();
     if (code === 'NoSuchBucket') {
       return new WnError('not_found', `${host} has no bucket ${bucket}`, {
-        hint: `nothing was exchanged; correct the address, or make it: aws s3 mb s3://${bucket}`,
+        safe: 'nothing was exchanged',
+        hint: `correct the address, or make it: aws s3 mb s3://${bucket}`,
       });
     }
     if (code === 'RequestTimeTooSkewed') {
       return new WnError('clock', `${host} finds the clock of this machine wrong`, {
-        hint: 'nothing was exchanged; set the clock, then run the same command again',
+        safe: 'nothing was exchanged',
+        hint: 'set the clock, then run the same command again',
       });
     }
     if (REGION_FAULTS.test(code)) {
       return new WnError('unreachable', `${host} refuses the region ${this.region}: ${code}`, {
-        hint: 'nothing is lost; name the bucket’s region in AWS_REGION, or in the address with region=NAME',
+        safe: 'nothing is lost',
+        hint: 'name the bucket’s region in AWS_REGION, or in the address with region=NAME',
         details: { host },
       });
     }
@@ -276,15 +280,22 @@ export class S3Storage implements FileStorage {
     if (LOGIN_FAULTS.test(code)) {
       return new WnError('denied', `${host} refuses the AWS credentials for ${bucket}: ${why}`, {
         hint: /Token|KeyId|Signature/.test(code)
-          ? 'nothing is lost; the keys are wrong or have expired: run aws configure, or log in again'
-          : 'nothing is lost; they need s3:ListBucket, GetObject, PutObject and DeleteObject there',
+          ? safeAndNext(
+              'nothing is lost',
+              'the keys are wrong or have expired: run aws configure, or log in again',
+            )
+          : safeAndNext(
+              'nothing is lost',
+              'they need s3:ListBucket, GetObject, PutObject and DeleteObject there',
+            ),
         details: { host, reason: LOGIN_REFUSED_REASON },
       });
     }
     // Ceph and MinIO have quotas for buckets. MinIO answers 507 if its disks are full.
     const full = code.endsWith('QuotaExceeded') ? 'quota' : answer.status === 507 && 'disk';
     return new WnError('unreachable', `${host} refuses a request for ${bucket}: ${why}`, {
-      hint: 'nothing is lost; run the same command again, and check the endpoint if it goes on',
+      safe: 'nothing is lost',
+      hint: 'run the same command again, and check the endpoint if it goes on',
       details: { host, reason: 'request_refused', ...(full && { full }) },
     });
   }
@@ -293,7 +304,8 @@ export class S3Storage implements FileStorage {
 function parseEndpoint(text: string): URL {
   if (/^https?:\/\//i.test(text) && URL.canParse(text)) return new URL(text);
   throw new WnError('usage', `not the address of an S3 service: ${text}`, {
-    hint: 'nothing was exchanged; correct the endpoint or the region, as in AWS_ENDPOINT_URL=https://s3.example.com',
+    safe: 'nothing was exchanged',
+    hint: 'correct the endpoint or the region, as in AWS_ENDPOINT_URL=https://s3.example.com',
   });
 }
 

@@ -1,6 +1,6 @@
 /** Files in a folder on a host with SFTP, such as a NAS. */
 import { toHex } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, safeAndNext } from '../../core/errors.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import type {
   ConditionalWrites,
@@ -138,8 +138,14 @@ export class SftpStorage implements FileStorage {
       const sftpLine = byHand(this.place, 'sftp');
       throw new WnError('unreachable', `${host} has no folder ${this.root}`, {
         hint: isShared
-          ? `nothing was exchanged; over SFTP the folder is ${shared}, so put that into the address`
-          : `nothing was exchanged; mount its disk there, or make the folder: ${sftpLine}, then mkdir`,
+          ? safeAndNext(
+              'nothing was exchanged',
+              `over SFTP the folder is ${shared}, so put that into the address`,
+            )
+          : safeAndNext(
+              'nothing was exchanged',
+              `mount its disk there, or make the folder: ${sftpLine}, then mkdir`,
+            ),
       });
     })();
     // Forgets a failed connection, so that the next call tries again.

@@ -38,7 +38,8 @@ export function askProgram(file: string, args: readonly string[], timeoutMs = AN
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== 'ETIMEDOUT') return '';
     throw new WnError('busy', `${file} didn’t answer within ${timeoutMs / 1_000} s`, {
-      hint: 'nothing is lost; run the command again when the machine is less busy',
+      safe: 'nothing is lost',
+      hint: 'run the command again when the machine is less busy',
       cause,
     });
   }

@@ -93,7 +93,8 @@ function throughCmd(file: string, args: readonly string[]): ProgramLaunch {
   const why = whyNotForCmd(line);
   if (why !== null) {
     throw new WnError('usage', `${file} runs in cmd.exe, which can’t pass on ${why}`, {
-      hint: 'nothing was run; give that text to the command in a file, or in a variable',
+      safe: 'nothing was run',
+      hint: 'give that text to the command in a file, or in a variable',
     });
   }
   // No AutoRun commands, no `!NAME!`, and only the outermost quotes are removed.

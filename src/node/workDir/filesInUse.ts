@@ -7,7 +7,7 @@ import type { Stats } from 'node:fs';
 import { basename, dirname, normalize } from 'node:path';
 import type { Advice } from '../../core/errors.js';
 import { IN_USE } from '../../core/fileStat.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { pathForShell } from '../../core/hints/commandLine.js';
 import { SYSTEM } from '../system/current.js';
 import { isDatabase, neededSideFile, statOfCompanion } from './databaseState.js';
 import { lstatIfExists } from './workFile.js';
@@ -18,7 +18,7 @@ import { lstatIfExists } from './workFile.js';
  */
 const LOCK_FILE_MS = 3_600_000;
 
-const OPEN = { message: `${IN_USE}: a program has it open` };
+const OPEN: Advice = { message: `${IN_USE}: a program has it open`, isInUse: true };
 
 /** See `WorkDir.whyInUse`. */
 export function whyInUse(path: string): Advice | null {
@@ -42,7 +42,8 @@ export function whyInUse(path: string): Advice | null {
 export function whyInconsistent(path: string): Advice | null {
   const stat = lstatIfExists(path);
   if (stat?.isFile() !== true || !isDatabase(path, stat)) return null;
-  const writing = {
+  const writing: Advice = {
+    isInUse: true,
     message: `${IN_USE}: a program is changing this database`,
     repair: 'it can be committed once the program closes it',
   };
@@ -61,9 +62,13 @@ export function isOpenDatabase(path: string): boolean {
 
 /** Such a side file is data, not a lock, so it never expires. */
 function whyAbandoned(path: string, side: string): Advice {
-  const command = `sqlite3 ${pathAsShellArgument(normalize(path))} "pragma quick_check"`;
+  const command = `sqlite3 ${pathForShell(normalize(path))} "pragma quick_check"`;
   const message = `${IN_USE}, or its program crashed: a part of it is in ${basename(side)}`;
-  return { message, repair: `open and close it with that program, or run: ${command}` };
+  return {
+    message,
+    repair: `open and close it with that program, or run: ${command}`,
+    isInUse: true,
+  };
 }
 
 function whyLocked(path: string, stat: Stats): Advice | null {
@@ -75,6 +80,7 @@ function whyLocked(path: string, stat: Stats): Advice | null {
       return {
         message: `${IN_USE}: an office program has locked it`,
         repair: `if it isn’t open, delete ${name}`,
+        isInUse: true,
       };
   }
   return null;

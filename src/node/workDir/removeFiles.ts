@@ -1,6 +1,7 @@
 /** Removes files with one fsync for each folder. On macOS, an fsync takes 5 ms or more. */
 import { pathFaultOrThrow } from '../../core/errors.js';
 import type { FileRemoval, Path } from '../../core/ports.js';
+import type { UserText } from '../../core/phrase.js';
 
 /** A boolean is the result already. A function gives it after the folder's fsync. */
 export type BegunRemoval = boolean | (() => boolean);
@@ -15,7 +16,7 @@ interface Steps {
 export function removeFilesTogether(
   steps: Steps,
   files: readonly FileRemoval[],
-): readonly (boolean | string)[] {
+): readonly (boolean | UserText)[] {
   const errors = new Map<Path, unknown>();
   const attempt = <T>(paths: readonly Path[], step: () => T): T | false => {
     try {

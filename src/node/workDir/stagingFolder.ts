@@ -11,6 +11,7 @@ import type {
   WorkDir,
   WriteAllResult,
 } from '../../core/ports.js';
+import type { UserText } from '../../core/phrase.js';
 import { fsyncFolderSync, makeFolder, TEMP_PREFIX, writeFully } from '../disk/durable.js';
 import { errnoOf, ignoringSystemErrors } from '../disk/faults.js';
 import { checkLastPathPart, parentOf } from '../disk/paths.js';
@@ -71,7 +72,7 @@ async function writeAllInPlace(
   folder: string,
   files: readonly FileWrite[],
 ): Promise<WriteAllResult> {
-  const made: (FileStat | string | null)[] = [];
+  const made: (FileStat | UserText | null)[] = [];
   let checked = '';
   for (const file of files) {
     const { path } = file;

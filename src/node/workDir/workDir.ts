@@ -26,6 +26,7 @@ import type {
   WriteOptions,
   WriteAllResult,
 } from '../../core/ports.js';
+import type { UserText } from '../../core/phrase.js';
 import { FOLDER_MODE, fsyncFolderSync, TEMP_PREFIX } from '../disk/durable.js';
 import { retryWhileHeldSync } from '../disk/heldFiles.js';
 import { readFolderEntries, toFileStat, withoutUnreliableTimes } from '../disk/entries.js';
@@ -330,7 +331,7 @@ class DiskWorkDir implements WorkDir {
     if (begun === false || !begun()) throw changedMeanwhileError(path);
   }
 
-  removeAll(files: readonly FileRemoval[]): readonly (boolean | string)[] {
+  removeAll(files: readonly FileRemoval[]): readonly (boolean | UserText)[] {
     return removeFilesTogether(
       {
         begin: ({ path, over }, slot) => this.#beginRemoval(path, over, slot),
@@ -586,6 +587,8 @@ class DiskWorkDir implements WorkDir {
 
 /** Throws `busy` if a program is using the file. */
 function prepareToReplace(absolute: string, path: Path): void {
-  const why = whyInUse(absolute) ?? (removeStaleSideFiles(absolute) ? null : { message: IN_USE });
+  const why =
+    whyInUse(absolute) ??
+    (removeStaleSideFiles(absolute) ? null : { message: IN_USE, isInUse: true });
   if (why !== null) throw fileInUseError(path, adviceText(why));
 }

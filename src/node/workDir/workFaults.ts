@@ -1,6 +1,7 @@
 /** Errors about files of the working directory that can't be read or changed. */
 import { WnError } from '../../core/errors.js';
 import type { Path } from '../../core/ports.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { errnoOf, toFileError } from '../disk/faults.js';
 import { SYSTEM } from '../system/current.js';
 
@@ -34,7 +35,8 @@ export function toWorkFileError(error: unknown, path: Path): unknown {
   if (isOpenElsewhere(error)) {
     const ofPath = 'another program has it open, or it is read-only';
     return new WnError('unreadable', `can’t change '${path}': ${ofPath}`, {
-      hint: 'nothing is lost; close the file, then run the command again',
+      safe: 'nothing is lost',
+      hint: 'close the file, then run the command again',
       ofPath,
       cause: error,
     });
@@ -62,8 +64,8 @@ export function changedMeanwhileError(path: Path): WnError {
   });
 }
 
-export function fileInUseError(path: Path, ofPath: string): WnError {
-  return new WnError('busy', `'${path}' was left as it is, because ${ofPath}`, {
+export function fileInUseError(path: Path, ofPath: UserText): WnError {
+  return new WnError('busy', say`'${path}' was left as it is, because ${ofPath}`, {
     hint: 'close the file, then run the command again',
     ofPath,
   });

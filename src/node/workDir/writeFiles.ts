@@ -5,6 +5,7 @@
 import type { Stats } from 'node:fs';
 import { pathFaultOrThrow } from '../../core/errors.js';
 import type { FileStat, FileWrite, Path, WriteAllResult } from '../../core/ports.js';
+import { isText, type UserText } from '../../core/phrase.js';
 import { fsyncFolderSync } from '../disk/durable.js';
 import { parentOf } from '../disk/paths.js';
 import { toWorkFileError } from './workFaults.js';
@@ -54,9 +55,9 @@ export async function writeFilesInBatches(
   steps: Steps,
   files: readonly FileWrite[],
 ): Promise<WriteAllResult> {
-  const made: (FileStat | string | null)[] = [];
+  const made: (FileStat | UserText | null)[] = [];
   const failures: Error[] = [];
-  const attempt = <T>(step: () => T): T | string | null => {
+  const attempt = <T>(step: () => T): T | UserText | null => {
     try {
       return resultOrReason(step);
     } catch (error) {
@@ -69,11 +70,11 @@ export async function writeFilesInBatches(
     const begun = await beginSome(steps, files.slice(made.length), failures);
     // Fsyncs only after the whole batch is written, since creating a file blocks during an fsync.
     const synced = await Promise.all(
-      begun.map((each) => fsyncAndClose(typeof each === 'string' ? undefined : each?.temp)),
+      begun.map((each) => fsyncAndClose(isText(each) ? undefined : each?.temp)),
     );
     let checked: Stats | undefined;
     const placed = begun.map((each, at) => {
-      if (each === null || typeof each === 'string') return each;
+      if (each === null || isText(each)) return each;
       const failure = synced[at] ?? null;
       const isBeside = checked !== undefined && each.folder === checked && failure === null;
       const file = attempt(() =>
@@ -115,12 +116,12 @@ function isNewBeside(
   return over === null && afterPiece === undefined && parentOf(path) === parentOf(before.path);
 }
 
-function isPlaced(file: PlacedFile | string | null): file is PlacedFile {
-  return file !== null && typeof file !== 'string';
+function isPlaced(file: PlacedFile | UserText | null): file is PlacedFile {
+  return file !== null && !isText(file);
 }
 
 /** The result of `step`, or why that file alone can't be written. */
-function resultOrReason<T>(step: () => T): T | string {
+function resultOrReason<T>(step: () => T): T | UserText {
   try {
     return step();
   } catch (error) {
@@ -136,8 +137,8 @@ async function beginSome(
   steps: Steps,
   files: readonly FileWrite[],
   failures: Error[],
-): Promise<readonly (StagedWrite | string | null)[]> {
-  const begun: (StagedWrite | string | null)[] = [];
+): Promise<readonly (StagedWrite | UserText | null)[]> {
+  const begun: (StagedWrite | UserText | null)[] = [];
   let bytes = 0;
   let last: StagedWrite | null = null;
   for (const file of files) {
@@ -145,15 +146,15 @@ async function beginSome(
     try {
       const slot = begun.length;
       const before: StagedWrite | null = last;
-      const started: Begun | string = resultOrReason(() =>
+      const started: Begun | UserText = resultOrReason(() =>
         before !== null && isNewBeside(file, before)
           ? steps.beginBeside(file, slot, before)
           : steps.begin(file, slot),
       );
-      last = started instanceof Promise || typeof started === 'string' ? null : started;
+      last = started instanceof Promise || isText(started) ? null : started;
       const each = started instanceof Promise ? await started.catch(pathFaultOrThrow) : started;
       begun.push(each);
-      bytes += typeof each === 'string' ? 0 : (each?.temp.bytes ?? 0);
+      bytes += isText(each) ? 0 : (each?.temp.bytes ?? 0);
     } catch (error) {
       if (begun.length === 0) failures.push(error as Error);
       break;

@@ -149,7 +149,8 @@ export async function checkRepositoryFormat(storage: Storage): Promise<void> {
       ? 'the file format of this repository is not one that wn knows'
       : `this repository has format ${version}; this wn reads formats 1 to ${NEWEST_FORMAT}`,
     {
-      hint: `nothing was changed; use the version of wn that wrote it, or a newer one${ifDamaged}`,
+      safe: 'nothing was changed',
+      hint: `use the version of wn that wrote it, or a newer one${ifDamaged}`,
     },
   );
 }
@@ -167,7 +168,7 @@ export async function readConfig(storage: Storage): Promise<Config> {
     value === null
       ? 'the file config of this repository can’t be read'
       : `the config file of this repository is wrong: ${whyInvalidConfig(value)}`,
-    { hint: `nothing was changed; correct .wn/config, ${otherwise}` },
+    { safe: 'nothing was changed', hint: `correct .wn/config, ${otherwise}` },
   );
 }
 

@@ -296,6 +296,7 @@ export function parseSetting(name: SettingName, given: string): SettingValue {
   const value = known.parse(given);
   if (value !== null) return value;
   throw new WnError('usage', `${name} can’t be ${given}`, {
-    hint: `nothing was changed; it takes ${known.allowed}`,
+    safe: 'nothing was changed',
+    hint: `it takes ${known.allowed}`,
   });
 }

@@ -2,8 +2,10 @@
 import { isRunnerCap } from '../../caps/cap.js';
 import type { RosterMember } from '../../caps/roster/records.js';
 import type { Signer } from '../../core/model/crypto.js';
-import { withHint, WnError, hasReason } from '../../core/errors.js';
+import { withHint, WnError, hasReason, safeAndNext } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Authority } from './authority.js';
 import { guestTicketOf, memberOfDevice } from './memberOf.js';
 
@@ -20,7 +22,8 @@ export function checkSignerOwnsCopy(
       ]
     : ['ask a member for a ticket (wn invite)', 'TICKET'];
   throw new WnError('denied', "this folder is another device's copy of the workspace", {
-    hint: `nothing was written; ${ask}, and make a copy for this device with it: wn join ${file} NEW-FOLDER; after a new installation, name this folder instead`,
+    safe: 'nothing was written',
+    hint: say`${ask}, and make a copy for this device with it: ${elsewhere(wn('join', [file, 'NEW-FOLDER']))}; after a new installation, name this folder instead`,
   });
 }
 
@@ -35,7 +38,8 @@ export function denied(why: string, here?: DeviceInWorkspace): WnError {
     (here && howMemberGetsRight(here)) ??
     'ask a member for a ticket (wn invite --act …) and use it here (wn join TICKET), or send that member the line that wn request prints';
   return new WnError('denied', why, {
-    hint: `nothing was written; ${next}`,
+    safe: 'nothing was written',
+    hint: next,
     details: { reason: 'no_right' },
   });
 }
@@ -51,14 +55,14 @@ export function isMissingRight(error: WnError): boolean {
 /** For a refusal of this device by code that knows no members, and so advises a ticket. */
 export function withMemberHint(error: WnError, here: DeviceInWorkspace): WnError {
   const next = isMissingRight(error) ? howMemberGetsRight(here) : null;
-  return next === null ? error : withHint(error, `nothing was changed; ${next}`);
+  return next === null ? error : withHint(error, safeAndNext('nothing was changed', next));
 }
 
 /**
  * Null if a ticket is the way: without members, and for an agent, a browser or a ticket's runner. A
  * ticket would give any other device a right beside a role.
  */
-export function howMemberGetsRight({ authority, device }: DeviceInWorkspace): string | null {
+export function howMemberGetsRight({ authority, device }: DeviceInWorkspace): UserText | null {
   if (!authority.roster.isStarted) return null;
   const key = authority.roster.key(device);
   const member = memberOfDevice(authority, device)?.member;
@@ -69,24 +73,24 @@ export function howMemberGetsRight({ authority, device }: DeviceInWorkspace): st
       : askForInvitation('wn member add NAME, or wn member invite NAME for a member’s device');
   const { name, kind, removedMs } = member;
   // An anchor has only one device, and so gets no invitation.
-  const invite = kind === 'person' && removedMs === null ? `wn member invite ${name}` : null;
+  const invite = kind === 'person' && removedMs === null ? wn('member invite', [name]) : null;
   if (key.endedMs !== null)
-    return `${removedMs === null ? 'this device' : name} was removed; ${askForInvitation(invite ?? 'wn member add NAME')}`;
-  const again = invite === null ? '' : `, or invite this device again (${invite})`;
-  return `see what ${name} may do: wn member list ${name}; an admin can change that (wn member set ${name})${again}; to fetch such a change: wn sync`;
+    return say`${removedMs === null ? 'this device' : name} was removed; ${askForInvitation(invite ?? 'wn member add NAME')}`;
+  const again = invite === null ? '' : say`, or invite this device again (${invite})`;
+  return say`see what ${name} may do: ${wn('member list', [name])}; an admin can change that (${elsewhere(wn('member set', [name]))})${again}; to fetch such a change: ${wn('sync')}`;
 }
 
 /** A secret keeps the rights with which it was made, so a changed role needs a new secret. */
 function howCiSystemGetsRight({ name, removedMs }: RosterMember): string {
   const how =
     removedMs === null
-      ? `an admin can change what ${name} may do (wn member set ${name}), and make a new secret (wn member invite ${name})`
+      ? `an admin can change what ${name} may do (${elsewhere(wn('member set', [name]))}), and make a new secret (${elsewhere(wn('member invite', [name]))})`
       : `${name} was removed; ask an admin for a new secret (wn member add NAME --ci)`;
   return `${how}; make a new copy with it: wn join FILE DIR --as NAME`;
 }
 
-function askForInvitation(command: string): string {
-  return `ask an admin for an invitation (${command}), and use it here: wn join FILE`;
+function askForInvitation(command: UserText): UserText {
+  return say`ask an admin for an invitation (${command}), and use it here: wn join FILE`;
 }
 
 function isUnattended(authority: Authority, device: DeviceId): boolean {

@@ -47,7 +47,8 @@ export function momentOfState(replica: ReplicaState, state: TagState, what: stri
   if (index > strong.index) throw notAllHere(`strong commits of ${what} haven’t arrived here`);
   if (index > 0 && strong.history.requestAt(index) !== request) {
     throw new WnError('not_found', `${what} has a strong commit that a recovery has dropped`, {
-      hint: 'nothing was changed; tag another state: wn tag --force NAME',
+      safe: 'nothing was changed',
+      hint: 'tag another state: wn tag --force NAME',
     });
   }
   const verdicts = verdictsThatChanged(replica, frontier, state.voided);
@@ -63,7 +64,10 @@ export function momentOfState(replica: ReplicaState, state: TagState, what: stri
 }
 
 function notAllHere(message: string): WnError {
-  return new WnError('not_found', message, { hint: 'nothing was changed; fetch them: wn sync' });
+  return new WnError('not_found', message, {
+    safe: 'nothing was changed',
+    hint: 'fetch them: wn sync',
+  });
 }
 
 function requireReadable(history: History, frontier: Frontier, what: string): void {
@@ -74,7 +78,8 @@ function requireReadable(history: History, frontier: Frontier, what: string): vo
     for (const [, { state }] of held > 0 ? history.records(log, firstSeq, last) : []) {
       if (state !== 'held') continue;
       throw new WnError('invalid', `${what} has commits that need a newer wn`, {
-        hint: 'nothing was changed; update wn on this device',
+        safe: 'nothing was changed',
+        hint: 'update wn on this device',
       });
     }
   }

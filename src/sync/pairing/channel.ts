@@ -41,7 +41,8 @@ export class PairingChannel {
     // Before the words are confirmed, a stranger could put any text on the user's screen.
     if (message.type === 'refused' && type === 'granted') {
       throw new WnError('denied', `the other device gave no right: ${message.why}`, {
-        hint: 'nothing was changed; see what wn pair printed there',
+        safe: 'nothing was changed',
+        hint: 'see what wn pair printed there',
       });
     }
     throw new WnError('invalid', `expected the message ${type}, but got ${message.type}`);

@@ -152,14 +152,16 @@ const REFUSALS: Readonly<Record<string, readonly [why: string, reason: string]>>
 
 export function notARelayError(): WnError {
   return new WnError('unreachable', 'no wn relay answers at this address', {
-    hint: 'nothing was exchanged; check the host and the port in its address',
+    safe: 'nothing was exchanged',
+    hint: 'check the host and the port in its address',
     details: { reason: 'not_a_relay' },
   });
 }
 
 export function relayRefusedError(why: string, reason: string): WnError {
   return new WnError('unreachable', `at the relay: ${why}`, {
-    hint: 'nothing was exchanged, and nothing is lost; try again later',
+    safe: 'nothing was exchanged, and nothing is lost',
+    hint: 'try again later',
     details: { reason },
   });
 }

@@ -2,16 +2,29 @@
  * Errors for sessions that end early, for the caller and for the peer. `details.refusal` has the
  * kind. The exit code is 12 for a denial, 130 for an interruption and 15 otherwise.
  */
-import { hasReason, isDamagedIndexError, WnError, type ErrorCode } from '../../core/errors.js';
+import {
+  hasReason,
+  isDamagedIndexError,
+  WnError,
+  safeAndNext,
+  type ErrorCode,
+} from '../../core/errors.js';
+import type { UserText } from '../../core/phrase.js';
 import type { MessageOf, RefusalCode } from './frames.js';
 
-export const RESUME_HINT = 'wn keeps what has arrived; to continue, run the command again';
+export const RESUME_HINT = safeAndNext(
+  'wn keeps what has arrived',
+  'to continue, run the command again',
+);
 
 export const UPDATE_HINT = 'update wn on the side that has the older one (see wn help update)';
 
 export const REPAIRING_TEXT = 'a device was restored or cloned, so the sync begins again';
 
-const MEND = 'wn keeps what has arrived; fix this on the other side, then run the command again';
+const MEND = safeAndNext(
+  'wn keeps what has arrived',
+  'fix this on the other side, then run the command again',
+);
 
 const TICKET =
   'ask a member for a ticket (wn invite) and use it here (wn join TICKET), or send that member the line that wn request prints';
@@ -22,7 +35,7 @@ const CODE: Partial<Record<RefusalCode, ErrorCode>> = {
 };
 
 /** Creates the error for a session that this side ends. */
-export function refusalError(kind: RefusalCode, message: string, hint?: string): WnError {
+export function refusalError(kind: RefusalCode, message: string, hint?: UserText): WnError {
   return new WnError(CODE[kind] ?? 'unreachable', message, { details: { refusal: kind }, hint });
 }
 
@@ -42,10 +55,24 @@ export function noRoomThereText(isQuota: boolean): string {
   return isQuota ? 'the workspace has reached its quota there' : 'its disk is full';
 }
 
-/** True if the peer has ended the session because it had no room for what this side sent. */
+/** For failures that the protocol gives no code: the peer sends only its text. Nothing else reads it. */
+function peerSays(error: unknown, text: string): boolean {
+  return error instanceof WnError && error.message.includes(text);
+}
+
+/** Null unless the peer has ended the session because it had no room for what this side sent. */
+export function whyNoRoomThere(error: unknown): 'quota' | 'disk' | null {
+  if (peerSays(error, noRoomThereText(true))) return 'quota';
+  return peerSays(error, noRoomThereText(false)) ? 'disk' : null;
+}
+
 export function isNoRoomThere(error: unknown): error is WnError {
-  const texts = [true, false].map(noRoomThereText);
-  return error instanceof WnError && texts.some((text) => error.message.includes(text));
+  return whyNoRoomThere(error) !== null;
+}
+
+/** The first of these texts that the peer has given as its reason. */
+export function peerReasonAmong(error: WnError, texts: readonly string[]): string | undefined {
+  return texts.find((text) => peerSays(error, text));
 }
 
 /** Messages for the store errors whose cause the peer may learn. Others get a generic text. */
@@ -65,8 +92,8 @@ export function storeFailedError(error: WnError): WnError {
 }
 
 /** True if the other side has met a damaged index. It rebuilds the index for the next session. */
-export function isRemoteIndexDamage({ message, cause }: WnError): boolean {
-  return message.includes(INDEX_FAULT) || isDamagedIndexError(cause);
+export function isRemoteIndexDamage(error: WnError): boolean {
+  return isDamagedIndexError(error.cause) || peerSays(error, INDEX_FAULT);
 }
 
 /**
@@ -81,7 +108,7 @@ export function withoutLocalDetails(error: WnError): WnError {
 /**
  * What to do after a refusal by the peer. The default is to sync again, which resumes the transfer.
  */
-const HINTS: Partial<Record<RefusalCode, string>> = {
+const HINTS: Partial<Record<RefusalCode, UserText>> = {
   denied: TICKET,
   failed: MEND,
   version: UPDATE_HINT,

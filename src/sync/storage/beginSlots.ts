@@ -75,7 +75,8 @@ function cannotDecide(remote: string, why: string): WnError {
 
 function incompleteDownload(remote: string): WnError {
   return new WnError('unreachable', `${remote} listed a test file, but didn’t send all of it`, {
-    hint: 'nothing was changed; run the same command again',
+    safe: 'nothing was changed',
+    hint: 'run the same command again',
   });
 }
 
@@ -84,6 +85,7 @@ function checkClock(remote: string, theirsMs: number | null, oursMs: number): vo
   if (theirsMs === null || Math.abs(theirsMs - oursMs) <= CLOCK_AHEAD_MAX_MS / 2) return;
   const seconds = Math.round(Math.abs(theirsMs - oursMs) / 1_000);
   throw new WnError('clock', `the clocks of ${remote} and of this machine differ by ${seconds} s`, {
-    hint: 'nothing was changed; set the wrong one, then run the same command again',
+    safe: 'nothing was changed',
+    hint: 'set the wrong one, then run the same command again',
   });
 }

@@ -139,7 +139,8 @@ export class StorageSession {
       storage.put(files, 'new').catch((cause: unknown) => {
         if (!(cause instanceof WnError) || cause.code !== 'exists') throw cause;
         throw new WnError('unreachable', 'a clone of this copy is uploading at the same time', {
-          hint: 'nothing is lost; run the same command again',
+          safe: 'nothing is lost',
+          hint: 'run the same command again',
           details: { reason: COLLISION, name: cause.details['name'] },
           cause,
         });

@@ -4,6 +4,8 @@
  */
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { Draft } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
 import { newestSchemaText, parseSchemaFile, SCHEMA_PATH } from '../fields/committedSchema.js';
@@ -17,7 +19,8 @@ export function checkRulesText(path: string, text: string): void {
   const why = IGNORE_FILES.includes(baseName(path)) ? whyRuleFilePastLimit(path, text) : null;
   if (why === null) return;
   throw new WnError('invalid', `${path} ${why}`, {
-    hint: 'nothing was changed; use fewer or simpler patterns',
+    safe: 'nothing was changed',
+    hint: 'use fewer or simpler patterns',
   });
 }
 
@@ -37,7 +40,8 @@ export function rulesCheckFor(replica: Replica, draft: Draft): (() => void) | nu
       const error = errorIn(replica, node);
       if (error === null) continue;
       throw new WnError('invalid', `this change would break a file of rules: ${error.message}`, {
-        hint: 'nothing was changed; edit the file by hand, then run: wn commit',
+        safe: 'nothing was changed',
+        hint: say`edit the file by hand, then run: ${wn('commit')}`,
       });
     }
   };

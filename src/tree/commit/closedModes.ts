@@ -5,7 +5,8 @@
 import { memoize } from '../../core/collections.js';
 import { orNull, type Advice } from '../../core/errors.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, named } from '../../core/phrase.js';
 import { parentPath } from '../paths/names.js';
 import type { TreeEntries } from '../snapshot/entries.js';
 import type { ScannedItem } from '../scan/scan.js';
@@ -50,11 +51,10 @@ export function closedPathsAmong(
   return [...closed.values()];
 }
 
-/** `argument` is the path from the current folder. */
-export function closedPathAdvice({ path, mode }: ClosedPath, argument: string): Required<Advice> {
-  const quoted = pathAsShellArgument(argument);
+export function closedPathAdvice({ path, mode }: ClosedPath): Advice {
+  const file = workspacePath(path);
   return {
-    message: `${path} has the mode ${mode}, which doesn’t sync: on other machines and after a restore, every account can read it`,
-    repair: `to make it private everywhere: chmod go-rwx ${quoted} && wn commit ${quoted}`,
+    message: say`${named(path)} has the mode ${mode}, which doesn’t sync: on other machines and after a restore, every account can read it`,
+    repair: say`to make it private everywhere: chmod go-rwx ${file} && ${wn('commit', [file])}`,
   };
 }

@@ -3,10 +3,11 @@
  * alone; uncommitted edits of others stay as they are.
  */
 import { TREE_DEPTH_MAX } from '../../core/limits.js';
-import { WnError } from '../../core/errors.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { WnError, safeAndNext } from '../../core/errors.js';
 import type { CommitId, NodeId } from '../../core/model/ids.js';
 import { type Op, BODY_FIELD_PATH } from '../../core/model/op.js';
+import { asTyped, wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { withFinalNewline } from '../../crdt/diff/lines.js';
 import { denied } from '../../repo/rights/api.js';
 import type { OpSink } from '../../repo/draft.js';
@@ -40,8 +41,6 @@ import { nodeAt, type CommitOutcome, type WorkCopy } from './workCopy.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import { FilelessCopy } from './filelessCopy.js';
 import { placeOps } from './placeOps.js';
-
-const REMOVE_STRONGLY = 'nothing was deleted; let the group decide: wn rm --strong';
 
 /**
  * Commits a change: through the working copy, or through the consensus group for a strong commit.
@@ -94,7 +93,8 @@ export function createWorknode<Done>(
 
 export function existsAlreadyError(path: string): WnError {
   return new WnError('exists', `${path} exists already`, {
-    hint: 'nothing was changed; edit it, or set a field: wn set PATH K=V',
+    safe: 'nothing was changed',
+    hint: say`edit it, or set a field: ${wn('set', [asTyped('PATH'), 'K=V'])}`,
   });
 }
 
@@ -143,7 +143,8 @@ export function foldersFor(work: WorkCopyWithoutCommit, draft: OpSink, path: str
   if (entry?.type === 'folder') return entry.node;
   if (entry !== null) {
     throw new WnError('exists', `${path} is a file`, {
-      hint: 'nothing was changed; choose another folder',
+      safe: 'nothing was changed',
+      hint: 'choose another folder',
     });
   }
   return draft.create(foldersFor(work, draft, parentPath(path)), baseName(path), 'folder');
@@ -171,7 +172,8 @@ function addMove(work: WorkCopyWithoutCommit, draft: OpSink, from: string, to: s
   const { view, root } = work.replica;
   if (draft.whole) {
     throw new WnError('invalid', 'a strong commit can’t record moves', {
-      hint: 'nothing was moved; the group needn’t decide it: wn mv FROM TO',
+      safe: 'nothing was moved',
+      hint: say`the group needn’t decide it: ${wn('mv', [asTyped('FROM'), asTyped('TO')])}`,
     });
   }
   const node = nodeAt(work.replica, from);
@@ -185,14 +187,14 @@ function addMove(work: WorkCopyWithoutCommit, draft: OpSink, from: string, to: s
     throw new WnError(
       'invalid',
       `${from === '' ? 'the workspace' : from} can’t be moved into itself`,
-      { hint: 'nothing was changed' },
+      { safe: 'nothing was changed' },
     );
   }
   if (
     (taken !== null && taken.node !== node) ||
     (taken === null && work.dir.stat(path) !== null && !sameFile(work, from, path))
   ) {
-    throw new WnError('exists', `${path} exists already`, { hint: 'nothing was changed' });
+    throw new WnError('exists', `${path} exists already`, { safe: 'nothing was changed' });
   }
   refuseEscapingLink(work, from, path);
   refuseDeepMove(work.replica, from, path);
@@ -216,7 +218,8 @@ function refuseDeepMove({ view }: Replica, from: string, to: string): void {
       const path = to + entry.path.slice(from.length);
       if (splitPath(path).length > TREE_DEPTH_MAX) {
         throw new WnError('invalid', `${path} would lie over ${TREE_DEPTH_MAX} folders deep`, {
-          hint: 'nothing was moved; choose a higher folder',
+          safe: 'nothing was moved',
+          hint: 'choose a higher folder',
         });
       }
       if (entry.type === 'folder') visit(entry.path);
@@ -226,10 +229,13 @@ function refuseDeepMove({ view }: Replica, from: string, to: string): void {
 }
 
 /** The hint for a move that would write a field that the strong log owns. */
-function releaseHint(path: string, op: Op): string {
+function releaseHint(path: string, op: Op): UserText {
   const [name] = op.op === 'field' ? op.path : [];
-  const field = shellQuoteIfNeeded(typeof name === 'string' ? name : 'body');
-  return `nothing was moved; the move changes that field, so first release it: wn strong release ${shellQuoteIfNeeded(path)} ${field}`;
+  const field = typeof name === 'string' ? name : 'body';
+  return safeAndNext(
+    'nothing was moved',
+    say`the move changes that field, so first release it: ${wn('strong release', [workspacePath(path), field])}`,
+  );
 }
 
 /**
@@ -278,7 +284,8 @@ function refuseMissingFolder(
   // In a batch, the folder may not be written to disk yet.
   if (statOf(dir, path)?.kind === 'folder' || replica.index.isOutdated(node)) return;
   throw new WnError('exists', `${path} was moved or deleted on disk, which isn’t committed yet`, {
-    hint: 'nothing was moved; commit that first: wn commit',
+    safe: 'nothing was moved',
+    hint: say`commit that first: ${wn('commit')}`,
   });
 }
 
@@ -297,7 +304,8 @@ function refuseEscapingLink(
     if (content?.kind !== 'link' || !linkStaysInWorkspace(path, content.target)) continue;
     if (linkStaysInWorkspace(`${to}${path.slice(from.length)}`, content.target)) continue;
     throw new WnError('invalid', `${path} is a link that would lead out of the workspace there`, {
-      hint: 'nothing was moved; change the link or take it away, commit that, and move again',
+      safe: 'nothing was moved',
+      hint: 'change the link or take it away, commit that, and move again',
     });
   }
 }
@@ -332,7 +340,7 @@ export async function removeWorknode(
     nodeAt(work.replica, path);
     if (path === '')
       throw new WnError('invalid', 'the workspace itself is not a file', {
-        hint: 'nothing was changed',
+        safe: 'nothing was changed',
       });
     if (!force) refuseOmittedBelow(work.replica, path);
   }
@@ -342,7 +350,10 @@ export async function removeWorknode(
   const saved = force && under.length > 0 ? await work.commit({ message, under }) : null;
   const removed = await by.change(message, (draft) => {
     const ops = paths.flatMap((path) => deleteOps(work.replica, path));
-    addOpsUnlessOwned(draft, work.replica, ops, REMOVE_STRONGLY);
+    const [first = '', ...more] = paths;
+    const command = wn('rm', { strong: true }, [workspacePath(first), ...more.map(workspacePath)]);
+    const hint = safeAndNext('nothing was deleted', say`let the group decide: ${command}`);
+    addOpsUnlessOwned(draft, work.replica, ops, hint);
   });
   if (saved?.commit != null && removed.ops > 0) await onEditsCommitted?.(saved.commit.id);
   // If the file was already gone from disk, the first commit has deleted it.
@@ -361,7 +372,8 @@ function refuseOmittedBelow(replica: Replica, path: string): void {
   const folder = new OmittedFolders(replica).below(path);
   if (folder === null) return;
   throw new WnError('exists', `${path} also holds ${folder}, which this copy leaves out`, {
-    hint: 'nothing was deleted; to delete that on all devices, too: wn rm --force PATH',
+    safe: 'nothing was deleted',
+    hint: say`to delete that on all devices, too: ${wn('rm', { force: true }, [asTyped('PATH')])}`,
   });
 }
 
@@ -387,6 +399,7 @@ async function refuseUncommitted(
   );
   if (first === undefined) return;
   throw new WnError('exists', `${first.path} has changes that are not committed`, {
-    hint: 'nothing was deleted; commit first, or run: wn rm --force PATH',
+    safe: 'nothing was deleted',
+    hint: say`commit first, or run: ${wn('rm', { force: true }, [asTyped('PATH')])}`,
   });
 }

@@ -2,8 +2,10 @@
  * Replaces the text below a file's front matter, as an edit of the version that its author saw.
  * Everything that has changed since is merged with the edit, as when a file is saved on disk.
  */
-import { orNull, WnError } from '../../core/errors.js';
+import { orNull, WnError, safeAndNext } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { checkRulesText } from './brokenRules.js';
@@ -18,7 +20,10 @@ import { markedAsDeclared } from '../text/textOps.js';
 import type { ChangeCommitter, WorkCopyWithoutCommit } from './edit.js';
 import { replaceTextOps } from './setFields.js';
 
-const EDIT_STRONGLY = 'nothing was changed; edit the file, and commit it with: wn commit --strong';
+const EDIT_STRONGLY = safeAndNext(
+  'nothing was changed',
+  say`edit the file, and commit it with: ${wn('commit', { strong: true })}`,
+);
 
 export interface BodyEdit {
   readonly entry: ViewEntry;
@@ -62,6 +67,7 @@ export function unpackKnownBase(replica: Replica, node: NodeId, packed: Uint8Arr
     (base !== null && strongTextAt(replica, node, base.heads) !== null);
   if (base !== null && isKnown) return base;
   throw new WnError('invalid', 'this copy doesn’t know the version that was edited', {
-    hint: 'nothing was changed; open the file again, and repeat the edit',
+    safe: 'nothing was changed',
+    hint: 'open the file again, and repeat the edit',
   });
 }

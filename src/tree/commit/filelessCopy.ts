@@ -1,6 +1,8 @@
 /** The working copy of an anchor: it commits changes, and has no files on disk. */
 import { WnError } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
+import { asTyped, wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { committedSchema } from '../fields/committedSchema.js';
 import type { Schema } from '../fields/schema.js';
 import { NOTHING_MATERIALISED, type MaterialiseResult } from '../write/materialise.js';
@@ -24,7 +26,8 @@ export class FilelessCopy extends WorkCopy {
 function refusingNewFiles(dir: WorkDir): WorkDir {
   const refuse = (): never => {
     throw new WnError('denied', 'this is an anchor’s copy, which has no working files', {
-      hint: 'nothing was written; run the command on a device, or get files with: wn restore PATH --to DIR',
+      safe: 'nothing was written',
+      hint: say`run the command on a device, or get files with: ${wn('restore', [asTyped('PATH')], { to: 'DIR' })}`,
     });
   };
   const refusing: Partial<WorkDir> = {

@@ -2,9 +2,10 @@
  * Leaves out changes that no right of this device allows, and says for each what to do about it. So
  * they block neither the rest of a commit nor any exchange.
  */
-import { WnError, type Advice } from '../../core/errors.js';
+import { WnError, joinHints, type Advice } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { asTyped, wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { FILE_CHANGE_RIGHTS, type CommitAuthor } from '../../repo/author.js';
 import { followedTagName } from '../../repo/config/api.js';
 import { denied } from '../../repo/rights/api.js';
@@ -46,14 +47,18 @@ function requireAnyRight(replica: Replica, refused: readonly SkippedPath[]): voi
   const tag = followedTagName(replica.config);
   if (tag !== null) {
     throw new WnError('denied', commitsNothing(tag), {
-      hint: 'nothing was committed; make the change in another copy, or stop following: wn config receive.tag --unset',
+      safe: 'nothing was committed',
+      hint: say`make the change in another copy, or stop following: ${wn('config', ['receive.tag'], { unset: true })}`,
       details: { refused },
     });
   }
   if (replica.author.mayChange) return;
-  const { code, message, hint, details } = denied(whyNone(replica.author), replica);
+  const { code, message, wording, details } = denied(whyNone(replica.author), replica);
   throw new WnError(code, message, {
-    hint: `${hint}; to drop a change: wn restore PATH --at @`,
+    hint: joinHints(
+      wording.hint,
+      say`to drop a change: ${wn('restore', [asTyped('PATH')], { at: '@' })}`,
+    ),
     details: { ...details, refused },
   });
 }
@@ -132,14 +137,14 @@ function whyNotDeleted({ replica }: RightsInput, { path, node }: TreeEntry): Adv
 function whyLeftOut(replica: Replica, path: string, isDeleted = false): Advice {
   const { message = 'it was made where this device has no rights', repair } =
     whyNoWriteRight(replica) ?? {};
-  return { message, repair: [repair ?? [], discardHint(path, isDeleted)].flat().join('; ') };
+  return { message, repair: joinHints(repair, discardHint(path, isDeleted)) };
 }
 
 /** The command that discards a local change. It depends on whether others have deleted the file. */
-export function discardHint(path: string, isDeleted: boolean): string {
+export function discardHint(path: string, isDeleted: boolean): UserText {
   return isDeleted
     ? 'somebody has deleted the file: to drop the change, delete it here, too'
-    : `to drop the change: wn restore ${pathAsShellArgument(path)} --at @`;
+    : say`to drop the change: ${wn('restore', [workspacePath(path)], { at: '@' })}`;
 }
 
 /**
@@ -148,7 +153,10 @@ export function discardHint(path: string, isDeleted: boolean): string {
  */
 function whyNoWriteRight({ author }: Replica): Advice | null {
   if (author.mayChange) return null;
-  return { message: whyNone(author), repair: 'to commit it, ask for the right: wn request' };
+  return {
+    message: whyNone(author),
+    repair: say`to commit it, ask for the right: ${wn('request')}`,
+  };
 }
 
 function whyNone({ held }: CommitAuthor): string {

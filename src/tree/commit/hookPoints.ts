@@ -1,5 +1,5 @@
 /** The points at which a working copy calls the hooks of its user. All are under the writer lock. */
-import { orNull, WnError } from '../../core/errors.js';
+import { orNull, WnError, safeAndNext } from '../../core/errors.js';
 import { isFileUnchanged } from '../../core/fileStat.js';
 import type { WorkDir } from '../../core/ports.js';
 import { type SkippedPath, isAtOrBelow } from '../paths/names.js';
@@ -28,7 +28,10 @@ export interface WorkCopyHooks {
 class ChangedDuringCheckError extends WnError {
   constructor(path: string) {
     super('check_failed', `${path} changed while hooks.check ran`, {
-      hint: 'nothing was committed; commit again once no program writes to the file, not even the check',
+      hint: safeAndNext(
+        'nothing was committed',
+        'commit again once no program writes to the file, not even the check',
+      ),
     });
   }
 }

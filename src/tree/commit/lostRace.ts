@@ -1,22 +1,15 @@
 /** The errors of a strong commit that has lost a race. Each names one command for each choice. */
-import type { WnError, WnErrorOptions } from '../../core/errors.js';
+import { WnError, type WnErrorOptions } from '../../core/errors.js';
 import { showWallTime } from '../../core/model/hlc.js';
 import { showDevice, showId, type NodeId } from '../../core/model/ids.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { fieldsWithIgnoredWrites } from '../fields/overruled.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { renderNode } from '../text/renderFile.js';
 import { isUpToDate } from '../write/upToDate.js';
-import {
-  AT_TOP,
-  pathArgument,
-  StrongCommitError,
-  strongCommitLine,
-  tokenFlagOf,
-  type FailedCommand,
-} from './failedCommand.js';
 
 export interface LostFile {
   readonly node: NodeId;
@@ -25,18 +18,32 @@ export interface LostFile {
   readonly saves?: readonly CommitRef[];
 }
 
-export class LostRaceError extends StrongCommitError {
+interface Choices {
+  readonly mine: UserText;
+  readonly theirs: UserText;
+}
+
+export class LostRaceError extends WnError {
   readonly file: LostFile;
+  readonly #choices: (mine?: string) => UserText;
 
   constructor(
     replica: Replica,
     file: LostFile,
     message: string,
     options: WnErrorOptions = {},
-    choices = (command: FailedCommand): string => lostRaceChoices(replica, file, command),
+    choices = (mine?: string): UserText => lostRaceChoices(replica, file, mine),
   ) {
-    super('conflict', message, choices, options);
+    super('conflict', message, { ...options, safe: 'nothing was changed', hint: choices() });
     this.file = file;
+    this.#choices = choices;
+  }
+
+  /** The same error, with `mine` in place of the advice to keep the user's version. */
+  withAdvice(mine: string | undefined): WnError {
+    const { code, message, details, cause } = this;
+    const hint = this.#choices(mine);
+    return new WnError(code, message, { safe: 'nothing was changed', hint, details, cause });
   }
 }
 
@@ -80,8 +87,8 @@ export function refuseUnseen(replica: Replica, entry: TreeEntry): void {
   if (isUpToDate(replica, entry)) return;
   const { node, path } = entry;
   if (renderNode(replica, node, path) === null) {
-    const choices = (command: FailedCommand): string =>
-      `fetch it with wn sync, here or on the device that wrote it; to keep yours: ${forceCommand(path, command)}`;
+    const choices = (): UserText =>
+      say`fetch it with ${wn('sync')}, here or on the device that wrote it; to keep yours: ${forcedCommit(path)}`;
     const message = `${path}: somebody else’s version was accepted, but isn’t here yet`;
     throw new LostRaceError(replica, entry, message, {}, choices);
   }
@@ -89,36 +96,31 @@ export function refuseUnseen(replica: Replica, entry: TreeEntry): void {
   throw new LostRaceError(replica, entry, message);
 }
 
-export function lostRaceChoices(replica: Replica, file: LostFile, command = AT_TOP): string {
-  const [keep, theirs] = choicesOf(replica, file, command);
-  return `${command.mine ?? `to keep yours: ${keep}`}; to take theirs: ${theirs}`;
+export function lostRaceChoices(replica: Replica, file: LostFile, advice?: string): UserText {
+  const { mine, theirs } = choicesOf(replica, file);
+  return say`${advice ?? say`to keep yours: ${mine}`}; to take theirs: ${theirs}`;
 }
 
-function forceCommand(path: string, command: FailedCommand): string {
-  return strongCommitLine(command, '--force', pathArgument(command, path));
+function forcedCommit(path: string): UserText {
+  return wn('commit', { strong: true, force: true }, [workspacePath(path)]);
 }
 
-function choicesOf(
-  replica: Replica,
-  file: LostFile,
-  command: FailedCommand,
-): readonly [mine: string, theirs: string] {
+function choicesOf(replica: Replica, file: LostFile): Choices {
   const { view, history } = replica;
-  const [path, token] = [pathArgument(command, file.path), tokenFlagOf(command)];
-  const force = forceCommand(file.path, command);
+  const [path, mine] = [workspacePath(file.path), forcedCommit(file.path)];
   const last = file.saves?.at(-1);
   if (view.entry(file.path) === null) {
-    if (last === undefined) return [force, `rm ${path}`];
-    const save = showId(history.record(last)?.id ?? '').slice(0, 10);
-    return [`wn restore ${path} --at ${save} --strong${token}`, `wn commit ${path}`];
+    if (last === undefined) return { mine, theirs: say`rm ${path}` };
+    const at = showId(history.record(last)?.id ?? '').slice(0, 10);
+    return { mine: wn('restore', [path], { at, strong: true }), theirs: wn('commit', [path]) };
   }
   // The winner's new file has taken the name.
   const shownAt = view.pathOf(file.node) ?? file.path;
-  if (shownAt !== file.path) return [force, `wn rm ${pathArgument(command, shownAt)}`];
+  if (shownAt !== file.path) return { mine, theirs: wn('rm', [workspacePath(shownAt)]) };
   // An overruled save is listed as a conflict, which only the group can end.
   const overruled = last === undefined ? [] : [...fieldsWithIgnoredWrites(replica, file.node)];
-  if (overruled.length === 0) return [force, `wn restore ${path} --discard`];
+  if (overruled.length === 0) return { mine, theirs: wn('restore', [path], { discard: true }) };
   const [name] = overruled.length === 1 ? (overruled[0]?.path ?? []) : [];
-  const field = typeof name === 'string' ? ` --field ${shellQuoteIfNeeded(name)}` : '';
-  return [force, `wn conflicts ${path}${field} --resolve theirs --strong${token}`];
+  const field = typeof name === 'string' ? name : undefined;
+  return { mine, theirs: wn('conflicts', [path], { field, resolve: 'theirs', strong: true }) };
 }

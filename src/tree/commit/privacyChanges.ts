@@ -3,12 +3,13 @@
  * said so. `mktemp` and `mv` make a file private by accident, and a server on another device can then
  * no longer read it. `sed … > new && mv new FILE` opens a private one.
  */
-import type { Advice } from '../../core/errors.js';
+import type { AdviceWithRepair } from '../../core/errors.js';
 import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import type { Storage } from '../../core/ports.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, named, type UserText } from '../../core/phrase.js';
 import { isOwned } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { byPath } from '../paths/names.js';
@@ -45,28 +46,25 @@ export interface PrivacyChange {
   readonly path: string;
   readonly isPrivate: boolean;
   /** The commands that take it back. */
-  readonly hint: string;
+  readonly hint: UserText;
 }
 
-export function privacyAdvice({ path, isPrivate, hint }: PrivacyChange): Required<Advice> {
+export function privacyAdvice({ path, isPrivate, hint }: PrivacyChange): AdviceWithRepair {
   const message = isPrivate
-    ? `${path} has become private, so on each machine, other accounts can’t read it (members still get it)`
-    : `${path} is no longer private, so on each machine, other accounts can read it`;
-  return { message, repair: `to take that back: ${hint}` };
+    ? say`${named(path)} has become private, so on each machine, other accounts can’t read it (members still get it)`
+    : say`${named(path)} is no longer private, so on each machine, other accounts can read it`;
+  return { message, repair: say`to take that back: ${hint}` };
 }
 
 /** Leaves out what was taken back, and what a failed commit has noted. */
-export function privacyChanges(
-  { ports, view }: Replica,
-  here: (path: string) => string = String,
-): readonly PrivacyChange[] {
+export function privacyChanges({ ports, view }: Replica): readonly PrivacyChange[] {
   return readJsonList<Note>(ports.storage, UNREPORTED)
     .flatMap(([node, isPrivate]) => {
       const path = view.pathOf(node);
       if (path === null || isPrivateNode(view, node) !== isPrivate) return [];
-      const argument = pathAsShellArgument(here(path));
-      const level = isOwned(view.record(node).strong, [ATTRIBUTE.private]) ? '--strong ' : '';
-      const hint = `chmod ${isPrivate ? 'go+rX' : 'go-rwx'} ${argument} && wn commit ${level}${argument}`;
+      const file = workspacePath(path);
+      const strong = isOwned(view.record(node).strong, [ATTRIBUTE.private]);
+      const hint = say`chmod ${isPrivate ? 'go+rX' : 'go-rwx'} ${file} && ${wn('commit', { strong }, [file])}`;
       return { path, isPrivate, hint };
     })
     .sort(byPath);

@@ -6,6 +6,7 @@
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath, BODY_FIELD_PATH } from '../../core/model/op.js';
 import { forEachInSteps } from '../../core/progress.js';
+import { say } from '../../core/phrase.js';
 import { diffToTextRuns } from '../../crdt/diff/diff.js';
 import { register } from '../../crdt/register.js';
 import { fieldState } from '../../crdt/registry.js';
@@ -238,7 +239,7 @@ async function recordOverDecided(
   const { path, type } = item;
   if (!recording.draft.whole) {
     // As a second file of that name, it would outlive the loser's choice.
-    const why = `the group has accepted another file of that name; ${lostRaceChoices(replica, { node, path })}`;
+    const why = say`the group has accepted another file of that name; ${lostRaceChoices(replica, { node, path })}`;
     return void recording.refused.push({ path, why });
   }
   if (!literal) throw lostToNewestError(replica, { node, path });
@@ -363,7 +364,7 @@ function refusesEditOfDeleted(recording: RecordState, entry: TreeEntry): boolean
   if (literal || newest?.author === replica.device) return false;
   if (draft.whole) throw lostToNewestError(replica, entry);
   if (!isSave || !editsOwnedField(recording, entry)) return false;
-  const why = `a strong commit has deleted it; ${lostRaceChoices(replica, entry)}`;
+  const why = say`a strong commit has deleted it; ${lostRaceChoices(replica, entry)}`;
   recording.refused.push({ path: entry.path, why });
   return true;
 }
@@ -384,7 +385,7 @@ function recordDelete(recording: RecordState, entry: TreeEntry, stays: boolean):
   const needsGroup = !draft.whole && (isMeant || (hasLost && isSave));
   const why = needsGroup ? whyDeleteIgnored(strong) : null;
   if (why !== null) {
-    refused.push({ path: entry.path, why: `${why}; ${COMMIT_STRONGLY}` });
+    refused.push({ path: entry.path, why: say`${why}; ${COMMIT_STRONGLY}` });
     return;
   }
   removed.add(entry.path);

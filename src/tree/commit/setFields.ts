@@ -1,7 +1,9 @@
 /** Changes fields of one file, as `wn set` does. `assignments.ts` reads the assignments. */
-import { WnError } from '../../core/errors.js';
+import { WnError, safeAndNext } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { type Op, BODY_FIELD_PATH } from '../../core/model/op.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { diffToTextRuns } from '../../crdt/diff/diff.js';
 import type { TextOpId } from '../../crdt/text/op.js';
 import type { OpSink } from '../../repo/draft.js';
@@ -26,7 +28,13 @@ import {
 import { applyAssignments, type Assignment } from '../fields/assignments.js';
 import { nodeAt } from './workCopy.js';
 
-const SET_STRONGLY = 'nothing was changed; let the group decide: wn set --strong';
+function setStronglyHint({ path, assignments }: SetFieldsRequest): UserText {
+  const [first = 'K=V', ...more] = assignments.map(
+    ({ key, operator, text }) => key + operator + text,
+  );
+  const command = wn('set', { strong: true }, [workspacePath(path), first, ...more]);
+  return safeAndNext('nothing was changed', say`let the group decide: ${command}`);
+}
 
 export interface SetFieldsRequest {
   readonly path: string;
@@ -62,7 +70,7 @@ export function setFields<Done>(
     const changed = fieldOps(work.replica, node, before, edits).map((op) =>
       change.keepsConflicts === true ? replacingOnlySeen(work.replica, op, before) : op,
     );
-    addOpsUnlessOwned(draft, work.replica, [...retyped, ...changed], SET_STRONGLY);
+    addOpsUnlessOwned(draft, work.replica, [...retyped, ...changed], setStronglyHint(change));
     for (const key of relativeKeys(change.assignments)) draft.noteRelative?.({ node, path: [key] });
   });
 }
@@ -113,7 +121,8 @@ function refuseUnseen(
   );
   if (changed === undefined) return;
   throw new WnError('conflict', `${path}: somebody else has changed ${changed.key} meanwhile`, {
-    hint: 'nothing was changed; look at the new value, then decide again',
+    safe: 'nothing was changed',
+    hint: 'look at the new value, then decide again',
   });
 }
 
@@ -172,6 +181,7 @@ export function fieldHolder(
 export function requireFieldSupport(path: string): void {
   if (supportsFields(path)) return;
   throw new WnError('invalid', `${path} can’t hold fields; Markdown files can`, {
-    hint: 'nothing was changed; put the fields in a .md file beside it',
+    safe: 'nothing was changed',
+    hint: 'put the fields in a .md file beside it',
   });
 }

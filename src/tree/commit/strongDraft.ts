@@ -8,6 +8,8 @@ import { stamp, type Stamp } from '../../core/model/hlc.js';
 import { nodeId, type NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath, type NodeType, type Op } from '../../core/model/op.js';
 import { namePlaceholderId, type StrongWrite } from '../../core/model/strong.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import {
   applyFieldOp,
   emptyFields,
@@ -177,6 +179,7 @@ export class StrongDraft implements OpSink {
 
 function notStrong(): WnError {
   return new WnError('invalid', 'a strong commit can’t record moves', {
-    hint: 'nothing was changed; first commit the moves: wn commit',
+    safe: 'nothing was changed',
+    hint: say`first commit the moves: ${wn('commit')}`,
   });
 }

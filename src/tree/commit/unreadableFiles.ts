@@ -7,6 +7,8 @@ import { orNull, rethrowIfBug, type Advice } from '../../core/errors.js';
 import { REGISTER_BYTES_MAX } from '../../core/limits.js';
 import { bufferOf } from '../../core/bytes.js';
 import { decodeText } from '../../core/text/textForm.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { parseSchemaFile, SCHEMA_PATH, schemaTextOnDisk } from '../fields/committedSchema.js';
 import { checkFieldEdits } from '../fields/fieldLimits.js';
 import type { Schema } from '../fields/schema.js';
@@ -35,7 +37,10 @@ export function unreadableFiles(
     if (path === SCHEMA_PATH) return whySchemaRefused(places);
     const limit = found.rules.pastLimit.get(path);
     if (limit !== undefined)
-      return { message: limit, repair: 'use fewer or simpler patterns, then run: wn commit' };
+      return {
+        message: limit,
+        repair: say`use fewer or simpler patterns, then run: ${wn('commit')}`,
+      };
     if (item.type !== 'file' || !supportsFields(path)) return null;
     const from = item.isAtKnownPath ? undefined : places.state.entries.get(path);
     return whyNoteRefused(places, item, moves.moved.get(path) ?? from);
@@ -63,8 +68,7 @@ function whySchemaRefused({ dir }: Places): Advice | null {
   } catch (error) {
     const { code, message } = rethrowIfBug(error);
     if (code !== 'invalid') return { message: 'can’t be read' };
-    const repair =
-      'correct the file, then run: wn commit; until then, the rules from before stay in force';
+    const repair = say`correct the file, then run: ${wn('commit')}; until then, the rules from before stay in force`;
     return { message: `invalid-schema: ${message}`, repair };
   }
 }
@@ -88,8 +92,8 @@ function whyNoteRefused(
     checkFieldEdits(path, fields, from && { states: replica.view.record(from.node).fields, seen });
     return null;
   } catch (error) {
-    const { message, ofPath = message, hint = 'shorten it' } = rethrowIfBug(error);
-    return { message: ofPath, repair: hint };
+    const { message, ofPath = message, wording } = rethrowIfBug(error);
+    return { message: ofPath, repair: wording.hint ?? 'shorten it' };
   }
 }
 

@@ -1,6 +1,7 @@
 /** Leaves out the edits that can't be compared with the version on which they were made. */
 import { unlessDamaged } from '../../core/errors.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { DAMAGE_HINT } from '../../repo/log/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { SkippedPath } from '../paths/names.js';
@@ -29,9 +30,9 @@ export function refusesFormerText(
   const base = unpackBase(packed);
   const wasOnDisk = (text: string): boolean => matchesEntryHash(entry, base, text);
   if (!former.some(wasOnDisk) || wasOnDisk(textAt(replica, node, base.heads))) return false;
-  const [shown, edited] = [entry.path, path].map(pathAsShellArgument);
-  const next = `add what you want to keep from wn show ${shown}, then: wn commit --force ${edited}`;
-  refused.push({ path, why: `it lacks text that a repair has brought back; ${next}` });
+  const [shown, edited] = [workspacePath(entry.path), workspacePath(path)];
+  const next = say`add what you want to keep from ${wn('show', [shown])}, then: ${wn('commit', { force: true }, [edited])}`;
+  refused.push({ path, why: say`it lacks text that a repair has brought back; ${next}` });
   return true;
 }
 

@@ -8,6 +8,8 @@ import { nullOn, orNull, WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { WorkDir } from '../../core/ports.js';
 import { ITEMS_PER_STEP } from '../../core/progress.js';
+import { asTyped, wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { Draft, OpSink } from '../../repo/draft.js';
 import { applyOmissions, finishPurges } from '../../repo/upkeep/api.js';
 import { catchIndexDamage } from '../../repo/openIndex.js';
@@ -581,6 +583,6 @@ export function nodeAt(replica: Replica, path: string): NodeId {
   const entry = replica.view.entry(path);
   if (entry !== null) return entry.node;
   throw new WnError('not_found', `nothing at ${path} in this workspace`, {
-    hint: 'see wn list, and for what was deleted: wn log PATH; a new file is known once it is committed: wn commit',
+    hint: say`see ${wn('list')}, and for what was deleted: ${wn('log', [asTyped('PATH')])}; a new file is known once it is committed: ${wn('commit')}`,
   });
 }

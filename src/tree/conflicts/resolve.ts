@@ -6,10 +6,11 @@
  * replaces them.
  */
 import { groupBy } from '../../core/collections.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, safeAndNext } from '../../core/errors.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
-import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { suffixedName } from '../../crdt/names.js';
 import { type AnyFieldType, FIELD_TYPES } from '../../crdt/registry.js';
 import { makesCycle } from '../../crdt/tree.js';
@@ -183,7 +184,8 @@ function refuseIfStrong(draft: OpSink, path: string, ops: readonly Op[]): void {
     'invalid',
     `${path || 'the workspace'} has a conflict that a strong commit can’t resolve`,
     {
-      hint: 'nothing was changed; run the command again without --strong',
+      safe: 'nothing was changed',
+      hint: 'run the command again without --strong',
     },
   );
 }
@@ -235,18 +237,22 @@ function checkMatches(
       'usage',
       `${conflicts.length} conflicts are at ${path}, and one value was given`,
       {
-        hint: 'nothing was changed; name one: --field NAME, or for a name conflict the path of the other file',
+        safe: 'nothing was changed',
+        hint: 'name one: --field NAME, or for a name conflict the path of the other file',
       },
     );
   }
 }
 
 /** Only the group can settle conflicts about its own decisions. */
-function strongResolutionHint(conflict: Conflict, choice: ResolveRequest['choice']): string {
-  const answer = shellQuoteIfNeeded('text' in choice ? choice.text : choice.take);
+function strongResolutionHint(conflict: Conflict, choice: ResolveRequest['choice']): UserText {
+  const answer = 'text' in choice ? choice.text : choice.take;
   const key = 'field' in conflict ? conflict.field.path : [];
-  const field = typeof key[0] === 'string' ? ` --field ${shellQuoteIfNeeded(key.join('.'))}` : '';
-  return `nothing was changed; let the consensus group decide: wn conflicts ${pathAsShellArgument(conflict.path)}${field} --resolve ${answer} --strong`;
+  const field = typeof key[0] === 'string' ? key.join('.') : null;
+  return safeAndNext(
+    'nothing was changed',
+    say`let the consensus group decide: ${wn('conflicts', [workspacePath(conflict.path)], { field, resolve: answer, strong: true })}`,
+  );
 }
 
 function resolutionOps(
@@ -313,7 +319,8 @@ function textChosen(
     const both = bothVersions(path, replica.view.text(node), place);
     if (both !== null) return both;
     throw new WnError('usage', `line ${place.line} of ${path} can’t hold both values`, {
-      hint: 'nothing was changed; choose mine or theirs, or edit the file and commit',
+      safe: 'nothing was changed',
+      hint: 'choose mine or theirs, or edit the file and commit',
     });
   }
   return choice.take === 'value'
@@ -323,7 +330,7 @@ function textChosen(
 
 function noValue(what: string): WnError {
   return new WnError('usage', `${what} can only be resolved with mine or theirs`, {
-    hint: 'nothing was changed',
+    safe: 'nothing was changed',
   });
 }
 
@@ -389,7 +396,8 @@ function nameOps(
     const only = named ?? (others.length === 1 ? others[0] : undefined);
     if (only === undefined) {
       throw new WnError('usage', `${others.length} others have the name of ${path}`, {
-        hint: `nothing was changed; name one: ${others.map((other) => other.path).join(', ')}`,
+        safe: 'nothing was changed',
+        hint: `name one: ${others.map((other) => other.path).join(', ')}`,
       });
     }
     return rename(replica, only, freeName(replica, only, choice.text));
@@ -415,12 +423,14 @@ function freeName({ view }: Replica, entry: ViewEntry, name: string): string {
   const why = whyBadName(name);
   if (why !== null)
     throw new WnError('invalid', `the name ${name} ${why}`, {
-      hint: 'nothing was changed; choose another',
+      safe: 'nothing was changed',
+      hint: 'choose another',
     });
   const taken = view.entry(joinPath(parentPath(entry.path), name));
   if (taken === null || taken.node === entry.node) return name;
   throw new WnError('exists', `${taken.path} exists already`, {
-    hint: 'nothing was changed; choose another name',
+    safe: 'nothing was changed',
+    hint: 'choose another name',
   });
 }
 
@@ -444,7 +454,8 @@ function moveOps(
   if (target === null) return [];
   if (makesCycle(node, target.parent, (id) => view.record(id).placed)) {
     throw new WnError('invalid', `${path} would be inside itself`, {
-      hint: `nothing was changed; move ${baseName(view.pathOf(target.parent) ?? 'that folder')} out of it first: wn mv`,
+      safe: 'nothing was changed',
+      hint: `move ${baseName(view.pathOf(target.parent) ?? 'that folder')} out of it first: wn mv`,
     });
   }
   return [{ op: 'place', node, parent: target.parent, name: target.name }];

@@ -7,7 +7,8 @@ import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import { unlessDamaged, WnError, type Advice, adviceText } from '../../core/errors.js';
 import type { Mount, MountGuard, MountPoints } from '../../core/mounts.js';
 import type { WorkDir } from '../../core/ports.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import type { Replica } from '../../repo/replica.js';
 import { isAtOrBelow, isGitOrWnName, matchesPathFilter, splitPath } from '../paths/names.js';
@@ -138,7 +139,8 @@ export class MountedDisks implements MountGuard {
 export async function giveUpDisks({ mounts }: WorkDir, under?: readonly string[]): Promise<void> {
   if (under === undefined) {
     throw new WnError('usage', '--disk-gone needs the path at which the disk was mounted', {
-      hint: 'nothing was committed; to see which disks are away: wn status',
+      safe: 'nothing was committed',
+      hint: 'to see which disks are away: wn status',
     });
   }
   const disks = mounts?.guard;
@@ -147,7 +149,8 @@ export async function giveUpDisks({ mounts }: WorkDir, under?: readonly string[]
     'not_found',
     `no disk is away at ${under.map((path) => path || '.').join(', ')}`,
     {
-      hint: 'nothing was committed; to see which disks are away: wn status',
+      safe: 'nothing was committed',
+      hint: 'to see which disks are away: wn status',
     },
   );
 }
@@ -175,11 +178,11 @@ function whyHeld(path: string, hasOtherDisk: boolean): Advice {
         'take that disk away, or let its files replace the old ones',
       ]
     : ['its disk is away', 'mount the disk, or if it is gone for good, delete its files'];
-  const repair = `${way} on all devices: wn commit ${pathAsShellArgument(path)} --disk-gone`;
+  const repair = say`${way} on all devices: ${wn('commit', [workspacePath(path)], { 'disk-gone': true })}`;
   return { message: `${cause}, so it doesn’t sync`, repair };
 }
 
 function heldError(point: string, why: Advice): WnError {
-  const options = { hint: `nothing is lost; ${why.repair}`, ofPath: adviceText(why) };
-  return new WnError('unreadable', `${point}: ${why.message}`, options);
+  const options = { safe: 'nothing is lost', hint: why.repair, ofPath: adviceText(why) };
+  return new WnError('unreadable', say`${point}: ${why.message}`, options);
 }

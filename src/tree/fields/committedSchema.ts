@@ -109,7 +109,8 @@ export function parseSchemaFile(text: string): Schema {
   if (text !== LINK && text !== TOO_LARGE) return parseSchema(text);
   const why = text === LINK ? 'is a link, and wn reads no rules behind a link' : 'is too large';
   throw new WnError('invalid', `${SCHEMA_PATH} ${why}`, {
-    hint: `nothing was changed; correct ${SCHEMA_PATH}`,
+    safe: 'nothing was changed',
+    hint: `correct ${SCHEMA_PATH}`,
   });
 }
 

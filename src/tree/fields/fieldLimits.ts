@@ -1,5 +1,6 @@
 /** Applies the limits of fields to an edit before any op is made, and names the field and its file. */
 import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { say } from '../../core/phrase.js';
 import { emptyFields, fieldState, type NodeFieldStates } from '../../crdt/registry.js';
 import { set } from '../../crdt/set.js';
 import { checkFieldValueSize } from '../../crdt/value.js';
@@ -24,9 +25,12 @@ export function checkFieldEdits(path: string, edits: FieldEdits, before?: Fields
       const state = fieldState(before?.states ?? emptyFields(), [name], set);
       set.check(state, setChangeArg(state, from, to));
     } catch (error) {
-      const { code, message, ofPath = message, hint } = rethrowIfBug(error);
-      const why = `its field ${name} is too large: ${ofPath}`;
-      throw new WnError(code, `${path}: ${why}; nothing was written`, { hint, ofPath: why });
+      const { code, message, ofPath = message, wording } = rethrowIfBug(error);
+      const why = say`its field ${name} is too large: ${ofPath}`;
+      throw new WnError(code, say`${path}: ${why}; nothing was written`, {
+        hint: wording.hint,
+        ofPath: why,
+      });
     }
   }
 }

@@ -10,7 +10,8 @@ import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import type { Schema } from './schema.js';
-import { pathAsShellArgument, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 
 /** Why writes to these paths would have no effect; null if they would have one. */
 export function whyWriteIgnored(
@@ -23,7 +24,7 @@ export function whyWriteIgnored(
   return `only strong commits can change ${what}`;
 }
 
-export const COMMIT_STRONGLY = 'commit that with: wn commit --strong';
+export const COMMIT_STRONGLY = say`commit that with: ${wn('commit', { strong: true })}`;
 
 /** Why an ordinary commit leaves out a file with these edits, and what to do; null if it doesn't. */
 export function whyEditNeedsStrong(
@@ -42,7 +43,7 @@ export function whyEditNeedsStrong(
   const owned = written.filter((field) => isOwned(strong, field));
   return {
     message: why,
-    repair: `${COMMIT_STRONGLY}; ${releaseHint(path, releaseNamesOf(owned))}`,
+    repair: say`${COMMIT_STRONGLY}; ${releaseHint(path, releaseNamesOf(owned))}`,
   };
 }
 
@@ -53,9 +54,9 @@ export function releaseNamesOf(fields: readonly FieldPath[]): readonly string[] 
   ];
 }
 
-export function releaseHint(path: string, names: readonly string[]): string {
-  const words = [pathAsShellArgument(path), ...names.map((name) => shellQuoteIfNeeded(name))];
-  return `to allow ordinary commits again: wn strong release ${words.join(' ')}`;
+export function releaseHint(path: string, names: readonly string[]): UserText {
+  const [first = 'body', ...more] = names;
+  return say`to allow ordinary commits again: ${wn('strong release', [workspacePath(path), first, ...more])}`;
 }
 
 /** The first of these fields that `wn.yaml` reserves for strong commits; null if there is none. */
@@ -82,7 +83,7 @@ export function whyOpIgnored({ view }: Replica, op: Op): string | null {
 }
 
 /** Refuses an operation that would have no effect. Throws `conflict`. */
-export function refuseIgnoredOp(replica: Replica, op: Op, hint: string): void {
+export function refuseIgnoredOp(replica: Replica, op: Op, hint: UserText): void {
   const why = whyOpIgnored(replica, op);
   if (why === null || !('node' in op)) return;
   throw new WnError('conflict', `${lastKnownPath(replica.view, op.node)}: ${why}`, { hint });
@@ -93,7 +94,7 @@ export function addOpsUnlessOwned(
   draft: OpSink,
   replica: Replica,
   ops: readonly Op[],
-  hint: string,
+  hint: UserText,
 ): void {
   for (const op of ops) {
     if (!draft.whole && draft.isForGroup?.(op) !== true) refuseIgnoredOp(replica, op, hint);

@@ -235,6 +235,7 @@ function schemaError({ source, at }: Node, why: string): WnError {
   const before = source.slice(0, at).split('\n');
   const column = (before.at(-1)?.length ?? 0) + 1;
   return new WnError('invalid', `wn.yaml:${before.length}:${column}: ${why}`, {
-    hint: 'nothing was changed; correct wn.yaml',
+    safe: 'nothing was changed',
+    hint: 'correct wn.yaml',
   });
 }

@@ -25,7 +25,8 @@ export function keysWithUnsupportedValues(path: string, docText: string): Readon
   const dots = matter.block === null ? closingDotsLine(docText) : null;
   if (dots !== null) {
     throw new WnError('invalid', `${path}: its front matter ends with \`...\``, {
-      hint: `nothing was changed; write --- in line ${dots}, and commit that first`,
+      safe: 'nothing was changed',
+      hint: `write --- in line ${dots}, and commit that first`,
     });
   }
   if (matter.foreign === undefined) {
@@ -34,7 +35,8 @@ export function keysWithUnsupportedValues(path: string, docText: string): Readon
     );
   }
   throw new WnError('invalid', `${path} has its front matter in ${matter.foreign}, not in YAML`, {
-    hint: 'nothing was changed; write its front matter in YAML, between lines of ---, and commit that first',
+    safe: 'nothing was changed',
+    hint: 'write its front matter in YAML, between lines of ---, and commit that first',
   });
 }
 
@@ -103,7 +105,8 @@ function isUnread(text: string, entry: FrontMatterEntry): boolean {
 
 function refusal(key: string, why: string, hint: string): WnError {
   return new WnError('invalid', `${key} can’t be changed so: ${why}`, {
-    hint: `nothing was changed; ${hint}`,
+    safe: 'nothing was changed',
+    hint,
   });
 }
 

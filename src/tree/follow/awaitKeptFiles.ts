@@ -7,6 +7,8 @@ import type { Replica } from '../../repo/replica.js';
 import { findTag, keepingOrders } from '../../repo/tags/api.js';
 import type { SkippedPath } from '../paths/names.js';
 import type { TreeState } from '../snapshot/state.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 /** Earlier versions never send the record, and without a tag no move can end the wait. */
 const WAIT_WITHOUT_TAG_MS = 10 * 60_000;
@@ -27,9 +29,9 @@ export function awaitedKeptFiles(
     ),
   );
   if (![...state.entries.values()].some(({ node }) => awaited.has(node))) return null;
-  const release = tag === null ? '' : `wn tag --force ${tag}, `;
+  const release = tag === null ? '' : say`${wn('tag', { force: true }, [tag])}, `;
   return {
     path: '.',
-    why: `the files that a purge keeps haven’t arrived, so all files wait; if that lasts, run on the device that purged: wn commit, ${release}wn sync`,
+    why: say`the files that a purge keeps haven’t arrived, so all files wait; if that lasts, run on the device that purged: wn commit, ${release}wn sync`,
   };
 }

@@ -7,7 +7,8 @@
  */
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { BlobRef } from '../../repo/blobs/api.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import { followedTagName } from '../../repo/config/api.js';
@@ -99,21 +100,22 @@ export class FollowedTag {
   refuseOtherVersions(): void {
     if (this.name === null) return;
     throw new WnError('usage', `this copy shows only what the tag ${this.name} names`, {
-      hint: 'nothing was changed; do this in another copy and move the tag there, or drop an edit here: wn restore PATH --discard',
+      safe: 'nothing was changed',
+      hint: 'do this in another copy and move the tag there, or drop an edit here: wn restore PATH --discard',
     });
   }
 }
 
 /** How to get rid of a local change in a copy that follows a tag, whose view `shown` has. */
-export function dropHint(shown: Replica, path: string): string {
+export function dropHint(shown: Replica, path: string): UserText {
   return shown.view.entry(path) === null
     ? 'to drop the change, move it out of the folder'
-    : `to drop the change: wn restore ${pathAsShellArgument(path)} --discard`;
+    : say`to drop the change: ${wn('restore', [workspacePath(path)], { discard: true })}`;
 }
 
 function missingTagError(name: string): WnError {
   return new WnError('not_found', `this copy follows the tag ${name}, which isn’t set`, {
-    hint: `in a copy that has the wanted files, run wn tag ${name} and wn sync; then sync here`,
+    hint: `in a copy that has the wanted files, run ${elsewhere(wn('tag', [name]))} and wn sync; then sync here`,
   });
 }
 

@@ -1,5 +1,6 @@
 /** Brings the folder of a copy that follows a tag to the tagged state: all files, or none. */
 import { WnError, messageAndHint } from '../../core/errors.js';
+import { say } from '../../core/phrase.js';
 import { markFollowing } from '../../repo/config/api.js';
 import type { SkippedPath } from '../paths/names.js';
 import {
@@ -40,7 +41,7 @@ export async function writeTagged(
   if (paths.length > 0 && !putsEditsAside(replica)) {
     const unwritten = paths.map((path) => ({
       path,
-      why: `it was changed here, so all files stay behind the tag ${followed.name}; ${dropHint(replica, path)}; ${PUT_ASIDE_HINT}`,
+      why: say`it was changed here, so all files stay behind the tag ${followed.name ?? ''}; ${dropHint(replica, path)}; ${PUT_ASIDE_HINT}`,
     }));
     return stayBehind(replica, unwritten);
   }

@@ -8,6 +8,8 @@ import { WnError, rethrowIfBug } from '../../core/errors.js';
 import type { Stamp } from '../../core/model/hlc.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import type { FieldPath, Op } from '../../core/model/op.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { counter, counterIncrementArg } from '../../crdt/counter.js';
 import { register } from '../../crdt/register.js';
 import { fieldState, pathKey, shownFieldAt, type AnyFieldType } from '../../crdt/registry.js';
@@ -162,7 +164,8 @@ function whyNotAdoptable(
   const groups = commitsInRange(change).flatMap((ref) => fold.groups.of(history.commit(ref)));
   if (![...blobRefsInOps(groups)].every((ref) => view.holdsBlob(ref))) {
     return new WnError('not_found', `not all content of ${name} is here`, {
-      hint: 'nothing was changed; first run wn pull --old-versions, or ask for a bundle from the device that made it',
+      safe: 'nothing was changed',
+      hint: 'first run wn pull --old-versions, or ask for a bundle from the device that made it',
     });
   }
   for (const { node, op } of nodeOpsInCommits(replica, commitsInRange(change))) {
@@ -177,7 +180,8 @@ function whyNotAdoptable(
     if (op.op === 'delete' || maker === null || adopted.has(commitKey(maker))) continue;
     const made = shortCommitId(history.record(maker)?.id ?? '');
     return new WnError('invalid', `${name} changes ${path}, which ${made} made`, {
-      hint: `nothing was changed; adopt both: wn quarantine adopt ${made} ${name}`,
+      safe: 'nothing was changed',
+      hint: say`adopt both: ${wn('quarantine adopt', [made, name])}`,
     });
   }
   return null;

@@ -3,7 +3,8 @@
  * back. Jobs draw build numbers from such fields, and would then get the same ones again.
  */
 import type { NodeId } from '../../core/model/ids.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { pathKey } from '../../crdt/registry.js';
 import type { StrongField } from '../../repo/fold/api.js';
 import type { FoldedState } from '../../repo/past/api.js';
@@ -38,7 +39,7 @@ export function whyCounterStays(
   replica: Replica,
   past: FoldedState,
   { node, path }: ViewEntry,
-): string | null {
+): UserText | null {
   for (const field of decidedNumbersOf(replica, node)) {
     const { name, value, index } = field;
     const then = lowerValue(field, past.view.fields(node).get(name)?.value);
@@ -46,7 +47,7 @@ export function whyCounterStays(
     const before = replica.strong.history.nodeAt(node, index - 1)?.fields.get(pathKey(field.path));
     if ((before?.value ?? then) !== value - 1) continue;
     if (past.view.pathOf(node) === null)
-      return `it was made later, but jobs may draw from its counter ${name}; to delete it: wn rm ${pathAsShellArgument(path)} --strong`;
+      return say`it was made later, but jobs may draw from its counter ${name}; to delete it: ${wn('rm', [workspacePath(path)], { strong: true })}`;
     return `its counter ${name} would go back from ${value} to ${then}, and numbers would go out twice`;
   }
   return null;

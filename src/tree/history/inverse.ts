@@ -9,6 +9,7 @@ import { stampTime } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { isModifiedTimesOp } from '../../core/model/modifiedTimes.js';
 import { ATTRIBUTE, type FieldPath, type Op } from '../../core/model/op.js';
+import type { UserText } from '../../core/phrase.js';
 import { pathKey } from '../../crdt/registry.js';
 import type { Placement } from '../../crdt/tree.js';
 import {
@@ -32,7 +33,7 @@ import { findUndoneCommits } from './undoneCommits.js';
 export interface NotUndonePart {
   readonly path: string;
   readonly field?: FieldPath;
-  readonly why: string;
+  readonly why: UserText;
 }
 
 /** Lists each reason once. */
@@ -45,7 +46,7 @@ export class NotUndoneParts {
     return [...this.parts.values()];
   }
 
-  report(node: NodeId, why: string, field?: FieldPath): void {
+  report(node: NodeId, why: UserText, field?: FieldPath): void {
     const part = { path: lastKnownPath(this.replica.view, node), ...(field && { field }), why };
     this.parts.set(JSON.stringify(part), part);
   }

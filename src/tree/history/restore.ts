@@ -12,7 +12,8 @@ import { withHint, WnError } from '../../core/errors.js';
 import { forEachPiece, stepAfterPiece } from '../../core/progress.js';
 import type { WorkDir, WriteOptions } from '../../core/ports.js';
 import type { CommitId } from '../../core/model/ids.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, isText, type UserText } from '../../core/phrase.js';
 import type { OpSink } from '../../repo/draft.js';
 import { stateAtMoment, type FoldedState, type Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -33,7 +34,6 @@ import {
 } from '../text/renderFile.js';
 import { forgetReplacedVersions } from '../text/staleSave.js';
 import { changesNeedingStrong } from '../commit/boundFiles.js';
-import { strongCommitLine, tokenFlagOf, type CommitConditions } from '../commit/failedCommand.js';
 import { forgetGoneFiles, revivableEntries } from '../commit/revival.js';
 import { closeSaves } from '../commit/saveRecord.js';
 import type { TreeState } from '../snapshot/state.js';
@@ -58,7 +58,7 @@ import type { BlobRef } from '../../repo/blobs/api.js';
 import { OmittedFolders, WITHOUT } from '../../repo/omittedFolders.js';
 
 /** Makes the commit of restored files: this device, or the consensus group on request. */
-type Committer = Pick<WorkCopy, 'commit'> & { readonly conditions?: CommitConditions };
+type Committer = Pick<WorkCopy, 'commit'>;
 
 export interface RestoreRequest {
   /** Files, or folders with all that was in them; '' is the workspace. None is below another. */
@@ -156,7 +156,8 @@ function requireWholeState(
     const blob = past.view.blobOf(node);
     if (blob === null || past.view.holdsBlob(blob)) continue;
     throw new WnError('not_found', `not all of ${path} is here as it was then`, {
-      hint: `nothing was changed; ${missingContentHint(replica, past, node)}`,
+      safe: 'nothing was changed',
+      hint: missingContentHint(replica, past, node),
     });
   }
 }
@@ -340,20 +341,17 @@ async function commitRestored(
     const restored = { paths, deleted: revivableEntries(replica, written) };
     return await by.commit({ ...options, restored, allowed: paths });
   } catch (error) {
-    const next = error instanceof WnError ? nextStep(replica, error, by.conditions) : null;
+    const next = error instanceof WnError ? nextStep(replica, error) : null;
     if (!(error instanceof WnError) || next === null) throw error;
-    throw withHint(error, `the files are as they were then, but that isn’t committed; ${next}`);
+    throw withHint(error, say`the files are as they were then, but that isn’t committed; ${next}`);
   }
 }
 
 /** For the errors whose own hint says that nothing has changed. Null for others. */
-function nextStep(
-  replica: Replica,
-  { code }: WnError,
-  given: CommitConditions = {},
-): string | null {
-  if (code === 'conflict' || code === 'no_quorum') return `try again: ${strongCommitLine(given)}`;
-  if (code === 'clock') return `once the clocks agree: wn commit${tokenFlagOf(given)}`;
+function nextStep(replica: Replica, { code }: WnError): UserText | null {
+  if (code === 'conflict' || code === 'no_quorum')
+    return say`try again: ${wn('commit', { strong: true })}`;
+  if (code === 'clock') return say`once the clocks agree: ${wn('commit')}`;
   if (code !== 'denied') return null;
   return (
     howMemberGetsRight(replica) ?? 'ask a member with that right for a ticket: wn invite --act …'
@@ -372,7 +370,8 @@ function entriesToRestore(replica: Replica, past: FoldedState, path: string): re
   const folder = all[0]?.path === path ? omitted.folderOf(all[0]) : null;
   if (folder === null) return all.filter((entry) => !omitted.has(entry));
   throw new WnError('not_found', `this copy leaves out ${folder}`, {
-    hint: `nothing was changed; restore it in another copy, or first run: wn config ${WITHOUT} --unset`,
+    safe: 'nothing was changed',
+    hint: say`restore it in another copy, or first run: ${wn('config', [WITHOUT], { unset: true })}`,
   });
 }
 
@@ -380,7 +379,8 @@ function entriesAt({ view }: FoldedState, path: string): readonly ViewEntry[] {
   const entry = path === '' ? null : view.entry(path);
   if (entry === null && path !== '') {
     throw new WnError('not_found', `there was nothing at ${path} then`, {
-      hint: 'nothing was changed; wn log PATH tells when it was there',
+      safe: 'nothing was changed',
+      hint: 'wn log PATH tells when it was there',
     });
   }
   const below = entry === null || entry.type === 'folder' ? [...view.walk(path)] : [];
@@ -438,8 +438,9 @@ interface UncommittableFile {
 function refuseLoss([lost]: readonly UncommittableFile[]): void {
   if (lost === undefined) return;
   const { path, why } = lost.left;
-  throw new WnError('exists', `${path} can’t be committed: ${why}`, {
-    hint: 'nothing was restored, since what stands there now would be lost; move it away first',
+  throw new WnError('exists', say`${path} can’t be committed: ${why}`, {
+    safe: 'nothing was restored, since what stands there now would be lost',
+    hint: 'move it away first',
   });
 }
 
@@ -453,7 +454,8 @@ function checkKind(dir: WorkDir, { path, type }: ViewEntry): void {
     ? 'is a folder now, and was none then'
     : 'is no folder now, and was one then';
   throw new WnError('exists', `${at} ${what}`, {
-    hint: 'nothing was changed; move it away first, then restore again',
+    safe: 'nothing was changed',
+    hint: 'move it away first, then restore again',
   });
 }
 
@@ -519,7 +521,9 @@ async function writeContent(
   }
   const why = shown.type === 'symlink' ? whyNoLink(path, shown.target) : null;
   if (why !== null)
-    return [{ path, why: `${why}; choose another version: wn log ${pathAsShellArgument(path)}` }];
+    return [
+      { path, why: say`${why}; choose another version: ${wn('log', [workspacePath(path)])}` },
+    ];
   const saved = await prepareBackup(work, state, entry);
   // An incoming change may have waited for the edit that goes now.
   const known = state.entries.get(path);
@@ -548,7 +552,7 @@ async function writeFile(
   } = await dir.writeAll([file]);
   if (failure !== null) throw failure;
   if (made == null) return [{ path, why: 'another program has just changed it; restore it again' }];
-  return typeof made === 'string' ? [{ path, why: made }] : [];
+  return isText(made) ? [{ path, why: made }] : [];
 }
 
 function whyNoLink(path: string, target: string): string | null {

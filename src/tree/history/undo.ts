@@ -22,6 +22,8 @@ import { isTagCommit, moveInCommit } from '../../repo/tags/api.js';
 import { restampFutureCommits } from '../commit/clockAhead.js';
 import { keepingFiles } from './keepFiles.js';
 import type { Op } from '../../core/model/op.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { isKeepingCommit } from '../commit/keepEdited.js';
 import { inverseOf, type NotUndonePart } from './inverse.js';
 import { commitsUndoneBy, isUndo, shortCommitId, undoMessage } from './undoMessage.js';
@@ -114,7 +116,8 @@ async function commitInverse(
     const target = find();
     if (target.ref.log !== ref.log || target.ref.seq !== ref.seq) {
       throw new WnError('busy', 'another wn process has just committed here', {
-        hint: 'nothing was changed; look at wn log, and run the command again',
+        safe: 'nothing was changed',
+        hint: 'look at wn log, and run the command again',
       });
     }
     const commits = target.run ?? commitsOfChange(replica.history, ref);
@@ -149,7 +152,8 @@ function runTargetOf(replica: Replica, within: CommitRef): Target {
   if (whole === null) {
     const name = shortCommitId(record.id);
     throw new WnError('invalid', `${name} isn’t an autosave, so it belongs to no run`, {
-      hint: `nothing was changed; to take back this commit alone: wn undo ${name}`,
+      safe: 'nothing was changed',
+      hint: say`to take back this commit alone: ${wn('undo', [name])}`,
     });
   }
   const start = history.record({ log: whole.log, seq: whole.first })!.hlc;
@@ -167,7 +171,8 @@ function runTargetOf(replica: Replica, within: CommitRef): Target {
 
 function alreadyUndone({ record }: CommitRefWithRecord): WnError {
   return new WnError('invalid', `${shortCommitId(record.id)} is undone already`, {
-    hint: 'nothing was changed; to have it back: wn redo, or wn undo the commit that undid it',
+    safe: 'nothing was changed',
+    hint: 'to have it back: wn redo, or wn undo the commit that undid it',
   });
 }
 
@@ -175,17 +180,18 @@ function checkedTarget(replica: Replica, ref: CommitRef): CommitRef {
   const { name } = moveInCommit(replica, ref) ?? {};
   if (name !== undefined) {
     throw new WnError('invalid', `that commit moves the tag ${name}, and changes no file`, {
-      hint: `nothing was changed; to see the places to which you can move it back: wn tag --show ${name}`,
+      safe: 'nothing was changed',
+      hint: say`to see the places to which you can move it back: ${wn('tag', { show: true }, [name])}`,
     });
   }
   if (isTagCommit(replica, ref)) {
     throw new WnError('invalid', 'that commit is part of a purge, which can’t be undone', {
-      hint: 'nothing was changed',
+      safe: 'nothing was changed',
     });
   }
   if (replica.history.record(ref)?.state === 'live') return ref;
   throw new WnError('invalid', 'that commit is void, so there is nothing to undo', {
-    hint: 'nothing was changed',
+    safe: 'nothing was changed',
   });
 }
 

@@ -5,6 +5,8 @@ import { COMMIT_MESSAGE_BYTES_MAX } from '../../core/limits.js';
 import { changesWorknodes } from '../../core/model/commit.js';
 import type { CommitId, DeviceId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import {
   commitsNewestFirst,
   commitsOfChange,
@@ -60,7 +62,8 @@ export async function undoPeriod<Plan>(
   const message = commits.length === 0 ? null : periodUndoMessage(replica, period.author, commits);
   if (utf8(message ?? '').byteLength > COMMIT_MESSAGE_BYTES_MAX) {
     throw new WnError('too_large', `too many copies wrote as ${period.author} for one undo`, {
-      hint: 'nothing was changed; undo shorter periods with --since and --until, the newest first',
+      safe: 'nothing was changed',
+      hint: 'undo shorter periods with --since and --until, the newest first',
     });
   }
   let [plan, notUndone] = [describe([]), [] as readonly NotUndonePart[]];
@@ -110,8 +113,8 @@ function commitsIn(
     )
       commits.push(...parts.toReversed());
   }
-  const whyNot = (tag: string): string =>
-    `the tag ${tag} was moved; to see its earlier places: wn tag --show ${tag}`;
+  const whyNot = (tag: string): UserText =>
+    say`the tag ${tag} was moved; to see its earlier places: ${wn('tag', { show: true }, [tag])}`;
   return {
     commits: commits.reverse(),
     tags: [...tags].map((tag) => ({ path: '.', why: whyNot(tag) })),
@@ -135,8 +138,8 @@ function reportStrongCommits(
     for (const { node, effect } of writes) {
       if (effect === 'released' || reported.has(node)) continue;
       reported.add(node);
-      const how = `wn undo ${shortCommitId(request)}`;
-      parts.report(node, `a strong commit changed it; to see how to take that back: ${how}`);
+      const how = wn('undo', [shortCommitId(request)]);
+      parts.report(node, say`a strong commit changed it; to see how to take that back: ${how}`);
     }
   }
 }

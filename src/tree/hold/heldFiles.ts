@@ -6,7 +6,8 @@ import type { Advice } from '../../core/errors.js';
 import { memoize } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { workspacePath } from '../../core/hints/commandLine.js';
+import { printText } from '../../core/phrase.js';
 import { register } from '../../crdt/register.js';
 import { holdsConflicts } from '../../repo/config/api.js';
 import { liveOpLocationsOnNode, liveOpsExceptText, type NodeOp } from '../../repo/fold/api.js';
@@ -71,7 +72,7 @@ function whyHeld(path: string, conflicted: string): Advice {
     path === conflicted
       ? 'it has a conflict, and receive.conflicts is hold'
       : `its change waits for the conflict in ${conflicted}`;
-  return { message, repair: DECIDE + pathAsShellArgument(conflicted) };
+  return { message, repair: DECIDE + printText(workspacePath(conflicted)) };
 }
 
 function filesOnDisk(replica: Replica, state: TreeState): DeliveredFiles {

@@ -6,6 +6,7 @@
 import { type Advice, adviceText } from '../../core/errors.js';
 import { getOrInsert, memoize } from '../../core/collections.js';
 import { LINK_TARGET_BYTES_MAX, NAME_BYTES_MAX, TREE_DEPTH_MAX } from '../../core/limits.js';
+import type { UserText } from '../../core/phrase.js';
 
 // eslint-disable-next-line no-control-regex -- control characters are what it looks for
 const CONTROL = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/;
@@ -204,21 +205,16 @@ export function overlapsPathFilter(path: string, under: readonly string[] | unde
 
 export type NewFileGuard = 'secret' | 'size' | 'colon';
 
-export function skippedPath(path: string, reason: Advice | string): SkippedPath {
-  if (typeof reason === 'string') return { path, why: reason };
+export function skippedPath(path: string, reason: Advice | UserText): SkippedPath {
+  if (typeof reason === 'string' || !('message' in reason)) return { path, why: reason };
   return { path, why: adviceText(reason), ...(reason.repair && { repair: reason.repair }) };
-}
-
-/** The reverse of `skippedPath`. */
-export function adviceOfSkipped({ why, repair }: SkippedPath): Advice {
-  return repair ? { message: why.slice(0, -`; ${repair}`.length), repair } : { message: why };
 }
 
 export interface SkippedPath {
   readonly path: string;
-  readonly why: string;
+  readonly why: UserText;
   /** The end of `why` that says what to do, if it has one. */
-  readonly repair?: string;
+  readonly repair?: UserText;
   /** Present if Git has put back an old version of the file, which `wn restore` may replace. */
   readonly outdated?: true;
   /** Present if the path is new, and the user can let it in. */

@@ -1,8 +1,9 @@
 /** Tells the user what stays on this device although no rule ignores it any more. */
 import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { Storage } from '../../core/ports.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { type SkippedPath, overlapsPathFilter, byPath, skippedPath } from '../paths/names.js';
-import { forceCommand } from '../scan/forceCommand.js';
 import { readPrivateRecord, type PrivateRecord } from './record.js';
 
 const TOLD = 'tree/private-told';
@@ -21,7 +22,7 @@ export function keptBackIn(
         : 'its ignore rule is gone';
       const [what, it] =
         node === undefined || isByUpgrade ? ['it stays', 'it'] : ['your edits of it stay', 'them'];
-      const repair = `to sync ${it}: ${forceCommand(path)}; or name it in .wnignore`;
+      const repair = say`to sync ${it}: ${wn('commit', [workspacePath(path)], { force: true })}; or name it in .wnignore`;
       return skippedPath(path, {
         message: `${cause}, but ${what} on this device`,
         repair,

@@ -64,7 +64,8 @@ export function readPrivateRecord(storage: Storage): PrivateRecord {
     };
   } catch {
     throw new WnError('damage', `the list of files that stay on this device is damaged`, {
-      hint: 'nothing was committed; to keep all that is uncommitted on this device until you name it: wn fsck --repair',
+      safe: 'nothing was committed',
+      hint: 'to keep all that is uncommitted on this device until you name it: wn fsck --repair',
       details: { file: PRIVATE_RECORD_PATH },
     });
   }

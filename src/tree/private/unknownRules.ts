@@ -3,6 +3,8 @@
  * back. So the changes that such rules might keep out wait until the rules are repaired.
  */
 import type { Advice } from '../../core/errors.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import {
   baseName,
   overlapsPathFilter,
@@ -10,7 +12,6 @@ import {
   type SkippedPath,
   skippedPath,
 } from '../paths/names.js';
-import { forceCommand } from '../scan/forceCommand.js';
 import { whyRulesPastLimit } from '../scan/ignore.js';
 import { IGNORE_FILES, WN_IGNORE } from '../scan/ruleFiles.js';
 import type { ScanResult } from '../scan/scan.js';
@@ -48,7 +49,10 @@ export function withoutUnknownRules(found: ScanResult, released: readonly string
     );
     if (cause === undefined || overlapsPathFilter(path, named) || path === cause.file) return null;
     const message = `${cause.file} ${cause.why}, so wn can’t tell what it ignores`;
-    return { message, repair: `repair that file, or run: ${forceCommand(path)}` };
+    return {
+      message,
+      repair: say`repair that file, or run: ${wn('commit', [workspacePath(path)], { force: true })}`,
+    };
   };
   const isTaken = (path: string, isNew: boolean): boolean => {
     const why = whyLeftOut(path, isNew);

@@ -4,13 +4,14 @@
  */
 import { SECRET_SCAN_BYTES } from '../../core/limits.js';
 import type { Storage, WorkDir } from '../../core/ports.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { Config } from '../../repo/config/api.js';
 import { whyTooLarge } from './largeFiles.js';
 import type { DetectedMoves } from './moves.js';
 import type { ScannedItem, ScanResult } from './scan.js';
 import { isPasswordDatabase, secretTest, type SecretTest } from './secrets.js';
 import { type SkippedPath, skippedPath } from '../paths/names.js';
-import { forceCommand } from './forceCommand.js';
 
 interface GuardInput {
   readonly replica: {
@@ -85,7 +86,7 @@ export function secretRefusal(
     consent.onSecret?.({ path, looksLike });
     return null;
   }
-  const repair = `${forceCommand(path)} takes it, .wnignore leaves it out for good`;
+  const repair = say`${wn('commit', [workspacePath(path)], { force: true })} takes it, .wnignore leaves it out for good`;
   return { ...skippedPath(path, { message: `looks like ${looksLike}`, repair }), guard: 'secret' };
 }
 

@@ -10,13 +10,14 @@ import {
   skippedPath,
 } from '../paths/names.js';
 import type { Findings } from './moves.js';
-import { forceCommand } from './forceCommand.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 /** A commit sees a rename only if it is given both paths. */
 function refusal(path: string, from: string | undefined): SkippedPath {
-  const command = from === undefined ? forceCommand(path) : forceCommand(from, path);
+  const command = wn('commit', [from ?? [], path].flat().map(workspacePath), { force: true });
   const message = 'the name holds a colon, which Windows doesn’t allow';
-  const repair = `rename it, or ${command} takes it for the other systems, or .wnignore leaves it out for good`;
+  const repair = say`rename it, or ${command} takes it for the other systems, or .wnignore leaves it out for good`;
   return { ...skippedPath(path, { message, repair }), guard: 'colon' };
 }
 

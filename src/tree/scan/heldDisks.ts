@@ -1,6 +1,7 @@
 /** What scans and updates need to know of mount points whose disks are away (`../disks`). */
 import { type Advice, adviceText } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
+import type { UserText } from '../../core/phrase.js';
 import { isAtOrBelow, matchesPathFilter, overlapsPathFilter, skippedPath } from '../paths/names.js';
 import type { ScanResult } from './scan.js';
 
@@ -43,8 +44,8 @@ export function heldPointOf({ mounts }: WorkDir, path: string): string | undefin
 /** Names the mount point instead of each path whose fault is that its disk is away. */
 export function onePerHeldDisk(
   { mounts }: WorkDir,
-  faults: ReadonlyMap<string, string>,
-): ReadonlyMap<string, string> {
+  faults: ReadonlyMap<string, UserText>,
+): ReadonlyMap<string, UserText> {
   const points = new Map(
     [...(mounts?.guard?.held ?? [])].map(([point, why]) => [adviceText(why), point]),
   );

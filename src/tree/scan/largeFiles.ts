@@ -4,8 +4,9 @@
  */
 import type { Advice } from '../../core/errors.js';
 import { WORKDIR_FILE_BYTES_MAX, NEW_FILE_BYTES_MAX_WHEN_UP } from '../../core/limits.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { settingOf } from '../../repo/config/api.js';
-import { forceCommand } from './forceCommand.js';
 
 const MEDIA_ENDINGS = {
   pictures:
@@ -53,9 +54,7 @@ export function whyTooLarge(
   if (bytes <= Math.min(otherMax, mediaMax)) return null;
   const [setting, bytesMax] = isMedia(path) ? [MEDIA, mediaMax] : [OTHER, otherMax];
   if (bytes <= bytesMax) return null;
-  const repair =
-    `${forceCommand(path)} takes it, wn config ${setting} ${roomyLimitFor(bytes)} takes such ` +
-    'files from now on, .wnignore leaves it out for good';
+  const repair = say`${wn('commit', [workspacePath(path)], { force: true })} takes it, ${wn('config', [setting, roomyLimitFor(bytes)])} takes such files from now on, .wnignore leaves it out for good`;
   return { message: `a new file of ${bytes} bytes, over ${bytesMax}`, repair };
 }
 

@@ -5,7 +5,8 @@
 import { groupBy } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import {
   baseName,
@@ -261,7 +262,7 @@ function withRenamesExplained(
   const more = [...renamed].flatMap(([entry, now]): SkippedPath[] => {
     const path = pathAfterMoves(entry.path);
     if (path === now || isAtOrBelow(now, explained)) return [];
-    const repair = `rename it, or delete it there with: wn rm ${pathAsShellArgument(path)}`;
+    const repair = say`rename it, or delete it there with: ${wn('rm', [workspacePath(path)])}`;
     const message = `is now ${now}, which wn ignores, so other devices keep it`;
     return [{ ...skippedPath(path, { message, repair }), renamedTo: now }];
   });

@@ -7,7 +7,8 @@ import { orNull } from '../../core/errors.js';
 import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import { OPEN_FOR_WRITING } from '../../core/fileStat.js';
 import type { Storage, WorkDir } from '../../core/ports.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { isNote } from '../../crdt/merge/cautious/fileKinds.js';
 import { isProgramContent, PROGRAM_HEAD_BYTES } from '../text/programContent.js';
 import type { Schema } from '../fields/schema.js';
@@ -98,7 +99,7 @@ export function hasLasted([, sinceMs]: OpenFileWait, nowMs: number): boolean {
 
 export function stillOpen(path: string): SkippedPath {
   return skippedPath(path, {
-    message: `${OPEN_FOR_WRITING.message}, so it may be half written`,
-    repair: `close it, or commit it as it is: wn commit ${pathAsShellArgument(path)}`,
+    message: say`${OPEN_FOR_WRITING.message}, so it may be half written`,
+    repair: say`close it, or commit it as it is: ${wn('commit', [workspacePath(path)])}`,
   });
 }

@@ -26,6 +26,7 @@ import { BODY_FIELD_PATH } from '../../core/model/op.js';
 import type { SkippedPath } from '../paths/names.js';
 import { orNull, pathFaultOrThrow, WnError } from '../../core/errors.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
+import type { UserText } from '../../core/phrase.js';
 
 /** Larger contents are stored as a blob instead of in the op itself. */
 const WHOLE_INLINE_BYTES_MAX = 16 * 1024;
@@ -186,7 +187,7 @@ function hasChanged(dir: WorkDir, { path, stat }: ScannedItem): boolean {
   return now?.mtimeMs !== stat.mtimeMs || now.size !== stat.size;
 }
 
-function refuse({ refused }: Reading, { path }: ScannedItem, why: string): null {
+function refuse({ refused }: Reading, { path }: ScannedItem, why: UserText): null {
   refused.push({ path, why });
   return null;
 }

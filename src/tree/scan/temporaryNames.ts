@@ -7,7 +7,8 @@
 import { orNull } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
 import { isSqliteSideFile, SQLITE_HEAD_BYTES, type HeadReader } from '../../core/sqliteFiles.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { skippedPath, type SkippedPath } from '../paths/names.js';
 
 const MACOS_SAVE = /\.sb-[0-9a-f]{8}-[A-Za-z0-9]{6}$/;
@@ -118,7 +119,7 @@ export function isLookalike(name: string, isFolder: boolean): boolean {
 export function explainLookalike(path: string): SkippedPath {
   return skippedPath(path, {
     message: 'has a name that programs use for their own files, so it doesn’t sync',
-    repair: `if it is yours: wn commit ${pathAsShellArgument(path)}`,
+    repair: say`if it is yours: ${wn('commit', [workspacePath(path)])}`,
   });
 }
 

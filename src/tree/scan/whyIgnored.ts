@@ -1,7 +1,8 @@
 /** Names the rule that keeps a path out, for a user who asks about that path. */
 import { orNull } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import {
   baseName,
   isGitOrWnName,
@@ -36,8 +37,8 @@ export function explainIgnored(
   });
 }
 
-function whyIgnored(dir: WorkDir, { entries }: TrackedPaths, path: string): string | null {
-  const byName = `to commit it anyway: wn commit ${pathAsShellArgument(path)}`;
+function whyIgnored(dir: WorkDir, { entries }: TrackedPaths, path: string): UserText | null {
+  const byName = say`to commit it anyway: ${wn('commit', [workspacePath(path)])}`;
   const isTracked = entries.has(path);
   const outer = isTracked ? [] : dir.outerRules();
   let rules = IgnoreRules.root({ caseInsensitive: dir.rulesIgnoreCase() }, outer);
@@ -54,7 +55,7 @@ function whyIgnored(dir: WorkDir, { entries }: TrackedPaths, path: string): stri
       // A commit of a folder by name would still leave out its new files.
       const isCommittedFile = isTracked && entries.get(path)?.type !== 'folder';
       const next = isCommittedFile ? byName : includeHint(at);
-      return `ignored by the rule ${rule.pattern} in ${sourceOf(dir, rule)}; ${next}`;
+      return say`ignored by the rule ${rule.pattern} in ${sourceOf(dir, rule)}; ${next}`;
     }
     if (entries.has(at)) continue;
     const what = at === path ? 'it' : at;

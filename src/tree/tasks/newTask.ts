@@ -70,7 +70,7 @@ export function taskFileIn(
   { nextNumber, isTaken, stored = (path) => path, blockers }: TaskLookUps,
 ): { readonly path: string; readonly body: string } {
   if (title.trim() === '')
-    throw new WnError('usage', 'the title is empty', { hint: 'nothing was changed' });
+    throw new WnError('usage', 'the title is empty', { safe: 'nothing was changed' });
   const { type, folder, prefix } = placeOfNewTasks(schema);
   const id = type?.task.id == null ? null : `${prefix || 'task-'}${nextNumber(type)}`;
   const words = title.toLowerCase().match(/[\p{L}\p{M}\p{N}]+/gu) ?? ['task'];

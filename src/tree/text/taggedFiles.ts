@@ -38,7 +38,8 @@ export function openTag(
   if (id === tag.state.id || hasLostPurgedFiles(replica, tag.state, state))
     return { moment, state, id };
   throw new WnError('invalid', `this copy computes other files for ${tag.name} than were tagged`, {
-    hint: 'nothing was changed; update wn on this device, then run: wn reindex',
+    safe: 'nothing was changed',
+    hint: 'update wn on this device, then run: wn reindex',
   });
 }
 

@@ -80,6 +80,7 @@ function checkRevivable(work: WorkCopy, node: NodeId): void {
     });
   if (work.replica.view.entry(deletion.path) !== null)
     throw new WnError('exists', `another file is called ${deletion.path} now`, {
-      hint: 'nothing was changed; rename that file first',
+      safe: 'nothing was changed',
+      hint: 'rename that file first',
     });
 }

@@ -6,6 +6,7 @@
 import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { FileStat } from '../../core/ports.js';
+import type { UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { privacyAsFound, recordedPrivacy, type RecordedPrivacy } from '../snapshot/privacy.js';
@@ -23,7 +24,7 @@ export function isPrivacyUpToDate({ view }: Replica, { node, type, privacy }: Tr
 /** The changes of modes for one batch of worknodes. */
 export class PrivacyUpdate {
   /** Paths whose mode can't be changed, and why. */
-  readonly faults = new Map<string, string>();
+  readonly faults = new Map<string, UserText>();
   /** The worknodes whose mode has changed. */
   readonly changed = new Set<NodeId>();
   /** Others must not be able to read what is written for these worknodes. */

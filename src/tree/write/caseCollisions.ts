@@ -3,7 +3,8 @@
  * case or Unicode form. Only one such file or folder has its place on disk.
  */
 import type { WorkDir } from '../../core/ports.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { asTyped, wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { baseName, nameCollisionKey, joinPath, parentPath } from '../paths/names.js';
 import { statOf } from './onDisk.js';
@@ -17,10 +18,10 @@ type CollisionInput = Pick<WritePlanInput, 'replica' | 'dir' | 'state'>;
 export function whyCaseCollision(
   { dir, state }: Omit<CollisionInput, 'replica'>,
   path: string,
-): string | null {
+): UserText | null {
   const rival = collidingPath(dir, state, path);
   if (rival === null) return null;
-  return `this disk can’t tell its name from ${rival}; to have both, rename one: wn mv ${pathAsShellArgument(path)} NEW-NAME`;
+  return say`this disk can’t tell its name from ${rival}; to have both, rename one: ${wn('mv', [workspacePath(path), asTyped('NEW-NAME')])}`;
 }
 
 /**

@@ -5,6 +5,7 @@
 import { utf8 } from '../../core/bytes.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Storage } from '../../core/ports.js';
+import type { UserText } from '../../core/phrase.js';
 import { settingOf } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
@@ -115,7 +116,7 @@ export async function putAside(
   if (edited.size + foreign.size + missing.size === 0) return;
   const { storage } = replica.ports;
   const folder = await newAsideFolder(storage, nowMs());
-  const faults = new Map<string, string>();
+  const faults = new Map<string, UserText>();
   const put = [...edited].flatMap(
     (known) => catchPathFault(faults, known.path, () => copyAside(input, known, folder)) ?? [],
   );

@@ -53,6 +53,7 @@ import { readStrongSentFiles, sentSuccessors } from '../text/strongSentFiles.js'
 import type { FileWriteIntent, TreeState } from '../snapshot/state.js';
 import { byPath, mayFoldNames, parentPath, type SkippedPath } from '../paths/names.js';
 import { forEachInSteps, ITEMS_PER_STEP, stepAfterPiece } from '../../core/progress.js';
+import { isText } from '../../core/phrase.js';
 import { FILES_PER_BATCH, MARKS_PER_WRITE, targetBatches, unmark } from './batches.js';
 import { settingOf } from '../../repo/config/api.js';
 import { stepsThatFit } from './room.js';
@@ -400,8 +401,8 @@ async function write(
   const written = await dir.writeAll(fitting.map((step) => fileOf(pass, step)));
   for (const [at, step] of fitting.entries()) {
     const now = written.made[at] ?? null;
-    if (typeof now === 'string') faults.set(step.entry.path, now);
-    made.set(step, typeof now === 'string' ? null : now);
+    if (isText(now)) faults.set(step.entry.path, now);
+    made.set(step, isText(now) ? null : now);
   }
   return { made, failure: written.failure };
 }

@@ -5,6 +5,7 @@ import { utf8 } from '../../core/bytes.js';
 import { pathFaultOrThrow, WnError } from '../../core/errors.js';
 import type { NodeType } from '../../core/model/op.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
+import type { UserText } from '../../core/phrase.js';
 import { isUntouched, type TreeEntry } from '../snapshot/entry.js';
 import { linkStaysInWorkspace } from '../paths/names.js';
 import { fileHash } from '../text/renderFile.js';
@@ -58,7 +59,7 @@ export function blockingPath(
  * the reason in `faults`.
  */
 export function catchPathFault<T>(
-  faults: Map<string, string>,
+  faults: Map<string, UserText>,
   path: string,
   run: () => T,
 ): T | null {

@@ -1,5 +1,6 @@
 /** What the passes of `materialise.ts` over all batches did, and what they left. */
 import type { BlockedIncomingChange, WritePlan } from './plan.js';
+import type { UserText } from '../../core/phrase.js';
 
 export type PassTotals = ReturnType<typeof emptyOutcome>;
 
@@ -7,7 +8,7 @@ export function emptyOutcome() {
   return {
     written: 0,
     removed: 0,
-    faults: new Map<string, string>(),
+    faults: new Map<string, UserText>(),
     /** By path, because a folder is a part of several batches. */
     crossings: new Map<string, BlockedIncomingChange>(),
     merged: new Set<string>(),

@@ -7,7 +7,8 @@ import { assert, orNull, adviceText } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
 import { mayBeDatabaseSize } from '../../core/sqliteFiles.js';
-import { pathAsShellArgument } from '../../core/text/shellQuote.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import type { TreeEntry } from '../snapshot/entry.js';
@@ -118,7 +119,7 @@ function begin(input: WritePlanInput, targets: WriteTargets, sent: StrongSentFil
   const stat = (path: string) => (input.isFree?.(path) === true ? null : input.dir.stat(path));
   let replaced: ReplacedVersionsByNode | undefined;
   /** Paths that can't be read or written, and why. */
-  const faults = new Map<string, string>();
+  const faults = new Map<string, UserText>();
   const isUnsynced = unsyncedAfterWriting(input);
   return {
     ...input,
@@ -206,7 +207,7 @@ export function isHostile(path: string, shown: RenderedNode): boolean {
 }
 
 /** Old files of moved worknodes that a killed process didn't remove, and the user edited since. */
-function releasedOf({ state, dir }: WritePlanInput, faults: Map<string, string>): string[] {
+function releasedOf({ state, dir }: WritePlanInput, faults: Map<string, UserText>): string[] {
   return [...state.leftovers].filter((path) => {
     const known = state.entries.get(path);
     return (
@@ -286,10 +287,9 @@ function planShown(
   }
   const why = shown.type === 'symlink' ? whyBadLinkTarget(shown.target) : null;
   if (why !== null) {
-    const who = replica.author.may(['delete'], [node])
-      ? 'to remove it'
-      : 'a member who may write can remove it';
-    planning.faults.set(path, `${why}; ${who}: wn rm ${pathAsShellArgument(path)}`);
+    const mayRemove = replica.author.may(['delete'], [node]);
+    const who = mayRemove ? 'to remove it' : 'a member who may write can remove it';
+    planning.faults.set(path, say`${why}; ${who}: ${wn('rm', [workspacePath(path)])}`);
     planning.staying.set(node, path);
     return;
   }

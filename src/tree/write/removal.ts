@@ -1,5 +1,6 @@
 /** Removes files and folders that no longer show at their path, but nothing that the user made. */
 import type { FileRemoval, WorkDir } from '../../core/ports.js';
+import { isText, type UserText } from '../../core/phrase.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { nameCollisionKey } from '../paths/names.js';
 import { catchPathFault, compareWithDisk, statOf } from './onDisk.js';
@@ -12,7 +13,7 @@ import type { TreeState } from '../snapshot/state.js';
 export function removeFiles(
   { dir, state }: WritePlanInput,
   entries: readonly TreeEntry[],
-  faults: Map<string, string>,
+  faults: Map<string, UserText>,
 ): readonly string[] {
   const gone: string[] = [];
   const files: FileRemoval[] = [];
@@ -30,7 +31,7 @@ export function removeFiles(
   const results = dir.removeAll(files);
   for (const [at, { path }] of files.entries()) {
     const result = results[at];
-    if (typeof result === 'string') faults.set(path, result);
+    if (isText(result)) faults.set(path, result);
     else if (result === true) gone.push(path);
   }
   return gone;

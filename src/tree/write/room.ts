@@ -1,11 +1,12 @@
 /** Keeps received files from filling the disk's reserve. */
 import { hasRoomFor, noRoomForFileText } from '../../core/model/room.js';
+import type { UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { WriteStep } from './plan.js';
 
 /** Returns the steps whose files fit, in their order, and notes a fault for each of the others. */
 export function stepsThatFit(
-  { replica, faults }: { readonly replica: Replica; readonly faults: Map<string, string> },
+  { replica, faults }: { readonly replica: Replica; readonly faults: Map<string, UserText> },
   steps: readonly WriteStep[],
 ): readonly WriteStep[] {
   const room = steps.length === 0 ? undefined : replica.ports.room?.read();

@@ -6,9 +6,11 @@ import { capCovers } from '../../../caps/attenuate.js';
 import type { Cap } from '../../../caps/cap.js';
 import { decodeCapRequest, type CapRequest } from '../../../caps/request.js';
 import { STRONG_TIMEOUT_MS } from '../../../consensus/limits.js';
-import { withHint, WnError, rethrowIfBug } from '../../../core/errors.js';
+import { withHint, WnError, rethrowIfBug, joinHints } from '../../../core/errors.js';
 import { showId, type DeviceId } from '../../../core/model/ids.js';
 import { shellQuoteIfNeeded } from '../../../core/text/shellQuote.js';
+import { wn } from '../../../core/hints/commandLine.js';
+import { say, joinTexts } from '../../../core/phrase.js';
 import { uploadCommand, WN_MISSING_REASON } from '../../../node/ssh/remoteCommand.js';
 import type { Remote } from '../../../repo/config/api.js';
 import { addServerCopy } from '../../members/serverCopies.js';
@@ -108,19 +110,20 @@ function targetAddress({ cwd }: Context, target: string): SshAddress {
   const address = parseAddressOfKind('ssh', target, cwd);
   if (address !== null) return address;
   const { description, folder, storage } = endpointOf(target, cwd);
-  const quoted = shellQuoteIfNeeded(target);
-  const asRemote = `to sync with it: wn remote add NAME ${quoted}, then wn sync`;
+
+  const asRemote = say`to sync with it: ${wn('remote add', ['NAME', target])}, then ${wn('sync')}`;
   const path = storage?.kind === 'folder' ? storage.folder : folder;
   const ways = [
     ...(path === null ? [] : [`for a copy in that folder, write ${shellQuoteIfNeeded(path)}`]),
     ...(folder === null ? [asRemote] : []),
-    ...(isWnUrl(target) ? [`for a new anchor: wn anchors add ${quoted}`] : []),
+    ...(isWnUrl(target) ? [say`for a new anchor: ${wn('anchors add', [target])}`] : []),
   ];
   throw new WnError(
     'usage',
     `wn clone needs a path or HOST:DIR, and ${target} is the address of ${description}`,
     {
-      hint: `nothing was changed; ${ways.join('; ')}`,
+      safe: 'nothing was changed',
+      hint: joinTexts(ways, '; '),
     },
   );
 }
@@ -132,7 +135,8 @@ function sourceLocation({ cwd }: Context, source: string, target: string): Repos
   const first =
     folder === null ? 'clone it to this machine first' : 'make one with wn init if there is none';
   throw new WnError('usage', `${source} is not the top folder of a workspace on this machine`, {
-    hint: `nothing was changed; ${first}, then name its folder: wn clone FOLDER ${shellQuoteIfNeeded(target)}`,
+    safe: 'nothing was changed',
+    hint: say`${first}, then name its folder: ${wn('clone', ['FOLDER', target])}`,
   });
 }
 
@@ -179,9 +183,11 @@ async function receiveOnHost(
     return await runOnHost(context, login, ['receive-copy', path, ...workspace, ...flags]);
   } catch (error) {
     const { code, message, details } = rethrowIfBug(error);
+    // An older wn says only in its text which command it lacks.
     if (code !== 'usage' || !message.includes('receive-copy')) throw error;
     throw new WnError('unreachable', `wn on ${host} is too old to receive a first copy`, {
-      hint: `nothing was changed; to upload this version: ${uploadCommand(login.remote.url)}`,
+      safe: 'nothing was changed',
+      hint: say`to upload this version: ${uploadCommand(login.remote.url)}`,
       details: { ...details, reason: WN_TOO_OLD_REASON },
     });
   }
@@ -239,7 +245,7 @@ async function fillCopy(
     ...files,
     ...(refusedCommits && { refusedCommits }),
     ...withGaps(gaps),
-    ...(notes.length > 0 && { note: notes.join('; ') }),
+    ...(notes.length > 0 && { note: joinTexts(notes, '; ') }),
   };
   const ending = endingOfCopy(result);
   if (ending !== result) return ending;
@@ -273,13 +279,11 @@ async function admitToDecidingStorage(
   const storage = decidingRemoteOf(repository);
   if (storage === null) return [];
   const unreached = await pushStorageKeysForTicket(context, repository, []);
-  const where = unreached.length === 0 ? 'there' : 'here, then there';
-  return [
-    `that copy gets claims and strong commits only from ${storage.url}: run wn sync ${where}`,
-  ];
+  const next = unreached.length === 0 ? 'run wn sync there' : 'run wn sync here, then there';
+  return [`that copy gets claims and strong commits only from ${storage.url}: ${next}`];
 }
 
 function withResumeHint(error: WnError): WnError {
   const resume = 'the copy there isn’t finished: repeat this command to go on';
-  return withHint(error, error.hint ? `${error.hint}; ${resume}` : resume);
+  return withHint(error, joinHints(error.wording.hint, resume));
 }

@@ -52,7 +52,8 @@ export async function cloneAndGetRight(
   const { dir, isFresh = false, grant } = options;
   if (isFresh && dir === undefined) {
     throw new WnError('usage', '--fresh needs the folder whose history it replaces', {
-      hint: 'nothing was changed; name the folder after the address, or . for this one',
+      safe: 'nothing was changed',
+      hint: 'name the folder after the address, or . for this one',
     });
   }
   const former = isFresh ? repositoryLocationAt(resolveTyped(context.cwd, dir ?? '.')) : null;
@@ -63,8 +64,7 @@ export async function cloneAndGetRight(
     return catchUpWithAnchors(context, fresh);
   }
   const cloned = await cloneWithRight(context, source, options);
-  if (dir === undefined)
-    await warnIfNested(context, cloned.path, [source, ...(grant ? ['--grant'] : [])]);
+  if (dir === undefined) await warnIfNested(context, cloned.path, { address: source, grant });
   return catchUpWithAnchors(context, cloned);
 }
 
@@ -77,7 +77,8 @@ async function cloneWithRight(
   const address = parseAddressOfKind('ssh', source, context.cwd);
   if (grant && address === null) {
     throw new WnError('usage', `--grant needs a copy that ssh reaches, and ${source} is none`, {
-      hint: 'nothing was changed; leave it out; a new device can get its right with wn pair or wn invite',
+      safe: 'nothing was changed',
+      hint: 'leave it out; a new device can get its right with wn pair or wn invite',
     });
   }
   const first = await cloneWorkspace(context, source, options).catch(rethrowIfBug);
@@ -91,7 +92,8 @@ async function cloneWithRight(
     (context.interactive && (await context.prompter.confirm(context, { text, flag: '--grant' })));
   if (!isWanted) {
     throw new WnError('denied', first.message, {
-      hint: 'nothing was changed; if the copy there is yours, add --grant to get a right through your login; otherwise ask a member: wn request',
+      safe: 'nothing was changed',
+      hint: 'if the copy there is yours, add --grant to get a right through your login; otherwise ask a member: wn request',
       details: first.details,
     });
   }
@@ -129,7 +131,8 @@ async function requestRight(
     if (!hostLacksRight) throw answer;
     if (at + 1 < acts.length) continue;
     throw new WnError('denied', answer.message, {
-      hint: 'nothing was changed; that machine can’t give this right, so ask a member who may invite others: wn request',
+      safe: 'nothing was changed',
+      hint: 'that machine can’t give this right, so ask a member who may invite others: wn request',
       details: answer.details,
     });
   }

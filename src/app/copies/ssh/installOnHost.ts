@@ -1,7 +1,8 @@
 /** Uploads this program to a host that has only Node.js, or an older `wn`. */
 import { WnError, rethrowIfBug } from '../../../core/errors.js';
-import { shellQuoteIfNeeded } from '../../../core/text/shellQuote.js';
 import { VERSION } from '../../../core/version.js';
+import { wn } from '../../../core/hints/commandLine.js';
+import { say } from '../../../core/phrase.js';
 import { UPLOAD_FOLDER } from '../../../node/ssh/hostLauncher.js';
 import { noteNeedsLauncher } from '../../../node/ssh/launchedHosts.js';
 import {
@@ -101,7 +102,8 @@ function withoutUploadHint(error: WnError, host: string): WnError {
     'unreachable',
     `the upload of wn to ${host} has failed${stderrSuffix(String(details['stderr']))}`,
     {
-      hint: `nothing was changed; if that host has no sh, as on Windows, ${INSTALL_HINT}`,
+      safe: 'nothing was changed',
+      hint: `if that host has no sh, as on Windows, ${INSTALL_HINT}`,
       details,
     },
   );
@@ -109,6 +111,7 @@ function withoutUploadHint(error: WnError, host: string): WnError {
 
 function ownProgramError({ remote: { name, url, servePath } }: SshLogin): WnError {
   return new WnError('usage', `${name} runs a program that you have named: ${servePath}`, {
-    hint: `nothing was changed; update that program (see wn help update), or drop it: wn remote remove ${shellQuoteIfNeeded(name)}, then ${uploadCommand(url)}`,
+    safe: 'nothing was changed',
+    hint: say`update that program (see ${wn('help', ['update'])}), or drop it: ${wn('remote remove', [name])}, then ${uploadCommand(url)}`,
   });
 }

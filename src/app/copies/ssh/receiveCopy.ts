@@ -40,7 +40,8 @@ export async function receiveCopy(
     const { ws, device } = repository.replica;
     if (ws !== options.workspace) {
       throw new WnError('exists', `${root} holds another workspace`, {
-        hint: 'nothing was changed; name another folder, or merge your files into that workspace: wn clone HOST:DIR . --grant --fresh',
+        safe: 'nothing was changed',
+        hint: 'name another folder, or merge your files into that workspace: wn clone HOST:DIR . --grant --fresh',
       });
     }
     const request = encodeCapRequest({ device, name: (await deviceKey(context, location)).name });
@@ -57,7 +58,8 @@ async function createEmptyCopy(
   const homes = [userHomeFolder(context.env), deviceHomeFolder(context.env)];
   if (homes.some((home) => pathInside(root, home) !== null)) {
     throw new WnError('usage', `a workspace in ${root} would include the account’s keys`, {
-      hint: 'nothing was changed; name a folder for the workspace alone, as in HOST:notes',
+      safe: 'nothing was changed',
+      hint: 'name a folder for the workspace alone, as in HOST:notes',
     });
   }
   const hasFiles = isNonEmptyFolder(root);

@@ -3,7 +3,13 @@
  * rights go this way and never through `wn serve`, so a key that may only serve can do neither.
  */
 import { parseJson } from '../../../core/encoding/json.js';
-import { EXIT_BY_ERROR_CODE, WnError, rethrowIfBug, type ErrorCode } from '../../../core/errors.js';
+import {
+  EXIT_BY_ERROR_CODE,
+  WnError,
+  rethrowIfBug,
+  receivedHint,
+  type ErrorCode,
+} from '../../../core/errors.js';
 import { noteNeedsLauncher } from '../../../node/ssh/launchedHosts.js';
 import {
   commandLine,
@@ -81,13 +87,14 @@ export async function runWordsOnHost<Result>(
     const code = Object.hasOwn(EXIT_BY_ERROR_CODE, error.code)
       ? (error.code as ErrorCode)
       : 'failed';
-    const { message, hint } = error;
+    const [{ message }, hint] = [error, receivedHint(error.hint)];
     throw new WnError(code, `on ${host}: ${message}`, { ...(hint && { hint }), details: { host } });
   }
   if (result !== undefined) return result as Result;
   if (!SERVE_OUTPUT.test(`${stdout}\n${stderr}`)) throw noWnAnswerError(host, remote, stderr);
   throw new WnError('denied', `your SSH key may only run wn serve on ${host}`, {
-    hint: 'nothing was changed; such a key can’t make a copy or get a right; use a login that may run commands, or ask a member for a right: wn request',
+    safe: 'nothing was changed',
+    hint: 'such a key can’t make a copy or get a right; use a login that may run commands, or ask a member for a right: wn request',
     details: { host, reason: 'restricted_key' },
   });
 }

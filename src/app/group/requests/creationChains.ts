@@ -32,7 +32,8 @@ export function creationSteps(
   const chain = replica.authority.creationChainOf(node);
   if (chain === null) {
     throw new WnError('not_found', 'this copy doesn’t know yet in which folder that was made', {
-      hint: 'nothing was changed; first fetch the rest of the history: wn pull',
+      safe: 'nothing was changed',
+      hint: 'first fetch the rest of the history: wn pull',
     });
   }
   if (cache.size >= CACHED_MAX) cache.clear();

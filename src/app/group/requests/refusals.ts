@@ -1,9 +1,11 @@
 /** Explains rejections by the group to users: who won, and what to do next. */
-import { WnError, type ErrorCode } from '../../../core/errors.js';
+import { WnError, safeAndNext, type ErrorCode } from '../../../core/errors.js';
 import { showWallTime } from '../../../core/model/hlc.js';
 import type { SettledEntry } from '../../../consensus/ledger/ledgerIndex.js';
 import type { Effect, RejectionReason, Winner } from '../../../consensus/strong/types.js';
 import { isPlaceholderWrite } from '../../../core/model/strong.js';
+import { say, type UserText } from '../../../core/phrase.js';
+import { asTyped, wn } from '../../../core/hints/commandLine.js';
 import { isRunner } from '../../../repo/introduction.js';
 import type { Replica } from '../../../repo/replica.js';
 import { withMemberHint } from '../../../repo/rights/api.js';
@@ -27,14 +29,20 @@ export function effectsOrThrow(
 interface Explanation {
   readonly code: ErrorCode;
   readonly text: string;
-  readonly hint: string;
+  readonly hint: UserText;
 }
 
-const AGAIN = 'nothing was changed; look at it (wn show), then decide again';
+const AGAIN = safeAndNext(
+  'nothing was changed',
+  say`look at it (${wn('show')}), then decide again`,
+);
 const MISSING_RIGHT: Explanation = {
   code: 'denied',
   text: 'this device lacks the right for that',
-  hint: 'nothing was changed; ask for a ticket with it: wn invite --act write,strong',
+  hint: safeAndNext(
+    'nothing was changed',
+    'ask for a ticket with it: wn invite --act write,strong',
+  ),
 };
 /**
  * The explanation for a request that was addressed to the group as it was before a recovery. A
@@ -43,7 +51,10 @@ const MISSING_RIGHT: Explanation = {
 export const GROUP_RECOVERED_REFUSAL: Explanation = {
   code: 'conflict',
   text: 'the group was recovered since this device last heard of it',
-  hint: 'nothing was changed; this device is up to date now, so run the same command again',
+  hint: safeAndNext(
+    'nothing was changed',
+    'this device is up to date now, so run the same command again',
+  ),
 };
 /**
  * The explanation for a request whose stamp is too far from the group's time. Either clock may be
@@ -52,7 +63,10 @@ export const GROUP_RECOVERED_REFUSAL: Explanation = {
 export const CLOCK_SKEW_REFUSAL: Explanation = {
   code: 'clock',
   text: 'the clocks of this machine and of the group differ too much',
-  hint: 'nothing was changed; set this clock if it is wrong, else run the same command again',
+  hint: safeAndNext(
+    'nothing was changed',
+    'set this clock if it is wrong, else run the same command again',
+  ),
 };
 
 /**
@@ -62,24 +76,29 @@ export const CLOCK_SKEW_REFUSAL: Explanation = {
 const claimedHere = (token: number): Explanation => ({
   code: 'conflict',
   text: 'this device has claimed it already',
-  hint: `go on with --token ${token} if it was you who claimed it; else take another: wn claim --next ready`,
+  hint: say`go on with --token ${token} if it was you who claimed it; else take another: ${wn('claim', { next: 'ready' })}`,
 });
+
+export const CLAIM_AGAIN = safeAndNext(
+  'nothing was changed',
+  say`claim it again if it is free: ${wn('claim', [asTyped('PATH')])}`,
+);
 
 const EXPLANATIONS: Partial<Record<RejectionReason, Explanation>> = {
   claimed: {
     code: 'conflict',
     text: 'somebody else has claimed it',
-    hint: 'wait for it (wn claim PATH --wait 10m), or take another: wn claim --next ready',
+    hint: say`wait for it (${wn('claim', [asTyped('PATH')], { wait: '10m' })}), or take another: ${wn('claim', { next: 'ready' })}`,
   },
   fenced: {
     code: 'fenced',
     text: 'the claim with that token is over',
-    hint: 'nothing was changed; claim it again if it is free: wn claim PATH',
+    hint: CLAIM_AGAIN,
   },
   owner: {
     code: 'conflict',
     text: 'the claim belongs to another device',
-    hint: 'nothing was changed; an administrator of the folder can release it, too',
+    hint: safeAndNext('nothing was changed', 'an administrator of the folder can release it, too'),
   },
   index: { code: 'conflict', text: 'somebody changed it meanwhile', hint: AGAIN },
   value: { code: 'conflict', text: 'it has another value', hint: AGAIN },
@@ -89,22 +108,25 @@ const EXPLANATIONS: Partial<Record<RejectionReason, Explanation>> = {
   unowned: {
     code: 'conflict',
     text: 'ordinary commits can write that field already',
-    hint: 'nothing was changed; to see which fields need strong commits: wn show --strong PATH',
+    hint: safeAndNext(
+      'nothing was changed',
+      say`to see which fields need strong commits: ${wn('show', { strong: true }, ['PATH'])}`,
+    ),
   },
   joint: {
     code: 'conflict',
     text: 'another change of the group is under way',
-    hint: 'nothing was changed; try again in a moment',
+    hint: safeAndNext('nothing was changed', 'try again in a moment'),
   },
   member: {
     code: 'conflict',
     text: 'its members have changed meanwhile, or are too many',
-    hint: 'nothing was changed; see who votes: wn anchors status',
+    hint: safeAndNext('nothing was changed', say`see who votes: ${wn('anchors status')}`),
   },
   roster: {
     code: 'conflict',
     text: 'the members have changed meanwhile',
-    hint: 'look at them (wn member list), then run the command again',
+    hint: say`look at them (${wn('member list')}), then run the command again`,
   },
   group: GROUP_RECOVERED_REFUSAL,
   right: MISSING_RIGHT,
@@ -122,7 +144,7 @@ export function refusalFor(reason: RejectionReason, here?: Replica): WnError {
 
 function explanationOf(reason: RejectionReason): Explanation {
   const text = `the group refused it (${reason})`;
-  return EXPLANATIONS[reason] ?? { code: 'failed', text, hint: 'nothing was changed' };
+  return EXPLANATIONS[reason] ?? { code: 'failed', text, hint: safeAndNext('nothing was changed') };
 }
 
 function refusal(

@@ -231,7 +231,8 @@ function needsSeveralRights({ view }: Replica, actions: readonly Action[]): WnEr
   }
   const named = [...paths].slice(0, PATHS_NAMED_MAX).join(', ');
   return new WnError('denied', 'no single right of this device allows all of that at once', {
-    hint: `nothing was changed; commit these separately: ${named}${paths.size > PATHS_NAMED_MAX ? ', …' : ''}`,
+    safe: 'nothing was changed',
+    hint: `commit these separately: ${named}${paths.size > PATHS_NAMED_MAX ? ', …' : ''}`,
   });
 }
 

@@ -106,7 +106,8 @@ function orError<T>(read: () => T): T | WnError {
 
 function notAsked(): WnError {
   return new WnError('no_quorum', 'that needs a decision of the group, which wasn’t asked', {
-    hint: 'nothing was changed; run it without --offline',
+    safe: 'nothing was changed',
+    hint: 'run it without --offline',
   });
 }
 

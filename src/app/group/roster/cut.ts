@@ -106,7 +106,8 @@ function firstVoidCommits(
     'too_large',
     `that would void the work of more than ${VOIDED_LOGS_MAX} copies`,
     {
-      hint: 'nothing was changed; name a later time with --since',
+      safe: 'nothing was changed',
+      hint: 'name a later time with --since',
     },
   );
 }

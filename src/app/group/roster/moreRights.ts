@@ -10,7 +10,7 @@ import { managesRole, type MemberRole } from '../../../caps/enrolment.js';
 import { ANCHOR_RIGHTS, exceedsTerms } from '../../../caps/roster/terms.js';
 import { WnError } from '../../../core/errors.js';
 import type { CapId, DeviceId } from '../../../core/model/ids.js';
-import { shellQuoteIfNeeded } from '../../../core/text/shellQuote.js';
+import { elsewhere, wn } from '../../../core/hints/commandLine.js';
 import type { Replica } from '../../../repo/replica.js';
 import { guestTicketOf } from '../../../repo/rights/api.js';
 import { ownNameOf } from '../../results/memberNames.js';
@@ -84,7 +84,7 @@ function checkGrantToMember({ authority, device }: Replica, cap: Cap, giver: Mem
   const key = cap.aud === device ? null : authority.roster.key(cap.aud);
   const member = key && authority.roster.member(key.member);
   if (key === null || member === null || managesRole(giver, member.terms.role)) return;
-  const name = shellQuoteIfNeeded(member.name);
+
   if (key.endedMs !== null) {
     throw refusal(
       `that device of ${member.name} was removed, and this device can’t let it in again`,
@@ -94,7 +94,7 @@ function checkGrantToMember({ authority, device }: Replica, cap: Cap, giver: Mem
   if (!exceedsTerms(cap, member.terms)) return;
   throw refusal(
     `that device belongs to ${member.name}, whose role allows less`,
-    `ask an admin or owner to change that: wn member set ${name} --role ROLE`,
+    `ask an admin or owner to change that: ${elsewhere(wn('member set', [member.name], { role: 'ROLE' }))}`,
   );
 }
 
@@ -108,5 +108,5 @@ function roleBehind({ authority }: Replica, id: CapId): MemberRole {
 }
 
 function refusal(message: string, next: string): WnError {
-  return new WnError('denied', message, { hint: `nothing was changed; ${next}` });
+  return new WnError('denied', message, { safe: 'nothing was changed', hint: next });
 }

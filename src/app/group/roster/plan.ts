@@ -58,7 +58,7 @@ export function capForRosterRequest(
   const cap = valid.findLast((one) => one.cap.isMember) ?? valid.find(({ sig }) => sig === null);
   if (cap !== undefined) return cap;
   const [message, next] = whyNoCap(roster, author);
-  throw new WnError('denied', message, { hint: `nothing was changed; ${next}` });
+  throw new WnError('denied', message, { safe: 'nothing was changed', hint: next });
 }
 
 function whyNoCap(roster: Roster, author: DeviceId): readonly [message: string, next: string] {

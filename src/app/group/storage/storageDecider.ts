@@ -33,7 +33,7 @@ import type {
   SignedRequest,
 } from '../../../consensus/strong/types.js';
 import { toHex } from '../../../core/bytes.js';
-import { WnError, rethrowIfBug } from '../../../core/errors.js';
+import { WnError, rethrowIfBug, joinHints, safeAndNext } from '../../../core/errors.js';
 import { showWallTime } from '../../../core/model/hlc.js';
 import {
   backOffMs,
@@ -44,6 +44,7 @@ import {
   sleep,
 } from '../../../core/retry.js';
 import { timeLimitClock } from '../../../core/terminal.js';
+import { elsewhere, wn } from '../../../core/hints/commandLine.js';
 import type { Remote } from '../../../repo/config/api.js';
 import { commitDeviceIntroduction } from '../../../repo/introduction.js';
 import { loadStorageState } from '../../../sync/storage/memory.js';
@@ -181,7 +182,8 @@ export class StorageDecider extends DeciderWrapper {
       'usage',
       `${remote.name} decides, and a storage can’t sign what is the latest`,
       {
-        hint: 'nothing was changed; for a receipt without that proof, leave out --nonce',
+        safe: 'nothing was changed',
+        hint: 'for a receipt without that proof, leave out --nonce',
       },
     );
   }
@@ -233,7 +235,10 @@ export class StorageDecider extends DeciderWrapper {
       if (name === deciding?.name || storageAddressOf(url)?.kind === 'folder') continue;
       const { segments } = await loadStorageState(ports.storage, name);
       if (!segments.some(({ writer }) => writer === slotWriterName(storage.seat))) continue;
-      const hint = `${error.hint ?? 'nothing was changed'}; if ${name} is the same storage and no mirror, an administrator can declare that: ${secondAddressCommand(storage.address, url)}`;
+      const hint = joinHints(
+        error.wording.hint ?? safeAndNext('nothing was changed'),
+        `if ${name} is the same storage and no mirror, an administrator can declare that: ${secondAddressCommand(storage.address, url)}`,
+      );
       const { code, message, details, cause } = error;
       return new WnError(code, message, { hint, details, cause });
     }
@@ -468,9 +473,11 @@ function isRefusedPush(error: WnError, { failures }: { readonly failures: number
 function asGroupError(name: string, error: WnError): WnError {
   if (error.code !== 'unreachable' && error.code !== 'not_found') return error;
   return new WnError('no_quorum', `${name} decides, but can’t be reached: ${error.message}`, {
-    hint:
-      `${error.hint ?? 'nothing was changed; try again later'}; ordinary commits go on; ` +
+    hint: joinHints(
+      error.wording.hint ?? safeAndNext('nothing was changed', 'try again later'),
+      'ordinary commits go on',
       newAddressHint(name),
+    ),
     details: error.details,
     cause: error,
   });
@@ -485,13 +492,15 @@ export function unknownOutcome(name: string, cause: WnError): WnError {
 
 export function tooBusy(name: string): WnError {
   return new WnError('no_quorum', `other devices were always first at ${name}`, {
-    hint: 'nothing was changed; run the same command again, or wait longer: --timeout 30s',
+    safe: 'nothing was changed',
+    hint: 'run the same command again, or wait longer: --timeout 30s',
   });
 }
 
 function clockTooFar(hereMs: number, lastMs: number, name: string): WnError {
   const [here, last] = [hereMs, lastMs].map((ms) => showWallTime(ms));
   return new WnError('clock', `this clock says ${here}, but the last decision was at ${last}`, {
-    hint: `nothing was changed; set the clock; if it is right, an administrator confirms it: wn anchors add ${name}`,
+    safe: 'nothing was changed',
+    hint: `set the clock; if it is right, an administrator confirms it: ${elsewhere(wn('anchors add', [name]))}`,
   });
 }

@@ -12,7 +12,7 @@ import {
 } from '../../../consensus/strong/draws.js';
 import { parseSignedRequest } from '../../../consensus/strong/request.js';
 import type { SignedRequest } from '../../../consensus/strong/types.js';
-import { WnError } from '../../../core/errors.js';
+import { WnError, safeAndNext } from '../../../core/errors.js';
 import type { Replica } from '../../../repo/replica.js';
 import { lastKnownPath } from '../../../tree/paths/lastPath.js';
 import { hasVoidNotes } from '../../workspace/voidRecord.js';
@@ -75,6 +75,6 @@ export function checkRequestsNotStopped(...asked: Parameters<typeof whyRequestsS
 
 /** With `denied`, every version knows that the request hasn't counted, and doesn't repeat it. */
 function stoppedError(reason: VoidStopReason, message: string, repair: string): WnError {
-  const hint = `nothing was changed; ${repair}`;
+  const hint = safeAndNext('nothing was changed', repair);
   return new WnError('denied', message, { hint, details: { reason } });
 }

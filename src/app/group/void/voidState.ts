@@ -8,6 +8,7 @@ import { fieldAddressKey, isLowering, type FieldAddress } from '../../../consens
 import { lastStrongWrite } from '../../../consensus/strong/worknodes.js';
 import type { DeviceId, NodeId } from '../../../core/model/ids.js';
 import { namePlaceholderId } from '../../../core/model/strong.js';
+import { say, type UserText } from '../../../core/phrase.js';
 import type { Replica } from '../../../repo/replica.js';
 import {
   committedVoidNotes,
@@ -44,8 +45,8 @@ export interface VoidBranch {
 
 export const VOID_REPAIR = 'to read, commit again or dismiss them: wn anchors void';
 
-export function voidDecisionsText(holder: string, count: number): string {
-  return `${holder} has ${countWithNoun(count, 'decision')} that a recovery has made void`;
+export function voidDecisionsText(holder: UserText, count: number): UserText {
+  return say`${holder} has ${countWithNoun(count, 'decision')} that a recovery has made void`;
 }
 
 /** This copy's own notes come first. */

@@ -341,7 +341,8 @@ export function isWildcardAddress(url: string): boolean {
 export function checkNotWildcardAddress(url: string): void {
   if (!isWildcardAddress(url)) return;
   throw new WnError('usage', `others can’t reach this address: ${url}`, {
-    hint: `nothing was changed; give the name or the IP address of the machine; ${ANCHOR_ADDRESS_HINT}`,
+    safe: 'nothing was changed',
+    hint: `give the name or the IP address of the machine; ${ANCHOR_ADDRESS_HINT}`,
   });
 }
 

@@ -18,7 +18,8 @@ export async function dialThroughDht(
   const access = allowedDht(context);
   if (access === null) {
     throw new WnError('unreachable', 'this device may not use the DHT, which this address needs', {
-      hint: `nothing was exchanged; ${NO_INTERNET_HINT}, or set WN_DHT`,
+      safe: 'nothing was exchanged',
+      hint: `${NO_INTERNET_HINT}, or set WN_DHT`,
     });
   }
   const { seed } = await deviceKey(context);

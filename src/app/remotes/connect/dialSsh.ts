@@ -51,7 +51,8 @@ export function builtInSshOptions(
       'unreachable',
       `wn can’t find the program ${program}, which it needs to reach a host`,
       {
-        hint: 'nothing was exchanged; install OpenSSH, or name another program in WN_SSH_COMMAND',
+        safe: 'nothing was exchanged',
+        hint: 'install OpenSSH, or name another program in WN_SSH_COMMAND',
       },
     );
   }

@@ -13,6 +13,8 @@ import {
   loginPauseMs,
   REFUSED_LOGIN_BACK_OFF,
 } from '../../../core/retry.js';
+import { wn } from '../../../core/hints/commandLine.js';
+import { say } from '../../../core/phrase.js';
 import { readJsonCache, writeJsonCache, remoteStatePath } from '../../../sync/remoteFiles.js';
 import type { Context } from '../../workspace/context.js';
 
@@ -54,7 +56,7 @@ export async function checkLoginPause(
   if (leftMs <= 0 || leftMs > REFUSED_LOGIN_BACK_OFF.maxMs) return;
   const minutes = Math.ceil(leftMs / 60_000);
   throw new WnError('unreachable', refusals.message, {
-    hint: `wn waits ${minutes} min before it tries again, so that the host doesn’t block this machine; to try now: wn sync ${remote}`,
+    hint: say`wn waits ${minutes} min before it tries again, so that the host doesn’t block this machine; to try now: ${wn('sync', [remote])}`,
     details: { reason: LOGIN_REFUSED_REASON },
   });
 }

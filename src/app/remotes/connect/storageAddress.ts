@@ -20,13 +20,15 @@ export function parseGitHttpAddress(text: string): StorageAddress {
     url.hash !== ''
   ) {
     throw new WnError('usage', 'not the address of a Git repository', {
-      hint: 'nothing was changed; copy it from the page of an empty repository, as in https://github.com/me/notes.git',
+      safe: 'nothing was changed',
+      hint: 'copy it from the page of an empty repository, as in https://github.com/me/notes.git',
     });
   }
   if (url.password === '') return { kind: 'git-https', url: url.href };
   url.password = '';
   throw new WnError('usage', `the address of ${url.host} has a password, which wn would store`, {
-    hint: `nothing was changed; give it without: ${url.href}, and let Git’s credential helper keep the password`,
+    safe: 'nothing was changed',
+    hint: `give it without: ${url.href}, and let Git’s credential helper keep the password`,
   });
 }
 
@@ -56,7 +58,8 @@ export function parseAddressWithBranchPrefix(
   if (address?.kind === 'folder') throw branchesOfFolderError(address.folder, given);
   if (address?.kind !== 'git-https' && address?.kind !== 'git-ssh') {
     throw new WnError('usage', `${url} is no Git repository, so it has no branches`, {
-      hint: 'nothing was changed; leave out #branches=…',
+      safe: 'nothing was changed',
+      hint: 'leave out #branches=…',
     });
   }
   const parts = given.replace(/\/\*?$/, '').split('/');
@@ -67,7 +70,8 @@ export function parseAddressWithBranchPrefix(
     return { ...address, branchPrefix: parts.join('/') };
   }
   throw new WnError('usage', `names of branches can’t begin with ${JSON.stringify(given)}`, {
-    hint: 'nothing was changed; give up to three words with slashes between them, as in #branches=claude/wn',
+    safe: 'nothing was changed',
+    hint: 'give up to three words with slashes between them, as in #branches=claude/wn',
   });
 }
 
@@ -83,7 +87,8 @@ export function gitFolderAdvice(folder: string, ending = ''): string {
 
 function branchesOfFolderError(folder: string, prefix: string): WnError {
   return new WnError('usage', `#branches= needs an HTTP or SSH address, not the folder ${folder}`, {
-    hint: `nothing was changed; for a bare Git repository, ${gitFolderAdvice(folder, `#branches=${prefix}`)}; for another folder, leave out #branches=…`,
+    safe: 'nothing was changed',
+    hint: `for a bare Git repository, ${gitFolderAdvice(folder, `#branches=${prefix}`)}; for another folder, leave out #branches=…`,
   });
 }
 
@@ -105,7 +110,8 @@ export function s3Address(text: string): StorageAddress {
   const isGood = endpoint === null || /^https?:\/\/[^/@?#]+(\/[^?#]*)?$/i.test(endpoint);
   if (bucket === undefined || !isGood || Object.keys(unknown).length > 0) {
     throw new WnError('usage', `not the address of a bucket: ${text}`, {
-      hint: 'nothing was changed; as in s3://my-bucket/notes, or s3://my-bucket/notes?endpoint=https://s3.example.com',
+      safe: 'nothing was changed',
+      hint: 'as in s3://my-bucket/notes, or s3://my-bucket/notes?endpoint=https://s3.example.com',
     });
   }
   return { kind: 's3', bucket, folder: folder.slice(1), endpoint, region };

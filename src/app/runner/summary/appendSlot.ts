@@ -1,6 +1,6 @@
 /** Creates a job's next slot, exactly once, despite races and lost answers. */
 import { timeLimitClock } from '../../../core/terminal.js';
-import { WnError, rethrowIfBug } from '../../../core/errors.js';
+import { WnError, rethrowIfBug, safeAndNext } from '../../../core/errors.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../../core/limits.js';
 import {
   backOffMs,
@@ -144,7 +144,7 @@ async function whileStorageFails<T>(
       if (clock.monotonicMs() + pauseMs > untilMs) {
         if (storage.stored === null) throw new SummaryMiss(error.message);
         const message = `${NAME} decides, but can’t be reached: ${error.message}`;
-        const hint = error.hint ?? 'nothing was changed; try again later';
+        const hint = error.wording.hint ?? safeAndNext('nothing was changed', 'try again later');
         throw new WnError('no_quorum', message, { hint, details: error.details, cause: error });
       }
       await sleep(clock, pauseMs, signal);

@@ -8,6 +8,7 @@ import type { FileWrite } from '../../../core/ports.js';
 import { sizeText } from '../../../core/text/sizes.js';
 import { decodeSettingsFile } from '../../../core/text/encodings.js';
 import { decodeText, encodeText } from '../../../core/text/textForm.js';
+import { say, type UserText } from '../../../core/phrase.js';
 import { declareTypes, folderPattern } from '../../../tree/fields/declareTypes.js';
 import { SCHEMA_PATH } from '../../../tree/fields/committedSchema.js';
 import { FormerPaths } from '../../../tree/history/formerPath.js';
@@ -39,7 +40,7 @@ export interface TaskImportResult {
 interface RefusedRecord {
   /** Like "line 7", or a path. */
   readonly where: string;
-  readonly why: string;
+  readonly why: UserText;
 }
 
 type ReadTask = ImportedTask & { readonly where: string };
@@ -65,8 +66,9 @@ export async function importTasks(
   const tasks = readTasks(await readExport(context, file, source), source, refused);
   const [first] = refused;
   if (tasks.length === 0 && first !== undefined) {
-    throw new WnError('invalid', `${file} has no task; ${first.where}: ${first.why}`, {
-      hint: `nothing was changed; write the file with: ${source.exportCommand}`,
+    throw new WnError('invalid', say`${file} has no task; ${first.where}: ${first.why}`, {
+      safe: 'nothing was changed',
+      hint: `write the file with: ${source.exportCommand}`,
     });
   }
   const former = new FormerPaths(replica);
@@ -131,7 +133,8 @@ function refuseFolder({ work }: Repository, folder: string): void {
     (isIgnored(work.dir, folder, true) ? 'an ignore file keeps it out' : null);
   if (why === null) return;
   throw new WnError('invalid', `can’t import into ${folder}: ${why}`, {
-    hint: 'nothing was changed; choose another folder with --into',
+    safe: 'nothing was changed',
+    hint: 'choose another folder with --into',
   });
 }
 
@@ -141,12 +144,14 @@ async function readExport(context: Context, file: string, source: TaskSource): P
   const stat = statSync(path, { throwIfNoEntry: false });
   if (stat === undefined || stat.isDirectory()) {
     throw new WnError('not_found', `no such file: ${file}`, {
-      hint: `nothing was changed; write the file with: ${source.exportCommand}`,
+      safe: 'nothing was changed',
+      hint: `write the file with: ${source.exportCommand}`,
     });
   }
   if (stat.size > TASK_EXPORT_BYTES_MAX) {
     throw new WnError('too_large', `${file} is over ${sizeText(TASK_EXPORT_BYTES_MAX)}`, {
-      hint: 'nothing was changed; split it, and import one part after the other',
+      safe: 'nothing was changed',
+      hint: 'split it, and import one part after the other',
     });
   }
   return decodeSettingsFile(readFileSync(path));

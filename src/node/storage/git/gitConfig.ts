@@ -52,7 +52,8 @@ export class GitConfig {
     );
     if (status === FATAL_STATUS) {
       throw new WnError('invalid', `Git can’t read its settings: ${stderr.trim()}`, {
-        hint: 'nothing was exchanged; correct them until git config --list works',
+        safe: 'nothing was exchanged',
+        hint: 'correct them until git config --list works',
       });
     }
     return new GitConfig(place, status === 0, status === 0 ? parseSettings(stdout, place.cwd) : []);

@@ -176,6 +176,7 @@ function plainPath(path: string): string {
 function badSetting(name: string, what: string): WnError {
   const variable = name in VARIABLES ? ` or ${VARIABLES[name]}` : '';
   return new WnError('invalid', `Git’s http.${name}${variable} ${what}`, {
-    hint: 'nothing was exchanged; correct it; git config --list --show-origin shows where settings are',
+    safe: 'nothing was exchanged',
+    hint: 'correct it; git config --list --show-origin shows where settings are',
   });
 }

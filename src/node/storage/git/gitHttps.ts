@@ -1,5 +1,5 @@
 /** Git's protocol by HTTP and HTTPS (gitprotocol-http(5)), one request for each exchange. */
-import { rethrowIfBug, withHint, WnError } from '../../../core/errors.js';
+import { rethrowIfBug, withHint, WnError, joinHints } from '../../../core/errors.js';
 import { WebClient, type WebResponse, type WebRequest } from '../../net/webClient.js';
 import { LOGIN_REFUSED_REASON } from '../../../core/retry.js';
 import { isTrue, type GitConfig } from './gitConfig.js';
@@ -230,7 +230,8 @@ class HttpRepository {
       hostname === this.url.hostname && (protocol === 'https:' || protocol === this.url.protocol);
     if (isSafe && isTrue(this.settings.get('followRedirects') ?? 'initial')) return new URL(moved);
     throw new WnError('unreachable', `${this.base} has moved to ${moved}`, {
-      hint: 'nothing was exchanged; if you trust that address, add it as the remote instead',
+      safe: 'nothing was exchanged',
+      hint: 'if you trust that address, add it as the remote instead',
     });
   }
 
@@ -246,7 +247,8 @@ class HttpRepository {
       const remedy = `${said && 'do what the host says, or '}give its access token the right to read and write contents`;
       throw this.withUnsupportedSettings(
         new WnError('denied', `${host} doesn’t let this login use ${this.base}${why}`, {
-          hint: `nothing was changed; ${remedy}`,
+          safe: 'nothing was changed',
+          hint: remedy,
           details: { host, reason: LOGIN_REFUSED_REASON },
         }),
       );
@@ -258,11 +260,13 @@ class HttpRepository {
     }
     if (status === 413) {
       throw new WnError('too_large', `${host} takes no push of this size`, {
-        hint: 'nothing is lost; let its web server accept larger requests (nginx: client_max_body_size)',
+        safe: 'nothing is lost',
+        hint: 'let its web server accept larger requests (nginx: client_max_body_size)',
       });
     }
     throw new WnError('unreachable', `${host} answers ${status} where a Git server should${why}`, {
-      hint: 'nothing was exchanged; copy the repository’s address from the web page of its host',
+      safe: 'nothing was exchanged',
+      hint: 'copy the repository’s address from the web page of its host',
       details: { host, reason: 'request_refused' },
     });
   }
@@ -275,7 +279,8 @@ class HttpRepository {
     const { host } = this.url;
     return this.withUnsupportedSettings(
       new WnError('denied', `${host} ${what} for ${this.base}`, {
-        hint: `nothing was exchanged; ${remedy}`,
+        safe: 'nothing was exchanged',
+        hint: remedy,
         details: { host, reason: LOGIN_REFUSED_REASON },
       }),
     );
@@ -286,7 +291,7 @@ class HttpRepository {
     const keys = this.settings.unsupported();
     if (keys.length === 0) return error;
     const more = `wn ignores Git’s ${keys.join(' and ')}: if Git gets through that way, ${USE_SSH}`;
-    return withHint(error, `${error.hint}; ${more}`);
+    return withHint(error, joinHints(error.wording.hint, more));
   }
 }
 

@@ -213,20 +213,23 @@ export function parsePushRefusals(
 
 function cutShort(): WnError {
   return new WnError('unreachable', 'the Git server’s answer broke off', {
-    hint: 'nothing is lost; run the same command again',
+    safe: 'nothing is lost',
+    hint: 'run the same command again',
     details: { reason: 'cut_short' },
   });
 }
 
 function notGit(): WnError {
   return new WnError('invalid', 'no Git server answers at that address', {
-    hint: 'nothing was exchanged; copy the repository’s address from the web page of its host',
+    safe: 'nothing was exchanged',
+    hint: 'copy the repository’s address from the web page of its host',
   });
 }
 
 function refused(serverText: string): WnError {
   return new WnError('unreachable', `the Git server refuses: ${serverWords(serverText)}`, {
-    hint: 'nothing is lost; see what it says',
+    safe: 'nothing is lost',
+    hint: 'see what it says',
     details: { reason: 'fetch_refused' },
   });
 }
@@ -237,6 +240,7 @@ export function isRefusedFetch(error: unknown): boolean {
 
 function otherFormat(): WnError {
   return new WnError('invalid', 'that repository uses SHA-256 names, which wn does not support', {
-    hint: 'nothing was changed; make a repository in the SHA-1 format: git init --bare --object-format=sha1',
+    safe: 'nothing was changed',
+    hint: 'make a repository in the SHA-1 format: git init --bare --object-format=sha1',
   });
 }

@@ -36,7 +36,8 @@ export function openGitTransport(url: string, options: GitTransportOptions): Git
     const kind = /^[a-z][a-z0-9+.-]*:(\/\/|:)/i.exec(target)?.[0] ?? '';
     const rule = `url.${url}.${target === pushUrl ? 'pushInsteadOf' : 'insteadOf'}`;
     throw new WnError('invalid', `Git’s settings turn ${url} into ${kind}…, which wn can’t reach`, {
-      hint: `nothing was exchanged; to keep the address as it is: git config --global ${[rule, url].map(shellQuoteIfNeeded).join(' ')}`,
+      safe: 'nothing was exchanged',
+      hint: `to keep the address as it is: git config --global ${[rule, url].map(shellQuoteIfNeeded).join(' ')}`,
     });
   };
   const pushUrl = config.rewrite(url, 'pushinsteadof');

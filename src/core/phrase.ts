@@ -11,6 +11,8 @@ export interface Invocation {
   readonly directory?: string | undefined;
   /** Turns a path of the workspace into one from the current folder, after `-C`. */
   readonly pathFromHere?: ((path: string) => string) | undefined;
+  /** What to print in place of a `named` subject. */
+  readonly nameOf?: ((subject: string) => string) | undefined;
   /** The command's name, such as `remote add`. */
   readonly command?: string | undefined;
   readonly flags?: RepeatedFlags | undefined;
@@ -42,6 +44,10 @@ Object.defineProperty(Phrase.prototype, 'toString', {
 
 export type UserText = string | Phrase;
 
+export function isText(value: unknown): value is UserText {
+  return typeof value === 'string' || value instanceof Phrase;
+}
+
 export function printText(text: UserText, invocation: Invocation = {}): string {
   return typeof text === 'string' ? text : text.print(invocation);
 }
@@ -59,11 +65,33 @@ class Sequence extends Phrase {
   }
 }
 
+class Subject extends Phrase {
+  constructor(private readonly subject: string) {
+    super();
+  }
+
+  print({ nameOf = String }: Invocation): string {
+    return nameOf(this.subject);
+  }
+}
+
+export type { Subject };
+
+/** The path, remote or device that a sentence is about. A screen may give it another name, or list several. */
+export function named(subject: string): Subject {
+  return new Subject(subject);
+}
+
 /** Gives a string if all parts are strings. */
 export function joinTexts(parts: readonly UserText[], separator: string): UserText {
   return parts.every((part) => typeof part === 'string')
     ? parts.join(separator)
     : new Sequence(parts, separator);
+}
+
+/** Two phrases with the same words are two objects, so a `Set` would keep both. */
+export function uniqueTexts(texts: readonly UserText[]): readonly UserText[] {
+  return [...new Map(texts.map((text) => [printText(text), text])).values()];
 }
 
 /** A template that keeps the phrases in it. */
