@@ -66,8 +66,8 @@ function plainFailure(failure: WnError, result: SyncResult | undefined): WnError
   const same = failedAlike(result?.remotes ?? [], message);
   const names =
     same.length > 1 ? `${namesInProse(same.map(({ name }) => name))} failed alike: ` : '';
-  return new WnError(code, names + withoutRepeats(message), {
-    hint: hint && withoutRepeats(hint),
+  return new WnError(code, names + message, {
+    hint,
     details,
     cause: failure,
     result: result && { ...result, remotes: result.remotes.filter((one) => !same.includes(one)) },
@@ -81,9 +81,4 @@ function failedAlike(remotes: readonly RemoteResult[], message: string): readonl
   const causeOf = ({ code, hint, message: text }: typeof first): string =>
     `${code} ${printText(hint ?? text)}`;
   return remotes.filter(({ error }) => error !== undefined && causeOf(error) === causeOf(first));
-}
-
-/** Several remotes may each add the same advice. */
-function withoutRepeats(text: string): string {
-  return [...new Set(text.split('; '))].join('; ');
 }

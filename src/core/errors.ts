@@ -188,7 +188,9 @@ export function safeAndNext(safe: UserText, next?: UserText): Phrase {
 
 /** Joins the parts that exist. If the first says what is safe, so does the whole. */
 export function joinHints(...hints: readonly (UserText | null | undefined)[]): UserText {
-  const [first, ...rest] = hints.filter((hint) => hint != null && hint !== '') as UserText[];
+  // Several remotes may each add the same advice.
+  const byText = new Map(hints.flatMap((hint) => (hint ? [[printText(hint), hint] as const] : [])));
+  const [first, ...rest] = byText.values();
   if (!(first instanceof HintWithSafePart)) return joinTexts([first ?? [], rest].flat(), '; ');
   return safeAndNext(first.safe, joinHints(first.next, ...rest) || undefined);
 }

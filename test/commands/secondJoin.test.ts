@@ -36,6 +36,13 @@ describe('a second wn join', () => {
     assert.deepEqual([desk.has('unsent.md'), desk.read('a.md').includes('lap')], [true, false]);
   });
 
+  it('names the files that the next commit would delete', async () => {
+    lap.remove('a.md');
+    const { exit, notices } = await lap.run('join', ticket, '.');
+    assert.equal(exit, 0);
+    assert.match(notices, /next commit deletes .*: a\.md; to keep a file: wn restore PATH/);
+  });
+
   it('exits with 3 if no address answers', async () => {
     renameSync(desk.folder, `${desk.folder}-away`);
     const { renewed, gaps } = await lap.partly('join', ticket, '.');

@@ -2,6 +2,9 @@
 import type { Ticket } from '../../caps/ticket.js';
 import { nonEmpty } from '../../core/collections.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { asTyped, wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
+import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import type { Config, Remote } from '../../repo/config/api.js';
 import { WITHOUT } from '../../repo/omittedFolders.js';
 import { saveStorageState } from '../../sync/storage/memory.js';
@@ -10,7 +13,8 @@ import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { changeRemotes, deleteRemoteState, withRemote } from '../remotes/remotes.js';
 import { leaveVoidReminder } from '../remotes/voidReminder.js';
 import { adoptedFilesResult } from '../results/adoptedFiles.js';
-import type { Context } from '../workspace/context.js';
+import { firstFew } from '../results/counted.js';
+import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import type { RepositoryLocation } from '../workspace/location.js';
 import { withRepositoryAt, type Repository } from '../workspace/repository.js';
 import { storeSettings } from './deliverySettings.js';
@@ -51,6 +55,7 @@ export function fetchCurrentFiles(
     const { replica, work } = repository;
     const pulled = await pullAgain(context, repository, ticket, options).catch(rethrowIfBug);
     if (pulled instanceof WnError && pulled.code === 'interrupted') throw pulled;
+    await warnOfDeletes(context, repository).catch(rethrowIfBug);
     if (pulled === null || pulled instanceof WnError) {
       const { unwritten } = await work.updateFiles();
       const ofRight = gapsOfRight(replica);
@@ -71,6 +76,18 @@ export function fetchCurrentFiles(
       ...(note !== undefined && { note }),
     };
   });
+}
+
+/** After `rm -r DIR/*`, a job would take the folder for a current one, and its sync would delete all. */
+async function warnOfDeletes(context: Context, { work, location }: Repository): Promise<void> {
+  const { changes } = await work.status();
+  const deleted = changes.flatMap(({ path, change }) => (change === 'deleted' ? path : []));
+  if (deleted.length === 0) return;
+  const C = relativeWithSlashes(context.cwd, location.root) ? location.root : undefined;
+  await warnEvenIfQuiet(
+    context,
+    say`warning: the next commit deletes on every device what is missing in this copy: ${firstFew(deleted)}; to keep a file: ${wn('restore', { C }, [asTyped('PATH')])}`,
+  );
 }
 
 /**

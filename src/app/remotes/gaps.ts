@@ -7,14 +7,7 @@ import { DENY_MESSAGES } from '../../caps/reasons.js';
 import { isTicketCap } from '../../caps/cap.js';
 import type { Ticket } from '../../caps/ticket.js';
 import { EXIT, adviceText, joinHints, type ExitCode, type WnError } from '../../core/errors.js';
-import {
-  Phrase,
-  joinTexts,
-  say,
-  printText,
-  type UserText,
-  type Invocation,
-} from '../../core/phrase.js';
+import { Phrase, say, printText, type UserText, type Invocation } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { UnreadFile } from '../../sync/storage/exchangeFiles.js';
 import { quarantineOf } from '../../tree/history/adoptions.js';
@@ -74,7 +67,7 @@ export function gapsText(gaps: readonly Gap[] = []): UserText | null {
   const safe = gaps.some(concernsOwnWork)
     ? 'your work is safe in this copy'
     : 'this copy isn’t whole yet; what has arrived is kept';
-  return joinTexts([safe, ...gaps.map(({ message }) => message)], '; ');
+  return joinHints(safe, ...gaps.map(({ message }) => message));
 }
 
 /** A message that begins with its remote's name. A list by remote shows `text` alone. */
