@@ -76,7 +76,8 @@ export function ownVoidNotes({ ports }: Replica): readonly VoidNote[] {
 
 /** Cheap enough for every request and sync. */
 export function hasVoidNotes(replica: Replica): boolean {
-  return replica.index.hasVoidNotes() || replica.ports.storage.readSync(NOTES_PATH, 0, 1) !== null;
+  // For an empty range, the storage doesn't try to open a missing file, which would cost an exception.
+  return replica.index.hasVoidNotes() || replica.ports.storage.readSync(NOTES_PATH, 0, 0) !== null;
 }
 
 export function ownVoidBranches({ ports }: Replica): Decoded<typeof BRANCHES> {
