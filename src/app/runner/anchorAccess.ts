@@ -132,7 +132,8 @@ export class AnchorAccess implements RunnerAccess {
       if (context.interruption.signal.aborted) throw interruptedError();
       const nonce = this.newNonce();
       const asked = { assignments, expect, isUnderClaim: token !== null };
-      const plan = await anchors.call('planFields', { ...change, token, nonce }, change, (it) => {
+      const question = { ...change, token, nonce };
+      const plan = await anchors.planInTurn('planFields', question, change, (it) => {
         const checked = it && checkFieldsPlan(plannedRequest(it.draft, nonce), it, asked);
         return it && checked && { ...it, ...checked };
       });
@@ -395,7 +396,7 @@ export class AnchorAccess implements RunnerAccess {
     const reserve = async (): Promise<RunnerAnswer<'planTask'>> => {
       const nonce = this.newNonce();
       const asked = { ...question, reserves: true, nonce };
-      const plan = await anchors.call('planTask', asked, file, (it) => {
+      const plan = await anchors.planInTurn('planTask', asked, file, (it) => {
         const request = plannedRequest(it.draft ?? new Uint8Array(), nonce);
         onlyAction(request, 'set', ({ node }) => node === reservationsNode(question.scope));
         return { ...it, request };

@@ -58,6 +58,7 @@ interface AnchorCallLimits {
   /** The time for which the anchor may wait for news, besides the time-out. */
   readonly waitMs?: number;
   readonly signal?: AbortSignal;
+  readonly onKeepAlive?: () => void;
 }
 
 type AnchorDialer = (signal: AbortSignal) => Promise<AnchorContact>;
@@ -100,7 +101,7 @@ export class AnchorCalls {
   call<Call extends RunnerCall, Result = RunnerAnswer<Call>>(
     call: Call,
     question: RunnerQuestion<Call>,
-    { timeoutMs, waitMs = 0, signal }: AnchorCallLimits,
+    { timeoutMs, waitMs = 0, signal, onKeepAlive }: AnchorCallLimits,
     read: (answer: RunnerAnswer<Call>) => Result = (answer) => answer as Result,
   ): Promise<Result> {
     return this.ask(timeoutMs, async (line, leftMs) => {
@@ -109,7 +110,8 @@ export class AnchorCalls {
       let answer: Result | WnError;
       try {
         await line.channel.send(encodeCall(call, question, hostMs), leftMs);
-        const decoded = decodeAnswer(call, await line.channel.receive(leftMs + waitMs));
+        const message = await line.channel.receive(leftMs + waitMs, onKeepAlive);
+        const decoded = decodeAnswer(call, message);
         answer = decoded instanceof WnError ? decoded : read(decoded);
       } catch (error) {
         const cause = rethrowIfBug(error);
@@ -126,6 +128,25 @@ export class AnchorCalls {
       throw answer;
     }).catch((error: unknown) => {
       throw error instanceof RefusedInput ? error.refusal : error;
+    });
+  }
+
+  /**
+   * Asks for a plan for which the anchor may let the job wait its turn. That wait can use up the time-out,
+   * so the other anchors get a new one if this anchor then fails.
+   */
+  async planInTurn<Call extends 'planFields' | 'planTask', Result>(
+    call: Call,
+    question: RunnerQuestion<Call>,
+    { timeoutMs }: Pick<AnchorCallLimits, 'timeoutMs'>,
+    read: (answer: RunnerAnswer<Call>) => Result,
+  ): Promise<Result> {
+    const limits = { timeoutMs, signal: this.context.interruption.signal };
+    let hasWaited = false;
+    const onKeepAlive = (): void => void (hasWaited = true);
+    return this.call(call, question, { ...limits, onKeepAlive }, read).catch((error: unknown) => {
+      if (!hasWaited || rethrowIfBug(error).code !== 'no_quorum') throw error;
+      return this.call(call, question, limits, read);
     });
   }
 

@@ -23,6 +23,8 @@ import type { SharedReplica } from '../../sync/shared.js';
 import { filesBoundBy } from '../../tree/commit/boundFiles.js';
 import { claimedByOthers } from '../../tree/commit/claimedFiles.js';
 import { existsAlreadyError } from '../../tree/commit/edit.js';
+import { relativeKeys } from '../../tree/commit/setFields.js';
+import { parseAssignment } from '../../tree/fields/assignments.js';
 import { committedSchema } from '../../tree/fields/committedSchema.js';
 import { conflictsOfClaim } from '../claims/claimConflicts.js';
 import { GATEWAY_HOPS_MAX } from '../group/gateway.js';
@@ -54,6 +56,7 @@ import { RunnerPlanner, type PlannedPlace } from './planning.js';
 import { fileForRunner, nodeForRunner, showForRunner } from './reading.js';
 import { requireOnlyFileAt } from './reservations.js';
 import { stateForRunner, tagRequestForRunner } from './tags.js';
+import { Turn, type TurnQueues } from './turns.js';
 
 const PIECE_BYTES = 1024 * 1024;
 const POLL_MS = 5;
@@ -69,6 +72,7 @@ export interface RunnerHost {
   readonly logs: RunnerLogPool;
   /** Also for all connections: the new files that are being stored, as workspace and path. */
   readonly adding: Set<string>;
+  readonly turns: TurnQueues;
   /** Asked for each call, because an anchor may begin or stop voting. */
   decider(): Promise<Decider>;
   /** Checks the job's right again, since it can end during a connection. */
@@ -89,11 +93,12 @@ export async function answerRunner(host: RunnerHost, opened: SecureChannel): Pro
   const { clock } = host.shared.replica.ports;
   const channel = new CallChannel(opened, clock, CBOR_BYTES_MAX);
   let upcoming: Promise<Canonical> | null = null;
-  const session = new RunnerSession(host, () => {
+  const watchHangUp = (): AbortSignal => {
     const hungUp = new AbortController();
     (upcoming = channel.receive(STRONG_RPC_IDLE_MS)).catch(() => hungUp.abort());
     return hungUp.signal;
-  });
+  };
+  const session = new RunnerSession(host, watchHangUp, () => channel.keepAlive(STRONG_RPC_IDLE_MS));
   try {
     await channel.send(HOST_FACTS.encode(await session.facts()), STRONG_RPC_IDLE_MS);
     for (;;) {
@@ -105,6 +110,8 @@ export async function answerRunner(host: RunnerHost, opened: SecureChannel): Pro
     }
   } catch (error) {
     if (rethrowIfBug(error).code !== 'unreachable') throw error;
+  } finally {
+    session.endTurn();
   }
 }
 
@@ -124,11 +131,13 @@ class RunnerSession implements Handlers {
   private log: (RunnerLog & { readonly newPath: string | null }) | null = null;
   /** The file that the job reads, so that the next piece needn't begin at its start. */
   private reading: FileCursor | null = null;
+  private turn: Turn | null = null;
 
   constructor(
     private readonly host: RunnerHost,
     /** Reads ahead, so that a long call notices when the job hangs up. */
     private readonly watchHangUp: () => AbortSignal,
+    private readonly keepAlive: () => Promise<void>,
   ) {
     this.replica = host.shared.replica;
     this.planner = new RunnerPlanner(this.replica, host.device);
@@ -148,6 +157,7 @@ class RunnerSession implements Handlers {
   }
 
   async answer(message: Canonical): Promise<Canonical> {
+    this.turn?.noteCall();
     try {
       const { call, question, timeoutMs } = decodeCall(message);
       if (!(await this.host.mayAsk())) throw notAdmittedError();
@@ -155,12 +165,20 @@ class RunnerSession implements Handlers {
         timeoutMs: Math.min(timeoutMs, STRONG_RPC_TIMEOUT_MS_MAX),
         hops: GATEWAY_HOPS_MAX - 1,
       };
-      return encodeAnswer(call, await this[call](question as never, limits));
+      const answer = await this[call](question as never, limits);
+      this.turn?.expectCall();
+      return encodeAnswer(call, answer);
     } catch (error) {
+      this.endTurn();
       const failure = rethrowIfBug(error);
       const isOwnFault = OWN_FAULTS.includes(failure.code) || failure.details['missing'] === true;
       return encodeFailure(isOwnFault ? new WnError('unreachable', failure.message) : failure);
     }
+  }
+
+  endTurn(): void {
+    this.turn?.end();
+    this.turn = null;
   }
 
   show: Handlers['show'] = (question, limits) => this.showPath({ ...question, at: null }, limits);
@@ -197,8 +215,15 @@ class RunnerSession implements Handlers {
   };
 
   planFields: Handlers['planFields'] = async (question, limits) => {
-    const ledger = await this.refresh(limits);
-    return this.host.shared.read(() => this.planner.fields(ledger, question));
+    const assignments = question.assignments.map(parseAssignment);
+    const counted = relativeKeys(assignments);
+    // Of racing jobs that assign a value, one must win. In turns, each would replace the last one's value.
+    const ledger = await (assignments.every(({ key }) => counted.has(key))
+      ? this.refreshInTurn(`file ${question.path}`, limits)
+      : this.refresh(limits));
+    const plan = await this.host.shared.read(() => this.planner.fields(ledger, question));
+    if (plan === null) this.endTurn();
+    return plan;
   };
 
   planClaim: Handlers['planClaim'] = async (question, limits) => {
@@ -219,6 +244,7 @@ class RunnerSession implements Handlers {
       // Makes a voter write the entries that it has decided.
       await decider.records(last, limits);
       const ledger = await this.untilApplied(last, limits);
+      this.endTurn();
       const index = ledger.find(requestId(signed.bytes));
       const settled = index === null ? null : ledger.settled(index);
       if (settled === null) throw new WnError('failed', 'the ledger lacks the answer');
@@ -302,7 +328,8 @@ class RunnerSession implements Handlers {
   };
 
   planTask: Handlers['planTask'] = async (question, limits) => {
-    const ledger = question.reserves ? await this.refresh(limits) : null;
+    const { reserves, scope } = question;
+    const ledger = reserves ? await this.refreshInTurn(`names ${scope}`, limits) : null;
     return this.host.shared.read(() => this.planner.task(ledger, question));
   };
 
@@ -374,6 +401,23 @@ class RunnerSession implements Handlers {
     // The entries may have brought a revocation with their commits.
     if (!(await host.mayAsk())) throw notAdmittedError();
     return ledger;
+  }
+
+  /** Like `refresh`, but also waits for the jobs that have come earlier for the same `subject`. */
+  private async refreshInTurn(subject: string, limits: CallOptions): ReturnType<typeof openLedger> {
+    const { host, replica, keepAlive } = this;
+    this.endTurn();
+    // Without a majority, all jobs must fail at once, and not one after the other.
+    const ledger = await this.refresh(limits);
+    const turn = new Turn(host.turns, `${replica.ws} ${subject}`, replica.ports.clock);
+    this.turn = turn;
+    if (turn.isImmediate) return ledger;
+    const signal = AbortSignal.any([host.signal, this.watchHangUp()]);
+    host.setIdle(true);
+    await turn.wait({ signal, keepAlive, keepAliveMs: limits.timeoutMs / 2 });
+    host.setIdle(false);
+    if (signal.aborted) throw new WnError('unreachable', 'the connection is ending');
+    return this.refresh(limits);
   }
 
   private async untilApplied(

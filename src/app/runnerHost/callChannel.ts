@@ -31,8 +31,14 @@ export class CallChannel {
     });
   }
 
+  /** Sends an empty first part of the next message, which ends the silence for jobs of every version. */
+  keepAlive(silenceMs: number): Promise<void> {
+    this.frameCount++;
+    return this.unlessSilent(silenceMs, () => this.channel.send(Uint8Array.of(MORE)));
+  }
+
   /** Throws `unreachable` if the connection ends or stays silent, and `invalid`. */
-  receive(silenceMs: number): Promise<Canonical> {
+  receive(silenceMs: number, onKeepAlive?: () => void): Promise<Canonical> {
     return this.unlessSilent(silenceMs, async () => {
       const parts: Uint8Array[] = [];
       for (let size = 0; ; this.frameCount++) {
@@ -40,6 +46,7 @@ export class CallChannel {
         if (next.done === true) throw new WnError('unreachable', 'the connection ended too early');
         size += Math.max(next.value.byteLength, SYNC_FRAME_BYTES_MAX);
         if (size > this.bytesMax) throw new WnError('invalid', 'a message that is too long');
+        if (next.value.byteLength === 1) onKeepAlive?.();
         parts.push(next.value.subarray(1));
         if (next.value[0] !== MORE) return decodeCanonical(Buffer.concat(parts), this.bytesMax);
       }

@@ -40,6 +40,7 @@ import { ConsensusClient } from '../group/client.js';
 import { withVoterCommits, type VoterCommits } from '../group/voterCommits.js';
 import { answerRunner, type RunnerHost } from '../runnerHost/answerRunner.js';
 import { RunnerLogPool } from '../runnerHost/logPool.js';
+import type { TurnQueues } from '../runnerHost/turns.js';
 import { checkForDamage } from '../workspace/healing.js';
 
 /** Each session checks the caller's right. This check keeps a former member from holding a link. */
@@ -131,6 +132,7 @@ type CallHandler = (channel: SecureChannel) => Promise<void>;
 export class SessionServer<Workspace extends ServedWorkspace> {
   private readonly runnerLogs = new RunnerLogPool();
   private readonly pathsBeingAdded = new Set<string>();
+  private readonly runnerTurns: TurnQueues = new Map();
 
   constructor(
     private readonly context: Context,
@@ -283,6 +285,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     const runnerHost: RunnerHost = {
       ...{ shared, signal, device: greeting.hello.device, logs: this.runnerLogs },
       adding: this.pathsBeingAdded,
+      turns: this.runnerTurns,
       decider: () => this.deciderFor(workspace, greeting, caller),
       mayAsk: admissionCheck(shared, greeting),
       applyEntries: async () => host.beforeExchange?.(workspace),
