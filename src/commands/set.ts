@@ -56,10 +56,12 @@ export default class Set extends CommitCommand<typeof Set> {
   static override readonly examples = [
     'wn set tasks/7.md status=doing',
     'wn set tasks/7.md labels+=ci votes++',
+    'wn set room.md owner=ann --strong --expect owner=nobody',
     'wn set count.md build++ --strong',
     'wn set count.md build++ --strong --ticket env:WN_TICKET --get values.build',
   ];
-  static override readonly result = '{commit, hlc, ops, level, values?: {FIELD: VALUE}}';
+  static override readonly result =
+    '{commit, hlc, ops, level, values?: {FIELD: VALUE}, replaced?: [{field, value, device, deviceName, time}]}';
 
   protected async execute(): Promise<Outcome<CommitCommandResult>> {
     if (this.flags.ticket !== undefined) return this.setWithoutCopy();

@@ -66,6 +66,14 @@ export interface SetRequest {
 export interface SetAnswer extends CommitAnswer {
   /** The values that the group gave to fields changed with `++`, `--`, `+=` or `-=`. */
   readonly values?: Readonly<Record<string, unknown>>;
+  /** Values that the group had decided before this change, each with its author. */
+  readonly replaced?: readonly {
+    readonly field: string;
+    readonly value: unknown;
+    readonly device: string;
+    readonly deviceName: string | null;
+    readonly time: string;
+  }[];
 }
 
 export interface CommitRequest extends SetRequest {

@@ -30,6 +30,7 @@ import {
   type JobSubmission,
 } from '../jobs/client/submit.js';
 import { assignFields } from '../app/strong/assignFields.js';
+import { splitExpectation } from '../app/strong/expectations.js';
 import { parseAssignment } from '../tree/fields/assignments.js';
 import { synchronise } from '../app/sync/synchronise.js';
 import { watchWorkspace, type WatchEvent } from '../app/live/watch.js';
@@ -435,5 +436,9 @@ export function contextIn(cwd: string, env: Context['env'], signal: AbortSignal)
 }
 
 function expectFromRoot(repository: Repository, expect: readonly string[]): readonly string[] {
-  return expect.map((text) => text.replace(/^.+(?=#[^#]+$)/, (path) => fromRoot(repository, path)));
+  return expect
+    .map(splitExpectation)
+    .map(({ file, condition }) =>
+      file === null ? condition : `${fromRoot(repository, file)}#${condition}`,
+    );
 }

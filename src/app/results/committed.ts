@@ -13,13 +13,14 @@ import { authorOfLog } from './authorship.js';
 import { messageOf, type CommitHeading } from './commit.js';
 import { countWithNoun } from './counted.js';
 import { mergeNotices, type Notices } from './notices.js';
+import type { WithReplacedDecisions } from './replacedDecision.js';
 import { staleSaveResult } from './staleSave.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import type { NotUndonePart } from '../../tree/history/inverse.js';
 import type { UndoOutcome } from '../../tree/history/undo.js';
 import { fieldName, fieldValueForJson } from './operations.js';
 
-export interface CommitCommandResult extends Notices {
+export interface CommitCommandResult extends Notices, WithReplacedDecisions {
   /** Null if there was nothing to commit. */
   readonly commit: string | null;
   readonly hlc: string | null;
@@ -42,7 +43,7 @@ export interface CommitCommandResult extends Notices {
 
 /** The exit code is 3 if paths were left out or can't be written yet. */
 export function commitCommandResult(
-  committed: CommitOutcome,
+  committed: CommitOutcome & WithReplacedDecisions,
   more?: Notices,
 ): Outcome<CommitCommandResult> {
   return partlyIfSkipped(commitResult(committed, more));
@@ -54,8 +55,11 @@ export function partlyIfSkipped<Result extends CommitCommandResult>(
   return partlyIf(result, skippedPathsMessage(result.refused, result.unwritten ?? []));
 }
 
-export function commitResult(committed: CommitOutcome, more?: Notices): CommitCommandResult {
-  const { commit, ops, refused, remade = 0, strong } = committed;
+export function commitResult(
+  committed: CommitOutcome & WithReplacedDecisions,
+  more?: Notices,
+): CommitCommandResult {
+  const { commit, ops, refused, remade = 0, strong, replaced } = committed;
   const id = commit?.id ?? strong?.request ?? null;
   const hlc = commit?.header.hlc ?? strong?.hlc ?? null;
   const notices = noticesOfCommit(committed);
@@ -68,6 +72,7 @@ export function commitResult(committed: CommitOutcome, more?: Notices): CommitCo
     ...(more ? mergeNotices(notices, more) : notices),
     ...(remade > 0 && { remade }),
     ...(strong && strongPartResult(strong)),
+    ...nonEmpty({ replaced }),
   };
 }
 

@@ -30,6 +30,7 @@ import type { MovedTag } from '../history/moveTag.js';
 import type { TagOrder } from '../history/tagOrder.js';
 import type { TagListing } from '../history/tagStates.js';
 import { commitCommandResult } from '../results/committed.js';
+import type { WithReplacedDecisions } from '../results/replacedDecision.js';
 import type { WorknodeResult } from '../results/worknode.js';
 import {
   UNKNOWN_CALL_TEXT,
@@ -39,6 +40,7 @@ import {
   type RunnerQuestion,
 } from '../runnerHost/calls.js';
 import { reservationsNode } from '../runnerHost/reservations.js';
+import { splitExpectation } from '../strong/expectations.js';
 import { OvertakenError, retryLostRaces } from '../strong/sendWrites.js';
 import { NOTHING_COMMITTED } from '../strong/strongCommit.js';
 import { notice, type Context } from '../workspace/context.js';
@@ -125,14 +127,18 @@ export class AnchorAccess implements RunnerAccess {
 
   async setFields(change: RunnerChange): Answer<'setFields'> {
     const { context, anchors } = this;
-    const { expect, token = null, timeoutMs } = change;
+    const { token = null, timeoutMs } = change;
+    // Anchors of earlier versions need the path.
+    const expect = change.expect.map((text) =>
+      splitExpectation(text).file === null ? `${change.path || '.'}#${text}` : text,
+    );
     const assignments = change.assignments.map(parseAssignment);
     await this.reach(true, timeoutMs);
     return retryLostRaces({ ports: context }, async () => {
       if (context.interruption.signal.aborted) throw interruptedError();
       const nonce = this.newNonce();
       const asked = { assignments, expect, isUnderClaim: token !== null };
-      const question = { ...change, token, nonce };
+      const question = { ...change, expect, token, nonce };
       const plan = await anchors.planInTurn('planFields', question, change, (it) => {
         const checked = it && checkFieldsPlan(plannedRequest(it.draft, nonce), it, asked);
         return it && checked && { ...it, ...checked };
@@ -151,7 +157,8 @@ export class AnchorAccess implements RunnerAccess {
         ...{ request: decision.request, receipt: decision.receipt, values: plan.values },
       };
       const ops = outcome.effects.filter((one) => !isPlaceholderWrite(one)).length;
-      return commitCommandResult({ ...NOTHING_COMMITTED, ops, strong });
+      const { replaced = [] } = decision.notes as WithReplacedDecisions;
+      return commitCommandResult({ ...NOTHING_COMMITTED, ops, strong, replaced });
     });
   }
 

@@ -52,7 +52,7 @@ import {
 } from './calls.js';
 import type { RunnerLog, RunnerLogPool } from './logPool.js';
 import { CallChannel } from './callChannel.js';
-import { RunnerPlanner, type PlannedPlace } from './planning.js';
+import { RunnerPlanner, type FieldsPlan, type PlannedPlace } from './planning.js';
 import { fileForRunner, nodeForRunner, showForRunner } from './reading.js';
 import { requireOnlyFileAt } from './reservations.js';
 import { stateForRunner, tagRequestForRunner } from './tags.js';
@@ -132,6 +132,8 @@ class RunnerSession implements Handlers {
   /** The file that the job reads, so that the next piece needn't begin at its start. */
   private reading: FileCursor | null = null;
   private turn: Turn | null = null;
+  /** What the last plan replaces, for the answer to its request. */
+  private replaced: FieldsPlan['replaced'] = [];
 
   constructor(
     private readonly host: RunnerHost,
@@ -223,6 +225,7 @@ class RunnerSession implements Handlers {
       : this.refresh(limits));
     const plan = await this.host.shared.read(() => this.planner.fields(ledger, question));
     if (plan === null) this.endTurn();
+    this.replaced = plan?.replaced ?? [];
     return plan;
   };
 
@@ -259,6 +262,7 @@ class RunnerSession implements Handlers {
           const made = effects.find((one) => one.effect === 'claimed' && one.renewal === 0);
           const notes = {
             bound: filesBoundBy(files, settled.index, nodes),
+            replaced: this.replaced,
             claimed: claimedByOthers(this.planner.replica, nodes),
             ...(made?.effect === 'claimed' && {
               conflicts: conflictsOfClaim(replica, ledger, made.node),

@@ -25,10 +25,12 @@ import { TaskReadiness } from '../../tree/tasks/readiness.js';
 import { claimOn, nodeOfToken } from '../group/requests/claimsHere.js';
 import { requestWithoutCaps, type Proposal } from '../group/requests/requests.js';
 import { decisionOn, lastDecision, movedMeanwhile } from '../history/moveTag.js';
+import type { ReplacedDecision } from '../results/replacedDecision.js';
 import { needsGroupForFields } from '../strong/assignFields.js';
 import { expectWithoutStrongError } from '../strong/commitLevel.js';
 import { parseExpectation } from '../strong/expectations.js';
 import { loweredNumbers } from '../strong/lowerNumbers.js';
+import { decisionsReplacedBy } from '../strong/replacedDecisions.js';
 import { NO_SAVES } from '../strong/savedEdits.js';
 import { checkStrongFieldCounts, withLargestFile } from '../strong/oversized.js';
 import { guardWrites } from '../strong/sendWrites.js';
@@ -46,6 +48,10 @@ export interface PlannedPlace {
   /** The path of the file or folder that the commit is to add. */
   readonly newPath?: string;
 }
+
+export type FieldsPlan = NonNullable<RunnerAnswer<'planFields'>> & {
+  readonly replaced: readonly ReplacedDecision[];
+};
 
 export class RunnerPlanner {
   /** The host's replica, as the job's device sees it. */
@@ -66,7 +72,7 @@ export class RunnerPlanner {
     this.work = work as unknown as WorkCopyWithoutCommit;
   }
 
-  fields(ledger: Ledger, question: RunnerQuestion<'planFields'>): RunnerAnswer<'planFields'> {
+  fields(ledger: Ledger, question: RunnerQuestion<'planFields'>): FieldsPlan | null {
     const { replica, work } = this;
     const { token, nonce, expect } = question;
     const change = {
@@ -111,6 +117,7 @@ export class RunnerPlanner {
       ),
       relative: expects.flatMap((one, at) => (guarded.relative.has(one) ? [at] : [])),
       overrules: writes.some((write) => mayOverrule(replica, write)),
+      replaced: decisionsReplacedBy(work, change),
     };
   }
 

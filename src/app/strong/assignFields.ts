@@ -14,13 +14,15 @@ import { catchUpWithRemotes } from '../remotes/catchUp.js';
 import { ConsensusClient } from '../group/client.js';
 import { hasVoidNotes } from '../workspace/voidRecord.js';
 import { raiseTrustedNumbers } from './raiseNumbers.js';
+import { decisionsReplacedBy } from './replacedDecisions.js';
+import type { ReplacedDecision, WithReplacedDecisions } from '../results/replacedDecision.js';
 
 export async function assignFields(
   context: Context,
   repository: Repository,
   request: SetFieldsRequest,
   flags: CommitLevelFlags,
-): Promise<CommitOutcome> {
+): Promise<CommitOutcome & WithReplacedDecisions> {
   const { token, expect = [] } = flags;
   const cannotSplit = (): boolean =>
     expect.length > 0 || tokenFromFlagOrEnv(context, repository, token) === undefined;
@@ -35,8 +37,20 @@ export async function assignFields(
     for (const number of await raiseTrustedNumbers(group, flags.timeout ?? STRONG_TIMEOUT_MS))
       await notice(context, raisedText(number));
   }
-  const committer = committerOf(context, repository, { ...flags, strong });
-  return setFields(repository.work, request, committer);
+  const committer = committerOf(context, repository, {
+    ...flags,
+    strong,
+    changedPath: request.path,
+  });
+  let replaced: readonly ReplacedDecision[] = [];
+  const outcome = await setFields(repository.work, request, {
+    change: (message, fill) =>
+      committer.change(message, (draft) => {
+        fill(draft);
+        if (committer !== repository.own) replaced = decisionsReplacedBy(repository.work, request);
+      }),
+  });
+  return outcome.strong === undefined ? outcome : { ...outcome, replaced };
 }
 
 /**

@@ -20,6 +20,8 @@ export interface CommitLevelFlags {
   readonly token: number | undefined;
   readonly timeout?: number;
   readonly expect?: readonly string[] | undefined;
+  /** The file of the expectations that name none. */
+  readonly changedPath?: string | undefined;
 }
 
 /** Commits either the edits that a command makes (`change`) or the changes on disk (`commit`). */
@@ -40,7 +42,7 @@ export function committerOf(
   const group = new ConsensusClient(context, repository);
   if (token !== undefined) context.shared.handIn ??= prepareHandIn(group, token, timeoutMs);
   if (strong || token === undefined)
-    return new StrongCommitter(group, { expect, token, timeoutMs });
+    return new StrongCommitter(group, { expect, token, timeoutMs, changedPath: flags.changedPath });
   return new FencedCommitter(group, token, timeoutMs);
 }
 

@@ -19,32 +19,52 @@ import type { Replica } from '../../repo/replica.js';
 import { parseAssignment, applyAssignments } from '../../tree/fields/assignments.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import type { TakenSaves } from './savedEdits.js';
+import { fieldHolder } from '../../tree/commit/setFields.js';
 import { keyOfField } from '../../tree/commit/strongDraft.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
 import type { Repository } from '../workspace/repository.js';
 import { fieldName, fieldValueForJson } from '../results/operations.js';
 
+/** Both a path and a value may have a `#`. The last one that a condition follows ends the path. */
+export function splitExpectation(text: string): {
+  readonly file: string | null;
+  readonly condition: string;
+} {
+  const [, file = null, condition = text] = /^(.+)#([^#=]+(?:=.*|@\d+))$/s.exec(text) ?? [];
+  return { file, condition };
+}
+
 /**
- * Parses `PATH#FIELD=VALUE` or `PATH#FIELD@INDEX`. Throws `usage`, or `conflict` if it is already
- * known to be false.
+ * Parses `[PATH#]FIELD=VALUE` or `[PATH#]FIELD@INDEX`. `changedPath` is the one path that the command
+ * names. Throws `usage`, or `conflict` if the expectation is already known to be false.
  */
 export function parseExpectation(
   repository: Pick<Repository, 'replica' | 'work' | 'path'>,
   text: string,
   saves: Pick<TakenSaves, 'valuesBefore'>,
+  changedPath?: string,
 ): Expectation {
-  const [, file, rest] = /^(.+)#([^#]+)$/.exec(text) ?? [];
-  if (file === undefined || rest === undefined) throw notAnExpectation(text);
-  const path = repository.path(file);
-  const node = nodeAt(repository.replica, path);
-  const [, field, index] = /^([^=]+)@(\d{1,15})$/.exec(rest) ?? [];
+  const { file, condition } = splitExpectation(text);
+  const [, field, index] = /^([^=]+)@(\d{1,15})$/.exec(condition) ?? [];
+  const named = file === null ? changedPath : repository.path(file);
+  if (named === undefined || (field === undefined && !/^[^=]*[^=+-]=/.test(condition)))
+    throw notAnExpectation(text);
+  const { node, path } = holderOfFields(repository, named);
   if (field !== undefined) return { expect: 'index', node, path: [field], index: Number(index) };
-  if (!/^[^=]+[^=+-]=/.test(rest) && !/^[^=+-]=/.test(rest)) throw notAnExpectation(text);
-  const assignment = parseAssignment(rest);
+  const assignment = parseAssignment(condition);
   const { key } = assignment;
   const schema = repository.work.schemaInForce();
   const value = applyAssignments([assignment], new Map(), schema, path, null).set.get(key)?.value;
   return expectValue(repository.replica, node, [key], value ?? undefined, text, saves);
+}
+
+/** As for `wn set`, a folder stands for its README.md. */
+function holderOfFields(
+  { replica, work }: Pick<Repository, 'replica' | 'work'>,
+  path: string,
+): { readonly node: NodeId; readonly path: string } {
+  const isFolder = path === '' || replica.view.entry(path)?.type === 'folder';
+  return isFolder ? fieldHolder(work, path) : { node: nodeAt(replica, path), path };
 }
 
 /**
@@ -89,7 +109,7 @@ function falseExpectation(message: string, reason: string, value: Value | undefi
 
 function notAnExpectation(text: string): WnError {
   return new WnError('usage', `not an expectation: ${text}`, {
-    hint: 'write PATH#FIELD=VALUE, or PATH#FIELD@INDEX with the index of the last strong write',
+    hint: 'write PATH#FIELD=VALUE, or PATH#FIELD@INDEX with the index of the last strong write; leave out PATH# for the one file that the command names',
   });
 }
 

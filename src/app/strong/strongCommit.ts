@@ -55,6 +55,7 @@ import { refersToChunks } from '../group/requests/basisHere.js';
 export interface StrongCommitOptions {
   /** The values of `--expect`. */
   readonly expect: readonly string[];
+  readonly changedPath?: string | undefined;
   /** The token of a claim that must be in force. */
   readonly token: number | undefined;
   readonly timeoutMs: number;
@@ -202,7 +203,7 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
     const { writes } = draft;
     checkStrongFieldCounts(replica, draft);
     const given = this.options.expect.map((text) => {
-      const expectation = parseExpectation(repository, text, saves);
+      const expectation = parseExpectation(repository, text, saves, this.options.changedPath);
       if (writes.length === 0) requireExpectation(replica, expectation, text);
       return expectation;
     });

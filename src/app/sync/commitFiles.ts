@@ -39,7 +39,8 @@ export async function commitFiles(
   repository.existing(request.paths.filter((path) => !isSavedAndGone(repository, path)));
   const under = repository.under(request.paths);
   const remade = trustsClock ? await restampFutureCommits(repository.own, true) : 0;
-  const committer = committerOf(context, repository, request);
+  const changedPath = under?.length === 1 ? under[0] : undefined;
+  const committer = committerOf(context, repository, { ...request, changedPath });
   // The scan and the reading of a file may each find a reason.
   const secrets = new Map<string, CommittedSecret>();
   let unsynced: readonly string[] = [];

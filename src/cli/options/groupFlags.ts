@@ -42,5 +42,6 @@ export const strongCommitFlags = {
 export const expectFlag = Flags.string({
   multiple: true,
   helpValue: 'E',
-  description: 'With --strong: write only if PATH#FIELD=VALUE or PATH#FIELD@INDEX is true.',
+  description:
+    'With --strong: write only if FIELD=VALUE or FIELD@INDEX is true of the named file. For another file: PATH#FIELD=VALUE.',
 });

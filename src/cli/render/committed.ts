@@ -1,4 +1,5 @@
 /** Shows the result of a commit, an undo or a redo to people. */
+import { authorText } from '../../app/results/authorship.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import type { TextOutput } from '../output.js';
 import type { TerminalDetails } from '../terminalDetails.js';
@@ -23,6 +24,7 @@ export function renderCommitted(
   else
     out.line`${style.yellow(result.commit.slice(0, 10))} ${countWithNoun(result.ops, 'operation')}`;
   if (result.index !== undefined) out.line`strong entry ${result.index}, term ${result.term}`;
+  if (style.isTerminal) renderReplacedDecisions(result, out);
   renderBoundFiles(result, out);
   renderUndecidedFiles(result, out);
   for (const [name, value] of Object.entries(result.values ?? {})) {
@@ -32,6 +34,13 @@ export function renderCommitted(
     out.prose`${countWithNoun(result.remade, 'commit')} made again with the right time, because the clock had been ahead`;
   }
   renderNotices(result, out);
+}
+
+function renderReplacedDecisions({ replaced = [] }: CommitCommandResult, out: TextOutput): void {
+  for (const earlier of replaced) {
+    const { field, value, time } = earlier;
+    out.prose`this replaces ${field}: ${JSON.stringify(value)}, which ${authorText(earlier)} decided ${out.style.when(time)}`;
+  }
 }
 
 function renderBoundFiles({ bound = [] }: CommitCommandResult, out: TextOutput): void {
