@@ -40,6 +40,7 @@ import {
   type RunnerQuestion,
 } from '../runnerHost/calls.js';
 import { reservationsNode } from '../runnerHost/reservations.js';
+import { takesTurns } from '../runnerHost/turns.js';
 import { splitExpectation } from '../strong/expectations.js';
 import { OvertakenError, retryLostRaces } from '../strong/sendWrites.js';
 import { NOTHING_COMMITTED } from '../strong/strongCommit.js';
@@ -133,6 +134,7 @@ export class AnchorAccess implements RunnerAccess {
       splitExpectation(text).file === null ? `${change.path || '.'}#${text}` : text,
     );
     const assignments = change.assignments.map(parseAssignment);
+    anchors.prefersFirst = takesTurns(assignments);
     await this.reach(true, timeoutMs);
     return retryLostRaces({ ports: context }, async () => {
       if (context.interruption.signal.aborted) throw interruptedError();
@@ -166,6 +168,7 @@ export class AnchorAccess implements RunnerAccess {
     const { title, token, timeoutMs } = file;
     if (file.strong) throw new NeedsCopy('the group is to create the file');
     if (utf8(file.body).byteLength > TEXT_BYTES_MAX) throw new NeedsCopy('the text is very long');
+    this.anchors.prefersFirst = title !== null;
     await this.reach(token !== undefined, timeoutMs);
     if (token !== undefined) await this.confirmClaim(token, timeoutMs);
     const made = title === null ? file : await this.nameTask(file, title);

@@ -13,7 +13,7 @@ import { encodeCanonical } from '../../core/encoding/canonical.js';
 import { orNull, WnError, rethrowIfBug } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
-import { isRetryable } from '../../core/retry.js';
+import { isRetryable, waitAtMost } from '../../core/retry.js';
 import { greetForPurpose } from '../../sync/handover.js';
 import { shownCaps } from '../../sync/replicaStore.js';
 import { isUnknownMemberError, type GreetingStore } from '../../sync/session/hello.js';
@@ -66,6 +66,8 @@ type AnchorDialer = (signal: AbortSignal) => Promise<AnchorContact>;
 export class AnchorCalls {
   /** True if an anchor runs a version that doesn't know these calls. */
   hasMetOldAnchor = false;
+  /** Set by a job that will take turns, which works only among the jobs at one anchor. */
+  prefersFirst = false;
   /** The addresses of the ticket at which `wn` listens. */
   readonly given: readonly WnAddress[];
   private voters: readonly WnAddress[] = [];
@@ -201,16 +203,42 @@ export class AnchorCalls {
     if (isStale || hasLeft) await this.close();
     const open = this.kept;
     const all = new Map([...this.given, ...voters].map((at) => [showWnAddress(at), at]));
+    const dialling = new Set<Promise<AnchorLine>>();
     const dialers = (isVoter: boolean): readonly AnchorDialer[] =>
       [...all.values()]
         .filter(({ device }) => (voters.length === 0 || this.votes(device)) === isVoter)
         .sort((a, b) => Number(a.device === failed) - Number(b.device === failed))
         .map((at) => async (signal) => {
           if (!isVoter && this.refusal !== null) throw this.refusal;
-          return contact(await this.connect(at, timeoutMs, signal));
+          return contact(await this.connectInOrder(at, timeoutMs, signal, dialling));
         });
     const reused = open === null ? [] : [() => Promise.resolve(contact(open))];
     return [[...reused, ...dialers(true)], dialers(false)];
+  }
+
+  /**
+   * On a busy machine, the first anchor's head start runs out, and any anchor may greet first. So with
+   * `prefersFirst`, a connection waits for those begun before it, for as long again as it took itself,
+   * but only for a part of the time that is left.
+   */
+  private async connectInOrder(
+    address: WnAddress,
+    timeoutMs: number,
+    signal: AbortSignal,
+    dialling: Set<Promise<AnchorLine>>,
+  ): Promise<AnchorLine> {
+    const { clock } = this.context;
+    const [earlier, sinceMs] = [[...dialling], clock.monotonicMs()];
+    const own = this.connect(address, timeoutMs, signal);
+    dialling.add(own);
+    const line = await own.finally(() => dialling.delete(own));
+    if (this.prefersFirst && earlier.length > 0) {
+      // If one of them succeeds, `signal` ends the wait.
+      const allFailed = new Promise((resolve) => void Promise.any(earlier).catch(resolve));
+      const tookMs = clock.monotonicMs() - sinceMs;
+      await waitAtMost(clock, Math.min(tookMs, (timeoutMs - tookMs) / 4), allFailed, signal);
+    }
+    return line;
   }
 
   private async connect(

@@ -23,7 +23,6 @@ import type { SharedReplica } from '../../sync/shared.js';
 import { filesBoundBy } from '../../tree/commit/boundFiles.js';
 import { claimedByOthers } from '../../tree/commit/claimedFiles.js';
 import { existsAlreadyError } from '../../tree/commit/edit.js';
-import { relativeKeys } from '../../tree/commit/setFields.js';
 import { parseAssignment } from '../../tree/fields/assignments.js';
 import { committedSchema } from '../../tree/fields/committedSchema.js';
 import { conflictsOfClaim } from '../claims/claimConflicts.js';
@@ -56,7 +55,7 @@ import { RunnerPlanner, type FieldsPlan, type PlannedPlace } from './planning.js
 import { fileForRunner, nodeForRunner, showForRunner } from './reading.js';
 import { requireOnlyFileAt } from './reservations.js';
 import { stateForRunner, tagRequestForRunner } from './tags.js';
-import { Turn, type TurnQueues } from './turns.js';
+import { takesTurns, Turn, type TurnQueues } from './turns.js';
 
 const PIECE_BYTES = 1024 * 1024;
 const POLL_MS = 5;
@@ -217,10 +216,7 @@ class RunnerSession implements Handlers {
   };
 
   planFields: Handlers['planFields'] = async (question, limits) => {
-    const assignments = question.assignments.map(parseAssignment);
-    const counted = relativeKeys(assignments);
-    // Of racing jobs that assign a value, one must win. In turns, each would replace the last one's value.
-    const ledger = await (assignments.every(({ key }) => counted.has(key))
+    const ledger = await (takesTurns(question.assignments.map(parseAssignment))
       ? this.refreshInTurn(`file ${question.path}`, limits)
       : this.refresh(limits));
     const plan = await this.host.shared.read(() => this.planner.fields(ledger, question));

@@ -5,6 +5,7 @@
  */
 import type { Clock } from '../../core/ports.js';
 import { waitAtMost } from '../../core/retry.js';
+import type { Assignment } from '../../tree/fields/assignments.js';
 
 /**
  * A job loses its turn if it sends nothing for this long after an answer. The host's own work doesn't
@@ -15,6 +16,11 @@ export const TURN_SILENCE_MS = 5_000;
 export const TURN_WAIT_MS_MAX = 60_000;
 /** Jobs take at most 128 frames for one answer. */
 const KEEP_ALIVES_MAX = 100;
+
+/** Of racing jobs that assign a value, one must win. In turns, each would replace the last one's value. */
+export function takesTurns(assignments: readonly Assignment[]): boolean {
+  return assignments.every(({ operator }) => operator !== '=');
+}
 
 interface Queue {
   /** For each job, the function that begins its turn. The first job has the turn. */

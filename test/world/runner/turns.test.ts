@@ -14,12 +14,15 @@ const upTo = (count: number, first = 1) => Array.from({ length: count }, (_, at)
 
 /** `pace.signMs` is the time that a job started from now on takes between its plan and its request. */
 async function setUpRace(world: SimWorld, decider: number | 'serve' = 1) {
-  const pace = { signMs: 0, calls: [] as string[] };
+  const pace = { signMs: 0, calls: [] as string[], dialMs: (_host: string, _job: number) => 0 };
+  let jobs = 0;
   const of = world.network.of.bind(world.network);
   world.network.of = (process) => {
     const [network, { signMs }] = [of(process), pace];
     if (process.machine !== 'job') return network;
+    const job = jobs++;
     const dial: typeof network.dial = async (...args) => {
+      await process.sleep(pace.dialMs(args[0].host, job));
       const connection = await network.dial(...args);
       const send = async (frame: Uint8Array): Promise<void> => {
         const call = orNull(() => decodeCall(decodeCanonical(frame.subarray(1))))?.call;
@@ -66,6 +69,19 @@ describe('jobs that count at the same time', () => {
         assert.equal((await index()) - before, 13);
       }));
   }
+
+  it('meet at the first anchor although another greets a little earlier, unless the first is gone', () =>
+    inWorld(async (world) => {
+      const { pace, startAll, numbersOf, requests, nowMs } = await setUpRace(world, 3);
+      pace.dialMs = (host, job) => (host !== 'a1' ? 1_000 : job % 2 === 0 ? 1_500 : 2_000);
+      assert.deepEqual(await numbersOf(startAll(6, 500)), upTo(6, 2));
+      assert.equal(requests(), 6);
+      pace.dialMs = () => 0;
+      world.network.cut('job', 'a1');
+      const sinceMs = nowMs();
+      assert.deepEqual(await numbersOf(startAll(1, 0)), [8]);
+      assert(nowMs() - sinceMs < 1_000, `${nowMs() - sinceMs} ms`);
+    }));
 
   it('cost a job that is alone no further call', () =>
     inWorld(async (world) => {
