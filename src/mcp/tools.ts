@@ -5,7 +5,7 @@
 import type { JsonSchemaType, ToolAnnotations } from '@modelcontextprotocol/server';
 import type { TaskDetails } from '../app/tasks/findTasks.js';
 import { elsewhere, wn, workspacePath } from '../core/hints/commandLine.js';
-import type { UserText } from '../core/phrase.js';
+import { printText } from '../core/phrase.js';
 import type { TaskDraft, TaskSession } from './taskSession.js';
 import type { Warn } from '../app/claims/findCurrent.js';
 
@@ -122,8 +122,8 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
 
 /** Adds to the result what a command would print on standard error. */
 async function withWarnings(work: (warn: Warn) => Promise<object>): Promise<object> {
-  const warnings: UserText[] = [];
-  const result = await work((text) => Promise.resolve(void warnings.push(text)));
+  const warnings: string[] = [];
+  const result = await work((text) => Promise.resolve(void warnings.push(printText(text))));
   return { ...result, ...(warnings.length > 0 && { warnings }) };
 }
 

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { printTextsIn } from '../../src/core/phrase.js';
 import { timeAgoText } from '../../src/app/results/counted.js';
 import { remoteFindings } from '../../src/app/findings/remoteFindings.js';
 import { remoteStatusText } from '../../src/app/remotes/lag.js';
@@ -13,7 +14,7 @@ function remote(ahead: number, behind: number, hoursAgo: number | null): RemoteS
 }
 
 const complain = (remoteStatus: RemoteStatus, maxLagMs?: number): string | null =>
-  remoteFindings({ remotes: [] }, [remoteStatus], NOW_MS, maxLagMs).find(
+  printTextsIn(remoteFindings({ remotes: [] }, [remoteStatus], NOW_MS, maxLagMs)).find(
     ({ holdsWork }) => holdsWork,
   )?.message ?? null;
 

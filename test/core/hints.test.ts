@@ -82,6 +82,6 @@ describe('a command in a hint', () => {
     assert.equal(error.printedFor(IN_DOCS).hint, "nothing was changed; wn rm 'my count.md'");
     assert.equal(printText(nextStepOf(error)!, IN_DOCS), "wn rm 'my count.md'");
     const received = withHint(error, receivedHint(error.hint)!);
-    assert.deepEqual([received.hint, nextStepOf(received)], [error.hint, String(options.hint)]);
+    assert.deepEqual([received.hint, nextStepOf(received)], [error.hint, printText(options.hint)]);
   });
 });

@@ -317,7 +317,7 @@ describe('a notice', () => {
       ann.write('ops/id_rsa', KEY);
       const { text } = await ann.run('-C', 'ops', 'commit');
       const [, hint = ''] = /left out ops\/id_rsa: .*; wn (.* --force)/.exec(text) ?? [];
-      assert.match(await ann.text('-C', 'ops', ...hint.split(' ')), /committed ops\/id_rsa/);
+      assert.match(await ann.text(...hint.split(' ')), /committed ops\/id_rsa/);
     }));
 
   it('of another quiet command that commits is listed, too', () =>

@@ -41,9 +41,11 @@ describe('a restoring', () => {
   it('keeps the token in its hint if the group doesn’t answer', async () => {
     ann.files.save('a.md', 'changed\n');
     const commit = () => Promise.reject(new WnError('no_quorum', 'no anchor answers'));
-    await assert.rejects(restoreAt(ann.work, ALL, then, { commit, conditions: { token: 7 } }), {
-      hint: /isn’t committed; try again: wn commit --strong --token 7$/,
-    });
+    const error = await restoreAt(ann.work, ALL, then, { commit }).catch((thrown) => thrown);
+    assert.match(
+      error.printedFor({ command: 'restore', flags: { token: 7 } }).hint,
+      /isn’t committed; try again: wn commit --strong --token 7$/,
+    );
   });
 
   it('revives nothing where another process has committed its files as new ones', async () => {

@@ -1,5 +1,6 @@
 /** Names that a Mac takes for one. Ann, on Linux, has both files; Bea has one until a rename. */
 import assert from 'node:assert/strict';
+import { printText } from '../../src/core/phrase.js';
 import { listConflicts } from '../../src/tree/conflicts/conflicts.js';
 import { moveWorknode } from '../../src/tree/commit/edit.js';
 import type { Device } from '../simulation/device.js';
@@ -37,7 +38,7 @@ describe('names that one file system takes for the same', () => {
         const { unwritten, waiting } = await bea.work.updateFiles();
         const [{ path, why } = { path: '', why: '' }] = unwritten;
         assert.deepEqual([path, waiting], [anns, []]);
-        assert.ok(String(why).includes(`from ${rival};`), String(why));
+        assert.ok(printText(why).includes(`from ${rival};`), printText(why));
         assert.deepEqual((await bea.work.status()).changes, []);
         assert.deepEqual(listConflicts(ann.replica), []);
         assert.deepEqual(ann.files.all(), { [anns]: 'of ann\n', [beas]: 'of bea\n' });

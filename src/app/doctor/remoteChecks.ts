@@ -34,7 +34,7 @@ export async function checkRemotes(
     return [
       warning(
         'this copy has no remote',
-        'unless others sync with it, add one: wn remote add NAME ADDRESS',
+        say`unless others sync with it, add one: ${wn('remote add', ['NAME', 'ADDRESS'])}`,
       ),
     ];
   }

@@ -89,7 +89,7 @@ function findingsOf(
   if (failure !== undefined && !(failure.noRoom && full)) {
     const message = say`the last sync with ${named(subject)} failed: ${failure.message}`;
     const when = timeAgoText(nowMs - Date.parse(failure.at));
-    const line = say`${named(subject)}: the last sync failed ${when}: ${failure.message}; for the repair: wn doctor`;
+    const line = say`${named(subject)}: the last sync failed ${when}: ${failure.message}; for the repair: ${wn('doctor')}`;
     found.push({
       ...finding('sync_failed', { subject, message, repair: sync, line }),
       holdsWork: maxLagMs === undefined,

@@ -246,7 +246,7 @@ function noContacts(storages: readonly string[]): WnError {
   }
   return new WnError('no_quorum', 'no remote leads to the consensus group', {
     safe: 'nothing was changed',
-    hint: 'add a remote that does: wn remote add; to see who decides: wn anchors status',
+    hint: say`add a remote that does: ${wn('remote add', ['NAME', 'ADDRESS'])}; to see who decides: ${wn('anchors status')}`,
   });
 }
 
@@ -277,7 +277,7 @@ function unreachableGroup(cause: WnError | null): WnError {
   const last = cause !== null && isRefusedRecordsError(cause) ? FORKED_LEDGER_HINT : wait;
   return new WnError('no_quorum', UNREACHABLE + why, {
     safe: 'nothing was changed',
-    hint: `try again later, and make ordinary commits meanwhile; ${last}`,
+    hint: say`try again later, and make ordinary commits meanwhile; ${last}`,
     ...(cause !== null && { cause }),
   });
 }
@@ -290,5 +290,4 @@ function whyUnreachable({ message }: WnError): string {
 }
 const IF_BUSY = 'to wait longer for a turn: --timeout 60s';
 /** Offers no recovery, which may drop decisions: silence doesn't show that a voter is lost. */
-const IF_SILENT =
-  'on a slow link, wait longer: --timeout 60s; to see who answers: wn anchors status';
+const IF_SILENT = say`on a slow link, wait longer: --timeout 60s; to see who answers: ${wn('anchors status')}`;

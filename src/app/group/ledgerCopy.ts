@@ -2,6 +2,8 @@
  * This repository's copy of the ledger, as deciders use it. Adds entries while no other task of
  * this process writes, fetches entries from elsewhere, and keeps the files up to date.
  */
+import { say } from '../../core/phrase.js';
+import { wn } from '../../core/hints/commandLine.js';
 import type { CallOptions, Decider } from '../../consensus/driver/decider.js';
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import { WnError } from '../../core/errors.js';
@@ -112,6 +114,6 @@ export class LedgerCopy {
 export function missingHistoryError(): WnError {
   return new WnError('no_quorum', 'the history of this workspace is not here yet', {
     safe: 'nothing was changed',
-    hint: 'fetch it first: wn pull',
+    hint: say`fetch it first: ${wn('pull')}`,
   });
 }

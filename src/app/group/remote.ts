@@ -6,6 +6,7 @@
  * In both directions, commits go first: those that a request rests on are stored before the request
  * counts, and fetched before its entry is taken.
  */
+import { wn } from '../../core/hints/commandLine.js';
 import type {
   CallOptions,
   Decider,
@@ -419,7 +420,7 @@ function asUnknownOutcome(error: unknown): never {
 
 export function missingOutcomeError(cause?: WnError): WnError {
   return new WnError('unknown_outcome', 'the group has answered, but its ledger lacks the answer', {
-    hint: `to finish it, run: wn commit --resume; ${FORKED_LEDGER_HINT}`,
+    hint: say`to finish it, run: ${wn('commit', { resume: true })}; ${FORKED_LEDGER_HINT}`,
     cause,
   });
 }
@@ -427,21 +428,21 @@ export function missingOutcomeError(cause?: WnError): WnError {
 function voteWasLost(cause: WnError): WnError {
   return new WnError('no_quorum', LOST_VOTE_TEXT, {
     safe: 'nothing was changed',
-    hint: 'to decide here again: wn anchors recover',
+    hint: say`to decide here again: ${wn('anchors recover')}`,
     cause,
   });
 }
 
 function onlyOriginalDecides(cause: WnError, mayBeSlow: boolean): WnError {
   const ifSlow = mayBeSlow
-    ? 'on a slow link, wait longer: --timeout 60s; to see who answers: wn anchors status; '
+    ? say`on a slow link, wait longer: --timeout 60s; to see who answers: ${wn('anchors status')}; `
     : '';
   return new WnError(
     'no_quorum',
     `this is a copy, and only the original can decide: ${cause.message}`,
     {
       safe: 'nothing was changed',
-      hint: `add the original as a remote: wn remote add NAME ADDRESS; ${ifSlow}only if it is lost for good: wn anchors recover`,
+      hint: say`add the original as a remote: ${wn('remote add', ['NAME', 'ADDRESS'])}; ${ifSlow}only if it is lost for good: ${wn('anchors recover')}`,
       cause,
     },
   );
@@ -450,7 +451,7 @@ function onlyOriginalDecides(cause: WnError, mayBeSlow: boolean): WnError {
 function votersWithoutRight(cause: WnError, renewal: UserText | null): WnError {
   const next =
     renewal === null
-      ? 'if they are gone for good, let this device decide: wn anchors recover'
+      ? say`if they are gone for good, let this device decide: ${wn('anchors recover')}`
       : say`an expired voter can’t decide on its own renewal; ${RENEWAL_BY_RECOVERY_TEXT}: ${renewal}`;
   return new WnError(
     'no_quorum',

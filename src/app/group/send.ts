@@ -6,8 +6,11 @@ import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
 import type { Effect, Expectation, SignedRequest } from '../../consensus/strong/types.js';
 import { hasCode, rethrowIfBug, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { printText, say, type UserText } from '../../core/phrase.js';
 import { retry } from '../../core/retry.js';
 import { commitDeviceIntroduction, isSilentRunner } from '../../repo/introduction.js';
+import { invocationOf } from '../workspace/invocation.js';
 import type { Context } from '../workspace/context.js';
 import type { ConsensusClient } from './client.js';
 import { storeAndSettleRequest, settleRequest, type PendingRequest } from './pendingRequests.js';
@@ -76,20 +79,25 @@ export async function sendStrongRequest(
 
 /** After a bare "interrupted", a user would type the command again, and so count twice. */
 async function withInterruptHints(
-  { shared: { command } }: Context,
+  context: Context,
   settle: () => Promise<SettledEntry>,
 ): Promise<SettledEntry> {
+  const { command } = context.shared;
   if (command === undefined) return settle();
   const before = command.hintIfInterrupted;
-  command.hintIfInterrupted =
-    'the strong commit may have been made, so don’t repeat it; to finish it, run: wn commit --resume';
+  const printed = (hint: UserText): string => printText(hint, invocationOf(context));
+  command.hintIfInterrupted = printed(
+    say`the strong commit may have been made, so don’t repeat it; to finish it, run: ${wn('commit', { resume: true })}`,
+  );
   const settled = await settle().catch((error: unknown) => {
     if (!hasCode(error, 'unknown_outcome')) command.hintIfInterrupted = before;
     throw error;
   });
   command.hintIfInterrupted =
     settled.outcome.outcome === 'accepted'
-      ? 'the strong commit was made, so don’t repeat it; to finish it, run: wn commit --resume && wn sync'
+      ? printed(
+          say`the strong commit was made, so don’t repeat it; to finish it, run: ${wn('commit', { resume: true })} && ${wn('sync')}`,
+        )
       : before;
   return settled;
 }

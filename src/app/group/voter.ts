@@ -4,6 +4,8 @@
  * ledger's lock until it stops. It stops by itself if a write fails, or if the group contradicts
  * its ledger.
  */
+import { say } from '../../core/phrase.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { STRONG_RESUBMIT_MS, STRONG_HANDOVER_MS, STRONG_TICK_MS } from '../../consensus/limits.js';
@@ -458,7 +460,7 @@ export class Voter implements Decider {
       'this voter has lost its votes, and waits for all other members',
       {
         safe: 'nothing was changed',
-        hint: 'to see who doesn’t answer: wn anchors status',
+        hint: say`to see who doesn’t answer: ${wn('anchors status')}`,
       },
     );
   }

@@ -15,6 +15,7 @@ import type { Replica } from '../../repo/replica.js';
 import { frontierOfLogHeads } from '../../repo/runs.js';
 import { changesIn, stretchesOf, type DiffWithVersions } from '../../tree/versions/commitDiffs.js';
 import { Versions } from '../../tree/versions/versions.js';
+import type { UserText } from '../../core/phrase.js';
 import { readFilesStatus } from '../findings/fileFindings.js';
 import { changesOf, countChangedLines, type ChangedLineCounts } from './changes.js';
 import { findTakenBack } from './takenBack.js';
@@ -79,7 +80,7 @@ export interface DryRunResult {
   /** Only of committed changes. */
   readonly combined: readonly string[];
   readonly conflicted: readonly ConflictedFile[];
-  readonly note?: string;
+  readonly note?: UserText;
 }
 
 /** Throws if all remotes fail. If only some fail, the exit code is 3. */

@@ -188,7 +188,7 @@ async function resolveGitName(
     const upstream = names.includes('origin') ? 'origin' : names[0];
     if (upstream !== undefined) return atRemote(replica, upstream);
     throw new WnError('not_found', `${text} means a remote, and this copy has none`, {
-      hint: 'to add one: wn remote add NAME ADDRESS',
+      hint: say`to add one: ${wn('remote add', ['NAME', 'ADDRESS'])}`,
     });
   }
   const inBraces = AT_TIME.exec(text)?.[1];

@@ -1,7 +1,6 @@
 /** What a CI job can ask of a workspace without a copy. `open.ts` chooses who answers. */
 import { WnError } from '../../core/errors.js';
 import { wn, elsewhere } from '../../core/hints/commandLine.js';
-import { say } from '../../core/phrase.js';
 import type { ClaimConflicts } from '../claims/claimConflicts.js';
 import type { ClaimResult, LeaseOptions } from '../claims/claims.js';
 import type { Warn } from '../claims/findCurrent.js';

@@ -1,4 +1,6 @@
 /** Chooses the remotes of a sync. */
+import { say } from '../../core/phrase.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { WnError } from '../../core/errors.js';
 import { settingOf, type Remote } from '../../repo/config/api.js';
 import { meansAllLanMembers } from '../remotes/connect/address.js';
@@ -7,7 +9,7 @@ import { type Repository } from '../workspace/repository.js';
 import { anchorAddresses, currentRemotes, withLearnedRemotes } from '../remotes/learnedRemotes.js';
 import type { SynchroniseOptions } from './types.js';
 
-export const NO_REMOTE = 'no remote is configured; add one: wn remote add NAME ADDRESS';
+export const NO_REMOTE = say`no remote is configured; add one: ${wn('remote add', ['NAME', 'ADDRESS'])}`;
 
 export interface ChosenRemotes {
   readonly remotes: readonly Remote[];

@@ -1,4 +1,5 @@
 /** The parts of `wn status` that a plain screen words differently: remotes and next steps. */
+import { wn } from '../../core/hints/commandLine.js';
 import { explains, type Diagnosis } from '../../app/findings/diagnosis.js';
 import type { FilesStatus } from '../../app/findings/fileFindings.js';
 import type { CopyFinding } from '../../app/findings/finding.js';
@@ -83,16 +84,16 @@ export function renderNextSteps(
   if (diagnosis?.repair) return out.nextStep(diagnosis.repair.purpose, diagnosis.repair.command);
   const { working, failing } = remotesToShow(status, diagnosis);
   if (failing.some(({ refusedAt, lockedAt }) => (refusedAt ?? lockedAt) === undefined))
-    out.nextStep('To find the repair', 'wn doctor');
+    out.nextStep('To find the repair', wn('doctor'));
   if (status.up === 'running') return;
   const isLagging = ({ ahead, behind, lastOkAt }: RemoteStatus): boolean =>
     ahead + behind > 0 || lastOkAt === null;
   if (!hasChangesToCommit(status)) {
-    if (working.some(isLagging)) out.nextStep('To sync', 'wn sync');
+    if (working.some(isLagging)) out.nextStep('To sync', wn('sync'));
     else if (status.findings.some((each) => each.holdsWork && explains(diagnosis, each)))
-      out.nextStep('To try again', 'wn sync');
-  } else if (working.length > 0) out.nextStep('To commit and send', 'wn sync -m MESSAGE');
-  else out.nextStep('To commit', 'wn commit -m MESSAGE');
+      out.nextStep('To try again', wn('sync'));
+  } else if (working.length > 0) out.nextStep('To commit and send', wn('sync', { m: 'MESSAGE' }));
+  else out.nextStep('To commit', wn('commit', { m: 'MESSAGE' }));
 }
 
 /** Changes that an ordinary commit leaves out have findings, which name their own next step. */

@@ -104,12 +104,13 @@ function renderNextSteps(
   out: TextOutput,
 ): void {
   const { conflicts, conflicted: [first, second] = [] } = result;
-  if (received.files.length > 0) out.nextStep('To see the changes', 'wn log -p --last-sync');
+  if (received.files.length > 0)
+    out.nextStep('To see the changes', wn('log', { p: true, 'last-sync': true }));
   if (first !== undefined) {
     const path = second === undefined ? workspacePath(first.path) : undefined;
     out.nextStep('To choose a version', wn('conflicts', [path]));
   } else if (conflicts > 0)
-    out.nextStep(`To settle ${countWithNoun(conflicts, 'open conflict')}`, 'wn conflicts');
+    out.nextStep(`To settle ${countWithNoun(conflicts, 'open conflict')}`, wn('conflicts'));
   const inTheWay = new Set(result.waiting);
   for (const path of unlisted(result)) inTheWay.delete(path);
   if (inTheWay.size > 0 && mode !== 'push')
@@ -122,7 +123,7 @@ function renderNextSteps(
   }
   if (blocked.length > 0) {
     out.prose`Not sent, because a commit isn’t possible now: ${pathsText(blocked, out)}`;
-    out.nextStep('To see why', 'wn status');
+    out.nextStep('To see why', wn('status'));
   }
 }
 

@@ -1,4 +1,6 @@
 /** Finds claims in this copy, by worknode, token or entry. */
+import { say } from '../../../core/phrase.js';
+import { asTyped, wn } from '../../../core/hints/commandLine.js';
 import type { SettledEntry } from '../../../consensus/ledger/ledgerIndex.js';
 import { effectsOf } from '../../../consensus/strong/outcome.js';
 import { WnError } from '../../../core/errors.js';
@@ -47,7 +49,7 @@ export function claimFromOutcome(replica: Replica, { index, outcome }: SettledEn
       : { node: made.node, claim: claimOn(replica, made.node) };
   if (held?.claim?.entry === index) return { node: held.node, claim: held.claim };
   throw new WnError('fenced', 'the claim was made, but has expired since', {
-    hint: 'claim it again if it is free: wn claim PATH',
+    hint: say`claim it again if it is free: ${wn('claim', [asTyped('PATH')])}`,
   });
 }
 

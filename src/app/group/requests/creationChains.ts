@@ -2,6 +2,8 @@
  * Proves where a worknode was created, to a verifier without the workspace's data. The proof lists
  * the inputs of the hashes that give the ids of the worknode and its folders.
  */
+import { say } from '../../../core/phrase.js';
+import { wn } from '../../../core/hints/commandLine.js';
 import { STRONG_ACTIONS_MAX } from '../../../consensus/limits.js';
 import { requestOfEntry } from '../../../consensus/purge/eraseLedger.js';
 import { standInOfEntry } from '../../../consensus/strong/standIn.js';
@@ -33,7 +35,7 @@ export function creationSteps(
   if (chain === null) {
     throw new WnError('not_found', 'this copy doesn’t know yet in which folder that was made', {
       safe: 'nothing was changed',
-      hint: 'first fetch the rest of the history: wn pull',
+      hint: say`first fetch the rest of the history: ${wn('pull')}`,
     });
   }
   if (cache.size >= CACHED_MAX) cache.clear();

@@ -4,6 +4,7 @@
  * creates the next slot. If another device was first, it reads and tries again. After silence it
  * reads, too: the ledger then shows whether the request has counted.
  */
+import { say } from '../../../core/phrase.js';
 import {
   DeciderWrapper,
   type CallOptions,
@@ -485,7 +486,7 @@ function asGroupError(name: string, error: WnError): WnError {
 
 export function unknownOutcome(name: string, cause: WnError): WnError {
   return new WnError('unknown_outcome', `${name} hasn’t confirmed the request: ${cause.message}`, {
-    hint: 'the request may still be accepted; to finish it, run: wn commit --resume',
+    hint: say`the request may still be accepted; to finish it, run: ${wn('commit', { resume: true })}`,
     cause,
   });
 }
