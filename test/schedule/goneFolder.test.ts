@@ -141,7 +141,7 @@ describe('a schedule', () => {
       fs.renameSync(lap.folder, moved);
       const status = await lap.text('-C', moved, 'status');
       const [, command = ''] = /not this folder; to repair that: wn (.*)/.exec(status) ?? [];
-      await lap.ok('-C', moved, ...splitWords(command));
+      await lap.ok(...splitWords(command));
       assert.doesNotMatch(await lap.text('-C', moved, 'status'), /schedule/);
     });
   });

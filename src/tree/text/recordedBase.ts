@@ -25,6 +25,17 @@ export function withCorrectedBase(replica: Replica, entry: TreeEntry): TreeEntry
   return entry;
 }
 
+/**
+ * For the file that an update replaces. Only this copy's present log counts. Otherwise each edit that
+ * arrives from another copy of this device would cost the text of an old version.
+ */
+export function replacedWithCorrectedBase(replica: Replica, entry: TreeEntry): TreeEntry {
+  const own = replica.view.record(entry.node).document?.last.get(replica.author.log ?? '');
+  if (own === undefined || entry.base === null) return entry;
+  const isLater = laterOwnOpTest(replica, unpackBase(entry.base).heads);
+  return isLater(own) ? withCorrectedBase(replica, entry) : entry;
+}
+
 /** Reads no text. Only if this is true can `withCorrectedBase` change anything. */
 export function hasLaterOwnEdit(
   replica: Replica,

@@ -24,7 +24,7 @@ import {
   type TreeEntry,
 } from '../snapshot/entry.js';
 import { PrivacyUpdate } from './applyPrivacy.js';
-import { withCorrectedBase } from '../text/recordedBase.js';
+import { replacedWithCorrectedBase } from '../text/recordedBase.js';
 import { noteReplacedVersions } from '../text/staleSave.js';
 import {
   catchPathFault,
@@ -310,7 +310,9 @@ async function writeRound(pass: Pass, steps: readonly WriteStep[]): Promise<read
   const { replica, state, dir, nowMs } = pass;
   const writes = steps.filter((step) => step.writes);
   if (writes.length > 0) {
-    const replaced = writes.flatMap(({ from }) => (from ? withCorrectedBase(replica, from) : []));
+    const replaced = writes.flatMap(({ from }) =>
+      from ? replacedWithCorrectedBase(replica, from) : [],
+    );
     await pass.beforeChange?.(filePathsOf([...writes.map(({ entry }) => entry), ...replaced]));
     const noted = await noteReplacedVersions(replica.ports.storage, replaced, nowMs());
     if (!pass.isStaged)
