@@ -19,8 +19,10 @@ import { expectFlag } from '../cli/options/groupFlags.js';
 import { renderCommitted } from '../cli/render/committed.js';
 import { commitFiles } from '../app/sync/commitFiles.js';
 import { giveUpDisks } from '../tree/disks/mountedDisks.js';
+import { countWithNoun } from '../app/results/counted.js';
+import { dropPendingRequests, type DropResult } from '../app/strong/dropRequests.js';
 
-type CommitResult = CommitCommandResult | ClaimResult | ResumeResult;
+type CommitResult = CommitCommandResult | ClaimResult | ResumeResult | DropResult;
 
 export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   static override readonly summary = 'Record your changes';
@@ -43,7 +45,7 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     'of those, name it (wn commit a.md~) or add the line !*~ to .wnignore.\n\n' +
     'With --strong, the consensus group accepts the whole commit or nothing. If several devices ' +
     'change the same thing at once, one wins. For the others, wn names the winner, exits with 14, ' +
-    'and prints one command to keep their version and one to take the winner’s. Afterwards, only strong commits can change what this one ' +
+    'and merges the files. wn conflicts lists the disputed places: decide each, and commit again. Afterwards, only strong commits can change what this one ' +
     'wrote, until you run wn strong release.\n\n' +
     'A strong commit also takes what wn up or a schedule has committed for you since your last ' +
     'wn commit: all of that at the given paths. Without a path, it takes your uncommitted changes, ' +
@@ -64,10 +66,14 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
       exclusive: ['strong', 'token', 'expect', 'message', 'force'],
       description: 'Finish the strong requests whose outcome is unknown.',
     }),
+    drop: Flags.boolean({
+      exclusive: ['strong', 'token', 'expect', 'message', 'force', 'resume', 'disk-gone'],
+      description: 'Forget those requests instead. One that has reached the group may still count.',
+    }),
     force: Flags.boolean({
       description:
         'Also commit refused new files, changes to most files, and files saved without received ' +
-        'edits. Names the secrets that it lets in. Takes the private bit of each named path as it is here.',
+        'edits. Names the secrets that it lets in, and with --strong the decided lines that it takes back. Takes the private bit of each named path as it is here.',
     }),
     'allow-mass-change': Flags.boolean({
       description:
@@ -86,10 +92,11 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   static override readonly reports = true;
   static override readonly result =
     `{commit, hlc, ops, level, ${noticesShape('commit', 'refused')}, remade?}; ` +
-    'with --strong also {index, term, outcome, receipt?, bound?: [{path, fields}], undecided?}';
+    'with --strong also {index, term, outcome, receipt?, bound?: [{path, fields}], undecided?}; with --drop {dropped, isConfirmed}';
 
   protected async execute(): Promise<CommitResult | ResultWithExitCode<CommitCommandResult>> {
     if (this.flags.resume) return resumePendingRequests(await this.group(), this.flags.timeout);
+    if (this.flags.drop) return dropPendingRequests(await this.group(), this.flags.timeout);
     if (this.flags['no-verify'])
       this.context = { ...this.context, env: { ...this.context.env, WN_SKIP_CHECK: '1' } };
     const repository = await this.repository();
@@ -127,6 +134,7 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
 
   protected render(result: CommitResult, out: TextOutput): void {
     if ('settled' in result) this.renderEach(result, out);
+    else if ('dropped' in result) renderDropped(result, out);
     else if ('token' in result) out.line`${out.style.bold(result.path)} token ${result.token}`;
     else renderCommitted(result, out);
   }
@@ -139,4 +147,10 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
       if (error.hint !== undefined) out.line`  ${error.hint}`;
     }
   }
+}
+
+function renderDropped({ dropped, isConfirmed }: DropResult, out: TextOutput): void {
+  out.line`dropped ${countWithNoun(dropped, 'request')}; your files stay as they are`;
+  if (!isConfirmed)
+    out.prose`the group didn’t answer; a request that has reached it may still count`;
 }

@@ -58,10 +58,22 @@ import { renderStaleSaveList } from '../cli/render/staleSaves.js';
 import { wn, workspacePath, type CommandFlags } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 import { NOTHING_COMMITTED } from '../app/strong/strongCommit.js';
+import { sameCommit } from '../app/strong/lostRaces.js';
+import {
+  choiceForDisputes,
+  disputeResults,
+  keepLostSaves,
+  noteShownDisputes,
+  resolveDisputes,
+} from '../app/strong/resolveRaces.js';
+import { FILE_MESSAGES } from '../tree/history/fileMessages.js';
+import { listDisputes, type RaceDispute } from '../tree/conflicts/disputes.js';
 
 interface ResolvedResult extends CommitCommandResult {
   readonly resolved: number;
   readonly remaining: number;
+  /** After a lost race, where nothing is committed: the files that are ready for the strong commit. */
+  readonly toCommit?: readonly string[];
   /** The typed value that has replaced the versions. */
   readonly wrote?: string;
   /** Parts of late work that were changed again since, and stay. */
@@ -109,6 +121,10 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'If your editor may have saved an old version over received changes, this command lists the ' +
     'stale save until you answer with --stale-save. restore brings those changes back, undo keeps ' +
     'the file as you saved it, and dismiss leaves it as it is now.\n\n' +
+    'If your strong commit has lost a race, the disputed places are listed, too, but only in this copy. ' +
+    'Decide each with --resolve, with --mergetool, or by editing it after wn has shown it. That commits nothing, ' +
+    'so run the strong commit again, or add --strong here. Code and settings stay as you wrote them ' +
+    'until the last place is decided. Other conflicts at PATH stay for a second --resolve.\n\n' +
     'For deletes, names and moves, mine keeps the present state. The same is true if this device ' +
     'wrote neither version. If a strong commit decided the value, add --strong.\n\n' +
     'Late work is a commit under a claim that the next holder began without. The file shows it, ' +
@@ -158,7 +174,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'wn conflicts nginx.conf --tool meld',
   ];
   static override readonly result =
-    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit}], reason?, waiting?: [{line, shown, value, by, byName, hlc, time, commit}], isWaiting?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items], staleSaves?: [{path, kind, added, removed, hint?}]}; with --resolve or --stale-save {commit, hlc, ops, level, resolved, remaining, wrote?}; with a merge tool also unresolved?: [{path, why}]';
+    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit}], reason?, waiting?: [{line, shown, value, by, byName, hlc, time, commit}], isWaiting?, isUncommitted?, hint?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items], staleSaves?: [{path, kind, added, removed, hint?}]}; with --resolve or --stale-save {commit, hlc, ops, level, resolved, remaining, wrote?, toCommit?: [path]}; with a merge tool also unresolved?: [{path, why}]';
   static override readonly paged = true;
 
   protected async execute(): Promise<Outcome<ConflictsResult>> {
@@ -169,10 +185,15 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     const { replica } = repository;
     const under = this.args.path === undefined ? undefined : [repository.path(this.args.path)];
     await refreshConflictsFile(repository);
-    const items = listConflicts(replica, under)
+    const disputes = await disputeResults(repository, await this.meantDisputes(repository, under));
+    const shared = listConflicts(replica, under)
       .filter((conflict) => this.isMeant(conflict))
       .map((conflict) => conflictResult(replica, conflict));
-    const page = pageOf(items, keyOf, compareKeys, isSortKey, this.flags);
+    const page = pageOf([...shared, ...disputes.keys()], keyOf, compareKeys, isSortKey, this.flags);
+    await noteShownDisputes(
+      repository,
+      page.items.flatMap((item) => disputes.get(item) ?? []),
+    );
     const { field, line, late } = this.flags;
     if (page.next !== null || late || field !== undefined || line !== undefined) return page;
     const typedOver = (await readTypedOverConflicts(replica.ports.storage)).filter(({ path }) =>
@@ -212,8 +233,80 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     return line === undefined || (conflict.kind === 'text' && conflict.place.line === line);
   }
 
+  private async meantDisputes(
+    { own }: Repository,
+    under: readonly string[] | undefined,
+  ): Promise<readonly RaceDispute[]> {
+    const { field, line, late } = this.flags;
+    return (late ? [] : await listDisputes(own, under))
+      .filter(
+        (each) => field === undefined || field === (each.kind === 'field' ? each.name : each.kind),
+      )
+      .filter((each) => line === undefined || (each.kind === 'text' && each.line === line));
+  }
+
+  /** Null if nothing at the path has lost a race. Otherwise its other conflicts stay. */
+  private async resolveLostRace(
+    repository: Repository,
+    path: string,
+    answer: string,
+  ): Promise<Outcome<ResolvedResult> | null> {
+    const { context, flags } = this;
+    const message = FILE_MESSAGES.resolve(path, 'mine');
+    const disputes = await this.meantDisputes(repository, [path]);
+    if (disputes.length > 0) {
+      const choice = await choiceForDisputes(context, disputes, answer, flags.literal);
+      await resolveDisputes(repository, disputes, choice);
+      return {
+        ...(await this.afterDisputes(repository, disputes)),
+        ...(choice.take === 'value' && { wrote: answer }),
+      };
+    }
+    const isWhole = (flags.field ?? flags.line) === undefined && !flags.late && !flags.literal;
+    if (!flags.strong || answer !== 'mine' || !isWhole) return null;
+    const kept = await keepLostSaves(
+      repository,
+      path,
+      committerOf(context, repository, flags),
+      message,
+    );
+    await refreshConflictsFile(repository);
+    return (
+      kept &&
+      partlyIfSkipped({
+        ...commitResult(kept),
+        resolved: 1,
+        remaining: countConflicts(repository.replica),
+      })
+    );
+  }
+
+  /** With `--strong`, commits the files whose last place is decided. */
+  private async afterDisputes(
+    repository: Repository,
+    decided: readonly RaceDispute[],
+  ): Promise<ResolvedResult> {
+    const [left, state] = [await listDisputes(repository.own), await repository.own.treeState()];
+    const paths = new Set(decided.map(({ node, path }) => state.pathOf(node) ?? path));
+    for (const { path } of left) paths.delete(path);
+    const { changes = [] } = paths.size > 0 ? await repository.own.status([...paths]) : {};
+    const under = changes.map(({ path }) => path);
+    const committed =
+      this.flags.strong && under.length > 0
+        ? await committerOf(this.context, repository, this.flags).commit({ message: null, under })
+        : null;
+    return {
+      ...commitResult(committed ?? NOTHING_COMMITTED),
+      resolved: decided.length,
+      remaining: left.length + countConflicts(repository.replica),
+      ...(committed === null && { toCommit: under }),
+    };
+  }
+
   private async resolve(repository: Repository, answer: string): Promise<Outcome<ResolvedResult>> {
     const path = this.requiredPath(repository, '--resolve');
+    const ofRace = await this.resolveLostRace(repository, path, answer);
+    if (ofRace !== null) return ofRace;
     const matches = (conflict: Conflict): boolean => this.isMeant(conflict);
     const conflicts = listConflicts(repository.replica, [path]).filter(matches);
     const { context, flags } = this;
@@ -250,7 +343,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     const { context, args, flags } = this;
     const path = args.path === undefined ? '' : repository.path(args.path);
     const committer = committerOf(context, repository, flags);
-    const { committed, resolved, unresolved } = await resolveWithTool(
+    const { committed, resolved, unresolved, decided } = await resolveWithTool(
       context,
       repository,
       committer,
@@ -261,7 +354,8 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     const result = {
       ...commitResult(committed ?? NOTHING_COMMITTED),
       resolved,
-      remaining: countConflicts(repository.replica),
+      remaining: countConflicts(repository.replica) + (await listDisputes(repository.own)).length,
+      ...(decided.length > 0 && { ...(await this.afterDisputes(repository, decided)), resolved }),
       ...(unresolved.length > 0 && { unresolved }),
     };
     if (unresolved.length === 0) return partlyIfSkipped(result);
@@ -284,14 +378,18 @@ function keyOf({ path, kind, field, place, late }: ConflictResult): SortKey {
 }
 
 function renderResolved(result: ResolvedResult, out: TextOutput): void {
-  if (result.resolved > 0 || result.unresolved === undefined) renderCommitted(result, out);
+  const { toCommit } = result;
+  if (toCommit === undefined && (result.resolved > 0 || result.unresolved === undefined))
+    renderCommitted(result, out);
   for (const { path, why } of result.unresolved ?? [])
     out.line`${out.style.yellow('!')} ${path}: ${why}`;
   renderNotUndone(result.notUndone ?? [], out);
   out.line`${result.resolved} resolved, ${result.remaining} left`;
+  if (toCommit?.length)
+    out.nextStep('To commit your choice', sameCommit({ message: null, under: toCommit }));
   if (!out.style.isPlain) return;
-  if (result.remaining > 0) out.nextStep('To see what is left', 'wn conflicts');
-  else out.nextStep('To send your choice', 'wn sync');
+  if (result.remaining > 0) out.nextStep('To see what is left', wn('conflicts'));
+  else if (toCommit === undefined) out.nextStep('To send your choice', wn('sync'));
 }
 
 type InText = ConflictResult & { readonly place: TextConflictLocation };
@@ -345,6 +443,7 @@ function renderList(
         out.line`  ${style.dim(out.printed(say`read it: ${wn('show', [workspacePath(path)], { at: commit.slice(0, 10), raw: true })}`))}`;
       }
     }
+    if (item.hint !== undefined) out.line`  ${item.hint}`;
     if (kind === 'edit') {
       renderChoice('to get the file back', path, { resolve: 'theirs' }, out);
     }

@@ -8,7 +8,6 @@ import { commitCommandResult, type CommitCommandResult } from '../app/results/co
 import type { Revision } from '../app/results/revision.js';
 import { firstFew } from '../app/results/counted.js';
 import { committerOf, workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
-import { losersBeyondDiscard } from '../app/strong/loserChoices.js';
 import { rethrowIfBug } from '../core/errors.js';
 import { fetchBlobsOrThrow } from '../app/remotes/oldVersions.js';
 import {
@@ -212,7 +211,8 @@ export default class Restore extends CommitCommand<typeof Restore> {
     await this.reportBack(repository, targets, found);
     if (others.length > 0) {
       this.noteDiscarded(others, changes);
-      for (const path of paths) outcomes.push(withoutCommit(await discardAt(repository, path)));
+      for (const path of paths)
+        outcomes.push(withoutCommit(await discardEdits(repository.own, path)));
     }
     return combined(outcomes);
   }
@@ -379,7 +379,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     this.noteDiscarded(targets, changes);
     for (const path of paths) {
       if (path === '' || own.shown.view.entry(path) !== null)
-        left.push(...(await discardAt(repository, path)));
+        left.push(...(await discardEdits(repository.own, path)));
       left.push(...(await writeUncommitted(own, { path, exact: isExact }, old)));
     }
     return withoutCommit(left);
@@ -520,12 +520,6 @@ export default class Restore extends CommitCommand<typeof Restore> {
     if (isUncommitted)
       for (const { path, why } of result.refused) out.prose`left out ${path}: ${why}`;
   }
-}
-
-/** Returns the files that stay as they are. */
-async function discardAt(repository: Repository, path: string): Promise<readonly SkippedPath[]> {
-  const losers = losersBeyondDiscard(repository.replica, path);
-  return [...(await discardEdits(repository.own, path)), ...losers];
 }
 
 /** Without the paths that are below another one. */

@@ -98,7 +98,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     'wn status --check --max-lag 1d',
   ];
   static override readonly result =
-    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, ignored?: [{path, why}], keptBack?: [{path, why}], waiting, incomplete, inUse?: [{path, why}], blocked?: [{path, hint, ignored}], disputed?: [{path, why}], without?: [folder], follows?: tag, incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], leftOut?: [{path, kind, why}], conflicts, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, lost?: [{file, from, entries}], remotes: [{name, url, ahead, behind, lastOkAt, failure?: {at, code, message, hint?, refusal?, outOfReach?}}], elsewhere?: [{name, isRemote, unwritten: [{path, why}], total, failure}], up: off|running|stopped, devices: [{device, name, connected, nearby?, remote?, through?, way, rttMs, behind, ahead, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since}], typedOver, staleSaves?: [path], findings: [{kind, check, level: warning|problem, holdsWork, subject, message, repair, line}]}';
+    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, ignored?: [{path, why}], keptBack?: [{path, why}], waiting, incomplete, inUse?: [{path, why}], blocked?: [{path, hint, ignored}], disputed?: [{path, why}], without?: [folder], follows?: tag, incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], leftOut?: [{path, kind, why}], conflicts, uncommittedConflicts?, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, lost?: [{file, from, entries}], remotes: [{name, url, ahead, behind, lastOkAt, failure?: {at, code, message, hint?, refusal?, outOfReach?}}], elsewhere?: [{name, isRemote, unwritten: [{path, why}], total, failure}], up: off|running|stopped, devices: [{device, name, connected, nearby?, remote?, through?, way, rttMs, behind, ahead, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since}], typedOver, staleSaves?: [path], findings: [{kind, check, level: warning|problem, holdsWork, subject, message, repair, line}]}';
 
   #diagnosis: Diagnosis | null = null;
 
@@ -111,7 +111,8 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       repository.existing(this.args.path ?? []) ?? (this.flags.ignored ? [''] : undefined);
     const files = await readFilesStatus(repository, under, this.flags.check);
     this.#short = shortStatusOptions(repository, files, this.flags, under);
-    const stored = await readStoredStatus(repository);
+    const shared = await readStoredStatus(repository);
+    const stored = { ...shared, conflicts: shared.conflicts + (files.uncommittedConflicts ?? 0) };
     const listed = findingsIn(repository, files, stored, {
       maxLagMs: this.flags['max-lag'],
       ...(!this.context.json && { showTimeAs: styleFor(this.context).time }),

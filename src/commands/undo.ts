@@ -10,13 +10,22 @@ import {
 } from '../cli/command.js';
 import { withSshKeyAsId } from '../app/workspace/deviceArgument.js';
 import type { Repository } from '../app/workspace/repository.js';
-import { undoCommandResult, type UndoCommandResult } from '../app/results/committed.js';
-import { tokenFlag } from '../cli/options/groupFlags.js';
-import { workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
-import { refuseUndoIfNewestIsStrong, refuseUndoOfStrongCommit } from '../app/strong/undoHint.js';
+import {
+  commitCommandResult,
+  undoCommandResult,
+  type CommitCommandResult,
+  type UndoCommandResult,
+} from '../app/results/committed.js';
+import { strongCommitFlags, tokenFlag } from '../cli/options/groupFlags.js';
+import { committerOf, workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
+import {
+  newerOwnStrongCommit,
+  refuseUndoIfNewestIsStrong,
+  refuseUndoOfStrongCommit,
+} from '../app/strong/undoHint.js';
 import type { CommitRef } from '../repo/history/api.js';
 import { undo, undoRun } from '../tree/history/undo.js';
-import { renderUndoResult } from '../cli/render/committed.js';
+import { renderCommitted, renderUndoResult } from '../cli/render/committed.js';
 import { undoAuthor, type UndoAuthorResult } from '../app/history/undoAuthor.js';
 import { revisionArgument, revisionUpTo } from '../cli/options/revisionArgument.js';
 import { renderUndoneAuthor } from '../cli/render/undoneAuthor.js';
@@ -36,6 +45,7 @@ import {
 import { unlistedKindOf } from '../app/results/listedCommits.js';
 import { commitOfRevision } from '../app/results/revision.js';
 import type { UserText } from '../core/phrase.js';
+import { undoStrongEdits } from '../app/strong/undoEdits.js';
 
 const STAYS_IN_HISTORY =
   'the undone commit stays in the history, and still goes out with the next sync; to erase a secret, see: wn purge --help';
@@ -44,7 +54,7 @@ const NO_UNDO_OF_RIGHTS = 'is a change of rights, which wn undo can’t take bac
 const CHANGE_RIGHTS_BACK =
   'to see the rights: wn member list; to change a role back: wn member set NAME --role ROLE; to let a removed member in again: wn member add NAME';
 
-type UndoResult = UndoCommandResult | UndoAuthorResult;
+type UndoResult = UndoCommandResult | UndoAuthorResult | CommitCommandResult;
 
 export default class Undo extends WnCommand<typeof Undo, UndoResult> {
   static override readonly summary = 'Take back a commit, or an author’s work of a period';
@@ -64,7 +74,9 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     'With --author and --since, wn takes back all that this author did in the period, in one commit: ' +
     'texts, fields, attachments, new and deleted files, moves and modes. The work of others stays. ' +
     'Run wn sync first, so that the author’s commits are here. Running it twice does no harm.\n\n' +
-    'wn can’t take back a strong commit in this way. It prints the commands that do.';
+    'For a strong commit, wn prints the commands that take it back. With --strong, another strong commit ' +
+    'takes back its edits of files. Later decisions and counters stay. If somebody has changed the same place since, ' +
+    'wn exits with 14, as after a lost race.';
   static override readonly args = {
     commit: Args.string({
       description: 'A commit id, HEAD~N or @~N. Default: the newest change of this device.',
@@ -96,6 +108,11 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     'dry-run': Flags.boolean({
       description: 'With --author: only list what would change, and what would stay.',
     }),
+    strong: Flags.boolean({
+      exclusive: ['author', 'run', 'keep', 'if-head'],
+      description: 'Take back the edits of a strong commit. Default: the newest of this device.',
+    }),
+    timeout: strongCommitFlags.timeout,
     yes: yesToUndoFlag,
     token: tokenFlag,
   };
@@ -108,7 +125,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{commit, hlc, ops, level, undone, undoneCommit: {device, deviceName, member?, msg}, notUndone: [{path, field?, why}]}; with --author, in place of undone and undoneCommit: dryRun, commits, devices, changes: [{path, change, from?, parts}]';
+    '{commit, hlc, ops, level, undone, undoneCommit: {device, deviceName, member?, msg}, notUndone: [{path, field?, why}]}; with --strong as for wn commit; with --author, in place of undone and undoneCommit: dryRun, commits, devices, changes: [{path, change, from?, parts}]';
 
   #label: CommitLabel | undefined;
   #warning: UserText | null = null;
@@ -117,6 +134,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     const { author, since, until, 'dry-run': dryRun } = this.flags;
     if ((author ?? since ?? until) !== undefined || dryRun) return this.undoPeriod();
     const repository = await this.repository();
+    if (this.flags.strong) return this.undoStrongly(repository);
     const { commit } = this.args;
     const ifHead = this.flags['if-head'];
     if (ifHead && commit !== undefined)
@@ -138,6 +156,23 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     await this.notices(await fetchRevivedBlobs(this.context, repository));
     if (this.flags.keep && undone.commit !== null) await this.notice(STAYS_IN_HISTORY);
     return undoCommandResult(repository.replica, undone, named !== null);
+  }
+
+  private async undoStrongly(repository: Repository): Promise<Outcome<CommitCommandResult>> {
+    const { context, args, flags } = this;
+    const { replica } = repository;
+    const strong =
+      args.commit === undefined
+        ? newerOwnStrongCommit(replica, null)
+        : (await revisionArgument(context, replica, args.commit)).strong;
+    if (strong === null) {
+      throw new WnError('usage', '--strong takes back a strong commit, and this is none', {
+        safe: 'nothing was changed',
+        hint: 'leave out --strong',
+      });
+    }
+    const committer = committerOf(context, repository, flags);
+    return commitCommandResult(await undoStrongEdits(repository, strong, committer));
   }
 
   private async undoPeriod(): Promise<Outcome<UndoAuthorResult>> {
@@ -199,6 +234,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
 
   protected render(result: UndoResult, out: TextOutput): void {
     if ('changes' in result) return renderUndoneAuthor(result, out);
+    if (!('undone' in result)) return renderCommitted(result, out);
     renderUndoResult(result, this.#label, out);
     if (this.flags.keep && result.commit !== null)
       out.line('Your files stay as they were. To commit them again:  wn commit');

@@ -135,6 +135,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
     {
       'tree/saved/':
         'uncommitted edits that a pull or a restore replaced, and notes on their versions',
+      'tree/races/': 'the disputed places of uncommitted edits that have lost a race',
       'former-texts/': 'texts from before a commit was completed',
     },
   ),

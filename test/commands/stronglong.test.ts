@@ -78,7 +78,7 @@ describe('long texts that the group decides over', function () {
       await lap.ok('commit', '--strong');
       refused(
         await desk.run('commit', '--strong'),
-        /^a\.lock: .*can’t merge yours with it\n.*--force/,
+        /^a\.lock: .*another write first.*\n.*--resolve mine/,
       );
       assert.equal(desk.read('a.lock'), mine);
       if (takesTheirs) desk.remove('a.lock');

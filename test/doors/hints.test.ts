@@ -123,7 +123,8 @@ describe('doors: a hint works as it is printed', () => {
         await desk.ok('set', COUNT, 'n=2', '--strong');
         const expect = `${user.path('task.md')}#status=todo`;
         const { said } = await user.wn('commit', '--strong', '--expect', expect);
-        const line = await user.follow(said, 'to keep yours');
+        await user.follow(said, 'to keep yours');
+        const line = await user.follow(said, 'then');
         assert.ok(line.endsWith(`--expect '${expect}'`), line);
         assert.match(desk.read(COUNT), /n: 5/);
       });

@@ -102,6 +102,8 @@ describe('a race of strong commits under wn up', function () {
           const choice = keeps ? /to keep yours: wn ([^;]*)/ : /to take theirs: wn ([^;]*)/;
           const [, command = ''] = choice.exec(loser!.failure?.hint ?? '') ?? [];
           await loser!.machine.ok(...command.replaceAll("'", '').split(' '));
+          if (loser!.failure?.hint?.endsWith('then: wn commit --strong'))
+            await loser!.machine.ok('commit', '--strong');
           await world.advance(2_000);
           const after = `${order}, wn ${command}`;
           assert.deepEqual(filesOn(ann), filesOn(ben), after);
@@ -117,7 +119,7 @@ describe('a race of strong commits under wn up', function () {
 });
 
 describe('the loser of a race for a new file', () => {
-  it('can still take theirs after a sync has committed the file', () =>
+  it('can still take theirs after a sync that commits', () =>
     inWorld(async (world) => {
       const [ann, ben] = [world.machine('desk'), world.machine('ben')];
       ann.write('plan.md', 'Plan.\n');
@@ -127,10 +129,8 @@ describe('the loser of a race for a new file', () => {
       const follow = (hint = '') =>
         ben.run(.../to take theirs: wn ([^;\n]*)/.exec(hint)![1]!.replaceAll("'", '').split(' '));
       const { failure } = await ben.run('commit', '--strong');
-      await ben.ok('sync', '--commit');
-      const first = await follow(failure?.hint);
-      assert.equal(first.exit, 3);
-      assert.equal((await follow(first.text)).exit, 0);
+      assert.equal((await ben.run('sync', '--commit')).exit, 3);
+      assert.equal((await follow(failure?.hint)).exit, 0);
       for (const machine of [ben, ann]) await machine.ok('sync');
       assert.deepEqual(filesOn(ben), filesOn(ann));
       assert.deepEqual(Object.keys(filesOn(ben)).sort(), ['new.md', 'plan.md']);

@@ -154,9 +154,7 @@ describe('the README, and the guide to SSH, anchors, cron and CI', function () {
       const takeTheirs = (hint: string): string => /to take theirs: ([^;\n]*)/.exec(hint)![1]!;
       const first = takeTheirs(JSON.parse(loser!.stdout).error.hint);
       const { exit, stdout, stderr } = await hosts.get(loser!.name)!.attempt(`cd notes; ${first}`);
-      assert.ok([0, 3].includes(exit), `${first}: ${stdout}${stderr}`);
-      // Cron has committed the loser's file in between.
-      if (exit === 3) await operator.type(loser!.name, takeTheirs(stdout));
+      assert.equal(exit, 0, `${first}: ${stdout}${stderr}`);
       await untilDevicesShow(file, textOf(winner!.name));
     }
   });

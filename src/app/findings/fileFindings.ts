@@ -2,7 +2,7 @@
 import { nextStepOf, adviceOf } from '../../core/errors.js';
 import { named, say, type UserText } from '../../core/phrase.js';
 import { wn } from '../../core/hints/commandLine.js';
-import { changesNeedingStrong } from '../../tree/commit/boundFiles.js';
+import { strongChangesAmong } from '../../tree/conflicts/strongChanges.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
 import { isBelowAnyFolder, matchesPathFilter, type SkippedPath } from '../../tree/paths/names.js';
 import { heldPointOf } from '../../tree/scan/heldDisks.js';
@@ -37,6 +37,8 @@ export interface FilesStatus extends Omit<WorkDirStatus, 'files' | 'bytes' | 'lo
   readonly heldBack?: string;
   /** Changes that an ordinary commit leaves out. Absent if there are none. */
   readonly needStrong?: readonly SkippedPath[];
+  /** The places at which those have lost a race. Absent if there are none. */
+  readonly uncommittedConflicts?: number;
   /** All that is on disk, but wouldn't get into an ordinary commit. Absent if there is nothing. */
   readonly leftOut?: readonly PathOutsideCommit[];
 }
@@ -62,7 +64,11 @@ export async function readFilesStatus(
   const disputed = waiting.flatMap((path) => reasonAt(path) ?? []);
   const clean = tree.changes.length === 0;
   const heldBack = clean ? null : readHeldBackCommit(replica);
-  const needStrong = clean ? [] : changesNeedingStrong(work, state, tree.changes);
+  const { needStrong, disputes } = await strongChangesAmong(
+    work,
+    tree.changes,
+    under === undefined,
+  );
   return {
     clean,
     ...tree,
@@ -73,6 +79,7 @@ export async function readFilesStatus(
     ...(disputed.length > 0 && { disputed }),
     ...(heldBack !== null && { heldBack }),
     ...(needStrong.length > 0 && { needStrong }),
+    ...(disputes > 0 && { uncommittedConflicts: disputes }),
     ...outsideCommit(repository, status, needStrong),
   };
 }
@@ -201,11 +208,16 @@ function unwrittenFindings(repository: Repository, files: FilesStatus): readonly
     blocked = [],
     disputed = [],
     denied,
+    needStrong = [],
   } = files;
   const [all, lacking] = [new Set(waiting), new Set(incomplete)];
   const hints = new Map(blocked.map(({ path, hint }) => [path, hint]));
   const keptEdits = keptBack.filter(({ path }) => !hints.has(path));
-  const explained = new Set([...denied, ...inUse, ...keptEdits].map(({ path }) => path));
+  const explained = new Set(
+    [...denied, ...inUse, ...keptEdits, ...needStrong.filter(({ path }) => !lacking.has(path))].map(
+      ({ path }) => path,
+    ),
+  );
   const reasons = new Map(disputed.map((each) => [each.path, each]));
   const unwritten = (path: string): CopyFinding => {
     const reason = reasons.get(path);

@@ -128,7 +128,7 @@ export function historyFindings(
   if (unsettled > 0) {
     const message = `${countWithNoun(unsettled, 'strong request')} without an answer`;
     const repair = 'wn commit --resume';
-    const line = `${message}; to send it again: ${repair}`;
+    const line = say`${message}; to send it again: ${repair}; to drop it: ${wn('commit', { drop: true })}`;
     found.push(finding('unsettled', { message, repair, line }));
   }
   found.push(...quarantineFindings(replica));

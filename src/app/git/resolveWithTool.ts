@@ -24,7 +24,7 @@ import {
   type WholeVersions,
 } from '../../tree/conflicts/wholeVersions.js';
 import { baseName, type SkippedPath } from '../../tree/paths/names.js';
-import { hashOfFile } from '../../tree/text/fileBytes.js';
+import { fileBytesOf, hashOfFile } from '../../tree/text/fileBytes.js';
 import { renderNode, type RenderedFile } from '../../tree/text/renderFile.js';
 import type { Committer } from '../strong/commitLevel.js';
 import type { Context } from '../workspace/context.js';
@@ -32,6 +32,10 @@ import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { GitTool, nameForTool, writeForTool, type GitToolFiles } from './gitTool.js';
 import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
+import { keepChange } from '../../tree/commit/endRace.js';
+import { requireUnchanged, sidesOfFile } from '../../tree/conflicts/decideDisputes.js';
+import { toDecideAt } from '../../tree/commit/lostRace.js';
+import { listDisputes, type RaceDispute } from '../../tree/conflicts/disputes.js';
 
 export interface ToolOutcome {
   /** The last commit. Null if no file was resolved. */
@@ -39,6 +43,8 @@ export interface ToolOutcome {
   readonly resolved: number;
   /** The files whose conflicts stay, each with the reason. */
   readonly unresolved: readonly SkippedPath[];
+  /** The places of lost races that are decided now. Their files are still uncommitted. */
+  readonly decided: readonly RaceDispute[];
 }
 
 interface Session {
@@ -65,13 +71,24 @@ export async function resolveWithTool(
   repository.work.followed.refuseOtherVersions();
   const all = listConflicts(replica, [path]);
   const inContent = all.filter((conflict) => isContentConflict(replica, conflict));
-  if (inContent.length === 0) {
-    const what = all.length === 0 ? 'nothing to resolve' : 'no conflict within a file';
+  const disputes = await listDisputes(repository.own, [path]);
+  const inFiles = disputes.filter(({ kind }) => kind !== 'delete' && kind !== 'edit');
+  if (inContent.length + inFiles.length === 0) {
+    const what =
+      all.length + disputes.length === 0 ? 'nothing to resolve' : 'no conflict within a file';
     throw new WnError('not_found', `${what} at ${path || '.'}`, { hint: 'see: wn conflicts' });
   }
   const tool = GitTool.find(context, location.root, { mode: 'merge', name: toolName });
   let [committed, resolved]: [CommitOutcome | null, number] = [null, 0];
   const unresolved: SkippedPath[] = [];
+  const decided: RaceDispute[] = [];
+  for (const [file, places] of groupBy(inFiles, (dispute) => dispute.path)) {
+    const left = await resolveRace({ context, repository, committer, tool }, places);
+    if (left === null) decided.push(...places);
+    else unresolved.push({ path: file, why: left.why });
+    resolved = decided.length;
+    if (left?.isAborted === true) return { committed, resolved, unresolved, decided };
+  }
   for (const [file, { length }] of groupBy(inContent, (conflict) => conflict.path)) {
     const outcome = await resolveFile({ context, repository, committer, tool }, file);
     if (outcome === null) continue;
@@ -79,7 +96,7 @@ export async function resolveWithTool(
     else unresolved.push({ path: file, why: outcome.why });
     if ('why' in outcome && outcome.isAborted === true) break;
   }
-  return { committed, resolved, unresolved };
+  return { committed, resolved, unresolved, decided };
 }
 
 function contentConflictsOf({ replica }: Repository, path: string): readonly ContentConflict[] {
@@ -91,7 +108,7 @@ async function resolveFile(
   session: Session,
   path: string,
 ): Promise<CommitOutcome | Unresolved | null> {
-  const { context, repository, tool } = session;
+  const { repository } = session;
   const { replica, own: work } = repository;
   await work.updateFiles();
   const conflicts = contentConflictsOf(repository, path);
@@ -105,6 +122,49 @@ async function resolveFile(
     return {
       why: say`it has uncommitted changes; first run: ${wn('commit', [workspacePath(path)])}`,
     };
+  const wasSeen = seenTest(repository, conflicts);
+  const left = await mergeInTool(session, path, versions, shown, (merged) =>
+    writeMerged(repository, path, shown, wasSeen, merged),
+  );
+  return left ?? commitMerged(session, path, wasSeen);
+}
+
+/** For the disputes of one file. The result stays an uncommitted edit of the winner's version. */
+async function resolveRace(
+  session: Session,
+  disputes: readonly RaceDispute[],
+): Promise<Unresolved | null> {
+  const { own: work } = session.repository;
+  const first = disputes[0]!;
+  const { path } = first;
+  const texts = sidesOfFile(disputes);
+  const mine = texts ? fileBytesOf(texts.mine) : first.kind === 'body' ? first.mine : null;
+  const theirs = texts ? fileBytesOf(texts.theirs) : first.kind === 'body' ? first.theirs : null;
+  if (mine === null || theirs === null)
+    return { why: say`a merge tool can’t show it; ${toDecideAt(path)}` };
+  const versions = {
+    base: texts && (() => [texts.base]),
+    mine: () => mine.pieces(),
+    theirs: () => theirs.pieces(),
+  };
+  return mergeInTool(session, path, versions, mine, (merged) =>
+    work.transact(async (state) => {
+      requireUnchanged(work, first);
+      work.dir.write(path, merged);
+      await keepChange(work, state, first);
+      return true;
+    }),
+  );
+}
+
+/** Null once `write` has taken the result. It returns false if the file has changed meanwhile. */
+async function mergeInTool(
+  { context, tool }: Session,
+  path: string,
+  versions: WholeVersions,
+  shown: Pick<RenderedFile, 'pieces'>,
+  write: (merged: Uint8Array) => Promise<boolean>,
+): Promise<Unresolved | null> {
   const folder = fs.mkdtempSync(join(tmpdir(), 'wn-merge-'));
   const files = filesIn(folder, path);
   let isKept = false;
@@ -123,13 +183,9 @@ async function resolveFile(
     if (failure !== null && !tool.ignoresExit) return keep(failure, true);
     const merged = fs.readFileSync(files.MERGED);
     if (countConflictMarkers(merged) > markers) return keep('conflict markers are left', true);
-    const wasSeen = seenTest(repository, conflicts);
-    const isWritten = await writeMerged(repository, path, shown, wasSeen, merged).catch(
-      rethrowIfBug,
-    );
+    const isWritten = await write(merged).catch(rethrowIfBug);
     if (isWritten instanceof WnError) return keep(isWritten.message, true);
-    if (!isWritten) return keep(`it has changed while ${tool.name} was open`);
-    return await commitMerged(session, path, wasSeen);
+    return isWritten ? null : keep(`it has changed while ${tool.name} was open`);
   } finally {
     const { BASE, LOCAL, REMOTE } = files;
     for (const each of isKept ? [BASE, LOCAL, REMOTE] : [folder])
@@ -161,7 +217,7 @@ const UNSAVED_MS = Date.UTC(2000, 0, 2);
 function writeVersions(
   files: GitToolFiles,
   { base, mine, theirs }: WholeVersions,
-  shown: RenderedFile,
+  shown: Pick<RenderedFile, 'pieces'>,
 ): number {
   writeForTool(files.BASE, base?.() ?? []);
   writeForTool(files.LOCAL, mine());

@@ -21,6 +21,7 @@ import { chosenClashText, type TextClash } from '../../tree/conflicts/textClashe
 import { authorship, type Authorship } from './authorship.js';
 import { describeLateWork, lateWorkResult, type LateWorkResult } from './lateWork.js';
 import { fieldName, fieldValueForJson } from './operations.js';
+import type { UserText } from '../../core/phrase.js';
 
 export interface LosingValue extends Authorship {
   /**
@@ -58,6 +59,10 @@ export interface ConflictResult {
    * of `lost` has the work's author, and its changes in lines of text.
    */
   readonly late?: LateWorkResult;
+  /** True for a place at which an uncommitted change has lost a race. Only this copy has it. */
+  readonly isUncommitted?: true;
+  /** For a number that is taken: how to draw the next one. */
+  readonly hint?: UserText;
 }
 
 export interface WaitingChangeResult extends LosingValue {
@@ -112,7 +117,10 @@ function waitingOf(
 /** A change within a line shows with this many characters of the line on each side. */
 const CONTEXT_CHARS = 60;
 
-function restOfLine(text: string, [start, end]: Clash['range']): { lead: string; tail: string } {
+export function restOfLine(
+  text: string,
+  [start, end]: Clash['range'],
+): { lead: string; tail: string } {
   const lead = text
     .slice(Math.max(0, start - CONTEXT_CHARS), start)
     .split('\n')

@@ -3,7 +3,7 @@
  * commands that write through the group come here: set, commit, restore and the others.
  */
 import type { Ledger } from '../../consensus/ledger/ledger.js';
-import { isLowering } from '../../consensus/strong/draws.js';
+import { fieldAddressKey, isLowering, numberWritesIn } from '../../consensus/strong/draws.js';
 import type { Action } from '../../consensus/strong/types.js';
 import { lastStrongWrite } from '../../consensus/strong/worknodes.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
@@ -19,6 +19,7 @@ import { newNonce } from '../group/requests/requests.js';
 import { currentValue } from '../group/void/voidState.js';
 import { messageLine } from '../workspace/context.js';
 import { addSavesToDraft } from './savedEdits.js';
+import { drawHint } from './lostRaces.js';
 
 export interface LoweredNumber {
   readonly file: string;
@@ -52,31 +53,26 @@ export function loweredNumbers(
   });
 }
 
-/** What to offer instead of `--force`, if a forced commit of the file would turn a counter back. */
-export async function keepCountersAdvice(
+/** Throws `conflict` if the saves of a file have typed a number that its counter has given out by now. */
+export async function refuseTakenSave(
   group: ConsensusClient,
-  { node, path }: LostFile,
-): Promise<string | undefined> {
-  const { own, replica } = group.repository;
+  { path }: LostFile,
+  { message, details }: Pick<WnError, 'message' | 'details'>,
+): Promise<void> {
+  const { replica } = group.repository;
   const ledger = await group.route.copy.open();
-  if (countersOf(replica, ledger, replica.view.entry(path)?.node ?? node).length === 0) return;
-  const draft = new StrongDraft(replica, newNonce(replica));
-  const forced = { message: null, under: [path], force: true };
-  const abandon = async (): Promise<never> => {
-    await addSavesToDraft(replica, draft, forced);
-    // A finished plan would record the file as sent.
-    throw new WnError('interrupted', 'this plan is only a preview');
-  };
-  await group.write(() => own.plan(draft, forced, abandon)).catch(rethrowIfBug);
-  const counters = loweredNumbers(replica, ledger, draft.writes).filter((one) => one.isCounter);
+  const counters = countersOf(replica, ledger, replica.view.entry(path)?.node ?? replica.root);
   if (counters.length === 0) return;
-  const turns = counters.map(({ field, from, to }) => `${field} back from ${from} to ${to}`);
-  const fields = counters.map(({ field }) => field).join(' and ');
-  const harm = `yours would turn ${turns.join(' and ')}, so numbers would go out twice`;
-  // If only a save has the old number, the file shows the new one, and has no edit to undo.
-  if (counters.every(({ field }) => !draft.writesTo(node, field.split('.'))))
-    return `${harm}; your other saved edits stay in any case, as ordinary commits`;
-  return `${harm}; to keep your other edits, undo your edit of ${fields} in the file; this command then commits them, or shows the next step`;
+  const draft = new StrongDraft(replica, newNonce(replica));
+  await addSavesToDraft(replica, draft, { under: [path], keepsLostSaves: true }).catch(
+    rethrowIfBug,
+  );
+  for (const typed of numberWritesIn(draft.writes)) {
+    const counter = counters.find((each) => fieldAddressKey(each) === fieldAddressKey(typed));
+    if (counter === undefined || typed.value > counter.value) continue;
+    const hint = drawHint(path, typed.path.join('.'), typed.value);
+    throw new WnError('conflict', message, { safe: 'nothing was changed', hint, details });
+  }
 }
 
 /** Returns the warnings to give once the group has accepted the actions. Throws `interrupted`. */

@@ -20,13 +20,22 @@ import { hasOpsBeyond, stateAtFrontier, type FoldedState } from '../../repo/past
 import type { Replica } from '../../repo/replica.js';
 import { matchesPathFilter, parentPath } from '../../tree/paths/names.js';
 import { STRONG_TEXT_BYTES_MAX, wholeContentValue } from '../../tree/scan/readContent.js';
-import { renderNode } from '../../tree/text/renderFile.js';
-import { deletedMeanwhileError, lostRaceError } from '../../tree/commit/lostRace.js';
+import {
+  fieldsShown,
+  renderDocumentAtPath,
+  renderNode,
+  textFormOf,
+} from '../../tree/text/renderFile.js';
+import { deletedMeanwhileError, lostSaveError } from '../../tree/commit/lostRace.js';
 import { chooseSaves, onlyOlderSavesError, RECENT_SAVE_MS, type SavedFile } from './openSaves.js';
 import { meantSaves } from './meantSaves.js';
 import { isProse } from '../../tree/text/content.js';
 import { readSaveRecord, type OpenSince, type SaveRecord } from '../../tree/commit/saveRecord.js';
 import type { StrongDraft } from '../../tree/commit/strongDraft.js';
+import type { CommitOptions } from '../../tree/commit/commitTypes.js';
+import { encodeText } from '../../core/text/textForm.js';
+import { mergeFile } from '../../crdt/merge/mergeFile.js';
+import { withMineAtClashes } from '../../tree/race/textPlaces.js';
 
 /** What the saves of one file did. */
 interface SavedEdit extends SavedFile {
@@ -50,6 +59,8 @@ export interface TakenSaves {
   /** The values that a saved field had before the saves. Null if no taken save wrote it. */
   valuesBefore(node: NodeId, path: FieldPath): readonly (Value | undefined)[] | null;
   readonly files: readonly SavedFile[];
+  /** Call it after a rejection. Throws `conflict` if the winner has decided an edit that both had made. */
+  refuseOvertaken(): void;
 }
 
 export const NO_SAVES: TakenSaves = {
@@ -57,6 +68,7 @@ export const NO_SAVES: TakenSaves = {
   passedOver: [],
   valuesBefore: () => null,
   files: [],
+  refuseOvertaken: () => undefined,
 };
 
 const { body, executable, eol, bom, format } = ATTRIBUTE;
@@ -70,14 +82,15 @@ const CONTENT_ATTRIBUTES: readonly unknown[] = [
 ];
 
 /**
- * Call it under the lock, after the uncommitted changes are in the draft. With `force`, the edits
- * replace what the group has decided since. Throws `conflict`, or `usage` if files must be named.
+ * Call it under the lock, after the uncommitted changes are in the draft. With `force` or
+ * `keepsLostSaves`, the edits win against what the group has decided since. Throws `conflict`, or `usage` if files must be named.
  */
 export async function addSavesToDraft(
   replica: Replica,
   draft: StrongDraft,
-  { under: paths, force = false }: { readonly under?: readonly string[]; readonly force?: boolean },
+  options: Pick<CommitOptions, 'under' | 'force' | 'keepsLostSaves'>,
 ): Promise<TakenSaves> {
+  const [paths, force] = [options.under, options.force === true || options.keepsLostSaves === true];
   const record = readSaveRecord(replica);
   if (record === null) return NO_SAVES;
   const under = paths?.includes('') === true ? undefined : paths;
@@ -97,6 +110,7 @@ export async function addSavesToDraft(
       ...passedOver.filter(([node]) => !hasNode(edits, node)),
     ].filter(([node]) => !draft.writesTo(node) && !draft.isDeleted(node)),
     files: edits,
+    refuseOvertaken: () => refuseOvertaken(replica, draft, record, under, recent),
     valuesBefore(node, path) {
       const { fields = [] } = edits.find((edit) => edit.node === node) ?? {};
       const field = fields.find((each) => pathKey(each.path) === pathKey(path));
@@ -198,8 +212,8 @@ function refuseOvertaken(
     if (isSettled || !matchesPathFilter(path, under)) continue;
     const [newest] = replica.strong.history.commits({ node });
     if (newest === undefined || newest.author === replica.device) continue;
-    if (byOrdinary === undefined) throw lostRaceError(replica, { node, path }, index);
-    if (newest.index > index) throw lostRaceError(replica, { node, path }, newest.index);
+    if (byOrdinary === undefined) throw lostSaveError(replica, { node, path }, index);
+    if (newest.index > index) throw lostSaveError(replica, { node, path }, newest.index);
   }
 }
 
@@ -216,13 +230,21 @@ async function addAbsorbedEdits(
 ): Promise<void> {
   const lastSaveMs = recent[0]?.saves.at(-1)?.timeMs ?? 0;
   const sinceMs = Math.max(lastSaveMs, replica.ports.clock.wallMs() - RECENT_SAVE_MS);
-  if (under === undefined && draft.size > 0) return;
+  const isForOthers = under === undefined && draft.size > 0;
   for (const { node, path, timeMs, byOrdinary } of overtaken) {
-    const isMeant = under === undefined ? timeMs >= sinceMs : matchesPathFilter(path, under);
-    if (byOrdinary?.isMerged !== false || !isMeant || !replica.view.record(node).shown) continue;
-    if (draft.writesTo(node) || draft.isDeleted(node) || hasNode(recent, node)) continue;
+    const { shown, touches } = replica.view.record(node);
+    if (byOrdinary === undefined || !shown || draft.isDeleted(node) || hasNode(recent, node))
+      continue;
+    const isNamed =
+      under === undefined ? !isForOthers && timeMs >= sinceMs : matchesPathFilter(path, under);
+    // If further edits of the file are in the draft, they lack the fields that the merge has absorbed.
+    const isMeant = byOrdinary.isMerged
+      ? draft.writesTo(node) && (touches.get(replica.author.log ?? '') ?? -1) === byOrdinary.ownSeq
+      : isNamed && !draft.writesTo(node);
+    if (!isMeant) continue;
     const last = { log: replica.author.writingLog(), seq: byOrdinary.ownSeq };
     for (const field of byOrdinary.fields) {
+      if (draft.writesTo(node, field)) continue;
       const value = await valueToWrite(
         replica,
         { node, path },
@@ -248,7 +270,7 @@ async function addEdit(
   const lostTo = winningEntry(replica, draft, edit, rival);
   if (rival !== null && lostTo === null) return;
   if (lostTo !== null && (!force || strong?.deleted === true))
-    throw lostRaceError(replica, edit, lostTo);
+    throw lostSaveError(replica, edit, lostTo);
   if (isDeleted) return draft.add({ op: 'delete', node });
   // Of two new notes with one name, only the one that contains the other may be left.
   const heir = isCreated && !shown ? replica.view.entry(path)?.node : undefined;
@@ -361,7 +383,7 @@ function shownValue({ view }: FoldedState, node: NodeId, path: FieldPath): Value
 async function valueToWrite(
   replica: Replica,
   { node, path: file }: Pick<SavedEdit, 'node' | 'path'>,
-  { path, last }: Pick<SavedField, 'path' | 'last'>,
+  { path, last, first = last }: Pick<SavedField, 'path' | 'last'> & Partial<SavedField>,
   mine: FoldedState,
   lostTo: number | null,
 ): Promise<{ readonly type: number; readonly value: Value | undefined }> {
@@ -377,10 +399,26 @@ async function valueToWrite(
     typeof now === 'string' &&
     now !== own &&
     hasEdit(file, stateAt(replica, last, last.seq - 1).view.text(node), own, now);
-  const text = isMerged ? now : own;
+  const hasLost = lostTo !== null && typeof now === 'string';
+  // The save wins only at its own places. The winner's other changes stay.
+  const withTheirs = (earlier: string): string => {
+    const base = stateAt(replica, first, first.seq - 1).view.text(node);
+    return base === ''
+      ? own
+      : withMineAtClashes(mergeFile(file, { base, earlier, later: own })).text;
+  };
+  const text = isMerged ? now : hasLost ? withTheirs(now) : own;
   const isLong = Buffer.byteLength(text) > STRONG_TEXT_BYTES_MAX;
   const rendered = isLong ? renderNode(isMerged ? replica : mine, node, file) : null;
-  const bytes = rendered?.type === 'file' ? rendered.read() : null;
+  const isNew = isLong && text !== own && !isMerged;
+  const bytes = isNew
+    ? encodeText(
+        renderDocumentAtPath(text, file, fieldsShown(replica, node)).text,
+        textFormOf(replica, node),
+      )
+    : rendered?.type === 'file'
+      ? rendered.read()
+      : null;
   const value = bytes === null ? text : ((await wholeContentValue(replica, bytes)) as Value);
   return { type: register.number, value };
 }

@@ -7,7 +7,7 @@ import { encodeReceipt } from '../../consensus/receipts/receiptText.js';
 import { effectsOf } from '../../consensus/strong/outcome.js';
 import { decodeRequest, parseSignedRequest, requestId } from '../../consensus/strong/request.js';
 import type { SignedRequest, Expectation } from '../../consensus/strong/types.js';
-import { orNull, WnError } from '../../core/errors.js';
+import { orNull, rethrowIfBug, safeAndNext, withHint, WnError } from '../../core/errors.js';
 import { checkCommitMessage } from '../../core/model/gate.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { type FieldPath, BODY_FIELD_PATH } from '../../core/model/op.js';
@@ -30,15 +30,15 @@ import {
   type WorkCopy,
 } from '../../tree/commit/workCopy.js';
 import { beginDeciding } from '../../tree/commit/decidingLock.js';
-import { LostRaceError } from '../../tree/commit/lostRace.js';
+import { LostSaveError, UnmergedFileError } from '../../tree/commit/lostRace.js';
 import { forgetGoneFiles } from '../../tree/commit/revival.js';
 import type { TreeState } from '../../tree/snapshot/state.js';
 import { checkStrongFieldCounts, withLargestFile } from './oversized.js';
 import { addSavesToDraft, NO_SAVES, type TakenSaves } from './savedEdits.js';
 import { closeSaves, readSaveRecord } from '../../tree/commit/saveRecord.js';
 import { commitAfterDecision, recordStrongCommitMessage } from './strongMessage.js';
-import { keepCountersAdvice } from './lowerNumbers.js';
-import { withChoices } from './loserChoices.js';
+import { refuseTakenSave } from './lowerNumbers.js';
+import { isLostRace, withSaveChoices } from './loserChoices.js';
 import { failedExpectationText, parseExpectation, requireExpectation } from './expectations.js';
 import type { ConsensusClient } from '../group/client.js';
 import { newNonce } from '../group/requests/requests.js';
@@ -51,6 +51,19 @@ import {
   type WritesRequest,
 } from './sendWrites.js';
 import { refersToChunks } from '../group/requests/basisHere.js';
+import { refuseRenamed } from './renamedFiles.js';
+import {
+  followingMoves,
+  overruledByForce,
+  refuseDisputes,
+  sameCommit,
+  watchDecidedLines,
+} from './lostRaces.js';
+import { oldBuffersForGroup, settleOldBuffers } from './oldBuffers.js';
+import { warnEvenIfQuiet } from '../workspace/context.js';
+import { forgetReplacedVersions, readReplacedVersions } from '../../tree/text/staleSave.js';
+import { mergeForStrongCommit } from '../../tree/conflicts/decideDisputes.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
 
 export interface StrongCommitOptions {
   /** The values of `--expect`. */
@@ -64,6 +77,9 @@ export interface StrongCommitOptions {
 }
 
 export const NOTHING_COMMITTED = { commit: null, ops: 0, refused: [], materialised: null } as const;
+
+/** A commit that has lost waits this long for further decisions, so that it still fails offline. */
+const NEWS_WAIT_MS = 3_000;
 
 interface StrongPlan {
   readonly refused: CommitOutcome['refused'];
@@ -92,12 +108,30 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
    * the same errors, or `usage` if the user must name the files.
    */
   commit(options: CommitOptions): Promise<CommitOutcome> {
-    return this.group.repository.replica.blobs.pins.during(() => this.commitFiles(options));
+    const { repository } = this.group;
+    return repository.replica.blobs.pins.during(async () => {
+      if (!options.force && !options.restored) await settleOldBuffers(repository, options);
+      return this.commitFiles(options).catch(async (error: unknown) => {
+        if (!(error instanceof UnmergedFileError)) throw error;
+        // No request was sent yet. If the user must decide anyway, all at once is less work.
+        const disputes = await mergeForStrongCommit(repository.own, options.under);
+        if (disputes.some(({ path }) => matchesPathFilter(path, options.under))) {
+          const commitNow = followingMoves(repository.replica, options);
+          await this.group
+            .refresh(Math.min(this.options.timeoutMs, NEWS_WAIT_MS))
+            .catch(rethrowIfBug);
+          await refuseDisputes(repository, commitNow());
+        }
+        return this.commitFiles(options);
+      });
+    });
   }
 
   private async commitFiles(options: CommitOptions): Promise<CommitOutcome> {
-    const { own, replica } = this.group.repository;
+    const { context, repository } = this.group;
+    const { own, replica } = repository;
     const draft = await this.newDraft(options.message);
+    const overruled = await this.overruledByForce(options);
     let [saves, lastSeq] = [NO_SAVES, -1];
     let endDeciding = null as (() => void) | null;
     try {
@@ -109,10 +143,25 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
         });
         return { refused, ...this.guard(draft, saves), warnsOfAnyNumber: true };
       });
-      const outcome = await this.send(options.message, draft, plan).catch((error: unknown) => {
-        throw withChoices(replica, error, plan, saves);
-      });
-      await this.forgetDeletedFiles(draft);
+      await refuseRenamed(repository, draft, options);
+      const commitNow = followingMoves(replica, options);
+      const saved = options.force ? saves.files.map(({ path }) => path) : [];
+      const takenBack = watchDecidedLines(replica, [...overruled.paths, ...saved]);
+      const outcome = await this.send(options.message, draft, plan).catch(
+        async (error: unknown) => {
+          if (!isLostRace(replica, error, plan)) throw error;
+          await refuseDisputes(repository, commitNow(), error);
+          const ofSave = withSaveChoices(replica, error, plan, saves);
+          if (ofSave !== null) throw ofSave;
+          saves.refuseOvertaken();
+          const again = say`your files have the winner’s changes now; to commit yours on top: ${sameCommit(commitNow())}`;
+          throw withHint(error, safeAndNext('nothing was committed', again));
+        },
+      );
+      if (outcome.strong)
+        for (const text of [...takenBack(), ...overruled.warnings])
+          await warnEvenIfQuiet(context, text);
+      await this.forgetOldVersions(draft);
       if (readSaveRecord(replica) !== null)
         await this.group.write(() =>
           own.transact(() => closeSaves(replica, options.under, lastSeq, saves.passedOver)),
@@ -120,23 +169,42 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       const { strong } = outcome;
       return { ...outcome, ...(strong && { strong: { ...strong, undecided: saves.older } }) };
     } catch (error) {
-      if (!(error instanceof LostRaceError)) throw error;
-      throw error.withAdvice(await keepCountersAdvice(this.group, error.file));
+      if (error instanceof LostSaveError) await refuseTakenSave(this.group, error.file, error);
+      throw error;
     } finally {
       endDeciding?.();
     }
   }
 
-  private async forgetDeletedFiles({ writes }: StrongDraft): Promise<void> {
-    const { own } = this.group.repository;
+  private async overruledByForce({ force, under }: CommitOptions) {
+    if (force !== true) return { paths: [], warnings: [] };
+    const { repository } = this.group;
+    await this.group.updateFiles();
+    const { paths, warnings } = await overruledByForce(repository, under);
+    const saves = await oldBuffersForGroup(repository, under);
+    return { paths: [...paths, ...saves.map(({ path }) => path)], warnings };
+  }
+
+  /** Whoever has committed these files no longer has the versions before. */
+  private async forgetOldVersions({ writes }: StrongDraft): Promise<void> {
+    const { own, replica } = this.group.repository;
+    const { storage, clock } = replica.ports;
+    const replaced = readReplacedVersions(storage, clock.wallMs());
+    const saved = new Set(
+      writes.flatMap((write) =>
+        write.action === 'set' && replaced.get(write.node) ? write.node : [],
+      ),
+    );
     const nodes = writes.flatMap((write) => (write.action === 'delete' ? write.node : []));
-    if (nodes.length === 0) return;
-    const forget = (state: TreeState): Promise<void> =>
-      forgetGoneFiles(
+    if (nodes.length + saved.size === 0) return;
+    const forget = async (state: TreeState): Promise<void> => {
+      await forgetGoneFiles(
         own,
         state,
         nodes.flatMap((node) => state.pathOf(node) ?? []),
       );
+      await forgetReplacedVersions(storage, saved);
+    };
     await this.group.write(() => own.transact(forget));
   }
 

@@ -1,5 +1,5 @@
 /**
- * Explains how to revert strong commits. `wn undo` can't do that, because an ordinary commit can't
+ * Explains how to revert strong commits. A plain `wn undo` can't do that, because an ordinary commit can't
  * override the group. So its error lists the commands that can. `tree/history` has undo itself.
  */
 import { isLowering, type NumberWrite } from '../../consensus/strong/draws.js';
@@ -9,9 +9,9 @@ import { showId } from '../../core/model/ids.js';
 import { asTyped, wn, workspacePath, type PathArgument } from '../../core/hints/commandLine.js';
 import { say, joinTexts, type UserText } from '../../core/phrase.js';
 import { pathKey } from '../../crdt/registry.js';
-import { frontierAtTime, type CommitRefWithRecord } from '../../repo/history/api.js';
+import type { CommitRefWithRecord } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { stateAtMoment, type FoldedState } from '../../repo/past/api.js';
+import type { FoldedState } from '../../repo/past/api.js';
 import { equalValues, isScalar } from '../../tree/fields/field.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { fieldShown } from '../../tree/text/renderFile.js';
@@ -21,6 +21,7 @@ import { countersOf } from '../group/counters.js';
 import { openLedger } from '../workspace/ledger.js';
 import type { Repository } from '../workspace/repository.js';
 import type { StrongCommit, WriteEffect } from '../../repo/strong/api.js';
+import { filesEditedBy, stateAround } from './undoEdits.js';
 
 const NAME_CHARS = 10;
 /** For more worknodes than this, the error explains how to look up the paths. */
@@ -76,19 +77,22 @@ async function undoAdvice(repository: Repository, commit: StrongCommit): Promise
   const { index, request, writes } = commit;
   const time = commit.hlc - 1n;
   const nodes = [...new Set(writes.map(({ node }) => node))];
-  await repository.flush();
-  const frontier = frontierAtTime(replica.history, time);
-  const before = await stateAtMoment(replica, { frontier, time, strong: { index: index - 1 } });
+  const before = await stateAround(repository, commit, false);
   const ledger = await openLedger(replica);
   const risen = nodes
     .flatMap((node) => countersOf(replica, ledger, node))
     .filter(({ node, path, value }) =>
       isLowering(value, before.view.fields(node).get(path.join('.'))?.value),
     );
+  const edited = filesEditedBy(replica, commit);
+  const merging = wn('undo', [name({ id: request })], { strong: true });
   if (nodes.length > COMMANDS_MAX && risen.length === 0) {
-    const all = say`for each path that ${wn('show', [name({ id: request })])} lists`;
-    return say`to take it back: ${wn('restore', [asTyped('PATH')], { at: showHlc(time) })}, ${all}`;
+    const all = say`${edited.size > 0 ? 'other ' : ''}path that ${wn('show', [name({ id: request })])} lists`;
+    const restore = say`${wn('restore', [asTyped('PATH')], { at: showHlc(time) })}, for each ${all}`;
+    const others = nodes.some((node) => !edited.has(node)) ? [restore] : [];
+    return say`to take it back: ${joinTexts([...(edited.size > 0 ? [merging] : []), ...others], ', ')}`;
   }
+  const warnings: string[] = [];
   const kept = new Set<NumberWrite>();
   const commands = nodes.flatMap((node) => {
     const path = workspacePath(lastKnownPath(replica.view, node));
@@ -102,6 +106,17 @@ async function undoAdvice(repository: Repository, commit: StrongCommit): Promise
     });
     if (own.length === 0) return [];
     const { command, isWholeFile } = commandFor(path, own, before, showHlc(time));
+    const { strong } = replica.view.record(node);
+    const isReleased = own.some(({ effect }) => effect === 'released');
+    const later = [...(strong?.fields.values() ?? [])].filter((field) => field.index > index);
+    const isWrittenAgain = later.some((field) =>
+      own.some((write) => 'path' in write && pathKey(write.path) === pathKey(field.path)),
+    );
+    if (edited.has(node) && !isReleased && (isWholeFile || isWrittenAgain)) return merging;
+    if (isWholeFile && later.length > 0 && counters.length === 0 && strong?.deleted !== true)
+      warnings.push(
+        `${lastKnownPath(replica.view, node)} has later decisions, which would go, too`,
+      );
     if (!isWholeFile || counters.length === 0) return command;
     for (const counter of counters) kept.add(counter);
     return say`edit ${path} and run ${wn('commit', { strong: true })}`;
@@ -110,8 +125,12 @@ async function undoAdvice(repository: Repository, commit: StrongCommit): Promise
     ({ node, path, value }) =>
       `${path.join('.')} in ${lastKnownPath(replica.view, node)} stays at ${value}, because a lower number would go out twice`,
   );
-  const rest = say`to take ${stays.length > 0 ? 'the rest' : 'it'} back: ${joinTexts(commands, ', ')}`;
-  return joinTexts([...stays, ...(commands.length > 0 ? [rest] : [])], '; ');
+  // That command takes back the edits of all files.
+  const apart = commands.includes(merging)
+    ? [merging, ...commands.filter((each) => each !== merging)]
+    : commands;
+  const rest = say`to take ${stays.length > 0 ? 'the rest' : 'it'} back: ${joinTexts(apart, ', ')}`;
+  return joinTexts([...stays, ...warnings, ...(commands.length > 0 ? [rest] : [])], '; ');
 }
 
 function commandFor(

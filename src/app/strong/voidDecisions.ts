@@ -37,6 +37,9 @@ import { deviceIdAndName, deviceLabel, type DeviceIdAndName } from '../results/a
 import { fieldName, fieldValueForJson } from '../results/operations.js';
 import { commitVoidNotes, ownVoidBranches, ownVoidNotes } from '../workspace/voidRecord.js';
 import { guardWrites, sendWrites } from './sendWrites.js';
+import { applyPastChanges, type PastChange } from '../../tree/conflicts/decideDisputes.js';
+import { StrongCommitter } from './strongCommit.js';
+import { isContentWrite, mergeVoidContent, type VoidRequest } from './voidTexts.js';
 
 export const VOID_ID_CHARS = 10;
 
@@ -60,11 +63,10 @@ export interface VoidDecisionResult extends DeviceIdAndName {
   readonly state: 'open' | 'recommitted' | 'draw' | 'manual';
 }
 
-export interface VoidDecision {
+export interface VoidDecision extends VoidRequest {
   readonly id: string;
   /** One decision is in several branches if this copy has lost it more than once. */
   readonly branches: readonly string[];
-  readonly request: Request;
 }
 
 /** Oldest first. Leaves out what a purge has erased. */
@@ -79,7 +81,7 @@ export async function ownVoidDecisions(replica: Replica): Promise<readonly VoidD
       const read = data && nullIfInvalid(() => parseSignedRequest(decodeEntryData(data).signed));
       if (!read?.request) continue;
       const branches = [...(found.get(read.id)?.branches ?? []), branch];
-      found.set(read.id, { id: showId(read.id), branches, request: read.request });
+      found.set(read.id, { id: showId(read.id), branches, request: read.request, firstLost: from });
     }
   }
   return [...found.values()];
@@ -184,16 +186,22 @@ function changesOf(
 }
 
 /**
- * Sends a void decision's writes again, over what the fields have now. Leaves out those that would turn
+ * Sends a void decision's writes again, over what the fields have now. A text gets only the
+ * decision's change, and if that is disputed, the rest is sent before it throws `conflict`.
+ * Leaves out those that would turn
  * a counter back, and gives a file's counters their highest void numbers. Returns the new entry's index. Throws `invalid`, and like `sendWrites`.
  */
 export async function recommitVoidDecision(
   group: ConsensusClient,
-  { id, request }: VoidDecision,
-  created: ReadonlyMap<NodeId, string>,
+  decision: VoidDecision,
+  all: readonly VoidDecision[],
   timeoutMs: number,
 ): Promise<number> {
-  const { replica, signer } = group.repository;
+  const { replica, signer, own } = group.repository;
+  const { id, request } = decision;
+  const created = createdPaths(replica, all);
+  const earlier = all.slice(0, all.indexOf(decision));
+  const edits: PastChange[] = [];
   const draws = voidDraws(replica);
   const state = stateOf(request, draws);
   if (state === 'draw') throw cannotRecommit(id, ONLY_DRAWS, NOTHING_TO_REPEAT);
@@ -225,6 +233,19 @@ export async function recommitVoidDecision(
       if (write.action === 'delete') draft.add({ op: 'delete', node });
       else if (write.action === 'release') {
         if (written.has(keyOfField(write))) releases.push({ ...write, node });
+      } else if (isContentWrite(write) && !remade.has(write.node)) {
+        const merged = mergeVoidContent(
+          { replica, schema: own.schemaInForce() },
+          decision,
+          earlier,
+          write,
+          node,
+        );
+        if ('to' in merged) edits.push(merged);
+        else {
+          written.add(keyOfField(write));
+          draft.put({ ...write, node, ...merged });
+        }
       } else {
         const drawn = draws.get(fieldAddressKey(write))?.value;
         const value = isLowering(drawn, write.value) ? drawn : write.value;
@@ -238,17 +259,20 @@ export async function recommitVoidDecision(
       if (remade.has(node) && !written.has(keyOfField({ node, path })))
         draft.put({ node: remade.get(node)!, path, type, value });
     }
-    if (draft.size === 0) throw cannotRecommit(id, ONLY_DRAWS, NOTHING_TO_REPEAT);
+    if (draft.size + edits.length === 0) throw cannotRecommit(id, ONLY_DRAWS, NOTHING_TO_REPEAT);
     return guardWrites(replica, draft, [...draft.writes, ...releases]);
   });
+  const under = edits.length === 0 ? [] : await applyPastChanges(own, edits);
   const stored = { purpose: 'commit', message: null } as const;
   const sent = { ...guarded, nonce: draft.nonce, about: id, stored };
-  const { settled } = await sendWrites(group, sent, timeoutMs);
+  const accepted = draft.size === 0 ? null : await sendWrites(group, sent, timeoutMs);
   await group.updateFiles();
   const note = { note: 'recommitted', decision: id } as const;
   // The decision counts, so a missing mark must not fail the command.
   await group.write(() => commitVoidNotes(replica, signer, [note])).catch(rethrowIfBug);
-  return settled.index;
+  const committer = new StrongCommitter(group, { expect: [], token: undefined, timeoutMs });
+  const rest = under.length === 0 ? null : await committer.commit({ message: null, under });
+  return rest?.strong?.index ?? accepted?.settled.index ?? replica.strong.index;
 }
 
 function isPassedDraw(

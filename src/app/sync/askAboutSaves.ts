@@ -11,12 +11,13 @@ export async function askAboutSaves(
   context: Context,
   { own, replica }: Repository,
   under?: readonly string[],
+  isStrong = false,
 ): Promise<Pick<CommitOptions, 'staleSaveAnswers'>> {
   if (!context.interactive) return {};
   const { stderr, prompter } = context;
   const places = { replica, dir: own.dir, state: await own.treeState() };
   const staleSaveAnswers = new Map<string, boolean>();
-  for (const { path, dropped, revived } of findOldBufferSaves(places, under)) {
+  for (const { path, dropped, revived } of findOldBufferSaves(places, under, isStrong)) {
     const warning = `${path} lacks changes of another device. Your editor may have shown an old version.`;
     const lines = lackedLines(dropped, revived).map((line) => `  ${escapeTerminal(line)}\n`);
     await stderr.write(messageLine(stderr, warning) + lines.join(''));

@@ -19,6 +19,8 @@ import { askAboutSaves } from './askAboutSaves.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import type { Outcome } from '../workspace/outcome.js';
+import { withDisputeHints } from '../../tree/conflicts/disputeHints.js';
+import { listDisputes } from '../../tree/conflicts/disputes.js';
 
 export interface CommitFilesRequest extends CommitLevelFlags {
   /** As the user wrote them. Empty for all changes. */
@@ -44,9 +46,9 @@ export async function commitFiles(
   // The scan and the reading of a file may each find a reason.
   const secrets = new Map<string, CommittedSecret>();
   let unsynced: readonly string[] = [];
-  const isLiteral = force || request.strong === true;
+
   const options = {
-    ...(isLiteral ? {} : await askAboutSaves(context, repository, under)),
+    ...(force ? {} : await askAboutSaves(context, repository, under, request.strong)),
     message,
     ...(under && { under }),
     force,
@@ -69,8 +71,10 @@ export async function commitFiles(
   const named = under?.filter((path) => path !== '') ?? [];
   const keptBack = keptBackIn(readPrivateRecord(repository.replica.ports.storage), named);
   const untold = await untoldNotices(repository, ({ only }) => only !== 'exchange');
+  const disputes = committed.refused.length === 0 ? [] : await listDisputes(repository.own);
+  const refused = withDisputeHints(repository.replica, committed.refused, disputes);
   return commitCommandResult(
-    { ...committed, ...(remade > 0 && { remade }) },
+    { ...committed, refused, ...(remade > 0 && { remade }) },
     mergeNotices({ clashing, secrets: [...secrets.values()], ignored }, untold, { keptBack }),
   );
 }

@@ -2,7 +2,7 @@
 import { nonEmpty } from '../../core/collections.js';
 import { EXIT, WnError, joinHints, messageAndHint } from '../../core/errors.js';
 import { isRetryable } from '../../core/retry.js';
-import { joinTexts, type UserText } from '../../core/phrase.js';
+import { joinTexts, say, type UserText } from '../../core/phrase.js';
 import type { Remote } from '../../repo/config/api.js';
 import { claimedAndChangedSince } from '../../tree/commit/claimedFiles.js';
 import { NOTICES } from '../findings/noticeTable.js';
@@ -41,6 +41,9 @@ import { blockedAmong } from '../trouble/blockedPaths.js';
 import { NO_REMOTE } from './chooseRemotes.js';
 import type { SyncExchange } from './syncLoop.js';
 import type { RemoteResult, SynchroniseOptions, SyncResult, SyncSummary } from './types.js';
+import { LOST_A_RACE, toDecideAt } from '../../tree/commit/lostRace.js';
+import { withDisputeHints } from '../../tree/conflicts/disputeHints.js';
+import { listDisputes } from '../../tree/conflicts/disputes.js';
 
 /** Throws if no remote could be used. */
 export async function reportSync(
@@ -52,7 +55,12 @@ export async function reportSync(
   const { remotes, lan, exchanged, committed, received } = exchange;
   const { ends, notes: exchangeNotes, takenIn, ...rest } = exchanged;
   const { tolerateMs = 0 } = options;
-  const notices = await noticesOfSync(context, repository, options, exchange);
+  const disputes = await listDisputes(repository.work);
+  const disputed = new Set(disputes.map(({ path }) => path));
+  const found = await noticesOfSync(context, repository, options, exchange);
+  // The commit came before the exchange, so its hint may be out of date.
+  const refused = found.refused && withDisputeHints(repository.replica, found.refused, disputes);
+  const notices = { ...found, ...(refused && { refused }) };
   const results = await Promise.all(ends.map((end) => resultOf(repository, end, tolerateMs)));
   const blocked = await blockedAmong(repository, rest.waiting);
   const { gaps = [] } = rest;
@@ -64,8 +72,12 @@ export async function reportSync(
     ...(isTolerated ? gaps.map(({ message }) => message) : []),
   ];
   const isQuiet = context.quiet && !context.json && options.isScheduled !== true;
+  for (const { path } of refused ?? []) disputed.delete(path);
   const allNotes = [
     ...notes,
+    ...rest.merged
+      .filter((path) => disputed.has(path))
+      .map((path) => say`${path}: ${LOST_A_RACE}; ${toDecideAt(path)}`),
     ...noticeTexts(notices, ({ place }) => place === 'note' && !isQuiet),
     ...(remotes.length === 0 && lan === null ? [NO_REMOTE] : []),
   ];
@@ -76,6 +88,7 @@ export async function reportSync(
   const result = {
     remotes: results,
     ...rest,
+    conflicts: rest.conflicts + disputes.length,
     refused: [],
     ...notices,
     ...(options.namesFiles === true && {

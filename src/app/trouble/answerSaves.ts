@@ -16,6 +16,7 @@ import { compareWithDisk } from '../../tree/write/onDisk.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import type { Repository } from '../workspace/repository.js';
 import { keyOf, outdatedQuestionError } from './questions.js';
+import { answerOldBuffer, oldBuffersForGroup } from '../strong/oldBuffers.js';
 
 export const STALE_SAVE_ANSWERS = ['restore', 'undo', 'dismiss'] as const;
 export type StaleSaveAnswer = (typeof STALE_SAVE_ANSWERS)[number];
@@ -34,7 +35,10 @@ export async function answerStaleSaves(
     .filter(({ path }) => matchesPathFilter(path, [under]))
     .map(({ note }) => note)
     .filter((note) => answer !== 'restore' || note.kind === 'restored' || isRestorable(note));
-  if (notes.length === 0) {
+  // Those that a strong commit has refused.
+  const uncommitted = await oldBuffersForGroup(repository, [under]);
+  for (const save of uncommitted) await answerOldBuffer(repository, save, answer === 'restore');
+  if (notes.length + uncommitted.length === 0) {
     throw new WnError('not_found', `there is no stale save to ${answer} at ${under || '.'}`, {
       safe: 'nothing was changed',
       hint: 'to list them: wn conflicts',
@@ -49,7 +53,7 @@ export async function answerStaleSaves(
     repository,
     notes.filter((note) => !changesFile(note)),
   );
-  return { answered: notes.length, committed };
+  return { answered: notes.length + uncommitted.length, committed };
 }
 
 export async function dismissSaves(

@@ -9,12 +9,15 @@ import { orNull } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { FILE_CHANGE_RIGHTS } from '../../repo/author.js';
+import { strongChangesAmong } from '../../tree/conflicts/strongChanges.js';
 
 export interface BlockedPath {
   readonly path: string;
   readonly hint: UserText;
   /** True if the local file is ignored or kept back. Otherwise this device may not commit it. */
   readonly ignored?: true;
+  /** True if only a strong commit can take the local change. `hint` then says why, too. */
+  readonly strong?: true;
 }
 
 export async function blockedAmong(
@@ -25,7 +28,26 @@ export async function blockedAmong(
   const ignored = blockedByIgnored(repository, await repository.work.treeState(), waiting);
   const explained = new Set(ignored.map(({ path }) => path));
   const rest = waiting.filter((path) => !explained.has(path));
-  return [...ignored, ...(await blockedByDenied(repository, rest))];
+  const denied = await blockedByDenied(repository, rest);
+  for (const { path } of denied) explained.add(path);
+  const strong = await blockedByStrong(
+    repository,
+    rest.filter((path) => !explained.has(path)),
+  );
+  return [...ignored, ...denied, ...strong];
+}
+
+/** Finds the waiting paths whose local change an ordinary commit would leave out. */
+async function blockedByStrong(
+  { replica, work }: Repository,
+  waiting: readonly string[],
+): Promise<readonly BlockedPath[]> {
+  if (waiting.length === 0 || replica.strong.index === 0) return [];
+  const paths = new Set(waiting);
+  const { needStrong } = await strongChangesAmong(work, (await work.status()).changes);
+  return needStrong.flatMap(({ path, why }) =>
+    paths.has(path) ? { path, hint: why, strong: true } : [],
+  );
 }
 
 /** Finds the waiting paths whose place is taken by files that stay on this device. */

@@ -95,13 +95,14 @@ export function renderConflictChoices(
     each !== conflict && each.path === path && each.place?.line === place?.line;
   if (place !== undefined && listed.some(isInSameLine))
     out.line('  These commands also decide the other conflicts in this line.');
+  if (conflict.hint !== undefined) return out.prose`  ${conflict.hint}`;
   if (isWaiting) {
     out.nextStep('  To drop the change', command('kept'));
     return out.nextStep('  To take it', command('lost'));
   }
   out.nextStep(`  ${keep}`, command(sideOf(conflict, true)));
   out.nextStep(`  ${other}`, command(sideOf(conflict, false)));
-  if (kind === 'body' || (place !== undefined && !isDataFile(path)))
+  if ((kind === 'body' && !conflict.isUncommitted) || (place !== undefined && !isDataFile(path)))
     out.nextStep('  To keep both', command('both'));
 }
 

@@ -134,8 +134,10 @@ function renderWaiting(
   out: TextOutput,
 ): void {
   const mark = out.style.yellow('!');
-  const crossed = new Set(crossings.flatMap(({ path, to }) => [path, to]));
-  for (const crossing of crossings) {
+  const strong = new Set(blocked.flatMap((each) => (each.strong ? each.path : [])));
+  const ordinary = crossings.filter(({ path }) => !strong.has(path));
+  const crossed = new Set(ordinary.flatMap(({ path, to }) => [path, to]));
+  for (const crossing of ordinary) {
     const { path, here, elsewhere } = crossing;
     if (isBelowAnyFolder(path, crossed)) continue;
     const did = here === 'gone' ? 'deleted or moved' : 'changed';
@@ -144,7 +146,9 @@ function renderWaiting(
   const hints = new Map(
     blocked.map(({ path, hint, ignored }) => [
       path,
-      say`a file of yours is in its way, which ${ignored ? 'stays on this device' : 'this device may not commit'}; ${hint}`,
+      strong.has(path)
+        ? hint
+        : say`a file of yours is in its way, which ${ignored ? 'stays on this device' : 'this device may not commit'}; ${hint}`,
     ]),
   );
   for (const path of waiting) {

@@ -104,7 +104,7 @@ export default class AnchorsVoid extends WnCommand<typeof AnchorsVoid, VoidResul
     const created = createdPaths(replica, all);
     const one = id === undefined ? null : findVoidDecision(all, id);
     const done = {
-      ...(recommit && one && { index: await recommitVoidDecision(group, one, created, timeout) }),
+      ...(recommit && one && { index: await recommitVoidDecision(group, one, all, timeout) }),
       ...(raise && { raised: await raiseNumbers(group, ({ trust }) => trust !== null, timeout) }),
       ...(dismiss && { dismissed: await dismissVoidDecisions(group, all, force) }),
     };

@@ -32,7 +32,7 @@ export interface Signatures {
   'claim': { args: [...PathArgument[]]; switches: 'by-path' | 'show' | 'commit'; options: 'next' | 'message' | 'm' | 'kill-after' | 'for' | 'wait' | 'timeout' | 'ticket' | 'as' };
   'clone': { args: [Word, (Word | undefined)?]; switches: 'grant' | 'install' | 'fresh'; options: 'as' | 'act' | 'path' | 'for' | 'without' | 'config' | 'serve-command' };
   'close': { args: [(PathArgument | undefined)?]; switches: never; options: 'message' | 'm' | 'status' | 'token' | 'timeout' };
-  'commit': { args: [...PathArgument[]]; switches: 'strong' | 'edit' | 'e' | 'no-edit' | 'all' | 'a' | 'no-verify' | 'n' | 'allow-empty-message' | 'show-diff' | 'v' | 'resume' | 'force' | 'allow-mass-change' | 'disk-gone' | 'trust-clock'; options: 'message' | 'm' | 'token' | 'timeout' | 'file' | 'F' | 'expect' };
+  'commit': { args: [...PathArgument[]]; switches: 'strong' | 'edit' | 'e' | 'no-edit' | 'all' | 'a' | 'no-verify' | 'n' | 'allow-empty-message' | 'show-diff' | 'v' | 'resume' | 'drop' | 'force' | 'allow-mass-change' | 'disk-gone' | 'trust-clock'; options: 'message' | 'm' | 'token' | 'timeout' | 'file' | 'F' | 'expect' };
   'completion': { args: [('bash' | 'zsh' | 'fish')]; switches: never; options: never };
   'config': { args: [(Word | undefined)?, (Word | undefined)?]; switches: 'unset'; options: never };
   'conflicts': { args: [(PathArgument | undefined)?]; switches: 'literal' | 'mergetool' | 'late' | 'strong'; options: 'resolve' | 'tool' | 'field' | 'line' | 'stale-save' | 'token' | 'timeout' | 'limit' | 'n' | 'after' };
@@ -115,7 +115,7 @@ export interface Signatures {
   'sync': { args: [...Word[]]; switches: 'commit' | 'dry-run' | 'n' | 'patch' | 'p' | 'all' | 'lan' | 'fail-on-conflict' | 'fail-on-undelivered' | 'tags' | 'prune' | 'progress' | 'no-progress' | 'stat' | 'no-stat' | 'v' | 'follow'; options: 'message' | 'm' | 'token' | 'retry' | 'tolerate' };
   'tag': { args: [(Word | undefined)?, (Word | undefined)?]; switches: 'list' | 'l' | 'show' | 'force' | 'f' | 'delete' | 'd' | 'annotate' | 'a' | 'sign' | 's' | 'strong'; options: 'message' | 'm' | 'expect' | 'token' | 'timeout' | 'ticket' | 'as' };
   'unbundle': { args: [Word]; switches: never; options: never };
-  'undo': { args: [(Word | undefined)?]; switches: 'run' | 'keep' | 'if-head' | 'dry-run' | 'yes' | 'y'; options: 'author' | 'since' | 'until' | 'token' };
+  'undo': { args: [(Word | undefined)?]; switches: 'run' | 'keep' | 'if-head' | 'dry-run' | 'strong' | 'yes' | 'y'; options: 'author' | 'since' | 'until' | 'timeout' | 'token' };
   'up': { args: []; switches: 'foreground' | 'service'; options: 'listen' | 'warm' };
   'upgrade-format': { args: []; switches: 'dry-run' | 'force'; options: never };
   'verify': { args: [Word]; switches: never; options: 'workspace' | 'nonce' };
@@ -126,8 +126,8 @@ export interface Signatures {
 /** Each row has commands for which a flag means the same. */
 // prettier-ignore
 export const SHARED_FLAGS: readonly { flag: keyof RepeatedFlags; commands: readonly string[]; needs: readonly string[]; excludedBy: readonly string[] }[] = [
-  {"flag":"token","commands":["close","commit","conflicts","mv","new","note","pull","push","quarantine adopt","redo","release","renew","restore","rm","set","sync","tag","undo"],"needs":[],"excludedBy":["commit --resume","conflicts --stale-save"]},
-  {"flag":"expect","commands":["commit","set"],"needs":["strong"],"excludedBy":["commit --resume"]},
+  {"flag":"token","commands":["close","commit","conflicts","mv","new","note","pull","push","quarantine adopt","redo","release","renew","restore","rm","set","sync","tag","undo"],"needs":[],"excludedBy":["commit --resume","commit --drop","conflicts --stale-save"]},
+  {"flag":"expect","commands":["commit","set"],"needs":["strong"],"excludedBy":["commit --resume","commit --drop"]},
   {"flag":"expect","commands":["tag"],"needs":["strong"],"excludedBy":["tag --list","tag --show"]},
   {"flag":"ticket","commands":["claim","new","release","renew","set","show","tag"],"needs":[],"excludedBy":[]},
   {"flag":"as","commands":["claim","new","release","renew","set","show","tag"],"needs":["ticket"],"excludedBy":[]},

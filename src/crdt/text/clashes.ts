@@ -21,7 +21,7 @@ export interface OpenClash extends Clash {
 export type WaitingState = 'parked' | 'left' | 'contested';
 
 /** True for a change that has no rival, so that it goes into the file with any decision. */
-export function isWaitingChange({ waiting }: OpenClash): boolean {
+export function isWaitingChange({ waiting }: Pick<OpenClash, 'waiting'>): boolean {
   return waiting === 'parked' || waiting === 'left';
 }
 

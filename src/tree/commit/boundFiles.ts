@@ -1,11 +1,12 @@
 /** Finds the files that only strong commits can change, so that users know before a commit fails. */
-import { orNull, type Advice } from '../../core/errors.js';
+import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { BODY_FIELD_PATH } from '../../core/model/op.js';
 import type { WorkDir } from '../../core/ports.js';
 import type { Replica } from '../../repo/replica.js';
 import {
-  COMMIT_STRONGLY,
+  type StrongNeed,
+  withStrongCommitHints,
   firstStrongOnlyField,
   releaseNamesOf,
   whyDeleteIgnored,
@@ -16,6 +17,8 @@ import { type SkippedPath, skippedPath } from '../paths/names.js';
 import type { UncommittedChange } from '../scan/uncommitted.js';
 import type { TreeState } from '../snapshot/state.js';
 import { editedFields } from '../text/editedFields.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 /** Reading a worknode's record costs more than reading this many keys of the index. */
 const KEYS_PER_RECORD = 10;
@@ -66,7 +69,7 @@ export function changesNeedingStrong(
   );
   if (replica.strong.index === 0 && reserving.length === 0) return [];
   const strongNodes = replica.index.nodesWithStrongWrites(KEYS_PER_RECORD * changes.length);
-  const whyOf = (change: UncommittedChange): Advice | null => {
+  const whyOf = (change: UncommittedChange): StrongNeed | null => {
     const { path, from = path, change: kind } = change;
     const entry = kind === 'added' ? undefined : entries.get(from);
     if (entry === undefined) return null;
@@ -76,15 +79,22 @@ export function changesNeedingStrong(
     if (strong?.deleted === true) return null;
     if (kind === 'deleted') {
       const why = whyDeleteIgnored(strong);
-      return why === null ? null : { message: why, repair: COMMIT_STRONGLY };
+      return why === null ? null : { path, message: why };
     }
     if (strong === null && !reserving.some((type) => type === schema.typeOf(path))) return null;
     // The file may have become unreadable since the scan.
     const written = orNull(() => editedFields({ replica, dir, schema }, entry, change)) ?? [];
     return whyEditNeedsStrong(strong, path, written, schema);
   };
-  return changes.flatMap((change) => {
-    const why = whyOf(change);
-    return why === null ? [] : [skippedPath(change.path, why)];
-  });
+  const moves = changes.flatMap(({ path, from }) => (from === undefined ? [] : [from, path]));
+  const needs = changes.flatMap((change) => whyOf(change) ?? []);
+  const isMoved = new Set(moves);
+  // The group decides no moves.
+  const moved = needs
+    .filter(({ path }) => isMoved.has(path))
+    .map(({ path, message }) => {
+      const repair = say`first commit the move: ${wn('commit')}; then: ${wn('commit', { strong: true }, [workspacePath(path)])}`;
+      return skippedPath(path, { message, repair });
+    });
+  return [...moved, ...withStrongCommitHints(needs.filter(({ path }) => !isMoved.has(path)))];
 }

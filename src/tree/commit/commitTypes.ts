@@ -28,6 +28,8 @@ export interface CommitOptions extends ChangeSelection, Supervision {
   /** Set for wn's own records, such as a job's state, which the user's check must not hold up. */
   readonly skipsCheck?: boolean;
   readonly restored?: RestoredFiles;
+  /** For a strong commit: saves that have lost a race win at the disputed places. */
+  readonly keepsLostSaves?: boolean;
   /** Missing files whose deletion stays uncommitted, unless others have changed one since. */
   readonly undeleted?: ReadonlySet<string>;
   /** Fields whose edits stay uncommitted, while the rest of their file is committed. */

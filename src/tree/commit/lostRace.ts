@@ -1,4 +1,7 @@
-/** The errors of a strong commit that has lost a race. Each names one command for each choice. */
+/**
+ * The errors of a strong commit whose plan meets somebody else's change. For uncommitted changes,
+ * `../conflicts/disputes.ts` has the way out. An edit that a save has committed is a shared conflict instead.
+ */
 import { WnError, type WnErrorOptions } from '../../core/errors.js';
 import { showWallTime } from '../../core/model/hlc.js';
 import { showDevice, showId, type NodeId } from '../../core/model/ids.js';
@@ -7,9 +10,13 @@ import { say, type UserText } from '../../core/phrase.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { fieldsWithIgnoredWrites } from '../fields/overruled.js';
-import type { TreeEntry } from '../snapshot/entry.js';
 import { renderNode } from '../text/renderFile.js';
-import { isUpToDate } from '../write/upToDate.js';
+
+export const LOST_A_RACE = 'your change has lost a race';
+
+export function toDecideAt(path: string): UserText {
+  return say`to decide: ${wn('conflicts', [workspacePath(path)])}`;
+}
 
 export interface LostFile {
   readonly node: NodeId;
@@ -18,99 +25,73 @@ export interface LostFile {
   readonly saves?: readonly CommitRef[];
 }
 
-interface Choices {
-  readonly mine: UserText;
-  readonly theirs: UserText;
+/**
+ * A changed file lacks changes that are in the view by now. A strong commit replaces the whole file, so
+ * it would revert them. The caller merges and plans again, so users see this only if that has failed.
+ */
+export class UnmergedFileError extends WnError {
+  constructor(replica: Replica, { node, path }: LostFile) {
+    const isHere = renderNode(replica, node, path) !== null;
+    const why = isHere ? 'wn can’t write it to the file now' : 'isn’t here yet';
+    super('conflict', `${path}: somebody else’s version was accepted, but ${why}`, {
+      safe: 'nothing was changed',
+      hint: isHere
+        ? say`to see why: ${wn('status', [workspacePath(path)])}`
+        : say`fetch it with ${wn('sync')}, here or on the device that wrote it`,
+    });
+  }
 }
 
-export class LostRaceError extends WnError {
-  readonly file: LostFile;
-  readonly #choices: (mine?: string) => UserText;
-
+/** An edit that a save has committed, or that has arrived from another device, too, has lost. */
+export class LostSaveError extends WnError {
   constructor(
     replica: Replica,
-    file: LostFile,
+    readonly file: LostFile,
     message: string,
     options: WnErrorOptions = {},
-    choices = (mine?: string): UserText => lostRaceChoices(replica, file, mine),
   ) {
-    super('conflict', message, { ...options, safe: 'nothing was changed', hint: choices() });
-    this.file = file;
-    this.#choices = choices;
-  }
-
-  /** The same error, with `mine` in place of the advice to keep the user's version. */
-  withAdvice(mine: string | undefined): WnError {
-    const { code, message, details, cause } = this;
-    const hint = this.#choices(mine);
-    return new WnError(code, message, { safe: 'nothing was changed', hint, details, cause });
+    const hint = lostSaveChoices(replica, file);
+    super('conflict', message, { ...options, safe: 'nothing was changed', hint });
   }
 }
 
 /** `index` is the winner's entry in the strong log. */
-export function lostRaceError(replica: Replica, file: LostFile, index: number): WnError {
+export function lostSaveError(replica: Replica, file: LostFile, index: number): WnError {
+  const { what, details } = lossTo(replica, file.node, index);
+  return new LostSaveError(replica, file, `${file.path}: ${what}`, { details });
+}
+
+/** Names the winner, for an error's message and for its JSON. */
+export function lossTo(replica: Replica, node: NodeId, index: number) {
   const { author, timeMs } = replica.strong.history.commit(index);
   const [owner, ownerName] = [showDevice(author), replica.authority.deviceOf(author).name];
   const time = showWallTime(timeMs);
-  const isDeleted = replica.view.record(file.node).strong?.deleted === true;
+  const isDeleted = replica.view.record(node).strong?.deleted === true;
   const what = isDeleted ? 'it was deleted' : 'the group accepted another write first';
-  const message = `${file.path}: ${what}: ${ownerName ?? owner.slice(-8)}, ${time}`;
-  return new LostRaceError(replica, file, message, {
+  return {
+    what: `${what}: ${ownerName ?? owner.slice(-8)}, ${time}`,
     details: { reason: isDeleted ? 'deleted' : 'owned', owner, ownerName, index, time },
-  });
-}
-
-/** For a file that the newest decision about its worknode has made or deleted. */
-export function lostToNewestError(replica: Replica, file: LostFile): WnError {
-  const [newest] = replica.strong.history.commits({ node: file.node });
-  return lostRaceError(replica, file, newest?.index ?? replica.strong.index);
+  };
 }
 
 /** For a saved file that somebody has deleted since with an ordinary commit. */
 export function deletedMeanwhileError(replica: Replica, file: LostFile): WnError {
-  return new LostRaceError(replica, file, `${file.path}: it was deleted after you saved it`, {
+  return new LostSaveError(replica, file, `${file.path}: it was deleted after you saved it`, {
     details: { reason: 'deleted' },
   });
 }
 
-/** For a deleted file with changes that never were on this disk. */
-export function changedMeanwhileError(replica: Replica, file: LostFile): WnError {
-  const message = `${file.path}: somebody else has changed it, and you deleted an earlier version`;
-  return new LostRaceError(replica, file, message);
-}
-
-/**
- * Throws `conflict` if the file on disk lacks changes that are in the view by now. A strong commit
- * replaces the whole file, so it would revert those changes.
- */
-export function refuseUnseen(replica: Replica, entry: TreeEntry): void {
-  if (isUpToDate(replica, entry)) return;
-  const { node, path } = entry;
-  if (renderNode(replica, node, path) === null) {
-    const choices = (): UserText =>
-      say`fetch it with ${wn('sync')}, here or on the device that wrote it; to keep yours: ${forcedCommit(path)}`;
-    const message = `${path}: somebody else’s version was accepted, but isn’t here yet`;
-    throw new LostRaceError(replica, entry, message, {}, choices);
-  }
-  const message = `${path}: somebody else’s version was accepted, and wn can’t merge yours with it`;
-  throw new LostRaceError(replica, entry, message);
-}
-
-export function lostRaceChoices(replica: Replica, file: LostFile, advice?: string): UserText {
+function lostSaveChoices(replica: Replica, file: LostFile): UserText {
   const { mine, theirs } = choicesOf(replica, file);
-  return say`${advice ?? say`to keep yours: ${mine}`}; to take theirs: ${theirs}`;
+  return say`to keep yours: ${mine}; to take theirs: ${theirs}`;
 }
 
-function forcedCommit(path: string): UserText {
-  return wn('commit', { strong: true, force: true }, [workspacePath(path)]);
-}
-
-function choicesOf(replica: Replica, file: LostFile): Choices {
+function choicesOf(replica: Replica, file: LostFile): Record<'mine' | 'theirs', UserText> {
   const { view, history } = replica;
-  const [path, mine] = [workspacePath(file.path), forcedCommit(file.path)];
+  const path = workspacePath(file.path);
+  const mine = wn('conflicts', [path], { resolve: 'mine', strong: true });
   const last = file.saves?.at(-1);
-  if (view.entry(file.path) === null) {
-    if (last === undefined) return { mine, theirs: say`rm ${path}` };
+  if (view.entry(file.path) === null && last !== undefined) {
     const at = showId(history.record(last)?.id ?? '').slice(0, 10);
     return { mine: wn('restore', [path], { at, strong: true }), theirs: wn('commit', [path]) };
   }

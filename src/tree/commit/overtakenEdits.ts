@@ -1,10 +1,7 @@
 /**
- * Notices that a decision of the group has the same bytes as an uncommitted edit, as when two devices
- * both change `build: 7` to `build: 8`. The file then counts as unchanged. Without a note, the loser's
- * strong commit would find nothing to do, and succeed.
- *
- * If the winner's schedule was faster than its strong commit, the same change first arrives as an
- * ordinary commit, and merges into the loser's file. That gets a note, too.
+ * Notices that an ordinary commit arrives with the same change as an uncommitted edit, as when the
+ * winner's schedule was faster than its strong commit. The change merges into the loser's file. Without
+ * a note, the loser's strong commit would then find nothing to do, and succeed.
  */
 import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -48,8 +45,8 @@ function overtakenEditOf(input: WritePlanInput, node: NodeId): OvertakenEdit | n
   const writes = fields.flatMap((at) => strong?.fields.get(pathKey(at)) ?? []);
   const isSame = shown.hash === seen.file.hash;
   const edit = { node, path, timeMs: input.nowMs() };
-  const won = writes.find(({ released, author }) => released === null && author !== replica.device);
-  if (won !== undefined) return isSame ? { ...edit, index: won.index } : null;
+  // `../write/racedEdits.ts` handles a decision.
+  if (writes.some(({ released }) => released === null)) return null;
   if (writes.some(({ author }) => author === replica.device) || schema.isLog(path)) return null;
   const overlap = isSame
     ? 'all'

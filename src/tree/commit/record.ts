@@ -6,14 +6,12 @@
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath, BODY_FIELD_PATH } from '../../core/model/op.js';
 import { forEachInSteps } from '../../core/progress.js';
-import { say } from '../../core/phrase.js';
 import { diffToTextRuns } from '../../crdt/diff/diff.js';
 import { register } from '../../crdt/register.js';
 import { fieldState } from '../../crdt/registry.js';
 import type { Value } from '../../crdt/value.js';
 import type { OpSink } from '../../repo/draft.js';
-import { isCreatedOrOwnedByStrongLog } from '../../repo/fold/api.js';
-import type { Replica } from '../../repo/replica.js';
+
 import { packBase, statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
 import {
   hadSeenCurrentVersion,
@@ -21,25 +19,28 @@ import {
   addConflictingDeletesAndMoves,
   nodesUnitedWithEntry,
 } from '../write/conflictingDeletes.js';
-import { editsOwnedField } from '../text/editedFields.js';
+import { editedFields } from '../text/editedFields.js';
 import { editedVersion, textOfEntry } from '../text/editedBase.js';
 import { fieldOps, makeFieldOp, registerWriteOp, wholeFieldOps } from '../fields/fieldOps.js';
 import type { WritePlanInput } from '../write/plan.js';
 import type { CommitOptions } from './commitTypes.js';
 import { isReplacedWhole, readContentToCommit } from './fallbacks.js';
 import { withoutFieldEdits, type ScannedText } from './fieldsLeftOut.js';
+import { UnmergedFileError } from './lostRace.js';
 import {
-  changedMeanwhileError,
-  lostRaceChoices,
-  refuseUnseen,
-  lostToNewestError,
-} from './lostRace.js';
+  leaveOutDisputed,
+  mayDisputeDelete,
+  decidedFileAt,
+  refusesEditOfDeleted,
+  refusesOwned,
+} from './leftToGroup.js';
+import { nodesWithRaceNotes } from '../race/raceNotes.js';
 import { notePrivacyChanges } from './privacyChanges.js';
 import { PrivacyRecorder } from './recordPrivacy.js';
 import { refusesDamagedText, refusesFormerText } from './unusableBases.js';
 import { affectsOtherFiles } from '../write/batches.js';
 import { newTextOps } from '../text/newText.js';
-import { fileHashOfBodyValue } from '../write/upToDate.js';
+import { fileHashOfBodyValue, isUpToDate } from '../write/upToDate.js';
 import { filesWithInvalidFields, whyFrontMatterInvalid } from '../text/invalid.js';
 import { readReplacedVersions } from '../text/staleSave.js';
 import { putBackTest } from './staleSavePolicy.js';
@@ -52,8 +53,8 @@ import { placeOps } from './placeOps.js';
 import { addEditOps } from './restoreOps.js';
 import { fullyTrackedFolderEntries } from '../scan/listedFolders.js';
 import { mergeMovedFile } from '../write/mergeEdits.js';
-import { baseName, parentPath, type SkippedPath, byPath, skippedPath } from '../paths/names.js';
-import { COMMIT_STRONGLY, whyDeleteIgnored, whyEditNeedsStrong } from '../fields/owned.js';
+import { baseName, parentPath, type SkippedPath, byPath } from '../paths/names.js';
+import { whyDeleteIgnored, withStrongCommitHints, type StrongNeed } from '../fields/owned.js';
 import { supportsFields } from '../text/renderFields.js';
 import {
   currentBase,
@@ -97,7 +98,7 @@ export interface ScanToDraftResult extends TreeStateChanges {
   readonly onDisk: ReadonlySet<NodeId>;
 }
 
-type RecordState = ReturnType<typeof begin>;
+export type RecordState = ReturnType<typeof begin>;
 
 /** The step of a FAT drive's times, and so the precision that programs can count on. */
 const JUST_SAVED_MS = 2_000;
@@ -111,7 +112,13 @@ function isOneFreshEdit({ added, modified }: ScanResult, nowMs: number): boolean
   return added.length === 0 && modified.length === 1 && isFresh;
 }
 
-function begin(input: WritePlanInput, draft: OpSink, options: CommitOptions, findings: Findings) {
+function begin(
+  input: WritePlanInput,
+  draft: OpSink,
+  options: CommitOptions,
+  findings: Findings,
+  raced: ReadonlySet<NodeId>,
+) {
   const { found } = findings;
   const { replica, commitsEachSave } = input;
   const { storage } = replica.ports;
@@ -130,6 +137,9 @@ function begin(input: WritePlanInput, draft: OpSink, options: CommitOptions, fin
     isSave: options.save !== undefined,
     namesTimes: replica.author.mayNameTimes && !isOneFreshEdit(found, nowMs),
     refused: [...found.refused],
+    needStrong: [] as StrongNeed[],
+
+    raced,
     modes: new PrivacyRecorder(replica, draft),
     // A strong commit conflicts with concurrent edits anyway, and a restore brings the same document.
     replacements: draft.whole || options.restored ? null : new ReplacementFinder(input, findings),
@@ -152,7 +162,8 @@ export async function addScanToDraft(
 ): Promise<ScanToDraftResult> {
   const findings = withoutTakenPaths(taken);
   const { found, moves } = findings;
-  const recording = begin(input, draft, options, findings);
+  const raced = await nodesWithRaceNotes(input.replica.ports.storage);
+  const recording = begin(input, draft, options, findings, raced);
   const staying = addConflictingDeletesAndMoves(input, draft, findings);
   const { progress, blobs } = input.replica;
   draft.expectFiles?.(found.added.length - moves.moved.size);
@@ -172,7 +183,7 @@ export async function addScanToDraft(
   return {
     put: [...changed, ...fullyTrackedFolderEntries(found.listed, changed, state.entries, nodeOf)],
     removed: [...removed].filter((path) => !kept.has(path)),
-    refused,
+    refused: [...refused, ...withStrongCommitHints(recording.needStrong)],
     late,
     texts,
     onDisk,
@@ -200,7 +211,7 @@ function recordNew(recording: RecordState, item: ScannedItem): void | Promise<vo
     recording.onDisk.add(node);
     return keep(recording, item, node, null);
   }
-  const mayLose = draft.whole || recording.commitsEachSave === true;
+  const mayLose = draft.whole || recording.isSave;
   const taken = mayLose ? decidedFileAt(recording.replica, item) : null;
   if (taken !== null) return recordOverDecided(recording, item, taken);
   const create = (read: ScannedItem, content: ScannedContent | null): void => {
@@ -220,15 +231,6 @@ function recordNew(recording: RecordState, item: ScannedItem): void | Promise<vo
   create(file.item, content);
 }
 
-/** A file that the group has made or changed at the path of a new one, and that waits to be written. */
-function decidedFileAt({ view }: Replica, { path, type }: ScannedItem): NodeId | null {
-  const entry = view.entry(path);
-  const strong = entry?.type === type ? view.record(entry.node).strong : null;
-  return entry !== null && strong !== null && isCreatedOrOwnedByStrongLog(strong)
-    ? entry.node
-    : null;
-}
-
 /** The user's new file has lost the race for its name. Only a forced commit replaces the winner. */
 async function recordOverDecided(
   recording: RecordState,
@@ -237,12 +239,9 @@ async function recordOverDecided(
 ): Promise<void> {
   const { replica, literal } = recording;
   const { path, type } = item;
-  if (!recording.draft.whole) {
-    // As a second file of that name, it would outlive the loser's choice.
-    const why = say`the group has accepted another file of that name; ${lostRaceChoices(replica, { node, path })}`;
-    return void recording.refused.push({ path, why });
-  }
-  if (!literal) throw lostToNewestError(replica, { node, path });
+  // As a second file of that name, it would outlive the loser's choice.
+  if (!recording.draft.whole) return leaveOutDisputed(recording, path);
+  if (!literal) throw new UnmergedFileError(replica, { node, path });
   const content = await readContentToCommit(recording, item, node);
   const isText = replica.view.content(node).kind === 'text';
   const base = isText ? packBase(currentBase(replica, node)) : null;
@@ -292,7 +291,11 @@ function recordMovedContent(
 ): void | Promise<void> {
   const { replica, schema, literal, draft } = recording;
   const { node } = from;
-  if (found === null)
+  const written = (): readonly FieldPath[] =>
+    editedFields(recording, from, { path: item.path, change: 'modified' });
+  const isStrong = replica.view.record(node).strong !== null || schema.typeOf(item.path) !== null;
+  // The move is recorded all the same, and the edit stays one of the same worknode.
+  if (found === null || (isStrong && refusesOwned(recording, node, item.path, written())))
     return keep(recording, unchangedItem(from, item.path), node, from.base, from.invalid);
   const write = (seen: { readonly content: ScannedContent; readonly from: TreeEntry }): void => {
     writeContent(recording, node, item, seen.content, seen.from);
@@ -337,7 +340,10 @@ async function recordEdit(recording: RecordState, item: ScannedItem): Promise<vo
   const { strong, created } = recording.replica.view.record(node);
   if (strong?.deleted === true && refusesEditOfDeleted(recording, entry)) return;
   if (strong?.deleted === true || created === null) return recordNew(recording, item);
-  if (recording.draft.whole && !recording.literal) refuseUnseen(recording.replica, entry);
+  const isMerged = (): boolean =>
+    isUpToDate(recording.replica, entry) && !recording.raced.has(node);
+  if (recording.draft.whole && !recording.literal && !isMerged())
+    throw new UnmergedFileError(recording.replica, entry);
   if (refusesFormerText(recording, entry, path) || refusesDamagedText(recording, entry)) return;
   const content = await readContentToCommit(recording, item, node);
   if (content === null) return;
@@ -354,40 +360,22 @@ function deleteTwins(recording: RecordState, entry: TreeEntry): void {
   for (const twin of twins) recording.draft.add({ op: 'delete', node: twin });
 }
 
-/**
- * The edit has lost a race against a strong delete, so a strong commit throws `conflict`. A save
- * leaves out an edit that needed a strong commit: as a new file, the edit would win after all.
- */
-function refusesEditOfDeleted(recording: RecordState, entry: TreeEntry): boolean {
-  const { replica, draft, literal, isSave } = recording;
-  const [newest] = replica.strong.history.commits({ node: entry.node });
-  if (literal || newest?.author === replica.device) return false;
-  if (draft.whole) throw lostToNewestError(replica, entry);
-  if (!isSave || !editsOwnedField(recording, entry)) return false;
-  const why = say`a strong commit has deleted it; ${lostRaceChoices(replica, entry)}`;
-  recording.refused.push({ path: entry.path, why });
-  return true;
-}
-
 /** Records a vanished file. `stays` means that others changed it meanwhile, so it is revived. */
 function recordDelete(recording: RecordState, entry: TreeEntry, stays: boolean): void {
-  const { replica, draft, refused, removed, literal, isSave } = recording;
+  const { replica, draft, needStrong, removed, literal, isSave } = recording;
   const { shown, strong } = replica.view.record(entry.node);
   // The user didn't see an omitted folder, so the folders above it stay.
   const holdsOmitted =
     entry.type === 'folder' && new OmittedFolders(replica).below(entry.path) !== null;
   const hadSeen = shown && !holdsOmitted && hadSeenCurrentVersion(recording, entry);
-  const hasLost =
-    !hadSeen && entry.type !== 'folder' && replica.view.pathOf(entry.node) === entry.path;
-  if (hasLost && draft.whole && !literal) throw changedMeanwhileError(replica, entry);
+  const hasLost = !hadSeen && mayDisputeDelete(replica, entry);
+  if (hasLost && draft.whole && !literal) throw new UnmergedFileError(replica, entry);
   const isMeant = hadSeen || (hasLost && draft.whole);
   // If a save brought the file back, the user's strong commit would find nothing to do, and succeed.
   const needsGroup = !draft.whole && (isMeant || (hasLost && isSave));
   const why = needsGroup ? whyDeleteIgnored(strong) : null;
-  if (why !== null) {
-    refused.push({ path: entry.path, why: say`${why}; ${COMMIT_STRONGLY}` });
-    return;
-  }
+  if (why !== null && hasLost) return leaveOutDisputed(recording, entry.path);
+  if (why !== null) return void needStrong.push({ path: entry.path, message: why });
   removed.add(entry.path);
   // Somebody else's version, which couldn't be merged with the user's, can be written now.
   if (shown && !isMeant) replica.markOutdated(entry.node);
@@ -556,21 +544,6 @@ function hasUnseenText(
   const isText = from?.base != null && replica.view.content(node).kind === 'text';
   if (!isText || literal || replica.view.record(node).strong !== null) return false;
   return textOfEntry(replica, from) !== textWithFields(replica, node, from.path);
-}
-
-/** Leaves out a file if only a strong commit may record its edits, and reports it. */
-function refusesOwned(
-  { replica, draft, refused, schema }: RecordState,
-  node: NodeId,
-  path: string,
-  written: readonly FieldPath[],
-  isNew = false,
-): boolean {
-  if (draft.whole) return false;
-  const { strong } = replica.view.record(node);
-  const why = whyEditNeedsStrong(strong, path, written, isNew ? null : schema);
-  if (why !== null) refused.push(skippedPath(path, why));
-  return why !== null;
 }
 
 /**

@@ -29,7 +29,7 @@ export interface OvertakenEdit {
   /** The entry of the strong log that wrote the same. With `byOrdinary`, the last entry so far. */
   readonly index: number;
   readonly timeMs: number;
-  /** Set if the other edit came as an ordinary commit. The race is lost once the group decides it. */
+  /** The race is lost once the group decides the other edit. Earlier versions also noted decisions. */
   readonly byOrdinary?: {
     /** True if the file has further edits, which stay uncommitted. */
     readonly isMerged: boolean;
@@ -99,6 +99,15 @@ export async function noteOvertakenEdits(
     readSaveRecord(replica) ?? emptyRecord(replica.author.log, newestOwnSeq(replica) + 1);
   const others = record.overtaken.filter(({ node }) => !edits.some((edit) => edit.node === node));
   await writeSaveRecord(replica, { ...record, overtaken: [...others, ...edits].slice(-ITEMS_MAX) });
+}
+
+export async function forgetOvertakenEdits(replica: Replica, node: NodeId): Promise<void> {
+  const record = readSaveRecord(replica);
+  if (record?.overtaken.some((edit) => edit.node === node) !== true) return;
+  await writeSaveRecord(replica, {
+    ...record,
+    overtaken: record.overtaken.filter((edit) => edit.node !== node),
+  });
 }
 
 /** Closes the saves at and below the paths `under`, or all but `passedOver`, up to a seq. */

@@ -3,23 +3,15 @@
  * setting that was switched back with `sed` looks the same. So the commit holds the bytes on disk,
  * unless the user has said otherwise, or it is an automatic commit of a note.
  */
-import { orNull, unlessDamaged } from '../../core/errors.js';
-import { decodeText } from '../../core/text/textForm.js';
+import { unlessDamaged } from '../../core/errors.js';
 import { isNote, listFormatOf } from '../../crdt/merge/cautious/fileKinds.js';
 import { looksLikeNote } from '../../crdt/merge/cautious/programFiles.js';
 import type { CommitOptions } from './commitTypes.js';
 import type { Schema } from '../fields/schema.js';
 import { matchesPathFilter } from '../paths/names.js';
-import { isUntouched, type TreeEntry } from '../snapshot/entry.js';
 import type { WritePlanInput } from '../write/plan.js';
-import { nearestReplacedVersion, baseOfEntry } from '../text/editedBase.js';
-import { readForDecoding } from '../text/fileBytes.js';
-import {
-  nodesWithReplacedVersions,
-  readReplacedVersions,
-  type ReplacedVersionsByNode,
-} from '../text/staleSave.js';
-import { isOldBuffer, lackedChanges, type LackedChanges } from '../text/staleSaveEvidence.js';
+import { nodesWithReplacedVersions, readReplacedVersions } from '../text/staleSave.js';
+import { findOldBuffer, type OldBufferSave } from '../text/oldBuffer.js';
 
 /** Endings that notes share with settings, tables and the names of sites. */
 const VAGUE_ENDING = /\.(?:txt|text|org|wiki)$/i;
@@ -48,35 +40,17 @@ function isNoteForPeople(path: string, text: string): boolean {
 
 type Places = Pick<WritePlanInput, 'replica' | 'dir' | 'state'>;
 
-export interface OldBufferSave extends LackedChanges {
-  readonly path: string;
-}
-
 /** The uncommitted saves at or below `under` that look like old buffers. Takes no lock. */
-export function findOldBufferSaves(places: Places, under?: readonly string[]): OldBufferSave[] {
+export function findOldBufferSaves(
+  places: Places,
+  under?: readonly string[],
+  isStrong = false,
+): OldBufferSave[] {
   const { storage, clock } = places.replica.ports;
   const replaced = readReplacedVersions(storage, clock.wallMs());
   return [...nodesWithReplacedVersions(storage)].flatMap((node) => {
     const entry = places.state.entryOf(node);
     if (!entry || !matchesPathFilter(entry.path, under)) return [];
-    return unlessDamaged(() => oldBufferSave(places, entry, replaced)) ?? [];
+    return unlessDamaged(() => findOldBuffer(places, entry, replaced, isStrong)) ?? [];
   });
-}
-
-function oldBufferSave(
-  { replica, dir }: Places,
-  entry: TreeEntry,
-  replaced: ReplacedVersionsByNode,
-): OldBufferSave | null {
-  const { path, node, base } = entry;
-  const stat = orNull(() => dir.stat(path));
-  if (base === null || stat?.kind !== 'file' || isUntouched(entry, stat)) return null;
-  const earlier = replaced.get(node);
-  if (earlier === undefined) return null;
-  const bytes = orNull(() => readForDecoding(dir, path));
-  const saved = bytes && decodeText(bytes);
-  if (saved?.ok !== true) return null;
-  const current = baseOfEntry(replica, entry)!;
-  const nearest = nearestReplacedVersion(replica, earlier, entry, current, saved.text);
-  return nearest !== undefined && isOldBuffer(nearest) ? { path, ...lackedChanges(nearest) } : null;
 }

@@ -3,7 +3,7 @@ import { isDataFile } from '../../crdt/merge/data/mergeData.js';
 import { isWaitingChange } from '../../crdt/text/clashes.js';
 import { isProse } from '../text/content.js';
 import { bodyText } from '../text/readFile.js';
-import type { TextClash } from './textClashes.js';
+import type { ClashSides } from './textClashes.js';
 
 /**
  * The text that replaces the place. The version that lost comes first on every device, so two
@@ -13,7 +13,7 @@ import type { TextClash } from './textClashes.js';
 export function bothVersions(
   path: string,
   text: string,
-  { clash, kept }: TextClash,
+  { clash, kept }: ClashSides,
 ): string | null {
   const { range, lost } = clash;
   if (isWaitingChange(clash)) return lost;

@@ -28,6 +28,12 @@ export interface TextClash {
   readonly after: string | null;
 }
 
+/** The two versions of a place. */
+export interface ClashSides {
+  readonly clash: Pick<OpenClash, 'range' | 'lost' | 'keptOnly' | 'waiting'>;
+  readonly kept: string;
+}
+
 /** In the order of the text. The clashes of one place begin with the newest lost version. */
 export function textClashes(replica: Replica, node: NodeId): readonly TextClash[] {
   return placesOfClashes(replica, node, (clash) => !isWaitingChange(clash));
@@ -61,10 +67,16 @@ export function placesOfClashes(
       kept: paired?.lost ?? shown,
       shown,
       shownBy: (paired ?? clash).keptBy,
-      before: lastLineOf(text.slice(0, start)),
-      after: firstLineOf(text.slice(end)),
+      ...linesAround(text, clash.range),
     };
   });
+}
+
+export function linesAround(
+  text: string,
+  [start, end]: OpenClash['range'],
+): Pick<TextClash, 'before' | 'after'> {
+  return { before: lastLineOf(text.slice(0, start)), after: firstLineOf(text.slice(end)) };
 }
 
 function lastLineOf(text: string): string | null {

@@ -1,11 +1,11 @@
 /** Fits a text that was typed after `--resolve` into the place of a conflict. */
-import type { TextClash } from './textClashes.js';
+import type { ClashSides } from './textClashes.js';
 
 /**
  * A value typed in a shell lacks the indentation, the line break and the space after a sentence that
  * the versions have. Adds those, unless the value brings its own.
  */
-export function withSpaceOfPlace(typed: string, { kept, clash }: TextClash): string {
+export function withSpaceOfPlace(typed: string, { kept, clash }: ClashSides): string {
   if (typed === '') return kept.endsWith('\n') ? '\n' : '';
   const model = [kept, clash.lost].find((version) => version.trim() !== '');
   const before = model?.slice(0, model.length - model.trimStart().length) ?? '';

@@ -3,7 +3,7 @@
  * them, since such edits have no effect. `overruled.ts` lists such edits by other devices.
  * `strongDraft.ts` makes strong commits.
  */
-import { WnError, type Advice } from '../../core/errors.js';
+import { WnError } from '../../core/errors.js';
 import { type FieldPath, type Op, BODY_FIELD_PATH } from '../../core/model/op.js';
 import { isCreatedOrOwnedByStrongLog, isOwned, type StrongNode } from '../../repo/fold/api.js';
 import type { OpSink } from '../../repo/draft.js';
@@ -12,6 +12,7 @@ import { lastKnownPath } from '../paths/lastPath.js';
 import type { Schema } from './schema.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
+import { skippedPath, type SkippedPath } from '../paths/names.js';
 
 /** Why writes to these paths would have no effect; null if they would have one. */
 export function whyWriteIgnored(
@@ -24,27 +25,41 @@ export function whyWriteIgnored(
   return `only strong commits can change ${what}`;
 }
 
-export const COMMIT_STRONGLY = say`commit that with: ${wn('commit', { strong: true })}`;
+/** A change that an ordinary commit leaves out. */
+export interface StrongNeed {
+  readonly path: string;
+  readonly message: string;
+  /** The fields that `wn strong release` can give back. */
+  readonly owned?: readonly string[];
+}
 
-/** Why an ordinary commit leaves out a file with these edits, and what to do; null if it doesn't. */
+const PATHS_IN_HINT_MAX = 10;
+
+/** The hint names the files, since a strong commit of all changes would bind the others, too. */
+export function withStrongCommitHints(needs: readonly StrongNeed[]): readonly SkippedPath[] {
+  return needs.map(({ path, message, owned }) => {
+    const paths = needs.length > PATHS_IN_HINT_MAX ? [path] : needs.map((each) => each.path);
+    const commit = say`commit that with: ${wn('commit', { strong: true }, paths.map(workspacePath))}`;
+    const repair = owned === undefined ? commit : say`${commit}; ${releaseHint(path, owned)}`;
+    return skippedPath(path, { message, repair });
+  });
+}
+
+/** Why an ordinary commit leaves out a file with these edits; null if it doesn't. */
 export function whyEditNeedsStrong(
   strong: StrongNode | null,
   path: string,
   written: readonly FieldPath[],
   /** Null for a new file, which may set the fields that `wn.yaml` reserves. */
   schema: Schema | null,
-): Advice | null {
+): StrongNeed | null {
   const names = written.map(([name]) => name);
   const declared = schema && firstStrongOnlyField(schema, path, names);
   const why = whyWriteIgnored(strong, written);
-  if (declared !== null)
-    return { message: why ?? `wn.yaml wants ${declared} strong`, repair: COMMIT_STRONGLY };
+  if (declared !== null) return { path, message: why ?? `wn.yaml wants ${declared} strong` };
   if (why === null) return null;
   const owned = written.filter((field) => isOwned(strong, field));
-  return {
-    message: why,
-    repair: say`${COMMIT_STRONGLY}; ${releaseHint(path, releaseNamesOf(owned))}`,
-  };
+  return { path, message: why, owned: releaseNamesOf(owned) };
 }
 
 /** The names that `wn strong release` takes. All of a file's attributes go by the name `body`. */

@@ -56,6 +56,7 @@ import { isRestoredPrivately, restoreFolders, withRestoredPrivacy } from './rest
 import { isCommitted, prepareBackup, type SavedVersion } from './savedVersions.js';
 import type { BlobRef } from '../../repo/blobs/api.js';
 import { OmittedFolders, WITHOUT } from '../../repo/omittedFolders.js';
+import { endRace } from '../commit/endRace.js';
 
 /** Makes the commit of restored files: this device, or the consensus group on request. */
 type Committer = Pick<WorkCopy, 'commit'>;
@@ -341,16 +342,20 @@ async function commitRestored(
     const restored = { paths, deleted: revivableEntries(replica, written) };
     return await by.commit({ ...options, restored, allowed: paths });
   } catch (error) {
-    const next = error instanceof WnError ? nextStep(replica, error) : null;
+    const next = error instanceof WnError ? nextStep(replica, error, options) : null;
     if (!(error instanceof WnError) || next === null) throw error;
     throw withHint(error, say`the files are as they were then, but that isn’t committed; ${next}`);
   }
 }
 
 /** For the errors whose own hint says that nothing has changed. Null for others. */
-function nextStep(replica: Replica, { code }: WnError): UserText | null {
+function nextStep(
+  replica: Replica,
+  { code }: WnError,
+  { message, under = [] }: CommitOptions,
+): UserText | null {
   if (code === 'conflict' || code === 'no_quorum')
-    return say`try again: ${wn('commit', { strong: true })}`;
+    return say`try again: ${wn('commit', { strong: true, m: message }, under.map(workspacePath))}`;
   if (code === 'clock') return say`once the clocks agree: ${wn('commit')}`;
   if (code !== 'denied') return null;
   return (
@@ -498,9 +503,11 @@ async function writeOut(
   if (held !== null) return held;
   restoreFolders(work.dir, { past, present: work.replica }, parentPath(entry.path));
   const known = state.entries.get(entry.path);
-  return withRestoredPrivacy(work.dir, entry, { known, isPrivate }, (isNewPrivate) =>
+  const left = await withRestoredPrivacy(work.dir, entry, { known, isPrivate }, (isNewPrivate) =>
     writeContent(work, state, past, entry, isNewPrivate),
   );
+  if (left.length === 0) await endRace(work, state, entry.path);
+  return left;
 }
 
 async function writeContent(

@@ -133,7 +133,18 @@ export function nearestReplacedVersion(
   current: BaseVersion,
   saved: string,
 ): (StaleSaveCandidate & { readonly base: BaseVersion }) | undefined {
-  if (replaced.length === 0) return undefined;
+  return nearestCandidate(possibleOpenings(replica, replaced, { path, node }, current, saved));
+}
+
+/** The replaced versions that an editor may have shown, oldest first. */
+export function possibleOpenings(
+  replica: Replica,
+  replaced: readonly ReplacedVersion[],
+  { path, node }: Pick<TreeEntry, 'path' | 'node'>,
+  current: BaseVersion,
+  saved: string,
+): readonly (StaleSaveCandidate & { readonly base: BaseVersion })[] {
+  if (replaced.length === 0) return [];
   const textOf = (base: BaseVersion): string => textOfBase(replica, { path, node }, base);
   const now = textOf(current);
   const body = (text: string): string => bodyText(path, text);
@@ -143,12 +154,11 @@ export function nearestReplacedVersion(
   const earlier = versionsInQuestion(replaced, bodyOf, bodies)
     .map((version) => ({ ...version, base: unpackBase(version.base) }))
     .filter(({ base }) => !isPending(replica, base));
-  const openings = earlier.map(({ base, isRecent, isUnread }) => {
+  return earlier.map(({ base, isRecent, isUnread }) => {
     const opened = textOf(base);
     const whole = { opened, current: now, saved };
     return { base, whole, body: { ...bodies, opened: body(opened) }, isRecent, isUnread };
   });
-  return nearestCandidate(openings);
 }
 
 interface Opened {

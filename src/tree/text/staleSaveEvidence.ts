@@ -249,3 +249,13 @@ function editSize(before: string, after: string): { deleted: number; length: num
   }
   return { deleted, length: deleted + typed };
 }
+
+/**
+ * Whether a save has typed over one recent arrival, and lacks all the others. `isOldBuffer` passes such a
+ * save, because it has touched what arrived.
+ */
+export function keepsNoArrival(candidate: StaleSaveCandidate): boolean {
+  const { whole, isRecent } = candidate;
+  const isTyped = sentencesMissingIn(whole.opened, whole.saved).length > 0;
+  return isRecent && isTyped && !holdsArrivedText(whole) && isSameDocument(candidate);
+}

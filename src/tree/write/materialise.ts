@@ -49,7 +49,8 @@ import { isUpToDate } from './upToDate.js';
 import { namedAfterWriting } from './withheld.js';
 import { removeFiles, removeFolder } from './removal.js';
 import { whyCaseCollision } from './caseCollisions.js';
-import { readStrongSentFiles, sentSuccessors } from '../text/strongSentFiles.js';
+import { noteRaces, readOpenRequests } from './racedEdits.js';
+import { sentSuccessors } from '../text/strongSentFiles.js';
 import type { FileWriteIntent, TreeState } from '../snapshot/state.js';
 import { byPath, mayFoldNames, parentPath, type SkippedPath } from '../paths/names.js';
 import { forEachInSteps, ITEMS_PER_STEP, stepAfterPiece } from '../../core/progress.js';
@@ -204,8 +205,8 @@ async function writeNodes(
   held?: ReadonlySet<NodeId>,
 ): Promise<PassTotals> {
   const { replica, state } = input;
-  const sent = await readStrongSentFiles(replica.ports.storage);
-  const put = sentSuccessors(replica, state, sent).filter(
+  const requests = await readOpenRequests(input);
+  const put = sentSuccessors(replica, state, requests.sent).filter(
     ({ node }) => state.pathOf(node) === null,
   );
   if (put.length > 0) await state.store(replica, put);
@@ -223,7 +224,7 @@ async function writeNodes(
   for (const targets of await targetBatches(input, dirty, held)) {
     const modes = new PrivacyUpdate(input);
     await modes.close(targets);
-    const plan = (): WritePlan => makeWritePlan({ ...input, isFree }, targets, sent);
+    const plan = (): WritePlan => makeWritePlan({ ...input, isFree }, targets, requests);
     // The plan reads the files that it would replace.
     const isLong =
       targets.size > 2 * FILES_PER_BATCH ||
@@ -238,6 +239,7 @@ async function writeNodes(
     // If each save is committed, the change must wait for that commit, and no other update may merge it.
     const unmerged = input.commitsEachSave === true ? [] : pass.unmerged;
     const behind = new Set(unmerged.map((path) => state.entries.get(path)?.node));
+    for (const [node, { race }] of pass.steps) if (race !== undefined) behind.add(node);
     upToDate = upToDate.concat((await carryOut(pass)).filter((node) => !behind.has(node)));
     for (const { entry, from, writes } of pass.free)
       if (entry.type === 'folder' && from === null && writes) newFolders.add(entry.path);
@@ -337,6 +339,7 @@ async function writeRound(pass: Pass, steps: readonly WriteStep[]): Promise<read
     put.push({ path, node, type, hash, base, stamp, invalid, privacy });
   }
   await state.store(replica, put, removed);
+  await noteRaces(pass, done);
   if (failure !== null) throw failure;
   const isDone = new Set(done);
   pass.overtaken.push(

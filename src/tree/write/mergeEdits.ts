@@ -3,15 +3,12 @@
  * user typed are rendered over the result. `plan.ts` decides where the file goes.
  */
 import type { NodeId } from '../../core/model/ids.js';
-import { NEWEST_MERGE_RULES } from '../../core/model/op.js';
+
 import { editsBetween } from '../../crdt/diff/diff.js';
 import { register } from '../../crdt/register.js';
 import { pathKey, shownFieldAt } from '../../crdt/registry.js';
 import { conflictUnitOf } from '../../crdt/merge/cautious/programFiles.js';
-import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
-import { mergeFile } from '../../crdt/merge/mergeFile.js';
-import { mergeLog } from '../../crdt/merge/mergeLog.js';
-import { mergeUnion } from '../../crdt/merge/mergeUnion.js';
+import { mergeAsCommit } from '../race/textPlaces.js';
 import { clashesOpenAfterEdits } from '../../crdt/text/clashes.js';
 import { isOwned } from '../../repo/fold/api.js';
 import { commitOfStamp, type CommitRef } from '../../repo/history/api.js';
@@ -91,10 +88,7 @@ export function mergeEdits(
     .clashes(node)
     .some(({ keptOnly }) => keptOnly === undefined);
   if (hidesChanges && shown !== docText && isOneVersion()) return null;
-  const merged = schema.isLog(path)
-    ? ((schema.isUnion(path) ? mergeUnion : mergeLog)(path, versions) ??
-      mergeByUnits(path, versions))
-    : mergeFile(path, versions, NEWEST_MERGE_RULES, { byLines });
+  const merged = mergeAsCommit(path, schema, versions);
   if (merged.clashes.length > 0 || hidesClash(replica, node, shown, merged.text)) return null;
   const now = currentBase(replica, node);
   const fields = new Map(fieldsOver(replica, entry, known, named));

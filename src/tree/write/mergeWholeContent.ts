@@ -62,5 +62,15 @@ function wholeContentWithHash(replica: Replica, { node, hash }: TreeEntry): Uint
     const blob = decodeBlobRef(value);
     return value instanceof Uint8Array ? value : blob && read(blob);
   }
+  // A short content is part of the strong commit.
+  const { history } = replica.strong;
+  for (const { index } of history.commits({ node })) {
+    for (const write of history.commit(index).writes) {
+      if (write.effect !== 'set' || write.node !== node || write.path[0] !== ATTRIBUTE.body)
+        continue;
+      if (write.value instanceof Uint8Array && fileHashOfBodyValue(write.value) === hash)
+        return write.value;
+    }
+  }
   return null;
 }

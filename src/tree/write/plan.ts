@@ -12,7 +12,7 @@ import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { whyFieldsInvalid } from '../text/invalid.js';
+import { treeEntryOf } from './entryOfShown.js';
 import { readReplacedVersions, type ReplacedVersionsByNode } from '../text/staleSave.js';
 import { contentWithEditsLostByRename, mergeEdits } from './mergeEdits.js';
 import {
@@ -33,15 +33,15 @@ import {
 } from './onDisk.js';
 import { isOnlyInICloud, ONLY_IN_ICLOUD } from '../scan/placeholders.js';
 import { spareOpenFiles } from './openFiles.js';
-import { hasRacedWithDecision } from './racedEdits.js';
+import type { RaceNote } from '../race/raceNotes.js';
+import { raceStep, type OpenRequests } from './racedEdits.js';
 import { isUpToDate } from './upToDate.js';
 import { renderNode, type RenderedNode, type RenderedFile } from '../text/renderFile.js';
 import { willBeRestamped } from '../text/editedBase.js';
 import { waitsForCommit } from '../text/editedFields.js';
 import { mergeWithWholeContent } from './mergeWholeContent.js';
-import { supportsFields } from '../text/renderFields.js';
 import type { Schema } from '../fields/schema.js';
-import { showsOwnStrongContent, type StrongSentFiles } from '../text/strongSentFiles.js';
+import { showsOwnStrongContent } from '../text/strongSentFiles.js';
 import type { TreeState } from '../snapshot/state.js';
 import type { WriteTargets } from './targets.js';
 import {
@@ -93,6 +93,8 @@ export interface WriteStep {
   readonly merged: boolean;
   /** Set if the file is renamed instead of written again, because a program has it open. */
   readonly renames?: true;
+  /** Set while a place of the file is disputed. */
+  readonly race?: RaceNote | undefined;
 }
 
 /**
@@ -115,7 +117,7 @@ export type WritePlan = ReturnType<typeof makeWritePlan>;
 
 export type PlanState = ReturnType<typeof begin>;
 
-function begin(input: WritePlanInput, targets: WriteTargets, sent: StrongSentFiles) {
+function begin(input: WritePlanInput, targets: WriteTargets, requests: OpenRequests) {
   const stat = (path: string) => (input.isFree?.(path) === true ? null : input.dir.stat(path));
   let replaced: ReplacedVersionsByNode | undefined;
   /** Paths that can't be read or written, and why. */
@@ -123,7 +125,7 @@ function begin(input: WritePlanInput, targets: WriteTargets, sent: StrongSentFil
   const isUnsynced = unsyncedAfterWriting(input);
   return {
     ...input,
-    sent,
+    ...requests,
     replaced: () => (replaced ??= readReplacedVersions(input.replica.ports.storage, input.nowMs())),
     mixes: input.isExact ? undefined : input.mixingTest?.(),
     faults,
@@ -163,8 +165,8 @@ function begin(input: WritePlanInput, targets: WriteTargets, sent: StrongSentFil
   };
 }
 
-export function makeWritePlan(input: WritePlanInput, targets: WriteTargets, sent: StrongSentFiles) {
-  const planning = begin(input, targets, sent);
+export function makeWritePlan(input: WritePlanInput, targets: WriteTargets, open: OpenRequests) {
+  const planning = begin(input, targets, open);
   for (const [node, entry] of planning.targets) {
     const known = input.state.entryOf(node) ?? null;
     const item = entry ?? known;
@@ -269,7 +271,8 @@ function planShown(
 ): void {
   const { replica, dir, state } = planning;
   if (willBeRestamped(replica, known)) return void planning.staying.set(node, path);
-  if (known?.path === path && state.pathOf(node) === path && isUpToDate(replica, known)) {
+  const isInPlace = known?.path === path && state.pathOf(node) === path;
+  if (isInPlace && isUpToDate(replica, known) && !planning.raced.has(node)) {
     if (type === 'folder' && statOf(dir, path) === null) planning.gone.add(path);
     else planning.settled.push(node);
     return;
@@ -351,30 +354,8 @@ function defersInUse(
   return true;
 }
 
-function treeEntryOf(
-  { path, node, type }: Pick<ViewEntry, 'path' | 'node' | 'type'>,
-  shown: RenderedNode,
-  schema: Schema,
-): TreeEntry {
-  const hash = shown.type === 'folder' ? '' : shown.hash;
-  const base = shown.type === 'file' ? shown.base : null;
-  const invalid = shown.type === 'file' && isInvalid(path, shown, schema);
-  return { path, node, type, stamp: null, hash, base, invalid };
-}
-
-function isInvalid(path: string, shown: RenderedFile, schema: Schema): boolean {
-  if (!supportsFields(path)) return false;
-  const bytes = shown.read();
-  // Parsing is the slowest step. Fields that `wn` rendered always parse, so only a schema can make
-  // them invalid.
-  const isOurs = shown.isOnlyFields && shown.size <= SHORT_FIELDS_BYTES_MAX;
-  return (
-    !(isOurs && schema.typeOf(path) === null) && whyFieldsInvalid(path, bytes, schema) !== null
-  );
-}
-
-/** Front matter of this size is within all limits, and a plan keeps rendered files up to a total. */
-const [SHORT_FIELDS_BYTES_MAX, KEPT_BYTES_MAX] = [16 * 1024, 4 * 1024 * 1024];
+/** A plan keeps rendered files up to this total. */
+const KEPT_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Like `shown`, but may render the file again when it is written: all may not fit into memory. */
 function withLazyBytes(
@@ -455,6 +436,8 @@ function stepTo(
       : executable;
   const { hash: edited, bytes } = seen.file;
   if (edited === known.hash) return { ...step, executable: mode, edited };
+  const raced = raceStep(planning, known, entry, shown, seen.file);
+  if (raced !== null) return { ...step, executable: mode, edited, ...raced };
   // The same change has arrived, as after a strong commit of it: there is nothing to merge.
   if (known.path === entry.path && isSameChange(planning, entry, edited)) {
     return { ...step, executable: mode, writes: seen.executable !== mode };
@@ -470,7 +453,6 @@ function stepTo(
   }
   const united =
     bytes !== null &&
-    !hasRacedWithDecision(planning, known, shown, bytes) &&
     (mergeEdits(planning, entry, known, bytes) ?? {
       bytes: mergeWithWholeContent(replica, schema, known, shown, bytes),
       base: entry.base,

@@ -1,35 +1,81 @@
 /**
- * Keeps a decision out of a file whose uncommitted edit has raced with it. If two devices raise a
- * number from 1 to 2, the merged file would count as an edit of the winner's version, and the loser's
- * strong commit would succeed, too. An unmerged file makes that commit fail until the user chooses.
+ * Plans the update of a file whose uncommitted edit has raced with a decision. While a place is
+ * disputed, the file keeps its entry. Otherwise it would count as an edit of the winner's version, and
+ * the loser's strong commit would succeed, too.
  */
-import { BODY_FIELD_PATH } from '../../core/model/op.js';
-import { pathKey } from '../../crdt/registry.js';
+import { findOldBuffer } from '../text/oldBuffer.js';
+import { nodesWithRaceNotes, writeRaceNote, type RaceNote } from '../race/raceNotes.js';
+import { mergedContent, racedFile } from './racedFile.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { bodyText } from '../text/readFile.js';
+import { editsOwnedField } from '../text/editedFields.js';
+import { fileBytesOf, type FileBytes } from '../text/fileBytes.js';
 import type { RenderedFile } from '../text/renderFile.js';
-import { plainTextOf } from '../text/plainText.js';
-import { changeSamePlace } from '../text/samePlace.js';
-import { acceptedStrongText } from '../text/strongSentFiles.js';
-import { bytesBefore } from './mergeWholeContent.js';
-import type { PlanState } from './plan.js';
+import {
+  readStrongSentFiles,
+  showsOwnStrongContent,
+  type StrongSentFiles,
+} from '../text/strongSentFiles.js';
+import type { NodeId } from '../../core/model/ids.js';
+import type { PlanState, WritePlanInput, WriteStep } from './plan.js';
 
-/** Whether another device's decision about a text has changed a place that `edited` changes, too. */
-export function hasRacedWithDecision(
-  { replica, schema, sent }: Pick<PlanState, 'replica' | 'schema' | 'sent'>,
+/** What this copy remembers of its strong commits. */
+export interface OpenRequests {
+  readonly sent: StrongSentFiles;
+  /** The worknodes with a `RaceNote`. */
+  readonly raced: ReadonlySet<NodeId>;
+}
+
+/** Removes the notes of files that are gone. Call it under the writer lock. */
+export async function readOpenRequests({ replica, state }: WritePlanInput): Promise<OpenRequests> {
+  const { storage } = replica.ports;
+  const raced = await nodesWithRaceNotes(storage);
+  for (const node of raced)
+    if (state.pathOf(node) === null) await writeRaceNote(storage, node, null);
+  return { sent: await readStrongSentFiles(storage), raced };
+}
+
+/** Call it once the steps are done. */
+export async function noteRaces(
+  { replica, raced }: Pick<PlanState, 'replica' | 'raced'>,
+  steps: readonly WriteStep[],
+): Promise<void> {
+  for (const { entry, race = null } of steps)
+    if (race !== null || raced.has(entry.node))
+      await writeRaceNote(replica.ports.storage, entry.node, race);
+}
+
+type RaceStep = Pick<WriteStep, 'entry' | 'mine' | 'writes' | 'merged' | 'race'>;
+
+/** Null if the edit has lost no race, and merges like any other. `arrived` is the entry of `theirs`. */
+export function raceStep(
+  planning: PlanState,
   known: TreeEntry,
-  shown: RenderedFile,
-  edited: Uint8Array,
-): boolean {
-  const body = replica.view.record(known.node).strong?.fields.get(pathKey(BODY_FIELD_PATH));
-  if (body?.released !== null || body.author === replica.device) return false;
-  // In a log, somebody else's addition at the same point is another entry.
-  if (schema.isLog(known.path)) return false;
-  const base =
-    acceptedStrongText(replica, sent, known)?.text ?? plainTextOf(bytesBefore(replica, known));
-  const [mine, theirs] = [plainTextOf(edited), plainTextOf(shown.read())];
-  if (base === null || mine === null || theirs === null) return false;
-  // Fields have bases of their own (`mergeEdits.ts`).
-  const bodyOf = (text: string): string => bodyText(known.path, text);
-  return changeSamePlace(bodyOf(base), bodyOf(mine), bodyOf(theirs));
+  arrived: TreeEntry,
+  theirs: RenderedFile,
+  mine: FileBytes,
+): RaceStep | null {
+  const { replica, sent, raced, isExact = false } = planning;
+  const { node, path } = known;
+  if (isExact || showsOwnStrongContent(replica, sent, arrived)) return null;
+  const isMoved = path !== arrived.path;
+  const kept = isMoved ? { ...known, path: arrived.path, stamp: null } : known;
+  const waiting = (race?: RaceNote): RaceStep => {
+    planning.unmerged.push(path);
+    return { entry: kept, mine, writes: isMoved, merged: false, race };
+  };
+  if (!raced.has(node)) {
+    if (replica.view.record(node).strong === null || !editsOwnedField(planning, known)) return null;
+    // After a merge, the commit could no longer tell that the editor has overwritten an arrival.
+    if (findOldBuffer(planning, known, planning.replaced(), true) !== null) return waiting();
+  }
+  const file = racedFile(planning, { known, mine, theirs });
+  if (file === null || !(file.isNoted || file.isDisputed)) return null;
+  const content = mergedContent(planning, path, file);
+  if (content === null && file.isDisputed) return waiting(file.note);
+  const bytes = content === null ? mine : fileBytesOf(content.bytes);
+  const isChanged = bytes.hash !== mine.hash;
+  const step = { mine: bytes, writes: isMoved || isChanged, merged: isChanged || !file.isNoted };
+  return file.isDisputed
+    ? { ...step, entry: kept, race: content?.note }
+    : { ...step, entry: arrived };
 }

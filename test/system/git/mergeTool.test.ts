@@ -59,6 +59,25 @@ describe('a merge tool', function () {
     assert.equal(fs.statSync(join(lap.folder, NAME)).mode & 0o777, 0o600);
   });
 
+  it('decides a lost race, and leaves the result to the strong commit', async () => {
+    await clash({ 'other.txt': ['a\n', 'a\n', 'a\n'] });
+    desk.write(NAME, conf(80, 'www'));
+    await desk.ok('commit', '--strong');
+    await desk.ok('cap', 'grant', (await lap.ok('id')).device, '--act', 'write,strong');
+    await lap.ok('sync');
+    desk.write(NAME, conf(81, 'nginx'));
+    await desk.ok('commit', '--strong');
+    lap.write(NAME, conf(82, 'www'));
+    assert.equal((await lap.run('commit', '--strong')).exit, 14);
+    const { exit, result } = await resolveWith('sed s/82/83/ $LOCAL > $MERGED');
+    assert.deepEqual([exit, result.resolved, result.remaining, result.toCommit], [0, 1, 0, [NAME]]);
+    const versions = [conf(80, 'www'), conf(82, 'nginx'), conf(81, 'nginx')];
+    assert.deepEqual(['BASE', 'LOCAL', 'REMOTE'].map(seen), versions);
+    assert.equal(desk.read(NAME), conf(81, 'nginx'));
+    await lap.ok('commit', '--strong');
+    assert.equal(desk.read(NAME), conf(83, 'nginx'));
+  });
+
   for (const [side, at] of [
     ['LOCAL', 2],
     ['REMOTE', 1],

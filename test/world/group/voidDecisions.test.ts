@@ -63,6 +63,36 @@ describe('void decisions', () => {
       assert.equal(await site.draw(), 1);
     }));
 
+  it('keep the later decisions about a text when they are committed again', () =>
+    inWorld(async (world) => {
+      const site = await Site.setUp(world);
+      const [{ desk }, lap] = [site, await site.join('lap', 'write,strong')];
+      const days = (mon: string, wed: string, fri: string) =>
+        `mon: ${mon}\ntue: ann\nwed: ${wed}\nthu: ann\nfri: ${fri}\n`;
+      const decide = async (machine: SimMachine, text: string) => {
+        machine.write('days.txt', text);
+        await machine.ok('commit', '--strong');
+      };
+      await decide(desk, days('ann', 'ann', 'ann'));
+      await lap.ok('sync');
+      await decide(lap, days('ann', 'lap', 'ann'));
+      await decide(lap, days('ann', 'lap', 'lap'));
+      await site.loseAnchors();
+      await site.recover();
+      await decide(desk, days('desk', 'ann', 'desk'));
+      await lap.run('sync');
+
+      const [wednesday, friday] = (await lap.ok('anchors', 'void')).decisions;
+      await lap.ok('anchors', 'void', wednesday.id, '--recommit');
+      assert.equal(lap.read('days.txt'), days('desk', 'lap', 'desk'));
+      assert.equal((await lap.run('anchors', 'void', friday.id, '--recommit')).exit, 14);
+      const [{ mine, theirs }] = (await lap.ok('conflicts')).items;
+      assert.deepEqual([mine.trim(), theirs.trim()], ['fri: lap', 'fri: desk']);
+      await lap.ok('conflicts', 'days.txt', '--resolve', 'mine', '--strong');
+      await desk.ok('sync');
+      assert.equal(desk.read('days.txt'), days('desk', 'lap', 'lap'));
+    }));
+
   it('that have created a file keep its numbers, however it comes back', () =>
     inWorld(async (world) => {
       const site = await Site.setUp(world);
@@ -247,10 +277,10 @@ describe('a file with an old number', () => {
       await site.draw(site.job, 'build+=20');
       const hint = async () => (await desk.run('commit', '--strong')).failure?.hint ?? '';
       for (const said of [await hint(), await hint()]) {
-        assert.match(said, /turn build back from 21.*undo your edit of build.*--discard/);
+        assert.match(said, /to put them back: wn conflicts counters.md --stale-save restore/);
         assert.doesNotMatch(said, /--force/);
       }
-      desk.write('counters.md', desk.read('counters.md').replace('build: 0', 'build: 1'));
+      await desk.ok('conflicts', 'counters.md', '--stale-save', 'restore');
       await desk.ok('commit', '--strong');
       assert.match(desk.read('counters.md'), /A note/);
       assert.equal(await site.draw(), 22);

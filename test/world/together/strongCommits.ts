@@ -81,6 +81,10 @@ async function followHint(office: Office, loser: SimMachine, { failure }: Answer
   assert.ok(line !== undefined, `the loser isn’t told how to ${choice}`);
   const { exit } = await office.wn(loser, ...line.split(' '));
   assert.equal(exit, 0, `the hint to ${choice} doesn’t work`);
+  const [, then] = /; then: wn (.*)/.exec(failure?.hint ?? '') ?? [];
+  if (then === undefined) return;
+  const again = await office.wn(loser, ...then.split(' '));
+  assert.equal(again.exit, 0, `the commit after the hint to ${choice} doesn’t work`);
 }
 
 /** As in the README: a person saves a new file, and commits it strongly. */

@@ -1,0 +1,71 @@
+/** A disputed place of a lost race, in the form of a conflict. The file has the user's side. */
+import { stamp, hlcFromMs } from '../../core/model/hlc.js';
+import { showId } from '../../core/model/ids.js';
+import { isNote } from '../../crdt/merge/cautious/fileKinds.js';
+import type { Replica } from '../../repo/replica.js';
+import { linesAround } from '../../tree/conflicts/textClashes.js';
+import { toJson, type FieldOrUnset } from '../../tree/fields/field.js';
+import { winnerOf, type RaceDispute } from '../../tree/conflicts/disputes.js';
+import type { TextRace } from '../../tree/race/mergeRace.js';
+import { authorship } from './authorship.js';
+import { restOfLine, type ConflictResult } from './conflict.js';
+
+const REASON = 'your uncommitted change has lost a race';
+
+export function disputeResult(replica: Replica, dispute: RaceDispute): ConflictResult {
+  const { node, path, kind } = dispute;
+  const { at, author } = winnerOf(replica, dispute);
+  const [mine, theirs] = sidesOf(dispute);
+  const now = stamp(hlcFromMs(replica.ports.clock.wallMs()), '');
+  return {
+    id: showId(node),
+    path,
+    field: dispute.kind === 'field' ? dispute.name : kind === 'body' ? 'body' : null,
+    kind,
+    kept: mine,
+    mine,
+    theirs,
+    lost: [{ value: theirs, ...authorship(replica, at || now, author), commit: null }],
+    reason: REASON,
+    isUncommitted: true,
+    ...(dispute.kind === 'text' && {
+      place: {
+        ...locationOf(dispute),
+        keptBy: { ...authorship(replica, now, replica.device), commit: null },
+      },
+    }),
+  };
+}
+
+function locationOf({
+  path,
+  line,
+  file,
+  place: { range },
+}: Extract<RaceDispute, { kind: 'text' }>) {
+  const { text } = file.note.race as TextRace;
+  const { lead, tail } = restOfLine(isNote(path) ? '' : text, range);
+  return { line, ...linesAround(text, range), ...(lead && { lead }), ...(tail && { tail }) };
+}
+
+function sidesOf(dispute: RaceDispute): readonly [mine: unknown, theirs: unknown] {
+  const valueOf = (field: FieldOrUnset): unknown =>
+    field === 'unset' ? null : toJson(field.value);
+  const contentOf = (file: { readonly size: number; readonly hash: string } | null): unknown =>
+    file && { size: file.size, hash: file.hash };
+  switch (dispute.kind) {
+    case 'text':
+      return [
+        (dispute.file.note.race as TextRace).text.slice(...dispute.place.range),
+        dispute.place.theirs,
+      ];
+    case 'field':
+      return [valueOf(dispute.mine), valueOf(dispute.theirs)];
+    case 'body':
+      return [contentOf(dispute.mine), contentOf(dispute.theirs)];
+    case 'delete':
+      return [dispute.path, 'deleted'];
+    case 'edit':
+      return ['deleted', 'edited'];
+  }
+}

@@ -1,0 +1,153 @@
+/** What a strong commit of files says if it has lost a race, or if `--force` lets it win all the same. */
+import { WnError } from '../../core/errors.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
+import type { NodeId } from '../../core/model/ids.js';
+import type { Replica } from '../../repo/replica.js';
+import type { CommitOptions } from '../../tree/commit/commitTypes.js';
+import { lossTo } from '../../tree/commit/lostRace.js';
+import { toJson } from '../../tree/fields/field.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
+import { markShown, mergeForStrongCommit } from '../../tree/conflicts/decideDisputes.js';
+import { choicesAt, passedNumberOf, pathForAll } from '../../tree/conflicts/disputeHints.js';
+import { listDisputes, winnerOf, type RaceDispute } from '../../tree/conflicts/disputes.js';
+import { fileContentOf } from '../../tree/text/readFile.js';
+import { isCounter } from '../group/counters.js';
+import { deviceLabel } from '../results/authorship.js';
+import { countWithNoun } from '../results/counted.js';
+import { openLedger } from '../workspace/ledger.js';
+import type { Repository } from '../workspace/repository.js';
+import { nodesWithRaceNotes } from '../../tree/race/raceNotes.js';
+import { isUpToDate } from '../../tree/write/upToDate.js';
+
+const QUOTED_CHARS_MAX = 60;
+
+type CommitLine = Pick<CommitOptions, 'message' | 'under'>;
+
+/** The strong commit that the user has typed. */
+export function sameCommit({ message, under = [] }: CommitLine): UserText {
+  return wn('commit', { strong: true, m: message }, under.map(workspacePath));
+}
+
+/** Returns a function that gives the commit with the paths that its files have then. The winner may move them. */
+export function followingMoves({ view }: Replica, commit: CommitLine): () => CommitLine {
+  const named = commit.under?.map((path) => ({ path, node: view.entry(path)?.node }));
+  return () => ({
+    message: commit.message,
+    ...(named && { under: named.map(({ path, node }) => (node && view.pathOf(node)) ?? path) }),
+  });
+}
+
+/**
+ * Merges the changed files of a commit with what they lack. Throws `conflict` if a place is disputed.
+ * `rejection` is the group's answer, if it has given one.
+ */
+export async function refuseDisputes(
+  repository: Repository,
+  commit: CommitLine,
+  rejection?: WnError,
+): Promise<void> {
+  const { own, replica } = repository;
+  const all = await mergeForStrongCommit(own, commit.under);
+  const disputes = all.filter(({ path }) => matchesPathFilter(path, commit.under));
+  const [taken] = await takenNumbersAmong(replica, disputes);
+  const first = taken ?? disputes[0];
+  if (first === undefined) return;
+  await markShown(own, disputes);
+  const { index, author } = winnerOf(replica, first);
+  const { what, details } =
+    index === null
+      ? { what: `${deviceLabel(replica, author)} has changed it, too`, details: {} }
+      : lossTo(replica, first.node, index);
+  const others = disputes.length - 1;
+  const more = others > 0 ? `; ${countWithNoun(others, 'more place')} in dispute` : '';
+  const choices = taken ? takenNumberHint(taken) : choicesAt(pathForAll(replica, disputes, all));
+  throw new WnError('conflict', `${placeOf(first)}: ${what}${more}`, {
+    safe: 'nothing was committed',
+    hint: say`${choices}; then: ${sameCommit(commit)}`,
+    details: { ...details, ...rejection?.details },
+    cause: rejection,
+  });
+}
+
+/** The place, with what the winner has there. */
+function placeOf(dispute: RaceDispute): string {
+  const { path } = dispute;
+  if (dispute.kind === 'field') {
+    const { name, theirs } = dispute;
+    return `${path}#${name} is ${theirs === 'unset' ? 'not set' : JSON.stringify(toJson(theirs.value))}`;
+  }
+  if (dispute.kind !== 'text') return path;
+  const theirs = dispute.place.theirs.trim();
+  const isShort = theirs !== '' && theirs.length <= QUOTED_CHARS_MAX && !theirs.includes('\n');
+  const quoted = /^".*"$/.test(theirs) ? theirs : `"${theirs}"`;
+  return `${path}, line ${dispute.line}${isShort ? ` has ${quoted}` : ''}`;
+}
+
+export type FieldDispute = Extract<RaceDispute, { kind: 'field' }>;
+
+/** The disputes in which the user has typed a number that a counter has given out by now. */
+export async function takenNumbersAmong(
+  replica: Replica,
+  disputes: readonly RaceDispute[],
+): Promise<readonly FieldDispute[]> {
+  const passed = disputes.filter((each): each is FieldDispute => passedNumberOf(each) !== null);
+  if (passed.length === 0) return [];
+  const ledger = await openLedger(replica);
+  return passed.filter(({ node, name }) => isCounter(replica, ledger, { node, path: [name] }));
+}
+
+export function takenNumberHint(dispute: FieldDispute): UserText {
+  return drawHint(dispute.path, dispute.name, passedNumberOf(dispute) ?? 0);
+}
+
+export function drawHint(path: string, field: string, typed: number): UserText {
+  const draw = wn('set', [workspacePath(path), `${field}++`], { strong: true });
+  return say`the number ${typed} is taken; to draw the next number: ${draw}`;
+}
+
+/** The changed files that lack a decision, and the warnings about numbers that they would give out twice. */
+export async function overruledByForce(
+  repository: Repository,
+  under: readonly string[] | undefined,
+): Promise<{ readonly paths: readonly string[]; readonly warnings: readonly UserText[] }> {
+  const { own, replica } = repository;
+  const state = await own.treeState();
+  const raced = await nodesWithRaceNotes(replica.ports.storage);
+  const { changes } = await own.status(under, state);
+  const lacking = changes.filter(({ path }) => {
+    const known = state.entries.get(path);
+    return known === undefined || raced.has(known.node) || !isUpToDate(replica, known);
+  });
+  const taken = await takenNumbersAmong(replica, await listDisputes(own, under, changes));
+  return {
+    paths: lacking.map(({ path }) => path),
+    warnings: taken.map((each) => say`${each.path}: ${takenNumberHint(each)}`),
+  };
+}
+
+/** Call it before a forced commit of these files is sent, and its result once the group has accepted. */
+export function watchDecidedLines(
+  replica: Replica,
+  paths: readonly string[],
+): () => readonly UserText[] {
+  const textOf = (node: NodeId): string | null => {
+    const path = replica.view.pathOf(node);
+    return path === null ? '' : (fileContentOf(replica, node, path)?.text ?? null);
+  };
+  const before = [...new Set(paths)].flatMap((path) => {
+    const { node, type } = replica.view.entry(path) ?? {};
+    if (node === undefined || type === 'folder' || replica.view.record(node).strong === null)
+      return [];
+    return [{ node, path, text: textOf(node) }];
+  });
+  return () =>
+    before.flatMap(({ node, path, text }) => {
+      const now = textOf(node);
+      if (text === null || now === null) return [`--force has replaced the decided ${path}`];
+      const kept = new Set(now.split('\n'));
+      const gone = text.split('\n').filter((line) => line.trim() !== '' && !kept.has(line));
+      const lines = gone.map((line) => `"${line.trim()}"`).join(', ');
+      return gone.length === 0 ? [] : [say`--force has taken back in ${path}: ${lines}`];
+    });
+}

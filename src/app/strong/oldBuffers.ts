@@ -1,0 +1,62 @@
+/**
+ * Keeps a strong commit from sending a save that lacks a decision, because the editor still showed the
+ * version before it. An ordinary commit goes on and lists such a save. But others act on a decision at
+ * once, so here the user answers first.
+ */
+import { WnError } from '../../core/errors.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
+import type { CommitOptions } from '../../tree/commit/commitTypes.js';
+import type { OldBufferSave } from '../../tree/text/oldBuffer.js';
+import { findOldBufferSaves } from '../../tree/commit/staleSavePolicy.js';
+import { mergeAsEditOf } from '../../tree/conflicts/decideDisputes.js';
+import { nodesWithRaceNotes } from '../../tree/race/raceNotes.js';
+import { forgetReplacedVersions } from '../../tree/text/staleSave.js';
+import { lackedLines } from '../results/staleSave.js';
+import type { Repository } from '../workspace/repository.js';
+import { sameCommit } from './lostRaces.js';
+
+/** Leaves out the files of a lost race, whose merge brings back what a save lacks. */
+export async function oldBuffersForGroup(
+  { own, replica }: Repository,
+  under: readonly string[] | undefined,
+): Promise<readonly OldBufferSave[]> {
+  const places = { replica, dir: own.dir, state: await own.treeState() };
+  const saves = findOldBufferSaves(places, under, true);
+  if (saves.length === 0) return [];
+  const raced = await nodesWithRaceNotes(replica.ports.storage);
+  return saves.filter(({ node }) => !raced.has(node));
+}
+
+/** Commits nothing. Without `putsBack`, the save counts as meant. */
+export async function answerOldBuffer(
+  { own, replica }: Repository,
+  { node, path, opened }: OldBufferSave,
+  putsBack: boolean,
+): Promise<void> {
+  if (putsBack) await mergeAsEditOf(own, path, opened);
+  await own.transact(() => forgetReplacedVersions(replica.ports.storage, new Set([node])));
+}
+
+/** Carries out the user's answers. Throws `conflict` for a save without one. */
+export async function settleOldBuffers(
+  repository: Repository,
+  options: CommitOptions,
+): Promise<void> {
+  for (const save of await oldBuffersForGroup(repository, options.under)) {
+    const { path, dropped, revived } = save;
+    const answer = options.staleSaveAnswers?.get(path);
+    if (answer !== undefined) {
+      await answerOldBuffer(repository, save, answer);
+      continue;
+    }
+    const lines = lackedLines(dropped, revived).map((line) => line.replace(/ {2,}(.*)/, ' "$1"'));
+    const answering = (word: string) =>
+      wn('conflicts', [workspacePath(path)], { 'stale-save': word });
+    const message = `${path} lacks changes of another device, so your editor may have shown an old version: ${lines.join(', ')}`;
+    throw new WnError('conflict', message, {
+      safe: 'nothing was committed',
+      hint: say`to put them back: ${answering('restore')}; to keep the file as you saved it: ${answering('undo')}; then: ${sameCommit(options)}`,
+    });
+  }
+}

@@ -1,0 +1,95 @@
+/** The part of `wn conflicts` that is about this copy's lost races. */
+import { rethrowIfBug, WnError } from '../../core/errors.js';
+import type { CommitOutcome } from '../../tree/commit/commitTypes.js';
+import { LostSaveError } from '../../tree/commit/lostRace.js';
+import { StrongDraft } from '../../tree/commit/strongDraft.js';
+import type { ConflictChoice } from '../../tree/conflicts/resolve.js';
+import { decideDisputes, markShown } from '../../tree/conflicts/decideDisputes.js';
+import type { RaceDispute } from '../../tree/conflicts/disputes.js';
+import { newNonce } from '../group/requests/requests.js';
+import type { ConflictResult } from '../results/conflict.js';
+import { disputeResult } from '../results/dispute.js';
+import type { Context } from '../workspace/context.js';
+import type { Repository } from '../workspace/repository.js';
+import type { Committer } from './commitLevel.js';
+import { takenNumberHint, takenNumbersAmong } from './lostRaces.js';
+import { addSavesToDraft } from './savedEdits.js';
+
+export async function disputeResults(
+  { replica }: Repository,
+  disputes: readonly RaceDispute[],
+): Promise<ReadonlyMap<ConflictResult, RaceDispute>> {
+  const taken = await takenNumbersAmong(replica, disputes);
+  return new Map(
+    disputes.map((dispute) => {
+      const number = taken.find((each) => each === dispute);
+      const hint = number && { hint: takenNumberHint(number) };
+      return [{ ...disputeResult(replica, dispute), ...hint }, dispute];
+    }),
+  );
+}
+
+/** A copy that can't be written just now can still list its disputes. */
+export async function noteShownDisputes(
+  { own }: Repository,
+  disputes: readonly RaceDispute[],
+): Promise<void> {
+  await markShown(own, disputes).catch(rethrowIfBug);
+}
+
+const SIDES = ['mine', 'theirs', 'kept', 'lost', 'both'] as const;
+
+/** For a field, `both` and `ours` are values. Asks a person before it takes a word as a value. */
+export async function choiceForDisputes(
+  context: Context,
+  disputes: readonly RaceDispute[],
+  answer: string,
+  isLiteral: boolean,
+): Promise<ConflictChoice> {
+  const value = { take: 'value', text: answer } as const;
+  const isField = disputes.every(({ kind }) => kind === 'field');
+  if (isLiteral || (isField && ['both', 'ours'].includes(answer))) return value;
+  const take = answer === 'ours' ? 'mine' : SIDES.find((side) => side === answer);
+  if (take !== undefined) return { take };
+  const text = `"${answer}" is none of the choices. Write it into ${disputes[0]?.path}`;
+  if (!context.interactive || disputes.length > 1) return value;
+  if (await context.prompter.confirm(context, { text, flag: '--literal' })) return value;
+  throw new WnError('conflict', 'nothing was changed', { hint: 'choose mine or theirs' });
+}
+
+/** Changes only the files on disk. Throws `conflict` for a choice that keeps a taken number. */
+export async function resolveDisputes(
+  { own, replica }: Repository,
+  disputes: readonly RaceDispute[],
+  choice: ConflictChoice,
+): Promise<void> {
+  const chosen = disputes.flatMap((dispute): readonly RaceDispute[] => {
+    if (choice.take === 'mine' || choice.take === 'kept') return [dispute];
+    if (choice.take !== 'value' || dispute.kind !== 'field') return [];
+    return [{ ...dispute, mine: { crdt: 'register', value: Number(choice.text) } }];
+  });
+  const [taken] = await takenNumbersAmong(replica, chosen);
+  if (taken !== undefined) {
+    throw new WnError('conflict', `${taken.name} in ${taken.path} would give a number out twice`, {
+      safe: 'nothing was changed',
+      hint: takenNumberHint(taken),
+    });
+  }
+  await decideDisputes(own, disputes, choice);
+}
+
+/** Has the group decide the saves of a file that have lost a race. Null if there are none. */
+export async function keepLostSaves(
+  { replica }: Repository,
+  path: string,
+  committer: Committer,
+  message: string,
+): Promise<CommitOutcome | null> {
+  const under = [path];
+  const draft = new StrongDraft(replica, newNonce(replica));
+  const trial = await replica.blobs.pins
+    .during(() => addSavesToDraft(replica, draft, { under }))
+    .catch(rethrowIfBug);
+  if (!(trial instanceof LostSaveError) || trial.file.path !== path) return null;
+  return committer.commit({ message, under, keepsLostSaves: true });
+}

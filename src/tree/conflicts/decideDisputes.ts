@@ -1,0 +1,329 @@
+/**
+ * Changes the state of lost races: begins them, notes what the user was shown, and takes the user's
+ * decisions. It commits nothing. The next update of the files writes the result (`racedEdits.ts`).
+ */
+import { groupBy } from '../../core/collections.js';
+import { WnError } from '../../core/errors.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
+import type { NodeId } from '../../core/model/ids.js';
+import type { WorkCopy } from '../commit/workCopy.js';
+import { bothVersions } from './keepBoth.js';
+import type { ConflictChoice } from './resolve.js';
+import { withSpaceOfPlace } from './typedText.js';
+import { parseValue } from '../fields/assignments.js';
+import { asField, crdtOfShown, type FieldOrUnset } from '../fields/field.js';
+import type { TreeEntry } from '../snapshot/entry.js';
+import type { TreeState } from '../snapshot/state.js';
+import { fileBytesOf } from '../text/fileBytes.js';
+import { renderNode } from '../text/renderFile.js';
+import { forgetReplacedVersions } from '../text/staleSave.js';
+import { savedCopyPath } from '../write/materialise.js';
+import { compareWithDisk, statOf } from '../write/onDisk.js';
+import { isUpToDate } from '../write/upToDate.js';
+import { disputeInputOf, fileOnDisk, listDisputes, type RaceDispute } from './disputes.js';
+import { isOpen, withFieldValues, type PlaceState, type TextRace } from '../race/mergeRace.js';
+import { writeRaceNote, type RaceNote } from '../race/raceNotes.js';
+import { mergedContent, racedFile } from '../write/racedFile.js';
+import { replacePlaces } from '../race/textPlaces.js';
+import { renderFieldsIntoText } from '../text/renderFields.js';
+import { keepChange } from '../commit/endRace.js';
+import { forgetOvertakenEdits } from '../commit/saveRecord.js';
+
+/**
+ * For a strong commit: merges the changed files at `under` with all that they lack, also with
+ * ordinary commits. Returns the disputes that remain anywhere.
+ */
+export async function mergeForStrongCommit(
+  work: WorkCopy,
+  under: readonly string[] | undefined,
+): Promise<readonly RaceDispute[]> {
+  const { replica } = work;
+  await work.transact(async (state) => {
+    const input = await disputeInputOf(work, state);
+    for (const { path, change } of (await work.status(under, state)).changes) {
+      const known = state.entries.get(path);
+      if (known === undefined || known.type === 'folder' || change === 'moved') continue;
+      const { node } = known;
+      const [mine, theirs] = [fileOnDisk(work, path), renderNode(replica, node, path)];
+      const isShown = replica.view.record(node).shown;
+      if (isShown && isUpToDate(replica, known) && !input.raced.has(node)) continue;
+      const isEdit = isShown && mine !== null && theirs?.type === 'file';
+      // A delete has no places, so its note only says that it was meant for the group.
+      const whole = { origin: '', mine: '', theirs: '', race: 'unseen' } as const;
+      const note = isEdit ? (racedFile(input, { known, mine, theirs })?.note ?? null) : whole;
+      if (theirs !== null) await storeNote(work, node, note);
+    }
+  });
+  await work.updateFiles();
+  return listDisputes(work);
+}
+
+async function storeNote(
+  { replica }: WorkCopy,
+  node: NodeId,
+  note: RaceNote | null,
+): Promise<void> {
+  replica.markOutdated(node);
+  await writeRaceNote(replica.ports.storage, node, note);
+  // Otherwise the user would have to decide the same race twice.
+  const { race = null } = note ?? {};
+  const states =
+    typeof race === 'string'
+      ? [race]
+      : [...(race?.places ?? []), ...(race?.fields ?? [])].map(({ state }) => state);
+  if (states.length > 0) await forgetOvertakenEdits(replica, node);
+}
+
+/** From now on, an edit of one of these places decides it. */
+export async function markShown(work: WorkCopy, disputes: readonly RaceDispute[]): Promise<void> {
+  const files = groupBy(disputes, ({ node }) => node);
+  const mark = async (): Promise<void> => {
+    for (const [node, shown] of files) {
+      const file = shown[0] && 'file' in shown[0] ? shown[0].file : null;
+      if (file !== null) await storeNote(work, node, withState(file.note, shown, 'shown'));
+    }
+  };
+  if (files.size > 0) await work.transact(mark);
+}
+
+function withState(note: RaceNote, disputes: readonly RaceDispute[], state: PlaceState): RaceNote {
+  const { race } = note;
+  if (typeof race === 'string') return { ...note, race: state };
+  const meant = new Set(
+    disputes.map((each) => ('place' in each ? each.place : 'name' in each ? each.name : null)),
+  );
+  const places = race.places.map((place) => (meant.has(place) ? { ...place, state } : place));
+  const fields = race.fields.map((field) => (meant.has(field.name) ? { ...field, state } : field));
+  return { ...note, race: { ...race, places, fields } };
+}
+
+/**
+ * Takes one choice for all of these disputes. Throws `usage`, `invalid` or `conflict`.
+ */
+export async function decideDisputes(
+  work: WorkCopy,
+  listed: readonly RaceDispute[],
+  choice: ConflictChoice,
+): Promise<void> {
+  if (choice.take === 'value' && listed.length > 1) {
+    throw new WnError('usage', `${listed.length} places are disputed, and one value was given`, {
+      safe: 'nothing was changed',
+      hint: 'name one: --field NAME, or --line N',
+    });
+  }
+  const takesTheirs = choice.take === 'theirs' || choice.take === 'lost';
+  await work.transact(async (state) => {
+    const decisions = [...groupBy(listed, ({ node }) => node).values()].map((disputes) => {
+      const first = disputes[0]!;
+      requireUnchanged(work, first);
+      if (first.kind === 'text' || first.kind === 'field') {
+        const note = withChoice(work, first.file.note, disputes, choice);
+        return () => storeNote(work, first.node, note);
+      }
+      if (choice.take === 'value' || choice.take === 'both') throw onlySidesError(first.path);
+      const keep = first.kind === 'edit' ? keepDelete : keepChange;
+      return () => (takesTheirs ? dropChange : keep)(work, state, first);
+    });
+    for (const decide of decisions) await decide();
+  });
+  await work.updateFiles();
+}
+
+/** Throws `conflict` if the user or the group has changed the file since the dispute was listed. */
+export function requireUnchanged(work: WorkCopy, dispute: RaceDispute): void {
+  const { node, path } = dispute;
+  const note = 'file' in dispute ? dispute.file?.note : undefined;
+  if (note === undefined) return;
+  const theirs = renderNode(work.replica, node, path);
+  const isSame = theirs?.type === 'file' && theirs.hash === note.theirs;
+  if (isSame && fileOnDisk(work, path)?.hash === note.mine) return;
+  throw new WnError('conflict', `${path} has just changed again`, {
+    safe: 'nothing was changed',
+    hint: say`to see it: ${wn('conflicts', [workspacePath(path)])}`,
+  });
+}
+
+function onlySidesError(where: string): WnError {
+  return new WnError('usage', `${where} can’t hold that`, {
+    safe: 'nothing was changed',
+    hint: 'choose mine or theirs, or edit the file',
+  });
+}
+
+function withChoice(
+  work: WorkCopy,
+  note: RaceNote,
+  disputes: readonly RaceDispute[],
+  choice: ConflictChoice,
+): RaceNote {
+  const { text, places: before } = note.race as TextRace;
+  const texts = new Map<unknown, string>();
+  const values = new Map<string, FieldOrUnset>();
+  for (const dispute of choice.take === 'mine' || choice.take === 'kept' ? [] : disputes) {
+    if (dispute.kind === 'text') texts.set(dispute.place, chosenText(text, dispute, choice));
+    if (dispute.kind === 'field') values.set(dispute.name, chosenValue(work, dispute, choice));
+  }
+  const race = withState(note, disputes, 'decided').race as TextRace;
+  const places = race.places.map((place, at) => ({
+    ...place,
+    by: texts.get(before[at]) ?? place.by,
+  }));
+  return { ...note, race: withFieldValues({ ...race, places }, values) };
+}
+
+function chosenText(
+  text: string,
+  { path, line, place: { range, theirs } }: Extract<RaceDispute, { kind: 'text' }>,
+  choice: ConflictChoice,
+): string {
+  const sides = { clash: { range, lost: theirs }, kept: text.slice(...range) };
+  if (choice.take === 'value') return withSpaceOfPlace(choice.text, sides);
+  if (choice.take !== 'both' || theirs === sides.kept) return theirs;
+  const both = bothVersions(path, text, sides);
+  if (both === null) throw onlySidesError(`line ${line} of ${path}`);
+  return both;
+}
+
+function chosenValue(
+  work: WorkCopy,
+  { path, name, mine, theirs }: Extract<RaceDispute, { kind: 'field' }>,
+  choice: ConflictChoice,
+): FieldOrUnset {
+  if (choice.take === 'both') throw onlySidesError(`the field ${name} of ${path}`);
+  if (choice.take !== 'value') return theirs;
+  const schema = work.schema();
+  const value = parseValue(choice.text, schema.kindOf(path, null, name));
+  const typed = asField(value, crdtOfShown(mine) ?? 'register');
+  schema.check(path, null, name, typed.value, theirs);
+  return typed;
+}
+
+/** If the winner has moved the file, too, it counts as deleted at its new path. */
+async function keepDelete(
+  work: WorkCopy,
+  state: TreeState,
+  { node, path }: RaceDispute,
+): Promise<void> {
+  const now = work.replica.view.pathOf(node) ?? path;
+  const isFree = now !== path && !state.entries.has(now) && statOf(work.dir, now) === null;
+  if (isFree) await state.store(work.replica, [], [path]);
+  await keepChange(work, state, { node, path: isFree ? now : path });
+}
+
+/** Makes room for the group's version. `wn restore --saved` can bring the user's file back. */
+async function dropChange(
+  work: WorkCopy,
+  state: TreeState,
+  { node, path }: RaceDispute,
+): Promise<void> {
+  const { replica, dir } = work;
+  const { storage, clock } = replica.ports;
+  if (state.entries.has(path)) await state.store(replica, [], [path]);
+  if (dir.stat(path) !== null)
+    dir.remove(path, { saveAs: savedCopyPath(storage, clock.wallMs(), node) });
+  await storeNote(work, node, null);
+}
+
+/** The file of these disputes with one side at all of them, and its base. Null unless it is a text. */
+export function sidesOfFile(disputes: readonly RaceDispute[]) {
+  const file = disputes[0] && 'file' in disputes[0] ? disputes[0].file : null;
+  const race = file?.note.race;
+  if (file === null || race === undefined || typeof race === 'string') return null;
+  const values = new Map(
+    disputes.flatMap((each) => (each.kind === 'field' ? [[each.name, each.theirs] as const] : [])),
+  );
+  const others = race.places.map((place) =>
+    isOpen(place) ? { ...place, by: place.theirs } : place,
+  );
+  return {
+    base: file.encode(race.base),
+    mine: file.encode(replacePlaces(race.text, race.places).text),
+    theirs: file.encode(renderFieldsIntoText(replacePlaces(race.text, others).text, values).text),
+  };
+}
+
+/** Makes the uncommitted save of a file count as an edit of `opened`, which its editor had shown. */
+export async function mergeAsEditOf(
+  work: WorkCopy,
+  path: string,
+  opened: Uint8Array,
+): Promise<void> {
+  await work.transact(async (state) => {
+    const known = state.entries.get(path);
+    const theirs = known && renderNode(work.replica, known.node, path);
+    const mine = fileOnDisk(work, path);
+    if (known === undefined || mine === null || theirs?.type !== 'file') return;
+    const input = await disputeInputOf(work, state);
+    const file = racedFile(input, { known, mine, theirs, olderBase: opened });
+    await storeNote(work, known.node, file?.note ?? null);
+  });
+  await work.updateFiles();
+}
+
+/** A change between two past versions of a file. Null stands for a version that can't be read. */
+export interface PastChange {
+  readonly node: NodeId;
+  readonly from: Uint8Array | null;
+  readonly to: Uint8Array;
+  /** Set if the change is also one of the mode. */
+  readonly executable?: boolean | undefined;
+}
+
+/**
+ * Makes these changes once more, as uncommitted edits of the present files. What others have changed
+ * since stays, or is disputed. Returns the paths. Throws `exists` if a file has uncommitted changes.
+ */
+export function applyPastChanges(
+  work: WorkCopy,
+  changes: readonly PastChange[],
+): Promise<readonly string[]> {
+  const { replica, dir } = work;
+  const { storage } = replica.ports;
+  return work.transact(async (state) => {
+    const input = await disputeInputOf(work, state);
+    const writes = changes.flatMap(({ node, from, to, executable }) => {
+      const known = requireCommittedFile(work, state, node);
+      const theirs = renderNode(replica, node, known.path);
+      if (theirs?.type !== 'file') throw notOnDiskError(known.path);
+      const file = racedFile(input, { known, mine: fileBytesOf(to), theirs, olderBase: from })!;
+      const isLatest = from !== null && fileBytesOf(from).hash === theirs.hash;
+      const { bytes, note } = mergedContent(input, known.path, file, false) ?? {
+        ...file,
+        bytes: to,
+      };
+      const mode = { executable: executable ?? theirs.executable };
+      if (note.mine === theirs.hash && mode.executable === theirs.executable) return [];
+      return [{ known, bytes, mode, note: file.isDisputed && !isLatest ? note : null }];
+    });
+    for (const { known, bytes, mode, note } of writes) {
+      await storeNote(work, known.node, note);
+      dir.write(known.path, bytes, mode);
+    }
+    // Otherwise the commit would take the older text for the save of an outdated editor.
+    await forgetReplacedVersions(storage, new Set(writes.map(({ known }) => known.node)));
+    return writes.map(({ known }) => known.path);
+  });
+}
+
+function requireCommittedFile(
+  { replica, dir }: WorkCopy,
+  state: TreeState,
+  node: NodeId,
+): TreeEntry {
+  const known = state.entryOf(node);
+  if (known === undefined) throw notOnDiskError(replica.view.pathOf(node) ?? '');
+  if (compareWithDisk(dir, known).is === 'same') return known;
+  const path = workspacePath(known.path);
+  throw new WnError('exists', `${known.path} has uncommitted changes`, {
+    safe: 'nothing was changed',
+    hint: say`first commit them: ${wn('commit', { strong: true }, [path])}; or drop them: ${wn('restore', [path], { discard: true })}`,
+  });
+}
+
+function notOnDiskError(path: string): WnError {
+  return new WnError('not_found', `this copy doesn’t have the file ${path}`, {
+    safe: 'nothing was changed',
+    hint: say`to see why: ${wn('status')}`,
+  });
+}

@@ -1,0 +1,80 @@
+/** The one way out of a lost race: decide the disputed places, and commit again. */
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
+import type { RaceDispute } from './disputes.js';
+import { matchesPathFilter, parentPath, skippedPath, type SkippedPath } from '../paths/names.js';
+import type { Replica } from '../../repo/replica.js';
+import { listConflicts } from './conflicts.js';
+import { LOST_A_RACE, toDecideAt } from '../commit/lostRace.js';
+
+/** `path` is a file, or a folder whose disputes are all meant. */
+export function choicesAt(path: string): UserText {
+  const conflicts = (resolve?: string): UserText =>
+    wn('conflicts', [workspacePath(path)], { resolve });
+  return say`to keep yours: ${conflicts('mine')}; to take theirs: ${conflicts('theirs')}; to see both: ${conflicts()}`;
+}
+
+/** The user's number, if the group's is as high. Only the ledger tells whether it was drawn. */
+export function passedNumberOf(dispute: RaceDispute): number | null {
+  if (dispute.kind !== 'field' || dispute.mine === 'unset' || dispute.theirs === 'unset')
+    return null;
+  const [mine, theirs] = [dispute.mine.value, dispute.theirs.value];
+  return typeof mine === 'number' && typeof theirs === 'number' && mine <= theirs ? mine : null;
+}
+
+/**
+ * The folder of these disputes, unless it has others, or shared conflicts, which a repeated command
+ * would decide. Then it is the first file.
+ */
+export function pathForAll(
+  replica: Replica,
+  disputes: readonly RaceDispute[],
+  all: readonly RaceDispute[],
+): string {
+  const first = disputes[0]?.path ?? '';
+  const countAt = (list: readonly RaceDispute[], top: string): number =>
+    list.filter(({ path }) => matchesPathFilter(path, [top])).length;
+  let top = first;
+  while (countAt(disputes, top) < disputes.length) top = parentPath(top);
+  if (top === first || countAt(all, top) > disputes.length) return first;
+  return listConflicts(replica, [top]).length === 0 ? top : first;
+}
+
+/**
+ * Why a commit leaves out these files. `disputes` has those of the files, or with `isAll` those of the
+ * whole workspace, which one command can then decide.
+ */
+export function leftOutAsDisputed(
+  replica: Replica,
+  paths: readonly string[],
+  disputes: readonly RaceDispute[],
+  isAll: boolean,
+): readonly SkippedPath[] {
+  // A number that is taken can't be kept.
+  const withNumbers = new Set(
+    disputes.flatMap((each) => (passedNumberOf(each) === null ? [] : each.path)),
+  );
+  const top =
+    isAll && withNumbers.size === 0 && disputes.length > 0
+      ? pathForAll(replica, disputes, disputes)
+      : null;
+  return paths.map((path) => {
+    const repair = withNumbers.has(path)
+      ? toDecideAt(path)
+      : choicesAt(top !== null && matchesPathFilter(path, [top]) ? top : path);
+    return skippedPath(path, { message: LOST_A_RACE, repair });
+  });
+}
+
+/** Gives the disputed files that a commit has left out their choices. `disputes` are all of the copy. */
+export function withDisputeHints(
+  replica: Replica,
+  refused: readonly SkippedPath[],
+  disputes: readonly RaceDispute[],
+): readonly SkippedPath[] {
+  const paths = [...new Set(disputes.map(({ path }) => path))];
+  const hints = new Map(
+    leftOutAsDisputed(replica, paths, disputes, true).map((each) => [each.path, each]),
+  );
+  return refused.map((each) => hints.get(each.path) ?? each);
+}

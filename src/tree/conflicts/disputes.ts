@@ -1,0 +1,197 @@
+/**
+ * Lists the disputes of this copy: the places at which an uncommitted change has lost a race against
+ * another device. They are conflicts that only this copy has, and that no strong commit may send.
+ */
+import { orNull } from '../../core/errors.js';
+import type { Stamp } from '../../core/model/hlc.js';
+import type { DeviceId, NodeId } from '../../core/model/ids.js';
+import { BODY_FIELD_PATH } from '../../core/model/op.js';
+import { pathKey } from '../../crdt/registry.js';
+import { decidedFileAt, mayDisputeDelete } from '../commit/leftToGroup.js';
+import type { Replica } from '../../repo/replica.js';
+import type { WorkCopyWithoutCommit } from '../commit/edit.js';
+import { whyDeleteIgnored } from '../fields/owned.js';
+import type { FieldOrUnset } from '../fields/field.js';
+import type { UncommittedChange } from '../scan/uncommitted.js';
+import type { TreeEntry } from '../snapshot/entry.js';
+import type { TreeState } from '../snapshot/state.js';
+import { editsOwnedField } from '../text/editedFields.js';
+import { readFileBytes, type FileBytes } from '../text/fileBytes.js';
+import { plainTextOf } from '../text/plainText.js';
+import { renderNode, type RenderedFile } from '../text/renderFile.js';
+import { readStrongSentFiles } from '../text/strongSentFiles.js';
+import { hadSeenCurrentVersion } from '../write/conflictingDeletes.js';
+import { statOf } from '../write/onDisk.js';
+import { isUpToDate } from '../write/upToDate.js';
+import { fieldReader, isOpen, type TextPlace } from '../race/mergeRace.js';
+import { nodesWithRaceNotes } from '../race/raceNotes.js';
+import { racedFile, raceRulesOf, type RacedFile, type RaceInput } from '../write/racedFile.js';
+import { followPlaces } from '../race/textPlaces.js';
+
+/** The kinds are named like those of a `Conflict`. */
+export type RaceDispute = { readonly node: NodeId; readonly path: string } & (
+  | ({ readonly kind: 'text'; readonly place: TextPlace; readonly line: number } & InFile)
+  | ({
+      readonly kind: 'field';
+      readonly name: string;
+      readonly mine: FieldOrUnset;
+      readonly theirs: FieldOrUnset;
+    } & InFile)
+  /** `file` is null for a new file whose name the winner has taken, and for a link. */
+  | {
+      readonly kind: 'body';
+      readonly file: RacedFile | null;
+      readonly mine: FileBytes | null;
+      readonly theirs: RenderedFile | null;
+    }
+  /** The winner has deleted the file that the user has edited. */
+  | { readonly kind: 'delete' }
+  /** The winner has edited the file that the user has deleted. */
+  | { readonly kind: 'edit' }
+);
+
+interface InFile {
+  readonly file: RacedFile;
+}
+
+export interface DisputeInput extends RaceInput {
+  readonly state: TreeState;
+  /** The worknodes whose changes count as strong, although an ordinary commit could take them. */
+  readonly raced: Pick<ReadonlySet<NodeId>, 'has'>;
+}
+
+export async function disputeInputOf(
+  work: WorkCopyWithoutCommit,
+  state: TreeState,
+): Promise<DisputeInput> {
+  const { replica, dir } = work;
+  const { storage } = replica.ports;
+  const [sent, raced] = [await readStrongSentFiles(storage), await nodesWithRaceNotes(storage)];
+  return { replica, dir, state, schema: work.schemaInForce(), sent, raced };
+}
+
+/** Sorted by path. Takes no lock, and scans only if a decision waits to be written. */
+export async function listDisputes(
+  work: WorkCopyWithoutCommit,
+  under?: readonly string[],
+  changes?: readonly UncommittedChange[],
+): Promise<readonly RaceDispute[]> {
+  const { replica } = work;
+  if (work.followed.name !== null || replica.ports.isBare || changes?.length === 0) return [];
+  const mayHaveRaced =
+    (await nodesWithRaceNotes(replica.ports.storage)).size > 0 ||
+    (replica.strong.index > 0 && replica.hasDirtyNodes());
+  if (!mayHaveRaced) return [];
+  const state = await work.treeState();
+  const found =
+    changes ?? (await work.status(under?.includes('') ? undefined : under, state)).changes;
+  return disputesAmong(await disputeInputOf(work, state), found);
+}
+
+function disputesAmong(
+  input: DisputeInput,
+  changes: readonly UncommittedChange[],
+): readonly RaceDispute[] {
+  // A file may have become unreadable since the scan.
+  return changes.flatMap((change) => orNull(() => disputesOf(input, change)) ?? []);
+}
+
+function disputesOf(
+  input: DisputeInput,
+  { path, change }: UncommittedChange,
+): readonly RaceDispute[] {
+  const { replica, state, raced } = input;
+  const known = state.entries.get(path);
+  if (change === 'added') return disputesOfNewFile(input, path);
+  if (known === undefined || known.type === 'folder' || change === 'moved') return [];
+  const { node } = known;
+  const { strong, shown } = replica.view.record(node);
+  if (strong === null && !raced.has(node)) return [];
+  if (change === 'deleted') {
+    const hasLost = mayDisputeDelete(replica, known) && !hadSeenCurrentVersion(input, known);
+    const needsGroup = raced.has(node) || whyDeleteIgnored(strong) !== null;
+    return hasLost && needsGroup ? [{ node, path, kind: 'edit' }] : [];
+  }
+  if (!raced.has(node) && ((isUpToDate(replica, known) && shown) || !editsOwnedField(input, known)))
+    return [];
+  if (strong?.deleted === true)
+    return winnerOf(replica, { node }).author === replica.device
+      ? []
+      : [{ node, path, kind: 'delete' }];
+  if (known.type === 'file') return disputesOfEdit(input, known);
+  if (isUpToDate(replica, known)) return [];
+  return [{ node, path, kind: 'body', file: null, mine: null, theirs: null }];
+}
+
+function disputesOfNewFile(input: DisputeInput, path: string): readonly RaceDispute[] {
+  const type = statOf(input.dir, path)?.kind;
+  const node = type === 'folder' ? null : decidedFileAt(input.replica, { path, type });
+  if (node === null) return [];
+  const shown = renderNode(input.replica, node, path);
+  const theirs = shown?.type === 'file' ? shown : null;
+  return [{ node, path, kind: 'body', file: null, mine: fileOnDisk(input, path), theirs }];
+}
+
+export function fileOnDisk({ dir }: Pick<RaceInput, 'dir'>, path: string): FileBytes | null {
+  const stat = statOf(dir, path);
+  return stat?.kind === 'file' ? readFileBytes(dir, path, stat.size) : null;
+}
+
+function disputesOfEdit(input: DisputeInput, known: TreeEntry): readonly RaceDispute[] {
+  const { node, path } = known;
+  const [mine, theirs] = [fileOnDisk(input, path), renderNode(input.replica, node, path)];
+  if (mine === null || theirs?.type !== 'file') return [];
+  const file = racedFile(input, { known, mine, theirs });
+  if (file?.isDisputed !== true) return [];
+  const { race } = file.note;
+  if (typeof race === 'string') return [{ node, path, kind: 'body', file, mine, theirs }];
+  const [own, others] = [race.text, race.theirs].map((text) =>
+    fieldReader(raceRulesOf(input, known), text),
+  );
+  const fields = race.fields.filter(isOpen).map(({ name }): RaceDispute => {
+    const sides = {
+      mine: own!.get(name) ?? 'unset',
+      theirs: others!.get(name) ?? 'unset',
+    } as const;
+    return { node, path, kind: 'field', file, name, ...sides };
+  });
+  // Code lacks the winner's other changes, so its lines have other numbers than in the merge.
+  const text = plainTextOf(mine.bytes) ?? race.text;
+  let [line, counted] = [1, 0];
+  const places = followPlaces(race, text).flatMap(({ range: [start], members }) => {
+    line += text.slice(counted, start).split('\n').length - 1;
+    counted = start;
+    return members.filter(isOpen).map((place): RaceDispute => {
+      return { node, path, kind: 'text', file, place, line };
+    });
+  });
+  return [...fields, ...places];
+}
+
+export interface RaceWinner {
+  readonly author: DeviceId;
+  readonly at: Stamp;
+  /** The entry of the strong log. Null if an ordinary commit has made the other change. */
+  readonly index: number | null;
+}
+
+/** Whoever has last written the field, the text, or else the file. */
+export function winnerOf(
+  { view, strong, history, device }: Replica,
+  { node, kind, name }: { readonly node: NodeId; readonly kind?: string; readonly name?: string },
+): RaceWinner {
+  const record = view.record(node);
+  const isOfField = kind === 'field' || kind === 'text' || kind === 'body';
+  const write = record.strong?.fields.get(pathKey(name === undefined ? BODY_FIELD_PATH : [name]));
+  const [newest] = strong.history.commits({ node });
+  const decided = isOfField ? (write?.released === null ? write.index : undefined) : newest?.index;
+  const ordinary = history
+    .newestOf(record.touches)
+    .map((ref) => ({ author: history.log(ref.log)?.dev ?? '', at: history.stampOf(ref) }))
+    .filter(({ author }) => author !== device)
+    .sort((a, b) => (a.at < b.at ? 1 : -1));
+  const index = decided ?? (ordinary.length === 0 ? newest?.index : undefined);
+  if (index === undefined) return { author: device, at: '', ...ordinary[0], index: null };
+  const { author, at } = strong.history.commit(index);
+  return { author, at, index };
+}
