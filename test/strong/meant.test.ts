@@ -111,8 +111,8 @@ describe('a race for a number in a text', () => {
           const keeps = round % 2 === 1 && !order.startsWith('c');
           const choice = keeps ? /to keep yours: wn ([^;]*)/ : /to take theirs: wn ([^;]*)/;
           await ben.ok(...choice.exec(failure?.hint ?? '')![1]!.split(' '));
-          if (failure?.hint?.endsWith('then: wn commit --strong'))
-            await ben.ok('commit', '--strong');
+          const again = /then: wn (commit --strong.*)$/.exec(failure?.hint ?? '')?.[1];
+          if (again !== undefined) await ben.ok(...again.split(' '));
           assert.equal((await ben.ok('commit', '--strong')).commit, null, order);
           if (keeps) assert.equal(desk.read(path), text(2, note), order);
         }

@@ -102,8 +102,8 @@ describe('a race of strong commits under wn up', function () {
           const choice = keeps ? /to keep yours: wn ([^;]*)/ : /to take theirs: wn ([^;]*)/;
           const [, command = ''] = choice.exec(loser!.failure?.hint ?? '') ?? [];
           await loser!.machine.ok(...command.replaceAll("'", '').split(' '));
-          if (loser!.failure?.hint?.endsWith('then: wn commit --strong'))
-            await loser!.machine.ok('commit', '--strong');
+          const again = /then: wn (commit --strong.*)$/.exec(loser!.failure?.hint ?? '')?.[1];
+          if (again !== undefined) await loser!.machine.ok(...again.split(' '));
           await world.advance(2_000);
           const after = `${order}, wn ${command}`;
           assert.deepEqual(filesOn(ann), filesOn(ben), after);

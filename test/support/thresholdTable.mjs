@@ -129,6 +129,7 @@ export const THRESHOLDS = {
   'tree/write/batches.ts': { FILES_PER_BATCH: FEW, MARKS_PER_WRITE: FEW },
   'tree/write/materialise.ts': { PIECE_BYTES: [262_144, 300_000], REMOVALS_PER_BATCH: FEW },
   'tree/write/newCopy.ts': { INTENTS_PER_RECORD: DERIVED },
+  'tree/write/plan.ts': { KEPT_BYTES_MAX: BYTES },
 
   'sync/checkpointBases.ts': {
     CHECKPOINT_LOGS_MAX: FEW,

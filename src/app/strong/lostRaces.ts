@@ -7,7 +7,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { CommitOptions } from '../../tree/commit/commitTypes.js';
 import { lossTo } from '../../tree/commit/lostRace.js';
 import { toJson } from '../../tree/fields/field.js';
-import { matchesPathFilter } from '../../tree/paths/names.js';
+import { isBelowAnyFolder, matchesPathFilter } from '../../tree/paths/names.js';
 import { markShown, mergeForStrongCommit } from '../../tree/conflicts/decideDisputes.js';
 import { choicesAt, passedNumberOf, pathForAll } from '../../tree/conflicts/disputeHints.js';
 import { listDisputes, winnerOf, type RaceDispute } from '../../tree/conflicts/disputes.js';
@@ -21,12 +21,38 @@ import { nodesWithRaceNotes } from '../../tree/race/raceNotes.js';
 import { isUpToDate } from '../../tree/write/upToDate.js';
 
 const QUOTED_CHARS_MAX = 60;
+const FILES_NAMED_MAX = 10;
 
 type CommitLine = Pick<CommitOptions, 'message' | 'under'>;
 
 /** The strong commit that the user has typed. */
 export function sameCommit({ message, under = [] }: CommitLine): UserText {
   return wn('commit', { strong: true, m: message }, under.map(workspacePath));
+}
+
+/**
+ * What to type after a lost race. It names the files that the commit has now, because without paths it
+ * would also bind what the user edits meanwhile. `disputed` are further files of it.
+ */
+export async function commitAgainHint(
+  { own, replica }: Repository,
+  commit: CommitLine,
+  disputed: readonly string[] = [],
+): Promise<UserText> {
+  const { changes } = await own.status(commit.under);
+  const moved = changes.flatMap(({ path, from }) => (from === undefined ? [] : [from, path]));
+  const paths = outermost([...disputed, ...changes.map(({ path }) => path)]);
+  // After the choice of a winner's delete, that path would be unknown.
+  const mayName =
+    paths.length <= FILES_NAMED_MAX && disputed.every((path) => replica.view.entry(path) !== null);
+  const again = sameCommit(commit.under || !mayName ? commit : { ...commit, under: paths });
+  if (moved.length === 0) return again;
+  return say`${wn('commit', outermost(moved).map(workspacePath))}, then ${again}`;
+}
+
+function outermost(paths: readonly string[]): readonly string[] {
+  const all = new Set(paths);
+  return [...all].filter((path) => !isBelowAnyFolder(path, all));
 }
 
 /** Returns a function that gives the commit with the paths that its files have then. The winner may move them. */
@@ -62,9 +88,14 @@ export async function refuseDisputes(
   const others = disputes.length - 1;
   const more = others > 0 ? `; ${countWithNoun(others, 'more place')} in dispute` : '';
   const choices = taken ? takenNumberHint(taken) : choicesAt(pathForAll(replica, disputes, all));
+  const again = await commitAgainHint(
+    repository,
+    commit,
+    disputes.map(({ path }) => path),
+  );
   throw new WnError('conflict', `${placeOf(first)}: ${what}${more}`, {
     safe: 'nothing was committed',
-    hint: say`${choices}; then: ${sameCommit(commit)}`,
+    hint: say`${choices}; then: ${again}`,
     details: { ...details, ...rejection?.details },
     cause: rejection,
   });

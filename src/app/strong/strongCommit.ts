@@ -53,10 +53,10 @@ import {
 import { refersToChunks } from '../group/requests/basisHere.js';
 import { refuseRenamed } from './renamedFiles.js';
 import {
+  commitAgainHint,
   followingMoves,
   overruledByForce,
   refuseDisputes,
-  sameCommit,
   watchDecidedLines,
 } from './lostRaces.js';
 import { oldBuffersForGroup, settleOldBuffers } from './oldBuffers.js';
@@ -154,8 +154,9 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
           const ofSave = withSaveChoices(replica, error, plan, saves);
           if (ofSave !== null) throw ofSave;
           saves.refuseOvertaken();
-          const again = say`your files have the winner’s changes now; to commit yours on top: ${sameCommit(commitNow())}`;
-          throw withHint(error, safeAndNext('nothing was committed', again));
+          const again = await commitAgainHint(repository, commitNow());
+          const hint = say`the winner’s changes merge with yours; to commit yours on top: ${again}`;
+          throw withHint(error, safeAndNext('nothing was committed', hint));
         },
       );
       if (outcome.strong)
