@@ -2,6 +2,7 @@
  * Finds the command on a line. Global flags may precede its name (`wn -C dir status`), which has
  * one or two words. Translates Git's spellings, but doesn't parse the command's own arguments.
  */
+import { isAbsolute } from 'node:path';
 import { WnError } from '../core/errors.js';
 import type { CommandTable } from './table.js';
 import { answerGitLine, hasGitSpellings } from './git/lookUp.js';
@@ -42,6 +43,10 @@ export function locateCommand(
   cwd: string,
 ): LocatedCommand {
   const start = countLeading(argv);
+  // A program may put its own `-C` before the words of a hint, which repeats that flag.
+  const [own, again] = [argv.indexOf('-C'), argv.lastIndexOf('-C', start)];
+  if (own < again && argv[own + 1] === argv[again + 1] && isAbsolute(argv[own + 1]!))
+    return locateCommand(argv.toSpliced(again, 2), table, cwd);
   const first = argv[start];
   if (first === undefined || !hasGitSpellings(first)) return locateOwn(argv, table);
   if (hasFlag(argv, '--help', '-h')) {

@@ -159,7 +159,7 @@ describe('what a group refuses', function () {
     const said = await refused(13, 'no_quorum', inCopy('claim', 'a.md', '--timeout', '1s'));
     assert.match(
       said,
-      /is a copy.*original.*\n.*wn remote add .*lost for good: wn anchors recover/,
+      /is a copy.*original.*\n.*wn -C \S+ remote add .*lost for good: wn -C \S+ anchors recover/,
     );
     assert.equal((await inCopy('remote', 'add', 'original', desk.folder)).exit, 0);
     await refused(14, 'conflict', inCopy('anchors', 'recover'));

@@ -141,7 +141,8 @@ describe('a schedule', () => {
       fs.renameSync(lap.folder, moved);
       const status = await lap.text('-C', moved, 'status');
       const [, command = ''] = /not this folder; to repair that: wn (.*)/.exec(status) ?? [];
-      await lap.ok(...splitWords(command));
+      // The hint has the same -C.
+      await lap.ok('-C', moved, ...splitWords(command));
       assert.doesNotMatch(await lap.text('-C', moved, 'status'), /schedule/);
     });
   });

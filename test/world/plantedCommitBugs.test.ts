@@ -18,9 +18,18 @@ const inRecord = (pattern: string, replacement: string): PlantedFault => ({
 const LOST_RUN = inRecord(': diffToTextRuns;', ': (a, b) => diffToTextRuns(a, b).slice(0, -1);');
 const LOST_FIELD = inRecord('addEditOps(recording, changes);', '');
 const LOST_LINE_ENDS = inRecord('if (eol !== base.form.eol)', 'if (false)');
-const CUT_VALUE = inRecord('BODY_FIELD_PATH, read.docText,', 'BODY_FIELD_PATH, read.docText.slice(0, -1),');
-const CUT_BYTES = inRecord('setBody(recording, node, content.value as Value', 'setBody(recording, node, content.value.slice(1)');
-const LOST_TEXT = inRecord('for (const op of made.ops)', 'for (const op of path === "7.txt" ? [] : made.ops)');
+const CUT_VALUE = inRecord(
+  'BODY_FIELD_PATH, read.docText,',
+  'BODY_FIELD_PATH, read.docText.slice(0, -1),',
+);
+const CUT_BYTES = inRecord(
+  'setBody(recording, node, content.value as Value',
+  'setBody(recording, node, content.value.slice(1)',
+);
+const LOST_TEXT = inRecord(
+  'for (const op of made.ops)',
+  'for (const op of path === "7.txt" ? [] : made.ops)',
+);
 const LOST_LAST_OP: PlantedFault = {
   file: 'repo/draft.ts',
   pattern: 'const ops = this.opsWithTimes();',

@@ -73,7 +73,7 @@ describe('a schedule by systemd', function () {
     };
     assert.match(
       scheduleBy(copy)[0]!.repair,
-      /^install it in a folder that stays, then: wn schedule/,
+      /^install it in a folder that stays, then: wn -C \S+ schedule/,
     );
     assert.deepEqual(scheduleBy(link), []);
     removeFolder(XDG_RUNTIME_DIR);
