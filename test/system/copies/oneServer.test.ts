@@ -115,7 +115,7 @@ describe('one SSH server with only Node.js', function () {
     await second.json(['remote', 'add', 'origin', url]);
     const text = await second.refuses(['pull'], 12, 'denied');
     assert.match(text, /holds another workspace/);
-    await second.json(hinted(text, /wn (-C \S+ clone .* --fresh)/));
+    await second.json(hinted(text, /wn (clone .* --fresh)/));
     await second.json(['sync', '-m', 'mine']);
     assert.deepEqual([read(home, 'notes/own.md'), read(second.root, 'a.md')], ['mine\n', 'one\n']);
   });
@@ -128,7 +128,7 @@ describe('one SSH server with only Node.js', function () {
       const { stderr } = await lap.run(['show', 'n.md', '--strong', `--timeout=${seconds}s`]);
       text = stderr;
     }
-    const { result } = await desk.json(hinted(text, /wn (-C \S+ anchors add .*)/));
+    const { result } = await desk.json(hinted(text, /wn (anchors add .*)/));
     assert.deepEqual([result?.['remote'], result?.['ssh']], ['origin', true]);
     await lap.refuses(['claim', 'a.md', '--timeout', '2m'], 14, 'conflict');
     assert.deepEqual((await Promise.all([draw(desk), draw(lap)])).sort(), [1, 2]);

@@ -277,7 +277,7 @@ describe('wn schedule', function () {
         fs.renameSync(folder, moved);
         const { stdout } = await schedule(moved, '--list');
         assert.ok(stdout.includes(`in ${folder}, by ${using}`), stdout);
-        assert.match(stdout, /! .*is no longer there.*: wn schedule --every 30m --commit\n/);
+        assert.match(stdout, /! .*is no longer there.*: wn -C \S+ schedule --every 30m --commit\n/);
         // The schedule syncs a copy that was made there since.
         await wn(['clone', box.folder, folder], { env: box.env });
         assert.match((await schedule(moved, '--list')).stdout, /! .*is no longer there/);

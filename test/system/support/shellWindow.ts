@@ -49,6 +49,16 @@ export class ShellWindow {
     this.script.stdin.write(keys);
   }
 
+  /** Types as soon as the text arrives. `shows` polls, and a fast command may have ended by then. */
+  typeAt(pattern: RegExp, keys: string): void {
+    const listen = (bytes: Buffer): void => {
+      if (!pattern.test(bytes.toString())) return;
+      this.script.stdout.off('data', listen);
+      this.type(keys);
+    };
+    this.script.stdout.on('data', listen);
+  }
+
   /** Waits for new text. Fails if the command ends without it. */
   async shows(pattern: RegExp): Promise<RegExpExecArray> {
     const found = await eventually(`the terminal shows ${pattern}`, () => {

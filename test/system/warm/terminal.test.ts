@@ -148,9 +148,8 @@ describe('the warm process at a terminal', () => {
     });
 
     it('stops at Ctrl-C without a pager', async () => {
+      window.typeAt(/line 3/, CTRL_C);
       await window.run('wn log -p');
-      await window.shows(/line 3/);
-      window.type(CTRL_C);
       await window.exits(130);
       assert.doesNotMatch(window.text.slice(-1_000), /\+one/);
     });
