@@ -42,6 +42,7 @@ Object.defineProperty(Phrase.prototype, 'toString', {
   },
 });
 
+/** Two equal phrases are two objects, so compare them, and key them, by `printText`. */
 export type UserText = string | Phrase;
 
 export function isText(value: unknown): value is UserText {

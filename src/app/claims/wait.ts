@@ -16,7 +16,7 @@ import { claimNext, claimPath, renewClaim, type ClaimOptions, type ClaimResult }
 import { isLastingRefusal } from '../remotes/decidingStorage.js';
 import { isTaskDone } from '../results/findFiles.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
-import { say, type UserText } from '../../core/phrase.js';
+import { printText, say, type UserText } from '../../core/phrase.js';
 
 /**
  * The longest sleep. A waiter doesn't hear of new tasks, which are ordinary commits, nor of anything
@@ -42,9 +42,9 @@ export function claimTask(
   task: { readonly path: string } | { readonly query: readonly string[] },
   options: ClaimOptions & { readonly waitMs: number },
 ): Promise<{ readonly claimed: ClaimResult; readonly sinceMs: number }> {
-  const warned = new Set<UserText>();
+  const warned = new Set<string>();
   const warn = async (text: UserText): Promise<void> => {
-    if (warned.size < warned.add(text).size) await options.warn?.(text);
+    if (warned.size < warned.add(printText(text)).size) await options.warn?.(text);
   };
   const node = 'path' in task ? nodeAt(group.repository.replica, task.path) : null;
   const { context } = group;

@@ -4,7 +4,7 @@
  * that another device has deleted, and the remotes should get that commit from the same sync.
  */
 import { rethrowIfBug, type WnError } from '../../core/errors.js';
-import { uniqueTexts, type UserText } from '../../core/phrase.js';
+import { printText, uniqueTexts, type UserText } from '../../core/phrase.js';
 import { UNREPORTED_ERASURE } from '../../repo/purge/api.js';
 import { isDeviceMarkOutdated } from '../../repo/trustedCommands.js';
 import type { UpkeepBudget } from '../../repo/upkeep/api.js';
@@ -102,7 +102,7 @@ export class SyncLoop {
     });
     if (done === null) return { remotes, lan, held, exchanged };
     const gaps = [...(done.exchanged.gaps ?? []), ...(exchanged.gaps ?? [])];
-    const distinct = [...new Map(gaps.map((gap) => [gap.message, gap])).values()];
+    const distinct = [...new Map(gaps.map((gap) => [printText(gap.message), gap])).values()];
     const ends = mergeExchangeRounds(done.exchanged.ends, exchanged.ends);
     return { ...done, exchanged: { ...done.exchanged, ends, ...withGaps(distinct) } };
   }

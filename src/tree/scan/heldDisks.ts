@@ -1,7 +1,7 @@
 /** What scans and updates need to know of mount points whose disks are away (`../disks`). */
 import { type Advice, adviceText } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
-import type { UserText } from '../../core/phrase.js';
+import { printText, type UserText } from '../../core/phrase.js';
 import { isAtOrBelow, matchesPathFilter, overlapsPathFilter, skippedPath } from '../paths/names.js';
 import type { ScanResult } from './scan.js';
 
@@ -47,7 +47,7 @@ export function onePerHeldDisk(
   faults: ReadonlyMap<string, UserText>,
 ): ReadonlyMap<string, UserText> {
   const points = new Map(
-    [...(mounts?.guard?.held ?? [])].map(([point, why]) => [adviceText(why), point]),
+    [...(mounts?.guard?.held ?? [])].map(([point, why]) => [printText(adviceText(why)), point]),
   );
-  return new Map([...faults].map(([path, why]) => [points.get(why) ?? path, why]));
+  return new Map([...faults].map(([path, why]) => [points.get(printText(why)) ?? path, why]));
 }
