@@ -35,6 +35,7 @@ import {
 import { changeSamePlace } from '../text/samePlace.js';
 import { acceptedStrongText, type StrongSentFiles } from '../text/strongSentFiles.js';
 import { bytesBefore } from './mergeWholeContent.js';
+import { rendersToRecordedHash } from './upToDate.js';
 import {
   advanceRace,
   isOpen,
@@ -142,11 +143,13 @@ export function originOf({ replica, sent }: RaceInput, known: TreeEntry): Uint8A
   if (named === null) return bytesBefore(replica, known);
   const accepted = acceptedStrongText(replica, sent, known);
   // After `mergeEdits`, the entry may have the newest text with older fields, and no hash for that.
-  const isNewest = sameHeads(named.heads, textHeadsOf(replica, node));
+  // A decision that repeats this text gives it other heads.
+  const isNewest = (): boolean =>
+    sameHeads(named.heads, textHeadsOf(replica, node)) || rendersToRecordedHash(replica, known);
   const text =
     accepted?.text ??
     lastTextOnDisk(replica, known, named) ??
-    (isNewest ? replica.view.text(node) : null);
+    (isNewest() ? replica.view.text(node) : null);
   if (text === null) return null;
   const { form, fields: seen } = accepted?.base ?? named;
   const fields = new Map(seen);
