@@ -26,7 +26,8 @@ export async function storeScanNotices(
   const closed = closedPathsAmong(dir, state.entries, taken);
   await storeUntold(replica, 'closedModes', withoutTold(replica, 'closedModes', closed));
   const secrets = refused.flatMap(({ path, guard }) => (guard === 'secret' ? path : []));
-  await rememberEncryptedFiles(replica.ports.storage, dir, secrets, taken);
+  if (secrets.length + found.added.length > 0)
+    await rememberEncryptedFiles(replica.ports.storage, dir, secrets, taken);
   // A committed file goes on syncing if Git begins to encrypt it, so the user must learn that.
   const edited = found.modified.filter(({ path, type }) => type === 'file' && !left.has(path));
   if (edited.length === 0) return;

@@ -46,6 +46,7 @@ export function withoutLargeOrSecret(
   { moved }: DetectedMoves,
   consent: NewFileConsent,
 ): ScanResult {
+  if (found.added.length === 0) return found;
   const refused: SkippedPath[] = [...found.refused];
   const describe = secretTest(input.dir, input.replica.ports?.storage, () =>
     found.added.map(({ path }) => path),
