@@ -148,7 +148,12 @@ describe('the warm process at a terminal', () => {
     });
 
     it('stops at Ctrl-C without a pager', async () => {
-      window.typeAt(/line 3/, CTRL_C);
+      // The log writes what it computes in 100 ms at once, and a fast machine gets through all above.
+      for (let at = 0; at < 6; at++) {
+        lap.write(`longer${at}.txt`, `more ${at}\n`.repeat(120_000));
+        await lap.json(['commit', '-m', 'longer']);
+      }
+      window.typeAt(/more 5/, CTRL_C);
       await window.run('wn log -p');
       await window.exits(130);
       assert.doesNotMatch(window.text.slice(-1_000), /\+one/);
