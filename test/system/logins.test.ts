@@ -92,19 +92,22 @@ describe('a login by ssh', function () {
     assert.match(end.screen, /^Open https:\/\/login\.example\/4711$/m);
   });
 
-  it('is given up at Ctrl-C, and never asks in CI', async () => {
-    await serve();
-    requireJumpHost(gate, server, [desk]);
-    protectSshKey(desk);
-    // An ssh that still asks for something would keep the terminal's session from ending.
-    const hasSsh = 'grep -qs "(ssh) [^Z] [0-9]* [0-9]* $$ " /proc/[0-9]*/stat';
-    const line = `wn sync; e=$?; while ${hasSsh}; do sleep 0.1; done; exit $e`;
-    const stopped = await typed(line, { answer: '\x03' });
-    assert.deepEqual([stopped.exit, stopped.questions.length], [130, 1], stopped.screen);
-    const inCi = await typed('CI=true wn sync');
-    assert.deepEqual([inCi.exit, inCi.questions], [15, []]);
-    assert.match(inCi.screen, /ssh-add/);
-  });
+  for (const jumps of ['gate', 'gate,gate.example']) {
+    it(`is given up at Ctrl-C, and never asks in CI: ProxyJump ${jumps}`, async () => {
+      await serve();
+      addSshSettings(desk, `ProxyJump ${jumps}`);
+      protectSshKey(desk);
+      // An ssh that is left in the terminal's session would take the keys meant for the shell.
+      const hasSsh = 'grep -s "(ssh) [^Z] [0-9]* [0-9]* $$ " /proc/[0-9]*/stat';
+      const isGone = `[ -z "$(${hasSsh})" ]`;
+      const line = `wn sync; e=$?; for i in {1..300}; do ${isGone} && exit $e; sleep 0.1; done; ${hasSsh}`;
+      const stopped = await typed(line, { answer: '\x03' });
+      assert.deepEqual([stopped.exit, stopped.questions.length], [130, 1], stopped.screen);
+      const inCi = await typed('CI=true wn sync');
+      assert.deepEqual([inCi.exit, inCi.questions], [15, []]);
+      assert.match(inCi.screen, /ssh-add/);
+    });
+  }
 
   it('is tried once by each command that the server refuses', async () => {
     const log = await serve('-o AuthorizedKeysFile=none');

@@ -35,14 +35,15 @@ export async function jumpHostsOf(
   return hops;
 }
 
-/** The value of `ProxyCommand` that leads through the jump hosts to `last`. Null if there are none. */
-export async function jumpCommandOf(
+/** The value of `ProxyCommand` that leads through `hops` to `last`. Each hop's command gets `prefix`. */
+export function jumpCommandOf(
   settings: SystemSshSettings,
+  hops: readonly JumpHost[],
   last: HostSettings,
-): Promise<string | null> {
+  prefix: string,
+): string {
   const { keyFile, isFresh = false } = settings;
-  const hops = await jumpHostsOf(settings, last);
-  return hops.reduce<string | null>((earlier, { target, host }, at) => {
+  return hops.reduce((earlier, { target, host }, at) => {
     const next = hops[at + 1]?.host ?? last;
     // Given a key, `ssh` no longer tries its default files, with which this login may work.
     const keys = keyFile === undefined ? [] : [keyFile, ...existingKeysOf(host)];
@@ -50,13 +51,13 @@ export async function jumpCommandOf(
       ...keys.flatMap((file) => ['-i', file]),
       ...sshOptions({
         ...(isFresh && { ControlPath: 'none' }),
-        ...(earlier !== null && { ProxyCommand: earlier }),
+        ...(earlier !== '' && { ProxyCommand: earlier }),
       }),
       ...host.overrides,
       ...['-W', `[${next.get('hostname')}]:${next.get('port')}`],
     ]);
-    return proxyLine(words);
-  }, null);
+    return prefix + proxyLine(words);
+  }, '');
 }
 
 /** `ssh` replaces the tokens that begin with `%`, and gives the line to a shell. */

@@ -9,6 +9,7 @@ import { nodeClock } from '../clock.js';
 import { spawn, spawnSync } from '../system/childProcess.js';
 import { SYSTEM } from '../system/current.js';
 import { userAccount } from '../userAccount.js';
+import type { ProxyLog } from './proxyLog.js';
 import { StderrTail } from './remoteCommand.js';
 import { SSH_FAILURE_EXIT_CODE } from './sshFailures.js';
 
@@ -28,7 +29,7 @@ export interface SshSpawnOptions {
    */
   readonly mayPrompt?: boolean;
   /** Counts as part of standard error. */
-  readonly proxyLog?: { follow(take: (bytes: Buffer) => void): () => void } | null | undefined;
+  readonly proxyLog?: Pick<ProxyLog, 'follow'> | null | undefined;
 }
 
 export class SshProcess {
@@ -57,7 +58,9 @@ export class SshProcess {
     const exited = new Promise((resolve) => child.once('exit', resolve));
     const drained = exited.then(() => waitAtMost(nodeClock, FINAL_OUTPUT_MS, closed));
     const endLog = proxyLog?.follow((bytes) => child.stderr.emit('data', bytes));
-    this.ended = Promise.race([closed, drained]).then(endLog);
+    // Without a terminal, the proxies can't ask, and end with their connection.
+    const hasProxiesToEnd = (): boolean => mayPrompt && child.exitCode !== 0 && !this.hasAnswered;
+    this.ended = Promise.race([closed, drained]).then(() => endLog?.(hasProxiesToEnd()));
     this.answered = new Promise((resolve) => {
       child.stdout.once('readable', () => this.hasAnswered && resolve());
       void this.ended.then(resolve);
@@ -65,8 +68,8 @@ export class SshProcess {
     child.stdin.on('error', () => undefined);
     child.stderr.on('data', (bytes: Buffer) => this.stderr.append(bytes));
     // A login that hangs wouldn't notice that wn has gone.
-    const forget = beforeExit(async () => (this.end(), endLog?.()));
-    void this.answered.then(forget).then(endLog);
+    const forget = beforeExit(async () => (this.end(), endLog?.(hasProxiesToEnd())));
+    void this.answered.then(forget).then(() => endLog?.(false));
   }
 
   get receivedBytes(): number {
