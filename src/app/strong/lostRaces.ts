@@ -40,17 +40,14 @@ export async function commitAgainHint(
   disputed: readonly string[] = [],
 ): Promise<UserText> {
   const { changes } = await own.status(commit.under);
-  const moved = changes.flatMap(({ path, from }) => (from === undefined ? [] : [from, path]));
   const paths = outermost([...disputed, ...changes.map(({ path }) => path)]);
   // After the choice of a winner's delete, that path would be unknown.
   const mayName =
     paths.length <= FILES_NAMED_MAX && disputed.every((path) => replica.view.entry(path) !== null);
-  const again = sameCommit(commit.under || !mayName ? commit : { ...commit, under: paths });
-  if (moved.length === 0) return again;
-  return say`${wn('commit', outermost(moved).map(workspacePath))}, then ${again}`;
+  return sameCommit(commit.under || !mayName ? commit : { ...commit, under: paths });
 }
 
-function outermost(paths: readonly string[]): readonly string[] {
+export function outermost(paths: readonly string[]): readonly string[] {
   const all = new Set(paths);
   return [...all].filter((path) => !isBelowAnyFolder(path, all));
 }

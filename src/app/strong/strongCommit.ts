@@ -51,7 +51,7 @@ import {
   type WritesRequest,
 } from './sendWrites.js';
 import { refersToChunks } from '../group/requests/basisHere.js';
-import { refuseRenamed } from './renamedFiles.js';
+import { refuseRenamed, withMovesFirst } from './renamedFiles.js';
 import {
   commitAgainHint,
   followingMoves,
@@ -109,21 +109,27 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
    */
   commit(options: CommitOptions): Promise<CommitOutcome> {
     const { repository } = this.group;
-    return repository.replica.blobs.pins.during(async () => {
-      if (!options.force && !options.restored) await settleOldBuffers(repository, options);
-      return this.commitFiles(options).catch(async (error: unknown) => {
-        if (!(error instanceof UnmergedFileError)) throw error;
-        // No request was sent yet. If the user must decide anyway, all at once is less work.
-        const disputes = await mergeForStrongCommit(repository.own, options.under);
-        if (disputes.some(({ path }) => matchesPathFilter(path, options.under))) {
-          const commitNow = followingMoves(repository.replica, options);
-          await this.group
-            .refresh(Math.min(this.options.timeoutMs, NEWS_WAIT_MS))
-            .catch(rethrowIfBug);
-          await refuseDisputes(repository, commitNow());
-        }
-        return this.commitFiles(options);
-      });
+    const hasConditions = this.options.token !== undefined || this.options.expect.length > 0;
+    return repository.replica.blobs.pins.during(() =>
+      withMovesFirst(repository, options, hasConditions, (rest) => this.mergeAndCommit(rest)),
+    );
+  }
+
+  private async mergeAndCommit(options: CommitOptions): Promise<CommitOutcome> {
+    const { repository } = this.group;
+    if (!options.force && !options.restored) await settleOldBuffers(repository, options);
+    return this.commitFiles(options).catch(async (error: unknown) => {
+      if (!(error instanceof UnmergedFileError)) throw error;
+      // No request was sent yet. If the user must decide anyway, all at once is less work.
+      const disputes = await mergeForStrongCommit(repository.own, options.under);
+      if (disputes.some(({ path }) => matchesPathFilter(path, options.under))) {
+        const commitNow = followingMoves(repository.replica, options);
+        await this.group
+          .refresh(Math.min(this.options.timeoutMs, NEWS_WAIT_MS))
+          .catch(rethrowIfBug);
+        await refuseDisputes(repository, commitNow());
+      }
+      return this.commitFiles(options);
     });
   }
 

@@ -116,11 +116,13 @@ class CommandLine extends Phrase {
 
   /** The user's flags that mean the same for this command, and that go with its own flags. */
   private repeated(own: AnyFlags, { command = '', flags = {} }: Invocation): AnyFlags {
+    const isRepeated = (name: string): boolean =>
+      SHARED_FLAGS.some(({ flag }) => flag === name && flags[flag]);
     const applies = ({ flag, commands, needs, excludedBy }: SharedFlag): boolean =>
       own[flag] === undefined &&
       commands.includes(command) &&
       commands.includes(this.name) &&
-      needs.every((other) => (other in own ? own[other] : flags[other as 'ticket'])) &&
+      needs.every((other) => (other in own ? own[other] : isRepeated(other))) &&
       !excludedBy.some(
         (other) => other.startsWith(`${this.name} --`) && own[other.split(' --')[1]!],
       );

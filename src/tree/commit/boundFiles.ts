@@ -13,12 +13,10 @@ import {
   whyEditNeedsStrong,
 } from '../fields/owned.js';
 import type { Schema } from '../fields/schema.js';
-import { type SkippedPath, skippedPath } from '../paths/names.js';
+import type { SkippedPath } from '../paths/names.js';
 import type { UncommittedChange } from '../scan/uncommitted.js';
 import type { TreeState } from '../snapshot/state.js';
 import { editedFields } from '../text/editedFields.js';
-import { wn, workspacePath } from '../../core/hints/commandLine.js';
-import { say } from '../../core/phrase.js';
 
 /** Reading a worknode's record costs more than reading this many keys of the index. */
 const KEYS_PER_RECORD = 10;
@@ -86,15 +84,5 @@ export function changesNeedingStrong(
     const written = orNull(() => editedFields({ replica, dir, schema }, entry, change)) ?? [];
     return whyEditNeedsStrong(strong, path, written, schema);
   };
-  const moves = changes.flatMap(({ path, from }) => (from === undefined ? [] : [from, path]));
-  const needs = changes.flatMap((change) => whyOf(change) ?? []);
-  const isMoved = new Set(moves);
-  // The group decides no moves.
-  const moved = needs
-    .filter(({ path }) => isMoved.has(path))
-    .map(({ path, message }) => {
-      const repair = say`first commit the move: ${wn('commit')}; then: ${wn('commit', { strong: true }, [workspacePath(path)])}`;
-      return skippedPath(path, { message, repair });
-    });
-  return [...moved, ...withStrongCommitHints(needs.filter(({ path }) => !isMoved.has(path)))];
+  return withStrongCommitHints(changes.flatMap((change) => whyOf(change) ?? []));
 }

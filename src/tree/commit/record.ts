@@ -46,7 +46,7 @@ import { readReplacedVersions } from '../text/staleSave.js';
 import { putBackTest } from './staleSavePolicy.js';
 import { isDatabaseFile } from '../text/fileBytes.js';
 import { writeDatabaseVersion } from './databaseVersions.js';
-import { deletedEntries, withoutTakenPaths } from '../scan/leftOut.js';
+import { deletedEntries, onlyMoves, withoutTakenPaths } from '../scan/leftOut.js';
 import { unchangedItem, type Findings } from '../scan/moves.js';
 import { ReplacementFinder } from './replacement.js';
 import { placeOps } from './placeOps.js';
@@ -160,7 +160,7 @@ export async function addScanToDraft(
   options: CommitOptions,
   taken: Findings,
 ): Promise<ScanToDraftResult> {
-  const findings = withoutTakenPaths(taken);
+  const findings = withoutTakenPaths(options.movesOnly ? onlyMoves(taken) : taken);
   const { found, moves } = findings;
   const raced = await nodesWithRaceNotes(input.replica.ports.storage);
   const recording = begin(input, draft, options, findings, raced);
@@ -295,7 +295,8 @@ function recordMovedContent(
     editedFields(recording, from, { path: item.path, change: 'modified' });
   const isStrong = replica.view.record(node).strong !== null || schema.typeOf(item.path) !== null;
   // The move is recorded all the same, and the edit stays one of the same worknode.
-  if (found === null || (isStrong && refusesOwned(recording, node, item.path, written())))
+  const isLeftOut = found === null || (recording.options.movesOnly && item.hash !== from.hash);
+  if (isLeftOut || (isStrong && refusesOwned(recording, node, item.path, written())))
     return keep(recording, unchangedItem(from, item.path), node, from.base, from.invalid);
   const write = (seen: { readonly content: ScannedContent; readonly from: TreeEntry }): void => {
     writeContent(recording, node, item, seen.content, seen.from);

@@ -133,7 +133,7 @@ export class StrongDraft implements OpSink {
     this.edits += 1;
     if (op.op === 'field') this.write(op);
     else if (op.op === 'delete') this.deletes.add(op.node);
-    else throw notStrong();
+    else throw new StrongMoveError();
     this.ops.push(op);
   }
 
@@ -151,7 +151,7 @@ export class StrongDraft implements OpSink {
     const before =
       this.fields.get(node) ?? (this.made.has(node) ? emptyFields() : view.record(node).fields);
     const after = applyFieldOp(before, path, type, arg, own, this.at(own));
-    if (after === null) throw notStrong();
+    if (after === null) throw new StrongMoveError();
     this.fields.set(node, after);
     this.written.set(keyOfField({ node, path }), { node, path });
   }
@@ -177,9 +177,11 @@ export class StrongDraft implements OpSink {
   }
 }
 
-function notStrong(): WnError {
-  return new WnError('invalid', 'a strong commit can’t record moves', {
-    safe: 'nothing was changed',
-    hint: say`first commit the moves: ${wn('commit')}`,
-  });
+export class StrongMoveError extends WnError {
+  constructor() {
+    super('invalid', 'a strong commit can’t record moves', {
+      safe: 'nothing was changed',
+      hint: say`first commit the moves: ${wn('commit')}`,
+    });
+  }
 }

@@ -367,8 +367,8 @@ export class WorkCopy {
         };
       beforeWrite({ commit: last, ...outcome, remade, materialised: null }, notices);
       if (records.length > 0) await replica.flush(last && (await this.signer()), records.splice(0));
-      if (options.save === undefined) await closeSaves(replica, options.under);
-      else if (last !== null) await noteSave(replica, last, options.save, options.message);
+      if (options.save && last) await noteSave(replica, last, options.save, options.message);
+      if (!options.save && !options.movesOnly) await closeSaves(replica, options.under);
       // Whoever saved these files no longer has the versions before.
       await forgetReplacedVersions(replica.ports.storage, texts);
       const materialised = await this.materialise(state);

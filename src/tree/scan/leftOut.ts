@@ -100,6 +100,17 @@ export function withoutDeletes(
   return { found: rest, moves: { ...moves, moved } };
 }
 
+/** Keeps the moves, and the new folders that they lead into. A moved file may still have edits. */
+export function onlyMoves(findings: Findings): Findings {
+  const gone = deletedEntries(findings);
+  const { found, moves } = withoutDeletes(findings, gone, gone);
+  const needed = new Set<string>();
+  for (const path of moves.moved.keys())
+    for (let at = path; at !== ''; at = parentPath(at)) needed.add(at);
+  const added = found.added.filter(({ path }) => needed.has(path));
+  return { found: { ...found, added, modified: [] }, moves };
+}
+
 /**
  * Leaves out what has taken the path of a file whose own move or delete is left out. Otherwise two
  * worknodes would have that path. Call it after all other filters.
