@@ -42,7 +42,7 @@ import { NO_REMOTE } from './chooseRemotes.js';
 import type { SyncExchange } from './syncLoop.js';
 import type { RemoteResult, SynchroniseOptions, SyncResult, SyncSummary } from './types.js';
 import { LOST_A_RACE, toDecideAt } from '../../tree/commit/lostRace.js';
-import { withDisputeHints } from '../../tree/conflicts/disputeHints.js';
+import { leftOutAfterExchange } from '../../tree/conflicts/strongChanges.js';
 import { listDisputes } from '../../tree/conflicts/disputes.js';
 
 /** Throws if no remote could be used. */
@@ -59,7 +59,9 @@ export async function reportSync(
   const disputed = new Set(disputes.map(({ path }) => path));
   const found = await noticesOfSync(context, repository, options, exchange);
   // The commit came before the exchange, so its hint may be out of date.
-  const refused = found.refused && withDisputeHints(repository.replica, found.refused, disputes);
+  const refused = found.refused?.length
+    ? await leftOutAfterExchange(repository.work, found.refused, disputes)
+    : null;
   const notices = { ...found, ...(refused && { refused }) };
   const results = await Promise.all(ends.map((end) => resultOf(repository, end, tolerateMs)));
   const blocked = await blockedAmong(repository, rest.waiting);

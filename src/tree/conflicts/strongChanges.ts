@@ -2,9 +2,10 @@
 import { changesNeedingStrong } from '../commit/boundFiles.js';
 import type { WorkCopyWithoutCommit } from '../commit/edit.js';
 import type { SkippedPath } from '../paths/names.js';
-import { leftOutAsDisputed } from './disputeHints.js';
-import { listDisputes } from './disputes.js';
+import { leftOutAsDisputed, withDisputeHints } from './disputeHints.js';
+import { listDisputes, type RaceDispute } from './disputes.js';
 import type { UncommittedChange } from '../scan/uncommitted.js';
+import { statOf } from '../write/onDisk.js';
 
 export interface StrongChanges {
   readonly needStrong: readonly SkippedPath[];
@@ -25,4 +26,20 @@ export async function strongChangesAmong(
   const others = changes.filter(({ path }) => !paths.has(path));
   const needStrong = [...disputed, ...changesNeedingStrong(work, await work.treeState(), others)];
   return { needStrong, disputes: disputes.length };
+}
+
+/** What a commit has left out, after an exchange that may have moved those files or lost a race. */
+export async function leftOutAfterExchange(
+  work: WorkCopyWithoutCommit,
+  refused: readonly SkippedPath[],
+  disputes: readonly RaceDispute[],
+): Promise<readonly SkippedPath[]> {
+  const state = await work.treeState();
+  const isThere = ({ path }: SkippedPath): boolean =>
+    state.entries.has(path) || statOf(work.dir, path) !== null;
+  if (refused.every(isThere)) return withDisputeHints(work.replica, refused, disputes);
+  const { needStrong } = await strongChangesAmong(work, (await work.status()).changes);
+  if (needStrong.length === 0) return refused;
+  const paths = new Set(needStrong.map(({ path }) => path));
+  return [...refused.filter((each) => isThere(each) && !paths.has(each.path)), ...needStrong];
 }
