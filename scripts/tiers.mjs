@@ -19,7 +19,7 @@ const OTHER_LONG_FILES = [
   'test/tree/@(openconflict|latestDate|lateWork).test.ts',
   'test/repo/restamp.test.ts',
   'test/tree/restored.test.ts',
-  'test/schedule/goneFolder.test.ts',
+  'test/schedule/@(goneFolder|editedLine).test.ts',
 
   // They try many random histories, or replay recorded ones.
   'test/@(crdt|tree)/**/*.property.test.ts',

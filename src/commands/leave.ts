@@ -41,8 +41,7 @@ export default class Leave extends WnCommand<typeof Leave, LeaveResult> {
   /** Its runs would be refused for ever. The right has ended already, so a failure only warns. */
   private async endSchedule(location: RepositoryLocation): Promise<void> {
     try {
-      if (removeScheduleOf(this.context, location))
-        await this.notice('removed the schedule of this workspace');
+      await this.notices(removeScheduleOf(this.context, location));
     } catch (error) {
       await this.notice(
         say`warning: the schedule still runs: ${rethrowIfBug(error).message}; to stop it: ${removalCommand(location.root)}`,

@@ -101,7 +101,7 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
     'wn schedule --remove',
   ];
   static override readonly result =
-    '{items: [{using, every, jitter, at, active, folder, here, commit, log, variables: {file, names}}], total, next, removed, notKept, notes, warnings?: [{message, repair, isAfterLogout?}]}';
+    '{items: [{using, every, jitter, times?, at, active, folder, here, commit, log, variables: {file, names}}], total, next, removed, notKept, notes, warnings?: [{message, repair, isAfterLogout?}]}';
 
   /** True if a new schedule has nobody to sync with. */
   #isAlone = false;
@@ -117,7 +117,7 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
       remove,
     } = this.flags;
     if (list) return this.list();
-    if (remove) return removeSchedules(this.context);
+    if (remove) return this.remove();
     const scheduler: SchedulerName | null = using ?? null;
     const result = await scheduleSync(this.context, scheduler, {
       everyMs,
@@ -129,6 +129,12 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
     this.#isAlone = await hasNoRemote(this.context);
     if (!this.context.json) await this.notices(result.notes).then(() => this.warnOf(warnings));
     return { ...result, warnings: warnings.map(({ steps: _, ...warning }) => warning) };
+  }
+
+  private async remove(): Promise<ScheduleResult> {
+    const result = await removeSchedules(this.context);
+    if (!this.context.json) await this.notices(result.notes);
+    return result;
   }
 
   private async list(): Promise<ScheduleResult> {
@@ -187,9 +193,10 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
 
   private renderScreen({ items, removed, notKept }: ScheduleListResult, out: TextOutput): void {
     const { style } = out;
-    for (const { using, every, at, active, folder, here, commit, log } of items) {
+    for (const { using, every, at, active, folder, here, commit, log, times } of items) {
       const where = folder === null ? 'another folder' : style.folder(folder);
-      const does = `${commit ? 'commits and syncs' : 'syncs'} ${where} every ${intervalText(every)}`;
+      const when = times ? `at your times (${times})` : `every ${intervalText(every)}`;
+      const does = `${commit ? 'commits and syncs' : 'syncs'} ${where} ${when}`;
       const nextMs = using === 'cron' ? nextCronStartMs(at, this.context.clock.wallMs()) : null;
       const next = nextMs === null ? '' : `, next at ${localTimeText(nextMs).slice(11, 16)}`;
       if (!here) {

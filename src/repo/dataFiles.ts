@@ -155,7 +155,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
     {
       'held-back holds.json commit-failed tree/open-files.json tree/encrypted.json':
         'what automatic commits have left out, and why',
-      'up.json problems-*.json remotes/*.failed':
+      'up.json problems-*.json schedule.*.json remotes/*.failed':
         'the state of `wn up`, and the problems of the last runs',
       'untold.json reported-conflicts reminded-conflicts tree/taken-in tree/taken-out tree/private-told tree/unwritten':
         'what the user was told, or is yet to be told',

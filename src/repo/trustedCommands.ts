@@ -13,7 +13,12 @@ import { wn } from '../core/hints/commandLine.js';
 import { say, type UserText } from '../core/phrase.js';
 
 /** A user relies on these, so `wn` reports when they are off. The link makes `wn` write outside of the copy. */
-export const REPORTED_WHEN_OFF = ['hooks.arrived', 'hooks.check', 'publish.link'] as const;
+export const REPORTED_WHEN_OFF = [
+  'hooks.arrived',
+  'hooks.check',
+  'hooks.scheduled',
+  'publish.link',
+] as const;
 const COMMANDS = ['core.sshCommand', ...REPORTED_WHEN_OFF];
 
 /** Stays in the settings in place of a removed one. */

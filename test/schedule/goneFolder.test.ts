@@ -4,9 +4,9 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { nextCronStartMs } from '../../src/app/schedule/crontab.js';
 import { noteRunStart } from '../../src/app/schedule/failedRun.js';
-import { readSchedules } from '../../src/app/schedule/schedule.js';
 import { findRepository } from '../../src/app/workspace/location.js';
 import { splitWords } from '../../src/core/text/shellWords.js';
+import { openDiskStorage } from '../../src/node/disk/storage.js';
 import { workspaceOfTwo, type Answer, type Machine } from '../commands/machine.js';
 import { needs } from '../support/needs.js';
 
@@ -80,19 +80,21 @@ describe('a schedule', () => {
   describe('that has stopped', () => {
     const edit = (change: (line: string) => string): void =>
       fs.writeFileSync(join(lap.root, 'table'), change(table()));
-    const stops: Record<string, readonly [stop: () => unknown, says: RegExp]> = {
+    const stops: Record<string, readonly [stop: () => unknown, says: RegExp, check: number]> = {
       'its program is gone': [
         () => edit((line) => line.replace(process.execPath, '/gone/node')),
         /needs \/gone\/node/,
+        4,
       ],
-      'its line is a comment': [() => edit((line) => `# ${line}`), /cron doesn’t run/],
-      'its line was deleted': [() => edit(() => ''), /entry was deleted/],
+      'its line is a comment': [() => edit((line) => `# ${line}`), /cron doesn’t run/, 0],
+      'its line was deleted': [() => edit(() => ''), /entry was deleted/, 0],
       'no run has started': [
         () => {
           const folder = join(lap.home, 'schedules');
           for (const name of fs.readdirSync(folder)) fs.utimesSync(join(folder, name), 1, 1);
         },
         /should sync every 15m, but doesn’t/,
+        4,
       ],
       'its timer isn’t active': [
         async () => {
@@ -101,14 +103,16 @@ describe('a schedule', () => {
           await lap.ok('schedule', '--using', 'systemd');
         },
         /systemd doesn’t run/,
+        0,
       ],
     };
-    for (const [why, [stop, says]] of Object.entries(stops))
+    for (const [why, [stop, says, check]] of Object.entries(stops))
       it(`shows in status, sync and doctor if ${why}`, async () => {
         assert.doesNotMatch(await lap.text('status'), /schedule|cron/);
         await stop();
         assert.match(await lap.onTerminal('sync'), says);
-        assert.match(await lap.text('status', '--check'), says);
+        assert.match(await lap.text('status'), says);
+        assert.equal((await lap.run('status', '--check')).exit, check);
         assert.match((await lap.run('doctor')).text, says);
       });
 
@@ -122,6 +126,7 @@ describe('a schedule', () => {
       await lap.ok('sync', '-m', 'by hand');
       const says = /the last scheduled sync failed .*key/;
       assert.match(await lap.text('status'), says);
+      assert.equal((await lap.run('status', '--check')).exit, 4);
       assert.match(await lap.onTerminal('status'), /the last scheduled sync failed/);
       assert.match(said(await lap.run('schedule', '--list')), says);
       assert.equal((await cron()).exit, 0);
@@ -129,10 +134,13 @@ describe('a schedule', () => {
     });
 
     it('shows in status if a run has never ended', async () => {
-      const { id } = readSchedules(lap.context(), findRepository(lap.folder, {}))[0]!;
-      await noteRunStart(lap.context(), id);
-      assert.doesNotMatch(await lap.text('status'), /schedule/);
-      await noteRunStart(lap.context(), id);
+      await lap.ok('sync');
+      const location = findRepository(lap.folder, {});
+      const release = await openDiskStorage(location.data).lock('schedule.lock');
+      await noteRunStart(lap.context(), location);
+      assert.doesNotMatch(await lap.text('status', '--check'), /schedule/);
+      release?.();
+      assert.equal((await lap.run('status', '--check')).exit, 4);
       assert.match(await lap.text('status'), /crashed or was killed/);
     });
 
@@ -195,6 +203,10 @@ describe('the next start of cron', () => {
     assert.equal(next('2-59/15 * * * *'), at(1, 17, 2));
     assert.equal(next('5 1-23/6 * * *'), at(1, 19, 5));
     assert.equal(next('47 16 * * *'), at(2, 16, 47));
-    assert.equal(next('5 4 * * 1'), null);
+    assert.equal(next('*/20 9-17 * * mon-fri'), at(1, 17, 0));
+    assert.equal(next('0 8,12 15 * 2'), at(2, 8, 0));
+    assert.equal(next('@daily'), at(2, 0, 0));
+    for (const later of ['5 4 * * 1', '0 8 */2 * 2', '@reboot', '0~30 * * * *'])
+      assert.equal(next(later), null, later);
   });
 });

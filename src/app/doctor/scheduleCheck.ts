@@ -1,4 +1,5 @@
 /** The check of `wn doctor` for the schedule: does its scheduler start it, and can a run log in? */
+import { wn } from '../../core/hints/commandLine.js';
 import { SSH_LOGIN_MS } from '../../core/limits.js';
 import { say } from '../../core/phrase.js';
 import { coveringRemote } from '../remotes/failover.js';
@@ -18,7 +19,7 @@ import {
   whyNotStarted,
 } from '../schedule/stoppedSchedule.js';
 import { readVariables, withoutEndedAgent } from '../schedule/variables.js';
-import { checkNoRunHangs, lastRunStartMs } from '../schedule/unattended.js';
+import { checkNoRunHangs, lastRunStartMs } from '../schedule/runLock.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { ok, orOk, problem, warning, type Finding } from './finding.js';
@@ -91,7 +92,7 @@ async function checkRuns(
       return [
         warning(
           'the schedule’s command was changed by hand, so its logins weren’t tried',
-          say`to replace the command: ${again}`,
+          say`to replace the command: ${wn('schedule', { remove: true })} && ${again}`,
         ),
       ];
     case 'tried': {

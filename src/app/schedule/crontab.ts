@@ -1,18 +1,18 @@
 /**
- * Manages a line in the user's crontab, with a mark to find it again. Keeps all other lines byte
- * for byte: reads the table as Latin-1, in which every byte is one character. See crontab(1) and
- * crontab(5).
+ * Manages a schedule's line in the user's crontab. Keeps all other lines byte for byte: reads the
+ * table as Latin-1, in which every byte is one character. See crontab(1) and crontab(5).
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { WnError, orNull } from '../../core/errors.js';
-import { CRON_LINE_BYTES_MAX } from '../../core/limits.js';
 import { splitWords } from '../../core/text/shellWords.js';
+import { userHomeFolder } from '../../node/home.js';
+import { cronLine, parseCronLine, rewriteCronLine, type CronLine } from './cronLine.js';
+import { cronStartsMs } from './cronTimes.js';
 import {
-  jobOfPlan,
   launchOf,
-  showDuration,
   variablesIn,
+  wordAfter,
   type ScheduledLaunch,
   type ScheduleObstacle,
   type SchedulePlan,
@@ -26,11 +26,10 @@ import { SYSTEM } from '../../node/system/current.js';
 const CRONTAB_BYTES_MAX = 4 * 1024 * 1024;
 
 const COMMAND_TIMEOUT_MS = 10_000;
-const MARK = /# wn-schedule:([0-9a-f]{16}) every=(\S+) jitter=(\S+)$/;
 const DAEMONS = ['cron', 'crond'];
-const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
-const DAY_MS = 24 * HOUR_MS;
+const DAY_MS = 24 * 3_600_000;
+/** The shell reads variables from a file or a program, as keychain has it, so `wn` can't know them. */
+const LOADS_VARIABLES = /(^|[\s;&('"])(\.|source|eval)\s|\$\(|`/;
 
 export const CRON_SCHEDULER: SchedulerProgram = {
   isHere: hasCrontab,
@@ -46,32 +45,54 @@ function hasCrontab(env: Env): boolean {
   return findProgram('crontab', env) !== null;
 }
 
+interface NumberedLine extends CronLine {
+  readonly index: number;
+}
+
+function parseTable(env: Env, table: readonly string[]): readonly NumberedLine[] {
+  const withHome = (word: string): string =>
+    word.replace(/^(~|\$HOME|\$\{HOME\})(?=\/)/, () => userHomeFolder(env));
+  return table.flatMap((bytes, index) => {
+    const line = parseCronLine(decoded(bytes));
+    return line === null ? [] : { ...line, words: line.words.map(withHome), index };
+  });
+}
+
+/**
+ * A schedule's line, and after it the copies that the user has made. A copy that syncs another
+ * folder is the user's own.
+ */
+function linesOf(env: Env, table: readonly string[], id: string): readonly NumberedLine[] {
+  const lines = parseTable(env, table).filter((line) => line.id === id);
+  lines.sort((a, b) => Number(b.isActive) - Number(a.isActive));
+  const folder = wordAfter('-C', lines[0]?.words ?? []);
+  return lines.filter(({ words }) => [folder, null].includes(wordAfter('-C', words)));
+}
+
 function cronEntry(env: Env, id: string): ScheduleEntry | null {
-  for (const line of readCrontabLines(env)) {
-    const [, of, every, jitter] = MARK.exec(line) ?? [];
-    if (of !== id || every === undefined || jitter === undefined) continue;
-    const text = Buffer.from(line, 'latin1').toString('utf8');
-    // A line with an unclosed quote runs nothing, so it counts as having no words.
-    const words = orNull(() => splitWords(text)) ?? [];
-    return { at: text, every, jitter, active: !/^\s*#/.test(text), log: null, words };
-  }
-  return null;
+  const lines = linesOf(env, readCrontabLines(env), id);
+  const [line] = lines;
+  if (line === undefined) return null;
+  const { text: at, every, jitter, isActive: active, words, usersTimes } = line;
+  const edited = lines.flatMap((each) => (each.isEdited ? each.text : []));
+  const times = usersTimes === null ? {} : { times: usersTimes };
+  return { at, every, jitter, active, log: null, words, edited, ...times };
 }
 
 /** Cron sets a few variables itself. A line `NAME = value` sets one for the lines below it. */
 function cronLaunch(env: Env, id: string): ScheduledLaunch | null {
-  const lines = readCrontabLines(env).map((line) => Buffer.from(line, 'latin1').toString('utf8'));
-  const at = lines.findIndex((line) => MARK.exec(line)?.[1] === id);
-  const settings = lines
-    .slice(0, at)
-    .map((line) => line.replace(/^\s*(\w+)\s*=\s*(["']?)(.*?)\2\s*$/, '$1=$3'));
-  const line = lines[at]?.replace(/^\s*(@\w+|(\S+\s+){5})/, '') ?? '';
-  const words = orNull(() => splitWords(line)) ?? [];
-  const start = words.findIndex((word) => !/^\w+=/.test(word));
-  return launchOf(words.slice(start), {
+  const table = readCrontabLines(env);
+  const [line] = linesOf(env, table, id);
+  if (!line?.parts || LOADS_VARIABLES.test(line.parts.before)) return null;
+  const settings = table
+    .slice(0, line.index)
+    .map((each) => decoded(each).replace(/^\s*(\w+)\s*=\s*(["']?)(.*?)\2\s*$/, '$1=$3'));
+  const { before, variables } = line.parts;
+  const inLine = [before, variables].flatMap((text) => orNull(() => splitWords(text)) ?? []);
+  return launchOf(line.words, {
     ...userVariables(env),
     SHELL: '/bin/sh',
-    ...variablesIn([...settings, ...words.slice(0, start)]),
+    ...variablesIn([...settings, ...inLine]),
   });
 }
 
@@ -94,89 +115,61 @@ function stoppedDaemon(env: Env): ScheduleObstacle | null {
 }
 
 function cronIds(env: Env, folder: string | null): readonly string[] {
-  const command = folder === null ? '' : ` -C ${quoted(folder)} schedule run `;
-  const there = Buffer.from(command, 'utf8').toString('latin1');
-  const lines = readCrontabLines(env).filter((line) => line.includes(there));
-  return lines.flatMap((line) => MARK.exec(line)?.[1] ?? []);
+  const lines = parseTable(env, readCrontabLines(env));
+  const there = lines.filter(({ words }) => folder === null || wordAfter('-C', words) === folder);
+  return [...new Set(there.map(({ id }) => id))];
 }
 
-/** Throws `usage` if cron can't express the interval or accept a path. */
-function installCron(env: Env, plan: SchedulePlan): void {
-  const line = cronLine(plan);
-  const before = readTable(env);
-  const others = withoutLine(before, plan.id);
-  const ended = others === '' || others.endsWith('\n') ? others : `${others}\n`;
-  writeTable(env, `${ended}${Buffer.from(line, 'utf8').toString('latin1')}\n`);
+/**
+ * A new line takes the place of the old one, since settings such as MAILTO apply to the lines below
+ * them. Throws `usage` if cron can't express the interval or accept a path.
+ */
+function installCron(env: Env, plan: SchedulePlan): readonly string[] {
+  const table = readTable(env).split('\n');
+  if (table.at(-1) !== '') table.push('');
+  const [old, ...copies] = linesOf(env, table, plan.id);
+  const rewritten = old ? rewriteCronLine(old, plan) : null;
+  const text = rewritten ?? cronLine(plan);
+  table.splice(old?.index ?? -1, old ? 1 : 0, Buffer.from(text, 'utf8').toString('latin1'));
+  writeTable(env, withoutLines(table, copies));
+  return [
+    ...(old?.isEdited ? notesOnEdits(old, rewritten) : []),
+    ...copies.map((copy) => `removed a second line of this schedule: ${copy.text}`),
+  ];
+}
+
+function notesOnEdits(old: CronLine, rewritten: string | null): readonly string[] {
+  if (rewritten === null)
+    return [`wn couldn’t keep your changes to the crontab’s line, which was: ${old.text}`];
+  const { usersTimes, afterMark } = old;
+  const hasNewTimes = usersTimes !== null && !rewritten.startsWith(`${usersTimes} `);
+  return [
+    hasNewTimes
+      ? `the new interval replaces your times ${usersTimes}; the rest of your changes to the crontab’s line stays`
+      : 'kept your changes to the crontab’s line',
+    ...(/^(\d?>|[&|;])/.test(afterMark)
+      ? [`${afterMark} has no effect after the # in that line; to move it: crontab -e`]
+      : []),
+  ];
 }
 
 function removeCron(env: Env, id: string): boolean {
   if (cronEntry(env, id) === null) return false;
-  writeTable(env, withoutLine(readTable(env), id));
+  const table = readTable(env).split('\n');
+  writeTable(env, withoutLines(table, linesOf(env, table, id)));
   return true;
 }
 
-/** The line as cron passes it to /bin/sh. */
-export function cronLine(plan: SchedulePlan): string {
-  const env = Object.entries(plan.env).map(([name, value]) => `${name}=${quoted(value)}`);
-  const command = [...env, ...jobOfPlan(plan).words.map(quoted)].join(' ');
-  const span = `every=${showDuration(plan.everyMs)} jitter=${showDuration(plan.jitterMs)}`;
-  const line = `${fieldsOf(plan)} ${command} # wn-schedule:${plan.id} ${span}`;
-  if (command.includes('%')) {
-    throw new WnError('usage', 'cron takes % for the end of the line, and one is in a path', {
-      safe: 'nothing was scheduled',
-      hint: 'rename the folder, or take a timer: --using systemd',
-    });
-  }
-  if (Buffer.byteLength(line) > CRON_LINE_BYTES_MAX) {
-    throw new WnError('usage', 'the line is too long for cron', {
-      safe: 'nothing was scheduled',
-      hint: 'take a timer: --using systemd',
-    });
-  }
-  return line;
-}
-
-/**
- * The five time fields of the crontab line. Each workspace has an offset of its own, so that they
- * don't all start on the full hour.
- */
-function fieldsOf({ id, everyMs }: SchedulePlan): string {
-  const offset = parseInt(id.slice(0, 8), 16);
-  const minute = offset % 60;
-  if (everyMs === MINUTE_MS) return '* * * * *';
-  if (everyMs < HOUR_MS && HOUR_MS % everyMs === 0 && everyMs % MINUTE_MS === 0) {
-    const step = everyMs / MINUTE_MS;
-    return `${offset % step}-59/${step} * * * *`;
-  }
-  if (everyMs === HOUR_MS) return `${minute} * * * *`;
-  if (everyMs < DAY_MS && DAY_MS % everyMs === 0 && everyMs % HOUR_MS === 0) {
-    const step = everyMs / HOUR_MS;
-    return `${minute} ${offset % step}-23/${step} * * *`;
-  }
-  if (everyMs === DAY_MS) return `${minute} ${offset % 24} * * *`;
-  throw new WnError('usage', `cron can’t start something every ${showDuration(everyMs)}`, {
-    safe: 'nothing was changed',
-    hint: 'a part of an hour or a day that is even (15m, 6h), or: --using systemd',
-  });
-}
-
-/** When cron next starts a line of `fieldsOf`, by the local clock. Null if its times were edited. */
+/** When cron next starts a line, by the local clock. Null unless that is within a day. */
 export function nextCronStartMs(line: string, nowMs: number): number | null {
-  const [, minutes, hours] = /^(\S+) (\S+) \* \* \* /.exec(line) ?? [];
-  const matches = (field: string | undefined, value: number): boolean => {
-    const [, first, step] = /^(\d+)(?:-(?:23|59)\/(\d+))?$/.exec(field ?? '') ?? [];
-    const after = value - Number(first);
-    return field === '*' || after === 0 || (after > 0 && after % Number(step) === 0);
-  };
-  for (let ms = nowMs - (nowMs % MINUTE_MS) + MINUTE_MS; ms <= nowMs + DAY_MS; ms += MINUTE_MS) {
-    const time = new Date(ms);
-    if (matches(minutes, time.getMinutes()) && matches(hours, time.getHours())) return ms;
-  }
-  return null;
+  const [times = ''] = /^(@\w+|(\S+\s+){4}\S+)/.exec(line.trimStart()) ?? [];
+  const [nextMs = Infinity] = cronStartsMs(times, nowMs);
+  return nextMs <= nowMs + DAY_MS ? nextMs : null;
 }
 
-const quoted = (word: string): string =>
-  /^[\w./:=@+-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+function decoded(bytes: string): string {
+  return Buffer.from(bytes, 'latin1').toString('utf8');
+}
 
 /**
  * Empty without cron, and for a user who may not use it. Such a user can still schedule with
@@ -186,11 +179,8 @@ function readCrontabLines(env: Env): readonly string[] {
   return (hasCrontab(env) && orNull(() => readTable(env).split('\n'))) || [];
 }
 
-function withoutLine(table: string, id: string): string {
-  return table
-    .split('\n')
-    .filter((line) => MARK.exec(line)?.[1] !== id)
-    .join('\n');
+function withoutLines(table: readonly string[], lines: readonly NumberedLine[]): string {
+  return table.filter((_, index) => !lines.some((line) => line.index === index)).join('\n');
 }
 
 function readTable(env: Env): string {

@@ -1,17 +1,14 @@
-/**
- * Remembers why the last scheduled run failed, since nobody may read its output. The record is in the
- * device's folder, because the failure may be that the copy can't be opened or written.
- */
+/** Remembers why the last scheduled run failed, since nobody may read its output. */
 import { statSync } from 'node:fs';
-import { rethrowIfBug, tryOr, WnError } from '../../core/errors.js';
+import { orNull, tryOr } from '../../core/errors.js';
 import { openDiskStorage } from '../../node/disk/storage.js';
-import { deviceHomeFolder } from '../../node/home.js';
-import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import { repairOf } from '../findings/finding.js';
 import { timeAgoText } from '../results/counted.js';
 import type { Context } from '../workspace/context.js';
-import type { ScheduleObstacle } from './plan.js';
-import type { ScheduleWithCommand } from './schedule.js';
+import type { RepositoryLocation } from '../workspace/location.js';
+import { scheduleId, type ScheduleObstacle } from './plan.js';
+import { betweenRuns } from './runLock.js';
+import { RunRecord } from './runRecords.js';
 
 export interface RunFailure {
   readonly message: string;
@@ -20,43 +17,49 @@ export interface RunFailure {
   readonly remote?: string;
 }
 
-interface RunRecord {
+interface LastRun {
   readonly failure?: RunFailure & { readonly atMs: number };
   /** Present from the start of a run until its end. */
   readonly startedMs?: number;
 }
 
 const CRASH: RunFailure = { message: 'it crashed or was killed' };
+const NO_ROOM: RunFailure = {
+  message: 'the disk had no room for the reason',
+  hint: 'free some space; the next run tries again',
+};
 
 /** Call this with the schedule's lock, so that a run without an end is known to be dead. */
-export async function noteRunStart(context: Context, id: string): Promise<void> {
-  const { failure: last, startedMs } = await readRecord(context, id);
-  const failure = startedMs === undefined ? last : { ...CRASH, atMs: startedMs };
-  await writeRecord(context, id, {
-    ...(failure && { failure }),
-    startedMs: context.clock.wallMs(),
-  });
+export async function noteRunStart(context: Context, location: RepositoryLocation): Promise<void> {
+  const record = recordOf(context, location);
+  const failure = failureAfterEnd(await readLastRun(record));
+  await record.write({ ...(failure && { failure }), startedMs: context.clock.wallMs() });
 }
 
+/** Call this before the schedule's lock is released. */
 export async function noteRunEnd(
   context: Context,
-  id: string,
+  location: RepositoryLocation,
   failure: RunFailure | null,
 ): Promise<void> {
-  await writeRecord(
-    context,
-    id,
-    failure && { failure: { ...failure, atMs: context.clock.wallMs() } },
-  );
+  const record = recordOf(context, location);
+  if (failure === null) return record.clear();
+  const isWritten = await record.write({ failure: { ...failure, atMs: context.clock.wallMs() } });
+  if (!isWritten) await record.writeEmptyFile();
 }
 
-/** Null if the last run has worked, or if the schedule was made again since. */
+/** Null if the last run has worked, or if `variablesFile` shows that the schedule is newer. */
 export async function lastRunFailure(
   context: Context,
-  { id, variables }: ScheduleWithCommand,
+  location: RepositoryLocation,
+  variablesFile: string | undefined,
 ): Promise<(ScheduleObstacle & Pick<RunFailure, 'remote'>) | null> {
-  const { failure } = await readRecord(context, id);
-  const installedMs = variables ? tryOr(0, () => statSync(variables.file).mtimeMs) : 0;
+  const record = recordOf(context, location);
+  const last = await readLastRun(record);
+  const storage = last.startedMs !== undefined && orNull(() => openDiskStorage(location.data));
+  const ended = storage && (await betweenRuns(storage, () => readLastRun(record)));
+  const failure = ended ? failureAfterEnd(ended) : last.failure;
+  const installedMs = variablesFile ? tryOr(0, () => statSync(variablesFile).mtimeMs) : 0;
   if (failure === undefined || failure.atMs < installedMs) return null;
   const { atMs, message, remote } = failure;
   const when = timeAgoText(context.clock.wallMs() - atMs);
@@ -67,18 +70,22 @@ export async function lastRunFailure(
   };
 }
 
-function pathOf(id: string): string {
-  return `reported/run-${id}.json`;
+export function forgetLastRun(context: Context, location: RepositoryLocation): Promise<void> {
+  return recordOf(context, location).clear();
 }
 
-async function readRecord({ env }: Context, id: string): Promise<RunRecord> {
-  const storage = openDiskStorage(deviceHomeFolder(env));
-  const record = await readJsonCache<RunRecord>(storage, pathOf(id)).catch(rethrowIfBug);
-  return record instanceof WnError ? {} : (record ?? {});
+/** For a run whose process has ended. */
+function failureAfterEnd({ failure, startedMs }: LastRun): LastRun['failure'] {
+  return startedMs === undefined ? failure : { ...CRASH, atMs: startedMs };
 }
 
-/** A full disk in the device's folder must not keep the run from syncing. */
-async function writeRecord({ env }: Context, id: string, record: RunRecord | null): Promise<void> {
-  const [storage, path] = [openDiskStorage(deviceHomeFolder(env)), pathOf(id)];
-  await (record ? writeJsonCache(storage, path, record) : storage.remove(path)).catch(rethrowIfBug);
+/** The id keeps a copy of the whole folder from inheriting the record. */
+function recordOf({ env }: Context, location: RepositoryLocation): RunRecord<LastRun> {
+  return new RunRecord(env, location, `run-${scheduleId(location)}`);
+}
+
+async function readLastRun(record: RunRecord<LastRun>): Promise<LastRun> {
+  const found = await record.read();
+  if (found === null) return {};
+  return found.value ?? { failure: { ...NO_ROOM, atMs: found.writtenMs } };
 }

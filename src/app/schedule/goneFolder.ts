@@ -1,11 +1,15 @@
 /** Explains a schedule whose workspace was renamed, moved or deleted. Only the user knows which. */
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { tryOr, WnError } from '../../core/errors.js';
+import { orNull, tryOr, WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { Context } from '../workspace/context.js';
-import { findRepositoryOrNull, repositoryLocationAt } from '../workspace/location.js';
+import {
+  findRepositoryOrNull,
+  repositoryLocationAt,
+  type RepositoryLocation,
+} from '../workspace/location.js';
 import { scheduleId } from './plan.js';
 import { readSchedules, removalCommand, scheduleAgainCommand } from './schedule.js';
 
@@ -14,11 +18,10 @@ import { readSchedules, removalCommand, scheduleAgainCommand } from './schedule.
  * must not sync a workspace further up in place of its own.
  */
 export function checkScheduledFolder(context: Context, variablesFile: string | null): void {
-  const { cwd, env } = context;
+  const { cwd } = context;
   const exists = existsSync(cwd);
   if (exists && variablesFile === null) return;
-  const find = env['WN_DIR'] ? findRepositoryOrNull : repositoryLocationAt;
-  if (exists && find(cwd, env) !== null) return;
+  if (scheduledLocation(context, variablesFile) !== null) return;
   const moved = variablesFile && renamedHint(context, basename(variablesFile, '.json'));
   const again = moved || 'if you have moved it, run wn schedule at its new place';
   throw new WnError(
@@ -28,6 +31,16 @@ export function checkScheduledFolder(context: Context, variablesFile: string | n
       hint: say`no file was deleted on other devices; ${again}; to stop the schedule: ${removalCommand(cwd)}`,
     },
   );
+}
+
+/** The workspace of a run. Null if it is gone. */
+export function scheduledLocation(
+  { cwd, env }: Context,
+  variablesFile: string | null,
+): RepositoryLocation | null {
+  const find =
+    variablesFile === null || env['WN_DIR'] ? findRepositoryOrNull : repositoryLocationAt;
+  return existsSync(cwd) ? orNull(() => find(cwd, env)) : null;
 }
 
 /** Looks beside the old folder. The id of a schedule stays the same when its folder is renamed. */

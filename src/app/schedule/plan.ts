@@ -38,7 +38,7 @@ export interface SchedulerProgram {
    * the same path. Null stands for any folder.
    */
   ids(env: Env, folder: string | null): readonly string[];
-  /** Returns a note if it has changed something else that the user should know of. */
+  /** Returns notes if it has changed something else that the user should know of. */
   install(env: Env, plan: SchedulePlan, clock: Clock): InstallNote | Promise<InstallNote>;
   /** Returns false if there was none. */
   remove(env: Env, id: string): boolean;
@@ -48,7 +48,7 @@ export interface SchedulerProgram {
   obstacle?(env: Env): ScheduleObstacle | null;
 }
 
-type InstallNote = string | void;
+type InstallNote = string | readonly string[] | void;
 
 export interface ScheduledLaunch {
   /** Node.js and the script of `wn`. */
@@ -86,6 +86,10 @@ export interface ScheduleEntry {
    * The scheduled command line as words, mixed with other words of the entry, such as variables.
    */
   readonly words: readonly string[];
+  /** The time fields of a crontab's line, if the user has changed them. `every` follows from them. */
+  readonly times?: string;
+  /** The crontab's lines that the user has changed. */
+  readonly edited?: readonly string[];
 }
 
 export interface SchedulePlanOptions {

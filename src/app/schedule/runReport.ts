@@ -1,16 +1,17 @@
 /** Chooses what a quiet run prints. Cron mails all output, so a failure that lasts is printed once. */
 import { toHex, utf8 } from '../../core/bytes.js';
-import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { WnError } from '../../core/errors.js';
 import { sha256 } from '../../core/model/crypto.js';
-import { openDiskStorage } from '../../node/disk/storage.js';
-import { deviceHomeFolder } from '../../node/home.js';
-import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
-import type { CopyFinding } from '../findings/finding.js';
+import { finding, type CopyFinding } from '../findings/finding.js';
 import { noticesIn } from '../findings/presentNotices.js';
 import type { Context } from '../workspace/context.js';
+import type { RepositoryLocation } from '../workspace/location.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
+import { scheduledLocation } from './goneFolder.js';
+import { RunRecord } from './runRecords.js';
 import type { RunProblem } from './scheduledTrouble.js';
 import type { ScheduledRun } from './unattended.js';
+import { areVariablesLost } from './variables.js';
 
 /** The causes that runs have reported, by the hash of what failed. Hashes keep file names out of it. */
 type Reported = Readonly<Record<string, readonly string[]>>;
@@ -26,7 +27,11 @@ export interface RunReport {
 }
 
 /** Compares the run with the earlier ones. A problem that has ended is news again when it returns. */
-export async function reportOfRun(context: Context, run: ScheduledRun): Promise<RunReport> {
+export async function reportOfRun(
+  context: Context,
+  run: ScheduledRun,
+  variablesFile: string | null,
+): Promise<RunReport> {
   const { ending } = run;
   if ('skipped' in ending) return { isNews: false, findings: [] };
   const hasFailed = ending instanceof WnError || ending instanceof ResultWithExitCode;
@@ -34,14 +39,23 @@ export async function reportOfRun(context: Context, run: ScheduledRun): Promise<
   const problems = (run.problems ?? []).filter(
     ({ check, holdsWork }) => hasFailed || (check !== 'remotes' && !(holdsWork && ending.gaps)),
   );
+  problems.push(...lostVariablesProblems(context, variablesFile));
   const causes = new Map(problems.map((each) => [keyOf(each), each.cause]));
   if (hasFailed) causes.set(ENDING, ending.code);
-  const fresh = await freshCauses(context, causes, run.problems !== null).catch(rethrowIfBug);
-  const isFresh = (key: string): boolean => fresh instanceof WnError || fresh.has(key);
+  const location = scheduledLocation(context, variablesFile);
+  const fresh = await freshCauses(context, location, causes, run.problems !== null);
+  const isFresh = (key: string): boolean => fresh.has(key);
   return {
     isNews: hasOneTimeNews(run) || [...causes.keys()].some(isFresh),
     findings: hasFailed ? [] : problems.filter((each) => isFresh(keyOf(each))),
   };
+}
+
+function lostVariablesProblems(context: Context, file: string | null): readonly RunProblem[] {
+  if (file === null || !areVariablesLost(context, file)) return [];
+  const message = `${file} is gone, so scheduled runs lack the variables for their logins`;
+  const repair = 'to store them again, run wn schedule as you did before';
+  return [{ ...finding('schedule_stopped', { message, repair }), cause: '' }];
 }
 
 export function hasOneTimeNews({ ending, hasNewConflicts = false }: ScheduledRun): boolean {
@@ -49,18 +63,15 @@ export function hasOneTimeNews({ ending, hasNewConflicts = false }: ScheduledRun
   return hasNewConflicts || noticesIn(result, ({ isMailed }) => isMailed).length > 0;
 }
 
-/**
- * Returns the keys whose cause is new. The record is in the device's folder, since the failure may
- * be that the workspace is gone. Only a complete list can show that a problem has ended.
- */
+/** Returns the keys whose cause is new. Only a complete list can show that a problem has ended. */
 async function freshCauses(
   { env, cwd, shared }: Context,
+  location: RepositoryLocation | null,
   causes: ReadonlyMap<string, string>,
   isComplete: boolean,
 ): Promise<ReadonlySet<string>> {
-  const storage = openDiskStorage(deviceHomeFolder(env));
-  const path = `reported/${hashOf(cwd)}.json`;
-  const before = (await readJsonCache<Reported>(storage, path)) ?? {};
+  const record = new RunRecord<Reported>(env, location, hashOf(cwd));
+  const before = (await record.read())?.value ?? {};
   const after: Record<string, readonly string[]> = isComplete ? {} : { ...before };
   const fresh = new Set<string>();
   for (const [key, cause] of causes) {
@@ -69,9 +80,9 @@ async function freshCauses(
     after[key] = fresh.has(key) ? [...known, cause] : known;
   }
   if (JSON.stringify(after) === JSON.stringify(before)) return fresh;
-  shared.command?.afterOutput.push(() =>
-    causes.size === 0 ? storage.remove(path) : writeJsonCache(storage, path, after),
-  );
+  shared.command?.afterOutput.push(async () => {
+    await (causes.size === 0 ? record.clear() : record.write(after));
+  });
   return fresh;
 }
 

@@ -2,12 +2,13 @@
  * Schedules a workspace's sync by a scheduler of the system. Each workspace has at most one schedule.
  */
 import { existsSync, realpathSync, rmSync, statSync } from 'node:fs';
-import { withHint, WnError } from '../../core/errors.js';
+import { orNull, withHint, WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say, joinTexts, type UserText } from '../../core/phrase.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import { checkOwner } from '../../node/disk/trustedRoot.js';
 import { SYSTEM } from '../../node/system/current.js';
+import { parseDuration } from '../../tree/fields/dates.js';
 import type { Context } from '../workspace/context.js';
 import {
   findRepository,
@@ -16,6 +17,7 @@ import {
   type RepositoryLocation,
 } from '../workspace/location.js';
 import { CRON_SCHEDULER } from './crontab.js';
+import { forgetLastRun } from './failedRun.js';
 import { LAUNCHD_SCHEDULER } from './launchAgent.js';
 import {
   buildSchedulePlan,
@@ -48,7 +50,7 @@ const SCHEDULERS = {
 export type SchedulerName = keyof typeof SCHEDULERS;
 const NAMES = Object.keys(SCHEDULERS) as readonly SchedulerName[];
 
-export interface InstalledSchedule extends Omit<ScheduleEntry, 'words'> {
+export interface InstalledSchedule extends Omit<ScheduleEntry, 'words' | 'edited'> {
   readonly using: SchedulerName;
   /** The folder that it syncs. Null if somebody has edited the command. */
   readonly folder: string | null;
@@ -66,7 +68,7 @@ export interface ScheduleListResult {
   readonly removed: number;
   /** The variables that a new schedule has left out, because their values expire. */
   readonly notKept: readonly string[];
-  /** What else a new schedule has changed on this machine. */
+  /** What else has changed on this machine, such as the user's edits of the crontab's line. */
   readonly notes: readonly string[];
 }
 
@@ -86,12 +88,15 @@ export async function scheduleSync(
     SCHEDULERS[chosen].install(env, plan, context.clock),
   );
   const others = idsOf(context, location).filter((id) => id !== plan.id);
-  const removed = removeFrom(env, [plan.id], (name) => name !== chosen) + removeWhole(env, others);
+  const removed = [
+    ...removeFrom(env, [plan.id], (name) => name !== chosen),
+    ...removeWhole(env, others),
+  ];
   return {
     ...list(context, location, [plan.id]),
-    removed,
+    removed: removed.length,
     notKept: expiringVariables(env),
-    notes: note ? [note] : [],
+    notes: [note || [], notesOnRemoval(removed)].flat(),
   };
 }
 
@@ -100,15 +105,28 @@ export function listSchedules(context: Context): ScheduleListResult {
   return list(context, location, ids);
 }
 
-export function removeSchedules(context: Context): ScheduleListResult {
+export async function removeSchedules(context: Context): Promise<ScheduleListResult> {
   const { location, ids } = schedulesHere(context);
   const removed = removeWhole(context.env, ids);
-  return { ...list(context, location, ids), removed };
+  if (location !== null) await forgetLastRun(context, location);
+  const notes = notesOnRemoval(removed);
+  return { ...list(context, location, ids), removed: removed.length, notes };
 }
 
-/** For a workspace that this device has left. Returns false if it had no schedule. */
-export function removeScheduleOf(context: Context, location: RepositoryLocation): boolean {
-  return hasEverScheduled(context.env) && removeWhole(context.env, idsOf(context, location)) > 0;
+/** For a workspace that this device has left. Returns what to tell the user. */
+export function removeScheduleOf(
+  context: Context,
+  location: RepositoryLocation,
+): readonly string[] {
+  const { env } = context;
+  const removed = hasEverScheduled(env) ? removeWhole(env, idsOf(context, location)) : [];
+  if (removed.length === 0) return [];
+  return ['removed the schedule of this workspace', ...notesOnRemoval(removed)];
+}
+
+function notesOnRemoval(removed: readonly RemovedEntry[]): readonly string[] {
+  const lines = removed.flatMap(({ edited = [] }) => edited);
+  return lines.map((line) => `you had changed the crontab’s line, which was: ${line}`);
 }
 
 /** Works even if the folder is gone. */
@@ -169,8 +187,10 @@ function idsOf({ env }: Context, location: RepositoryLocation): readonly string[
   return [...new Set([scheduleId(location), ...ids])];
 }
 
+type RemovedEntry = Pick<ScheduleEntry, 'edited'>;
+
 /** Also deletes the log, and what may be secret: the stored variables and the SSH key. */
-function removeWhole(env: Context['env'], ids: readonly string[]): number {
+function removeWhole(env: Context['env'], ids: readonly string[]): readonly RemovedEntry[] {
   const removed = removeFrom(env, ids);
   for (const id of ids) {
     const variables = variablesFile(env, id);
@@ -185,9 +205,14 @@ function removeFrom(
   env: Context['env'],
   ids: readonly string[],
   which: (name: SchedulerName) => boolean = () => true,
-): number {
+): readonly RemovedEntry[] {
   const programs = NAMES.filter(which).map((name) => SCHEDULERS[name]);
-  return ids.flatMap((id) => programs.filter((program) => program.remove(env, id))).length;
+  return ids.flatMap((id) =>
+    programs.flatMap((program) => {
+      const entry: RemovedEntry = program.entry(env, id) ?? {};
+      return program.remove(env, id) ? entry : [];
+    }),
+  );
 }
 
 export interface ScheduleWithCommand extends InstalledSchedule, Pick<ScheduleEntry, 'words'> {
@@ -210,7 +235,12 @@ export function schedulerObstacle(
 
 /** The command that makes this schedule again, with the variables and the program of this shell. */
 export function scheduleAgainCommand(schedule: ScheduleWithCommand, folder?: string): UserText {
-  const { using, every, jitter, commit, words } = schedule;
+  const { using, every, commit, words } = schedule;
+  // The user may have put the starts in the crontab closer together than the jitter.
+  const [jitterMs, everyMs] = [schedule.jitter, every].map((each) =>
+    orNull(() => parseDuration(each)),
+  );
+  const jitter = (jitterMs ?? 0) < (everyMs ?? Infinity) ? schedule.jitter : undefined;
   const tolerate = wordAfter('--tolerate', words) ?? '0';
   return wn('schedule', { C: folder, every, jitter, tolerate, using, commit });
 }
@@ -224,10 +254,9 @@ export function readSchedules(
     NAMES.flatMap((using) => {
       const entry = SCHEDULERS[using].entry(context.env, id);
       if (entry === null) return [];
-      const { every, jitter, at, active, log, words } = entry;
-      return [
-        { id, using, every, jitter, at, active, log, words, ...ranBy(words, location?.root) },
-      ];
+      const { every, jitter, at, active, log, words, times } = entry;
+      const shown = { using, every, jitter, at, active, log, ...(times && { times }) };
+      return [{ id, words, ...shown, ...ranBy(words, location?.root) }];
     }),
   );
 }

@@ -126,8 +126,17 @@ export function readVariables(file: string): Variables | null {
   return areTexts ? (stored as Variables) : null;
 }
 
-/** Throws `invalid`: without its variables, a run might log in as somebody else. */
+/** True if the device's home has lost all schedules. `wn schedule --remove` leaves their folder. */
+export function areVariablesLost({ cwd }: Context, file: string): boolean {
+  return !existsSync(dirname(resolveTyped(cwd, file)));
+}
+
+/**
+ * Throws `invalid`: without its variables, a run might log in as somebody else. If they are lost with
+ * the home, the run goes on as `wn sync` would, and `reportOfRun` says so.
+ */
 export function withStoredVariables(context: Context, file: string): Context {
+  if (areVariablesLost(context, file)) return context;
   const stored = readVariables(resolveTyped(context.cwd, file));
   if (stored === null) {
     throw new WnError('invalid', `the schedule’s variables can’t be read from ${file}`, {

@@ -10,7 +10,12 @@ import {
 import type { CopyFinding } from '../../app/findings/finding.js';
 import { mergeEqual } from '../../app/findings/mergeEqual.js';
 import { hasOneTimeNews, reportOfRun } from '../../app/schedule/runReport.js';
-import { runScheduledSync, type SkippedSyncResult } from '../../app/schedule/unattended.js';
+import { runScheduledHook } from '../../app/schedule/scheduledHook.js';
+import {
+  runScheduledSync,
+  type ScheduledRun,
+  type SkippedSyncResult,
+} from '../../app/schedule/unattended.js';
 import type { SyncResult } from '../../app/sync/types.js';
 import type { CommandEnding } from '../../app/workspace/outcome.js';
 import { renderSync } from '../../cli/render/sync.js';
@@ -28,7 +33,7 @@ export default class ScheduleRun extends WnCommand<typeof ScheduleRun, RunResult
     'With --quiet it prints only failures, the problems that wn status finds, new conflicts, and ' +
     'warnings such as a file that has become private. Unless the output is a terminal or JSON, ' +
     'it prints a lasting failure once, so cron sends one mail. The exit code shows the failure ' +
-    'at each run.';
+    'at each run, and hooks.scheduled gets it.';
   static override readonly allowsMissingFolder = true;
   static override readonly flags = {
     jitter: Flags.duration({
@@ -51,10 +56,14 @@ export default class ScheduleRun extends WnCommand<typeof ScheduleRun, RunResult
     '{remotes, applied, conflicts, …} as of wn sync, with newConflicts?; or {skipped}';
 
   #isSilent = false;
+  #run: ScheduledRun | null = null;
+  #variablesFile: string | null = null;
 
   override async run(): Promise<CommandEnding<RunResult>> {
     const ending = await super.run();
     const { exit, markTold } = ending;
+    const [run, variablesFile] = [this.#run, this.#variablesFile];
+    await runScheduledHook(this.context, { run, exit, variablesFile, isMailed: this.#isMailed });
     return this.#isSilent ? { exit, ...(markTold && { markTold }) } : ending;
   }
 
@@ -62,19 +71,24 @@ export default class ScheduleRun extends WnCommand<typeof ScheduleRun, RunResult
     return this.#isSilent;
   }
 
+  get #isMailed(): boolean {
+    const { quiet, json, stdout, inBatch } = this.context;
+    return quiet && !json && !stdout.isTty && !inBatch;
+  }
+
   protected async execute(): Promise<Outcome<RunResult>> {
     const { jitter: jitterMs, commit, tolerate: tolerateMs, variables } = this.flags;
-    const options = { jitterMs, commit, tolerateMs, variablesFile: variables ?? null };
-    const run = await runScheduledSync(this.context, options);
-    const { quiet, json, stdout, inBatch } = this.context;
-    const isMailed = quiet && !json && !stdout.isTty && !inBatch;
-    const report = isMailed ? await reportOfRun(this.context, run) : null;
+    const { context } = this;
+    const variablesFile = (this.#variablesFile = variables ?? null);
+    const options = { jitterMs, commit, tolerateMs, variablesFile };
+    const run = (this.#run = await runScheduledSync(context, options));
+    const report = this.#isMailed ? await reportOfRun(context, run, variablesFile) : null;
     this.#isSilent = report?.isNews === false;
     const { ending } = run;
     if (ending instanceof WnError) throw ending;
     if (ending instanceof ResultWithExitCode) return ending;
     if (report?.findings.length) return { ...ending, findings: report.findings };
-    this.#isSilent = quiet && !json && !hasOneTimeNews(run);
+    this.#isSilent = context.quiet && !context.json && !hasOneTimeNews(run);
     return ending;
   }
 

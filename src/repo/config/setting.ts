@@ -160,6 +160,11 @@ export const SETTINGS = {
     'Shell command that refuses a commit, or a state to be published, by failing.',
     text,
   ),
+  'hooks.scheduled': spec(
+    '',
+    'Shell command that gets each scheduled run’s exit code in WN_EXIT.',
+    text,
+  ),
   'hooks.timeout': spec(
     60,
     'Seconds after which wn stops a hook, which then has failed.',
@@ -230,7 +235,7 @@ export const SETTINGS = {
 
 export type SettingName = keyof typeof SETTINGS;
 
-export type HookName = 'arrived' | 'check';
+export type HookName = 'arrived' | 'check' | 'scheduled';
 
 /** True for a setting that the device's home holds instead of the repository. */
 export function isDeviceSetting(name: SettingName): boolean {

@@ -5,7 +5,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
-import { cronLine } from '../../../src/app/schedule/crontab.js';
+import { cronLine } from '../../../src/app/schedule/cronLine.js';
 import { showDuration, type SchedulePlan } from '../../../src/app/schedule/plan.js';
 import { serviceUnit, timerUnit } from '../../../src/app/schedule/systemd.js';
 import {
