@@ -256,7 +256,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     const disputes = await this.meantDisputes(repository, [path]);
     if (disputes.length > 0) {
       const choice = await choiceForDisputes(context, disputes, answer, flags.literal);
-      await resolveDisputes(repository, disputes, choice);
+      await resolveDisputes(context, repository, disputes, choice);
       return {
         ...(await this.afterDisputes(repository, disputes)),
         ...(choice.take === 'value' && { wrote: answer }),

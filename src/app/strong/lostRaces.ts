@@ -99,7 +99,7 @@ export async function refuseDisputes(
 }
 
 /** The place, with what the winner has there. */
-function placeOf(dispute: RaceDispute): string {
+export function placeOf(dispute: RaceDispute): string {
   const { path } = dispute;
   if (dispute.kind === 'field') {
     const { name, theirs } = dispute;

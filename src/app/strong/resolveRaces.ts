@@ -1,19 +1,24 @@
 /** The part of `wn conflicts` that is about this copy's lost races. */
 import { rethrowIfBug, WnError } from '../../core/errors.js';
-import type { CommitOutcome } from '../../tree/commit/commitTypes.js';
+import { stampLog, type Stamp } from '../../core/model/hlc.js';
+import type { CommitOutcome, WorkCopy } from '../../tree/commit/workCopy.js';
 import { LostSaveError } from '../../tree/commit/lostRace.js';
 import { StrongDraft } from '../../tree/commit/strongDraft.js';
 import type { ConflictChoice } from '../../tree/conflicts/resolve.js';
 import { decideDisputes, markShown } from '../../tree/conflicts/decideDisputes.js';
-import type { RaceDispute } from '../../tree/conflicts/disputes.js';
+import { editsLostToDelete, settleLostEdits } from '../../tree/conflicts/deletedEdits.js';
+import { isUnseen, winnerOf, type RaceDispute } from '../../tree/conflicts/disputes.js';
 import { newNonce } from '../group/requests/requests.js';
+import { deviceLabel } from '../results/authorship.js';
 import type { ConflictResult } from '../results/conflict.js';
 import { disputeResult } from '../results/dispute.js';
-import type { Context } from '../workspace/context.js';
+import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import type { Committer } from './commitLevel.js';
-import { takenNumberHint, takenNumbersAmong } from './lostRaces.js';
+import { placeOf, takenNumberHint, takenNumbersAmong } from './lostRaces.js';
 import { addSavesToDraft } from './savedEdits.js';
+
+const UNSEEN_NAMED_MAX = 10;
 
 export async function disputeResults(
   { replica }: Repository,
@@ -57,8 +62,9 @@ export async function choiceForDisputes(
   throw new WnError('conflict', 'nothing was changed', { hint: 'choose mine or theirs' });
 }
 
-/** Changes only the files on disk. Throws `conflict` for a choice that keeps a taken number. */
+/** Commits none of the changes. Throws `conflict` for a choice that keeps a taken number. */
 export async function resolveDisputes(
+  context: Context,
   { own, replica }: Repository,
   disputes: readonly RaceDispute[],
   choice: ConflictChoice,
@@ -76,6 +82,33 @@ export async function resolveDisputes(
     });
   }
   await decideDisputes(own, disputes, choice);
+  await endOwnLostEdits(own, disputes);
+  if (['theirs', 'lost', 'both'].includes(choice.take)) return;
+  // A sync in the background may have brought further decisions since the user has looked.
+  const unseen = disputes.filter(isUnseen);
+  for (const dispute of unseen.slice(0, UNSEEN_NAMED_MAX)) {
+    const winner = deviceLabel(replica, winnerOf(replica, dispute).author);
+    await warnEvenIfQuiet(
+      context,
+      `your choice replaces a version by ${winner} that wn hasn’t shown you: ${placeOf(dispute)}`,
+    );
+  }
+  if (unseen.length > UNSEEN_NAMED_MAX)
+    await warnEvenIfQuiet(context, `and ${unseen.length - UNSEEN_NAMED_MAX} more such places`);
+}
+
+/** A move that was committed before the delete arrived is a shared conflict, which the choice ends, too. */
+async function endOwnLostEdits(own: WorkCopy, disputes: readonly RaceDispute[]): Promise<void> {
+  const { replica } = own;
+  const isOwn = (at: Stamp): boolean => replica.history.log(stampLog(at))?.dev === replica.device;
+  const nodes = disputes.flatMap(({ kind, node }) => {
+    const edits = kind === 'delete' ? editsLostToDelete(replica, node) : [];
+    return edits.length > 0 && edits.every(isOwn) ? node : [];
+  });
+  if (nodes.length === 0) return;
+  await own.change(null, (draft) => {
+    for (const node of nodes) settleLostEdits(replica, draft, node, false);
+  });
 }
 
 /** Has the group decide the saves of a file that have lost a race. Null if there are none. */

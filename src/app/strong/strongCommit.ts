@@ -127,6 +127,9 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
         await this.group
           .refresh(Math.min(this.options.timeoutMs, NEWS_WAIT_MS))
           .catch(rethrowIfBug);
+        // No choice of the user's would make it true.
+        for (const text of this.options.expect)
+          requireExpectation(repository.replica, this.expectation(text, NO_SAVES), text);
         await refuseDisputes(repository, commitNow());
       }
       return this.commitFiles(options);
@@ -273,12 +276,11 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
 
   /** If the draft writes nothing, no request is sent, so the expectations are checked here. */
   private guard(draft: StrongDraft, saves: TakenSaves): Omit<StrongPlan, 'refused'> {
-    const { repository } = this.group;
-    const { replica } = repository;
+    const { replica } = this.group.repository;
     const { writes } = draft;
     checkStrongFieldCounts(replica, draft);
     const given = this.options.expect.map((text) => {
-      const expectation = parseExpectation(repository, text, saves, this.options.changedPath);
+      const expectation = this.expectation(text, saves);
       if (writes.length === 0) requireExpectation(replica, expectation, text);
       return expectation;
     });
@@ -287,6 +289,10 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       guarded: writes.length === 0 ? null : guardWrites(replica, draft, writes, given),
       overrules: writes.some((write) => mayOverrule(replica, write)),
     };
+  }
+
+  private expectation(text: string, saves: TakenSaves): Expectation {
+    return parseExpectation(this.group.repository, text, saves, this.options.changedPath);
   }
 
   private async claim(): Promise<readonly Expectation[]> {

@@ -168,6 +168,14 @@ function disputesOfEdit(input: DisputeInput, known: TreeEntry): readonly RaceDis
   return [...fields, ...places];
 }
 
+/** True if no command has shown the user what the winner has at this place now. */
+export function isUnseen(dispute: RaceDispute): boolean {
+  if (dispute.kind === 'text') return dispute.place.state === 'unseen';
+  const race = 'file' in dispute ? dispute.file?.note.race : undefined;
+  if (dispute.kind !== 'field' || typeof race !== 'object') return race === 'unseen';
+  return race.fields.some(({ name, state }) => name === dispute.name && state === 'unseen');
+}
+
 export interface RaceWinner {
   readonly author: DeviceId;
   readonly at: Stamp;
