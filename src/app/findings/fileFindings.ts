@@ -173,7 +173,7 @@ function inUseFinding(skipped: SkippedPath): CopyFinding {
 function retryHint({ replica, work }: Repository, path: string): UserText {
   if (work.followed.name !== null)
     return 'drop the local changes that are in the way, then run: wn sync';
-  return replica.author.mayChange ? 'wn commit tries again' : discardHint(path, false);
+  return replica.author.mayChange ? say`to try again: ${wn('commit')}` : discardHint(path, false);
 }
 
 /**
