@@ -126,6 +126,21 @@ tests:
               summary: the ticket of an anchor or of CI has expired in w
               repair: 'on a member: wn anchors status --check'
 
+  # A hook that succeeds at its next run gives no alert.
+  - interval: 1m
+    input_series:
+      - series: wn_anchor_findings{instance="a1",workspace="w",kind="unwritten_elsewhere"}
+        values: 1 0 2 2 2
+    alert_rule_test:
+      - { alertname: WnServerFailed, eval_time: 3m }
+      - alertname: WnServerFailed
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { severity: warning, workspace: w }
+            exp_annotations:
+              summary: servers of w have failed at a release
+              repair: 'on a member: wn sync, then wn status'
+
   # One silent peer is enough.
   - interval: 1m
     input_series:

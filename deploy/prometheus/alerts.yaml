@@ -57,6 +57,15 @@ groups:
           summary: 'the ticket of an anchor or of CI has expired in {{ $labels.workspace }}'
           repair: 'on a member: wn anchors status --check'
 
+      # The value is the number of servers.
+      - alert: WnServerFailed
+        expr: max by (workspace) (wn_anchor_findings{kind="unwritten_elsewhere"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'servers of {{ $labels.workspace }} have failed at a release'
+          repair: 'on a member: wn sync, then wn status'
+
       - alert: WnAnchorLags
         expr: max without (peer) (wn_anchor_peer_sync_age_seconds) > 60
         for: 5m

@@ -39,6 +39,7 @@ import {
 } from '../tree/paths/names.js';
 import type { UncommittedChange } from '../tree/scan/uncommitted.js';
 import { firstFew } from '../app/results/counted.js';
+import { shortStateId } from '../core/text/tagName.js';
 
 interface StatusResult extends FilesStatus, StoredStatus {
   readonly frontier: readonly string[];
@@ -47,6 +48,8 @@ interface StatusResult extends FilesStatus, StoredStatus {
   /** This copy's deletes and renames that other people's work undid, until the user resolves them. */
   /** The tag of `receive.tag`. */
   readonly follows?: string;
+  /** The state that the followed tag names. */
+  readonly release?: string;
   readonly overridden: readonly OverriddenChangeResult[];
   readonly findings: readonly CopyFinding[];
 }
@@ -98,7 +101,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     'wn status --check --max-lag 1d',
   ];
   static override readonly result =
-    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, ignored?: [{path, why}], keptBack?: [{path, why}], waiting, incomplete, inUse?: [{path, why}], blocked?: [{path, hint, ignored}], disputed?: [{path, why}], without?: [folder], follows?: tag, incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], leftOut?: [{path, kind, why}], conflicts, uncommittedConflicts?, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, lost?: [{file, from, entries}], remotes: [{name, url, ahead, behind, lastOkAt, failure?: {at, code, message, hint?, refusal?, outOfReach?}}], elsewhere?: [{name, isRemote, unwritten: [{path, why}], total, failure}], up: off|running|stopped, devices: [{device, name, connected, nearby?, remote?, through?, way, rttMs, behind, ahead, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since}], typedOver, staleSaves?: [path], findings: [{kind, check, level: warning|problem, holdsWork, subject, message, repair, line}]}';
+    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, ignored?: [{path, why}], keptBack?: [{path, why}], waiting, incomplete, inUse?: [{path, why}], blocked?: [{path, hint, ignored}], disputed?: [{path, why}], without?: [folder], follows?: tag, release?: state, incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], leftOut?: [{path, kind, why}], conflicts, uncommittedConflicts?, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, lost?: [{file, from, entries}], remotes: [{name, url, ahead, behind, lastOkAt, failure?: {at, code, message, hint?, refusal?, outOfReach?}}], elsewhere?: [{name, isRemote, unwritten: [{path, why}], total, failure}], failedServers?: [{name, tag, release, outcome, isCurrent}], up: off|running|stopped, devices: [{device, name, connected, nearby?, remote?, through?, way, rttMs, behind, ahead, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since}], typedOver, staleSaves?: [path], findings: [{kind, check, level: warning|problem, holdsWork, subject, message, repair, line}]}';
 
   #diagnosis: Diagnosis | null = null;
 
@@ -126,7 +129,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
         under?.some((path) => matchesPathFilter(path, [folder])),
     );
     if (styleFor(this.context).isPlain) this.#diagnosis = diagnose(repository, stored);
-    const follows = repository.work.followed.name;
+    const { name: follows, release } = repository.work.followed;
     const result = {
       ...files,
       ...stored,
@@ -136,6 +139,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       frontier: replica.view.frontier().map(showId),
       ...(without.length > 0 && { without }),
       ...(follows !== null && { follows }),
+      ...(release !== null && { release }),
       overridden: stored.conflicts === 0 ? [] : listOverriddenChanges(repository),
       findings: [
         ...withFailedSyncs(findings, stored.remotes),
@@ -171,7 +175,8 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     renderIgnored(result, out);
     if (result.without)
       out.prose`this copy leaves out ${result.without.join(', ')}; see: ${wn('config', [WITHOUT])}`;
-    if (result.follows !== undefined) out.line`this copy follows the tag ${result.follows}`;
+    const at = result.release === undefined ? '' : `, which is at ${shortStateId(result.release)}`;
+    if (result.follows !== undefined) out.line`this copy follows the tag ${result.follows}${at}`;
     renderNotices({ overridden: result.overridden }, out);
     const { all, device } = this.flags;
     const showsDetails = all || device !== undefined;

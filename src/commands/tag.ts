@@ -1,5 +1,12 @@
 /** Sets, lists, shows, moves and deletes tags. */
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
+import type { Rollout } from '../app/delivery/rollout.js';
+import {
+  endingOfWait,
+  refusalWarning,
+  type ServerWait,
+  type WaitResult,
+} from '../app/delivery/verdict.js';
 import { ConsensusClient } from '../app/group/client.js';
 import type { MovedTag } from '../app/history/moveTag.js';
 import { carryOutTagOrder, type TagOrder } from '../app/history/tagOrder.js';
@@ -11,17 +18,30 @@ import {
   tagListing,
   type TagListing,
 } from '../app/history/tagStates.js';
-import { rivalsAdvice, shortStateId, type TagResult } from '../app/results/tag.js';
+import { serversNow, waitInCopy } from '../app/history/waitForServers.js';
+import { shortStateId } from '../core/text/tagName.js';
+import { rivalsAdvice, type TagResult } from '../app/results/tag.js';
 import { requireRightToTag } from '../app/runner/identity.js';
-import { hasCode, withHint, adviceText, safeAndNext, hasReason } from '../core/errors.js';
+import { warnEvenIfQuiet } from '../app/workspace/context.js';
+import { ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
+import {
+  hasCode,
+  withHint,
+  adviceText,
+  safeAndNext,
+  hasReason,
+  rethrowIfBug,
+} from '../core/errors.js';
 import { wn, elsewhere } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 import { strongCommitFlags } from '../cli/options/groupFlags.js';
 import { revisionArgument } from '../cli/options/revisionArgument.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
-import { renderTagDetails, renderTagMoves } from '../cli/render/tag.js';
+import { renderServers, renderTagDetails, renderTagMoves } from '../cli/render/tag.js';
 
-type TagCommandResult = TagListing | MovedTag;
+type TagCommandResult = TagListing | (MovedTag & Partial<Rollout>);
+
+type Waiter = (wait: ServerWait) => Promise<WaitResult>;
 
 const CHANGING = ['force', 'delete', 'message', 'expect'];
 
@@ -47,6 +67,10 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     'If two devices move a tag at once, the later move wins, and wn status names the other. With ' +
     '--strong, the consensus group accepts only the first. All later moves of that tag then go ' +
     'through the group.\n\n' +
+    'With --wait, wn sends the move, and waits until each server that follows the tag has written its ' +
+    'files and run its hook. It exits with 0 then, and with 3 as soon as one has failed. It exits with ' +
+    '4 if the time runs out, if no server follows the tag, or if no reports can come, as through a ' +
+    'storage. It exits with 14 if the tag moves on. The tag stays moved in each case.\n\n' +
     'Servers deploy what a tag names, so changing one needs the right execute in the whole workspace.';
   static override readonly args = {
     name: Args.string({ description: 'The tag. With --list, a pattern in which * is any text.' }),
@@ -60,7 +84,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     }),
     show: Flags.boolean({
       exclusive: CHANGING,
-      description: 'Check the tag’s files, and list its moves.',
+      description: 'Check the tag’s files, and list its moves and its servers.',
     }),
     force: Flags.boolean({ char: 'f', description: 'Move the tag if it exists.' }),
     delete: Flags.boolean({ char: 'd', description: 'Delete the tag on every copy.' }),
@@ -71,6 +95,16 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     expect: Flags.string({
       helpValue: 'REV',
       description: 'With --strong: move the tag only if it names the files of this revision.',
+    }),
+    wait: Flags.duration({
+      exclusive: ['list', 'delete'],
+      description:
+        'After a move, or with --show: wait this long for the servers that follow the tag.',
+    }),
+    'max-lag': Flags.duration({
+      dependsOn: ['wait'],
+      description:
+        'Don’t wait for servers that have been silent for this long. Choose more than their interval, and at least 1m.',
     }),
     ...strongCommitFlags,
     strong: Flags.boolean({
@@ -86,32 +120,37 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     'wn tag live v1.3 --strong --expect v1.2',
     'wn tag --show live',
     'wn tag --list "v1.*"',
-    'wn tag --force live staging --ticket env:WN_TICKET',
+    'wn tag --force live staging --ticket env:WN_TICKET --wait 5m',
   ];
   static override readonly result =
-    '{name, state, previous, changed, commit, device, deviceName, time, msg, level, index?, unchecked?, leftOut?: [{path, kind, why}]}; a list is {items: [{name, state, commit, …, rivals}]}; --show adds {files, problem?, missing, revoked, purged, moves} to such an item';
+    '{name, state, previous, changed, commit, device, deviceName, time, msg, level, index?, unchecked?, leftOut?: [{path, kind, why}], refused?: {refusedBy, rollback}}; a list is {items: [{name, state, commit, …, rivals}]}; --show adds {files, problem?, missing, revoked, purged, moves} to such an item; --show and --wait add {servers: [{device, deviceName, status: delivered|failed|waiting|silent, outcome, serves, heardAgoMs}], unreported, rollback}';
 
-  protected async execute(): Promise<TagCommandResult> {
+  protected async execute(): Promise<Outcome<TagCommandResult>> {
     const { name, rev } = this.args;
-    const { list, show, force, message, expect } = this.flags;
+    const { list, show, force, message, expect, wait } = this.flags;
     const isDelete = this.flags.delete;
-    if (name === undefined && (show || force || isDelete || (message ?? expect) !== undefined))
+    if (
+      name === undefined &&
+      (show || force || isDelete || (message ?? expect ?? wait) !== undefined)
+    )
       throw new WnError('usage', 'the tag’s name is missing', { hint: 'to list the tags: wn tag' });
     if (rev !== undefined && (list || show || isDelete))
       throw new WnError('usage', `one word too many: ${rev}`, { hint: 'name one tag at a time' });
     if (name !== undefined && !list && !show) return this.move(name);
     const listing = await this.listing(show ? (name ?? null) : null);
-    if (!('items' in listing)) return listing;
+    if (listing instanceof ResultWithExitCode || !('items' in listing)) return listing;
     return { items: listing.items.filter((tag) => matchesPattern(tag.name, name ?? '*')) };
   }
 
-  private async listing(name: string | null): Promise<TagListing> {
+  private async listing(name: string | null): Promise<Outcome<TagListing>> {
     const { context, flags } = this;
     const { strong, timeout: timeoutMs } = flags;
     if (flags.ticket !== undefined) {
-      return withTicket(context, flags, [], ({ access, token }) =>
-        access.listTags({ name, strong: strong || token !== undefined, timeoutMs }),
-      );
+      return withTicket(context, flags, [], ({ access, token }) => {
+        const read = () =>
+          access.listTags({ name, strong: strong || token !== undefined, timeoutMs });
+        return this.afterWait(name, read, (wait) => access.waitForServers(wait));
+      });
     }
     const repository = await this.flushedRepository();
     const { replica } = repository;
@@ -120,10 +159,46 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
       await group.refresh(timeoutMs);
       await group.updateFiles();
     }
-    return replica.progress.interruptible(() => tagListing(replica, name));
+    const read = async (): Promise<TagListing> => {
+      const listing = await replica.progress.interruptible(() => tagListing(replica, name));
+      if (name === null || flags.wait !== undefined) return listing;
+      return { ...listing, ...(await serversNow(context, repository, name, timeoutMs)) };
+    };
+    return this.afterWait(name, read, (wait) => waitInCopy(context, repository, wait));
   }
 
-  private async move(name: string): Promise<MovedTag> {
+  /** Reads the tag after the wait, which may bring its newest move. */
+  private async afterWait(
+    name: string | null,
+    read: () => Promise<TagListing>,
+    waitFor: Waiter,
+  ): Promise<Outcome<TagListing>> {
+    const wait = name === null ? null : this.serverWait(name, null);
+    if (wait === null) return read();
+    const waited = await waitFor(wait);
+    return endingOfWait(wait.name, await read(), waited);
+  }
+
+  private async afterMove(moved: MovedTag, waitFor: Waiter): Promise<Outcome<TagCommandResult>> {
+    const { name, commit, refused } = moved;
+    if (refused !== undefined) await warnEvenIfQuiet(this.context, refusalWarning(name, refused));
+    const wait = this.serverWait(name, commit);
+    if (wait === null) return moved;
+    const waited = await waitFor(wait).catch((error: unknown) => {
+      const { code, message, details } = rethrowIfBug(error);
+      // Running a rollback again could take it back.
+      const hint = say`the tag has moved; to go on waiting: ${wn('tag', { show: true }, [name], { wait: '5m' })}`;
+      throw new WnError(code, message, { hint, details, result: moved, cause: error });
+    });
+    return endingOfWait(name, moved, waited);
+  }
+
+  private serverWait(name: string, commit: string | null): ServerWait | null {
+    const { wait: waitMs, 'max-lag': maxLagMs = null, timeout: timeoutMs } = this.flags;
+    return waitMs === undefined ? null : { name, commit, waitMs, maxLagMs, timeoutMs };
+  }
+
+  private async move(name: string): Promise<Outcome<TagCommandResult>> {
     const { context, flags } = this;
     const { force, strong, token, timeout, message = null, expect = null } = flags;
     const [rev, isDelete] = [this.args.rev ?? null, flags.delete];
@@ -132,15 +207,17 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     if (flags.ticket !== undefined) return this.moveWithoutCopy(order);
     const repository = await this.flushedRepository();
     const { replica } = repository;
-    return carryOutTagOrder(context, repository, order, async (text) =>
+    const moved = await carryOutTagOrder(context, repository, order, async (text) =>
       stateOfRevision(replica, await revisionArgument(context, replica, text)),
     );
+    return this.afterMove(moved, (wait) => waitInCopy(context, repository, wait));
   }
 
-  private moveWithoutCopy(order: TagOrder): Promise<MovedTag> {
-    return withTicket(this.context, this.flags, [], ({ runner, access, token }) => {
+  private moveWithoutCopy(order: TagOrder): Promise<Outcome<TagCommandResult>> {
+    return withTicket(this.context, this.flags, [], async ({ runner, access, token }) => {
       requireRightToTag(runner, order.strong);
-      return access.moveTag({ ...order, token });
+      const moved = await access.moveTag({ ...order, token });
+      return this.afterMove(moved, (wait) => access.waitForServers(wait));
     }).catch((error: unknown) => {
       if (hasCode(error, 'conflict') && isForOpenConflicts(error, order)) {
         // The anchor doesn't know the job's flags.
@@ -157,7 +234,10 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
   protected render(result: TagCommandResult, out: TextOutput): void {
     if ('moves' in result) renderTagDetails(result, out);
     else if ('items' in result) this.renderList(result.items, out);
-    else if (!this.context.quiet) out.line`${movedText(result)}`;
+    else if (!this.context.quiet) {
+      out.line`${movedText(result)}`;
+      renderServers(result, out);
+    }
   }
 
   private renderList(tags: readonly TagResult[], out: TextOutput): void {

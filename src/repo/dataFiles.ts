@@ -218,6 +218,9 @@ export const DATA_FILES: readonly DataFileRow[] = [
         'what each remote held at the last sync, and at a dry run since; in `peers/`, the same for devices that called, and in `bases/` the vectors that those share; `NAME.storage` has the known files and keys of a storage',
       'damage/ strong/unreadable':
         'what is damaged and not healed yet: `suspects` has one path on each line, and `known` and `scrub` are JSON',
+      'reports/': 'for each device, the newest reports of its servers',
+      'tree/followed.json':
+        'the last move of the followed tag that was written, and how that ended',
       'pins/': 'the large files of commits that running processes are about to make',
       'spare.bin': 'space that `wn` frees when other programs have filled the disk',
       'index-writes': 'the number of writes to the index',

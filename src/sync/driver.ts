@@ -3,7 +3,7 @@
  * bytes. Reading never waits for writing, so two sides with much to send can't block each other.
  * The session's credit limits the queues.
  */
-import { assert, errorText, orNull, WnError } from '../core/errors.js';
+import { assert, errorText, WnError } from '../core/errors.js';
 import {
   SYNC_ADMISSION_MS,
   SYNC_CLOSE_MS,
@@ -13,10 +13,11 @@ import {
 import type { SecureChannel } from '../core/ports.js';
 import { waitAtMost } from '../core/retry.js';
 import type { SyncEffect, SyncEvent, SyncOutcome } from './session/effects.js';
-import { troubleIn } from './session/fileNotices.js';
+import { isReportMessageType, type ReportMessage } from './reports/exchange.js';
 import { decodeMessage, NONCE_BYTES, peekMessageType, SYNC_VERSIONS } from './session/frames.js';
 import type { ForkEvidence } from './session/have.js';
 import { SyncSession } from './session/session.js';
+import type { SessionConfig } from './session/sessionConfig.js';
 import type { AdvertisedLogHead, SyncStore } from './session/store.js';
 import { SilenceTimer } from '../core/silenceTimer.js';
 import { ChunkFlow } from './chunkFlow.js';
@@ -48,9 +49,12 @@ export async function runSync(
 ): Promise<SyncReport> {
   const preparing = store.strong?.prepare?.();
   if (preparing !== undefined) await preparing;
-  return new Promise((resolve, reject) => {
-    new Drive(store, channel, ports, options, resolve, reject).start();
+  const { reports, mode } = options;
+  const questions = reports && mode !== 'answer' ? await reports.question() : [];
+  const running = new Promise<SyncReport>((resolve, reject) => {
+    new Drive(store, channel, ports, { ...options, questions }, resolve, reject).start();
   });
+  return reports === undefined ? running : running.finally(() => reports.end());
 }
 
 class Drive {
@@ -98,7 +102,7 @@ class Drive {
     private readonly store: SyncStore,
     private readonly channel: SecureChannel,
     private readonly ports: SyncClockAndRng,
-    private readonly options: SyncOptions,
+    private readonly options: SyncOptions & Pick<SessionConfig, 'questions'>,
     private readonly resolve: (report: SyncReport) => void,
     private readonly reject: (bug: unknown) => void,
   ) {
@@ -148,6 +152,7 @@ class Drive {
         this.channel.noteAdmitted?.();
         this.watchIdleness();
       }
+      if (event.on === 'ingested') this.options.reports?.retryStrangers();
       this.tickIfNeeded();
       // The event may have brought a WANT, or credit for chunks.
       void this.send();
@@ -229,18 +234,16 @@ class Drive {
     }
   }
 
-  private tellFollower(
-    effect: Extract<SyncEffect, { do: 'moved' | 'peerFiles' | 'peerRoom' }>,
-  ): void {
+  private tellFollower(effect: Extract<SyncEffect, { do: 'moved' | 'peerRoom' }>): void {
     const { live } = this.options;
     if (effect.do === 'moved') live?.moved?.(effect.received, effect.acknowledged, effect.chunks);
-    else if (effect.do === 'peerFiles') live?.peerFiles?.(effect.trouble);
     else live?.peerRoom?.(effect.room);
   }
 
   private end(outcome: SyncOutcome): void {
+    const { awaitsFiles, reports } = this.options;
     this.outcome = outcome;
-    this.isAwaitingFiles = this.options.awaitsFiles !== undefined && mayHaveNews(outcome);
+    this.isAwaitingFiles = awaitsFiles !== undefined && mayHaveNews(outcome, reports?.peerFiles);
     this.stopWatching();
     // Sends the last frames, but not for long: the peer may have stopped reading.
     this.cancelTimer = this.ports.clock.after(SYNC_CLOSE_MS, () => this.close());
@@ -250,9 +253,15 @@ class Drive {
 
   private follow(outcome: SyncOutcome, peerHolds: () => readonly AdvertisedLogHead[]): void {
     this.session.out.framesPerCallMax = Infinity;
-    const { live } = this.options;
+    const { live, reports } = this.options;
     assert(live !== undefined, 'the session began to follow without the option live');
-    this.unlisten = live.listen(() => this.feed({ on: 'news' }));
+    this.unlisten = live.listen(() => {
+      this.feed({ on: 'news' });
+      reports?.retryStrangers();
+      void this.sendReports(reports?.ownNews());
+    });
+    // This copy may have finished a delivery during the exchange.
+    void this.sendReports(reports?.ownNews());
     live.settled?.(outcome, peerHolds);
     live.confirming?.((id, withChunks) => void this.confirm(id, withChunks));
     if (!this.broken && this.outcome === null) this.keepAlive();
@@ -264,9 +273,10 @@ class Drive {
       for await (const frame of this.channel.frames()) {
         if (this.outcome !== null && !this.isAwaitingFiles) break;
         this.count(frame);
-        if (this.outcome !== null) this.takeLate(frame, this.outcome);
-        else if (this.session.admitted) this.take(frame);
-        else this.feed({ on: 'frame', frame });
+        // The next frame waits for these, so that their answers leave before this side's END.
+        if (!this.session.admitted) await this.takeGreeting(frame);
+        else if (isReportMessageType(peekMessageType(frame))) await this.takeReports(frame);
+        else if (this.outcome === null) this.take(frame);
       }
     } catch (error) {
       why = errorText(error);
@@ -274,10 +284,30 @@ class Drive {
     this.feed({ on: 'closed', why });
   }
 
-  private takeLate(frame: Uint8Array, outcome: SyncOutcome): void {
-    const message = peekMessageType(frame) === 'files' ? orNull(() => decodeMessage(frame)) : null;
-    if (message?.type === 'files')
-      this.outcome = { ...outcome, peerFiles: troubleIn(message) ?? undefined };
+  private async takeGreeting(frame: Uint8Array): Promise<void> {
+    this.feed({ on: 'frame', frame });
+    const { peer } = this.session;
+    if (peer === null || peer.isUnproven) return;
+    const { device, mode } = peer.hello;
+    const follows = mode === 'follow';
+    await this.sendReports(this.options.reports?.begin({ device, version: peer.version, follows }));
+  }
+
+  private async takeReports(frame: Uint8Array): Promise<void> {
+    const message = this.orFault(() => decodeMessage(frame) as ReportMessage);
+    if (message === null) return;
+    if (this.outcome === null) this.silence.reset();
+    await this.sendReports(this.options.reports?.take(message, () => void this.send()));
+  }
+
+  /** If the reports can't be read or made, the commits must still get through. */
+  private async sendReports(making: Promise<readonly Uint8Array[]> | undefined): Promise<void> {
+    try {
+      for (const frame of (await making) ?? [])
+        if (this.outcome === null && !this.closed) this.perform({ do: 'send', frame });
+    } catch (error) {
+      if (!(error instanceof WnError)) this.abortOnBug(error);
+    }
   }
 
   private take(arrived: Uint8Array): void {
@@ -301,7 +331,7 @@ class Drive {
   }
 
   /** Ends the session if `step` throws. */
-  private orFault(step: () => Uint8Array | null): Uint8Array | null {
+  private orFault<T>(step: () => T): T | null {
     try {
       return step();
     } catch (error) {
@@ -320,6 +350,8 @@ class Drive {
     const { out, following, isPaced } = session;
     if (this.outbox.length === 0 && !following && out.more) this.feed({ on: 'news' });
     if (this.outbox.length > 0 || this.outcome !== null || this.closed) return this.outbox.shift();
+    const passedOn = this.options.reports?.nextFrame();
+    if (passedOn !== undefined) return passedOn;
     if (isPaced && flow.owesConfirmation) return flow.confirmation();
     const nextChunk = (): Uint8Array | null => session.nextChunk();
     return this.orFault(() => flow.next(nextChunk, isPaced)) ?? this.outbox.shift();
@@ -334,10 +366,12 @@ class Drive {
         await this.channel.send(frame);
         this.count(frame);
         this.options.onSent?.(frame.byteLength);
-        this.lastSentMs = this.ports.clock.monotonicMs();
+        const type = peekMessageType(frame);
+        // Reports must not put off the heartbeat, which also says that this side is up to date.
+        if (type !== 'reports') this.lastSentMs = this.ports.clock.monotonicMs();
         this.hasUnanswered = false;
         // During the exchange, a peer that accepts content counts as active.
-        const isContent = peekMessageType(frame) !== 'received';
+        const isContent = type !== 'received';
         if (isContent && this.session.admitted && !this.session.following) this.silence.reset();
       }
     } catch (error) {
@@ -448,6 +482,7 @@ class Drive {
     const leftMs = quietMs - (clock.monotonicMs() - this.lastSentMs);
     this.cancelTimer = clock.after(leftMs > 0 ? leftMs : quietMs, () => this.keepAlive());
     if (leftMs <= 0) this.feed({ on: 'quiet' });
+    void this.sendReports(this.options.reports?.heartbeat());
   }
 
   private stopWatching(): void {
@@ -482,8 +517,11 @@ class Drive {
     const { outcome, bytes, frames, forks, downloads, uploads } = this;
     assert(outcome !== null, 'the channel was closed before the session had an outcome');
     const counts = { bytes, frames, ms, forks, downloads, uploads };
-    const { version } = this.session;
-    this.hangUp(() => this.resolve({ ...outcome, ...counts, ok: outcome.error === null, version }));
+    const peerFiles = this.options.reports?.peerFiles;
+    const ofPeer = { version: this.session.version, ...(peerFiles && { peerFiles }) };
+    this.hangUp(() =>
+      this.resolve({ ...outcome, ...counts, ...ofPeer, ok: outcome.error === null }),
+    );
   }
 
   /** Closes the channel and rejects, after a bug in this program. */
@@ -510,6 +548,6 @@ class Drive {
 }
 
 /** Whether the peer writes files after this session, or tries again what has failed before. */
-function mayHaveNews({ error, sent, blobsSent, peerFiles }: SyncOutcome): boolean {
-  return error === null && (sent + blobsSent > 0 || peerFiles !== undefined);
+function mayHaveNews({ error, sent, blobsSent }: SyncOutcome, peerFiles?: object | null): boolean {
+  return error === null && (sent + blobsSent > 0 || peerFiles != null);
 }

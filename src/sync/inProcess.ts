@@ -72,6 +72,10 @@ export function inMemoryChannelPair(
   return [end(nearPeer, out, back), end(farPeer, back, out)];
 }
 
+interface InProcessOptions extends Omit<SyncOptions, 'mode' | 'expected'> {
+  readonly farReports?: SyncOptions['reports'];
+}
+
 /**
  * Syncs two stores; the near one dials. Returns both reports, because the far side may have files
  * to update. `shared` can wrap the near end, so that it takes turns with other sessions.
@@ -81,13 +85,18 @@ export async function syncStores(
   far: SyncStore,
   mode: SyncMode,
   ports: SyncClockAndRng,
-  options: Omit<SyncOptions, 'mode' | 'expected'> = {},
+  { farReports, ...options }: InProcessOptions = {},
   shared: (channel: SecureChannel) => SecureChannel = (channel) => channel,
 ): Promise<{ readonly near: SyncReport; readonly far: SyncReport }> {
   const [dialler, answerer] = inMemoryChannelPair();
   const [nearReport, farReport] = await Promise.all([
     runSync(near, shared(dialler), ports, { ...options, mode, expected: far.device }),
-    runSync(far, answerer, ports, { ...options, mode: 'answer', onSent: undefined }),
+    runSync(far, answerer, ports, {
+      ...options,
+      mode: 'answer',
+      onSent: undefined,
+      reports: farReports,
+    }),
   ]);
   return { near: nearReport, far: farReport };
 }

@@ -3,7 +3,7 @@ import type { DeviceId } from '../core/model/ids.js';
 import type { Clock, Rng } from '../core/ports.js';
 import type { ChunkShare } from './session/chunkReservations.js';
 import type { SyncOutcome } from './session/effects.js';
-import type { FileTrouble } from './session/fileNotices.js';
+import type { FileTrouble, ReportExchange } from './reports/exchange.js';
 import type { SyncMode } from './session/frames.js';
 import type { ForkEvidence } from './session/have.js';
 import type { SessionOptions } from './session/sessionConfig.js';
@@ -34,6 +34,8 @@ export interface SyncOptions extends SessionOptions {
    * how that went. Called when that wait begins.
    */
   readonly awaitsFiles?: () => void;
+  /** Without it, the session ignores what the peer says about its files and about servers. */
+  readonly reports?: ReportExchange | undefined;
   /** Set if the session may continue after the exchange. */
   readonly live?: FollowHooks;
   readonly signal?: AbortSignal;
@@ -68,9 +70,7 @@ export interface FollowHooks {
   /** Called after `settled`, with a function that sends a CONFIRM. */
   readonly confirming?: (confirm: (id: number, withChunks: boolean) => void) => void;
   readonly confirmed?: (confirmation: Confirmation) => void;
-  /** Called when the peer reports other trouble with its files than before, or none. */
-  readonly peerFiles?: (trouble: FileTrouble | null) => void;
-  /** The same for the files that the peer has no room for. */
+  /** Called when the files that the peer has no room for change. */
   readonly peerRoom?: (room: PeerRoom | null) => void;
 }
 
@@ -87,6 +87,8 @@ export interface SyncReport extends SyncOutcome {
   readonly frames: number;
   readonly ms: number;
   readonly forks: readonly ForkEvidence[];
+  /** What the peer has last said that it couldn't write. */
+  readonly peerFiles?: FileTrouble | undefined;
   /** True if an exchange with a storage has left out large files, and so is no whole sync. */
   readonly isPartial?: boolean;
   /** Their `hasLeftAny` says whether other exchanges must succeed for this one to be complete. */

@@ -27,6 +27,10 @@ export const RIGHTS: ChecksByTest = {
     ['repo/tags/moves.ts', 'hasRights(act, needed)'],
     ['repo/pendingRights.ts', 'authorizeCommit(commit, lookup).ok'],
   ],
+  'sync/reports': [
+    ['sync/reports/store.ts', 'device !== from && !this.hasRight(device)', 'false'],
+    ['sync/reports/store.ts', '!isNewer(report, held.report)', 'false'],
+  ],
   'repo/revocations: had seen stays|no right to revoke|push out': [
     ['repo/rights/authority.ts', 'this.revocations.of(chain, at) !== null', 'false'],
     ['repo/rights/authority.ts', 'if (verdict.ok) return', 'if (true) return'],

@@ -8,6 +8,7 @@ export const SIGNATURES: ChecksByTest = {
   'world/group/voidDecisions: reader': [
     ['app/group/void/voidState.ts', 'isProvenVoidNumber(replica, ledger, note)'],
   ],
+  'sync/reports': [['sync/reports/store.ts', 'isSignedByServer(ws, report)']],
   'core/cpace': [['core/model/cpace.ts', 'timingSafeEqual(tag, tagOf(theirs))']],
   'node/secureSsh: who may come': [
     ['node/ssh/secureSsh.ts', 'verify(device, context.blob, context.signature)'],

@@ -169,6 +169,19 @@ const message: fc.Arbitrary<SyncMessage> = fc.oneof(
     isErasing: fc.boolean(),
     hasLeftovers: fc.boolean(),
   }),
+  fc.record({
+    type: fc.constant('reports' as const),
+    reports: fc.array(fc.record({ bytes: fc.uint8Array({ maxLength: 40 }), ageMs: fc.nat() }), {
+      maxLength: 2,
+    }),
+  }),
+  fc.record({
+    type: fc.constant('wantReports' as const),
+    wanted: fc.constantFrom('collected', 'failures', 'all'),
+    held: fc.array(fc.record({ server: hexOf(16), serial: fc.nat(), ageMs: fc.nat() }), {
+      maxLength: 2,
+    }),
+  }),
   fc.record({ type: fc.constant('spread' as const), hasUnconfirmed: fc.boolean() }),
   fc.record({ type: fc.constant('vouch' as const), anchors: devices, strongIndex: fc.nat() }),
   fc.record({
@@ -266,6 +279,8 @@ const NUMBER = {
   confirmed: 152,
   noRoom: 153,
   erasing: 154,
+  reports: 155,
+  wantReports: 156,
 } as const satisfies Record<SyncMessage['type'], number>;
 
 /** Encodes a message of `type` without the product's encoder. */

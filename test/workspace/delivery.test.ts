@@ -66,6 +66,8 @@ describe('delivery to a server', function () {
     ];
     const states = [snapshot(desk.folder)];
     await desk.ok('tag', 'v0');
+    // Sends the commit that says which tag the copy follows.
+    await web.ok('sync');
     for (const change of changes) {
       change();
       await desk.ok('commit', '--allow-mass-change');
@@ -84,6 +86,16 @@ describe('delivery to a server', function () {
     await web.ok('config', 'receive.tag', '--unset');
     assert.deepEqual([snapshot(web.folder), snapshot(link)], [states[6], states[6]]);
     assert.equal((await web.ok('commit')).commit, null);
+  });
+
+  it('tells others that its hook has failed, and nothing of what the hook printed', async () => {
+    await web.ok('config', 'hooks.arrived', 'echo the door code is $((4700 + 11))x; false');
+    await release({ 'a.conf': 'port 443\n' });
+    assert.match((await web.run('sync')).failure!.message, /4711x/);
+    const { exit, result } = await desk.run('tag', '--show', 'live', '--wait', '1m');
+    assert.deepEqual([exit, result.servers[0].outcome], [3, 'hook_failed']);
+    for (const name of fs.readdirSync(desk.folder, { recursive: true, encoding: 'utf8' }))
+      assert.ok(!fs.statSync(at(name)).isFile() || !fs.readFileSync(at(name)).includes('4711x'));
   });
 
   it('takes no older file for an edit after the record of the folder is lost', async () => {
@@ -123,7 +135,10 @@ describe('delivery to a server', function () {
     await release({ 'a.conf': 'broken\n' });
     const { exit, failure } = await web.run('sync');
     assert.equal(exit, 3);
-    assert.match(failure!.message, /live wasn’t switched: hooks\.check refused .*: broken; /);
+    assert.match(
+      failure!.message,
+      /live wasn’t switched to release \w{10} of live: hooks\.check refused .*: broken; /,
+    );
     assert.deepEqual([published('a.conf'), await kinds(web)], ['port 80\n', ['unpublished']]);
     assert.match((await desk.run('sync')).text, /at web, the new state wasn’t published/);
 

@@ -14,6 +14,8 @@ import { fetchTaggedBlobs } from '../remotes/oldVersions.js';
 import { unwrittenText } from '../results/committed.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
+import { reportStoreOf } from '../../sync/reports/store.js';
+import { ownDelivery, tryAnnounce } from '../delivery/ownReport.js';
 
 /** What is left undone after the settings have changed. */
 export interface Delivery {
@@ -100,5 +102,10 @@ export async function deliverNow(context: Context, repository: Repository): Prom
   await repository.flush();
   await fetchTaggedBlobs(context, repository);
   const { unwritten } = await repository.work.updateFiles();
-  return { unwritten, failure: await repository.arrivals.settle().catch(rethrowIfBug) };
+  const failure = await repository.arrivals.settle().catch(rethrowIfBug);
+  await tryAnnounce(context, repository);
+  // The report remembers the releases that this copy took, also before its next sync.
+  await ownDelivery(repository);
+  await reportStoreOf(repository.replica).saved();
+  return { unwritten, failure };
 }

@@ -1,5 +1,5 @@
 /** `--config KEY=VALUE` of `wn join` and `wn clone`: settings that hold from a copy's first file on. */
-import { WnError } from '../../core/errors.js';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import {
@@ -13,6 +13,7 @@ import type { Context } from '../workspace/context.js';
 import { findRepository } from '../workspace/location.js';
 import { withRepositoryAt } from '../workspace/repository.js';
 import { checkedLinkPath, deliverNow, storeSettings, type Delivery } from './deliverySettings.js';
+import { announceToRemotes } from '../remotes/reportCalls.js';
 
 export type GivenSettings = Partial<Record<SettingName, SettingValue>>;
 
@@ -61,6 +62,8 @@ export async function applyGivenSettings(
   if (link !== undefined) checkedLinkPath(context, String(link), root);
   return withRepositoryAt(context, findRepository(root, {}), async (repository) => {
     await storeSettings(repository, given);
-    return deliverNow(context, repository);
+    const delivery = await deliverNow(context, repository);
+    await announceToRemotes(context, repository).catch(rethrowIfBug);
+    return delivery;
   });
 }

@@ -11,7 +11,7 @@ import {
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import type { LiveProblem } from '../live/problems.js';
-import { readTroubleElsewhere, type TroubleElsewhere } from '../remotes/fileTrouble.js';
+import { readTroubleElsewhere, type Elsewhere } from '../remotes/fileTrouble.js';
 import { fullRemotes } from '../remotes/noRoom.js';
 import { remoteStatuses, type RemoteStatus } from '../remotes/remotes.js';
 import { countWithNoun } from '../results/counted.js';
@@ -28,13 +28,12 @@ import { withRoomAsCause } from './roomFindings.js';
 import { staleSaveFindings } from './staleSaveFindings.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
+import { isServer } from '../delivery/ownReport.js';
 
-/** All that is known of a copy without a scan of its folder. */
-export interface StoredStatus extends HistoryStatus, BackgroundStatus {
+/** All that is known of a copy without a scan of its folder. Empty lists of `Elsewhere` are absent. */
+export interface StoredStatus extends HistoryStatus, BackgroundStatus, Partial<Elsewhere> {
   readonly conflicts: number;
   readonly remotes: readonly RemoteStatus[];
-  /** What other copies couldn't write. Absent if none has reported anything. */
-  readonly elsewhere?: readonly TroubleElsewhere[];
 }
 
 export interface FindingOptions {
@@ -71,12 +70,13 @@ export async function liveFindings(
 
 export async function readStoredStatus(repository: Repository): Promise<StoredStatus> {
   const { replica } = repository;
-  const elsewhere = await readTroubleElsewhere(replica);
+  const { elsewhere, failedServers } = await readTroubleElsewhere(repository);
   return {
     ...(await readHistoryStatus(replica)),
     conflicts: countConflicts(replica),
     remotes: await remoteStatuses(replica),
     ...(elsewhere.length > 0 && { elsewhere }),
+    ...(failedServers.length > 0 && { failedServers }),
     ...(await backgroundStatus(repository)),
   };
 }
@@ -105,7 +105,7 @@ export function findingsIn(
   return [
     ...ofFiles.filter(({ kind }) => !(isRecorded && kind === 'commit_failed')),
     ...hookFindings(repository, isRefusing),
-    ...elsewhereFindings(stored.elsewhere ?? []),
+    ...elsewhereFindings(stored, isServer(repository)),
     ...deliveryFindings(repository, files !== null),
     ...(conflicts > 0 ? [conflictsFinding(conflicts)] : []),
     ...staleSaveFindings(replica),

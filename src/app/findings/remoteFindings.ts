@@ -1,11 +1,7 @@
 /** What the last sync with each remote has left undone. Calls no remote. */
 import type { Config } from '../../repo/config/api.js';
 import { coveringRemote } from '../remotes/failover.js';
-import {
-  FILE_TROUBLE_REPAIR,
-  fileTroubleLines,
-  type TroubleElsewhere,
-} from '../remotes/fileTrouble.js';
+import { FILE_TROUBLE_REPAIR, fileTroubleLines, type Elsewhere } from '../remotes/fileTrouble.js';
 import {
   distanceText,
   isMissingKeyTolerated,
@@ -18,7 +14,8 @@ import { timeAgoText } from '../results/counted.js';
 import { finding, findingOfAdvice, type CopyFinding } from './finding.js';
 import { noRoomFinding } from './roomFindings.js';
 import { wn } from '../../core/hints/commandLine.js';
-import { named, say } from '../../core/phrase.js';
+import { failedServerText } from '../delivery/failedServers.js';
+import { named, say, type UserText } from '../../core/phrase.js';
 
 /**
  * With `maxLagMs`, a remote holds no work as long as the last successful sync is that recent. One
@@ -50,16 +47,33 @@ export function remoteFindings(
 }
 
 /**
- * Only a remote's trouble is a problem of this copy. Another device may never call again, and so
- * never say that its trouble is over.
+ * Only the trouble of a remote, or of a server that follows a tag, is a problem of this copy. Another
+ * device may never call again, and so never say that its trouble is over. A server has no such problems,
+ * or one bad release would fail the checks of all others, and make each of them send mail.
  */
-export function elsewhereFindings(all: readonly TroubleElsewhere[]): readonly CopyFinding[] {
-  return all.flatMap(({ name: subject, isRemote, ...trouble }) =>
-    fileTroubleLines(named(subject), trouble).map((message) => ({
-      ...finding('unwritten_elsewhere', { subject, message, repair: FILE_TROUBLE_REPAIR }),
-      ...(!isRemote && { level: 'warning' as const, holdsWork: false }),
-    })),
-  );
+export function elsewhereFindings(
+  { elsewhere = [], failedServers = [] }: Partial<Elsewhere>,
+  isServer: boolean,
+): readonly CopyFinding[] {
+  const found = (subject: string, message: UserText, repair: UserText, counts: boolean) => ({
+    ...finding('unwritten_elsewhere', { subject, message, repair }),
+    ...((isServer || !counts) && { level: 'warning' as const, holdsWork: false }),
+  });
+  return [
+    ...elsewhere.flatMap(({ name, isRemote, ...trouble }) =>
+      fileTroubleLines(named(name), trouble).map((message) =>
+        found(name, message, FILE_TROUBLE_REPAIR, isRemote),
+      ),
+    ),
+    ...failedServers.map((server) => {
+      const { name, tag } = server;
+      const repair =
+        tag === null
+          ? FILE_TROUBLE_REPAIR
+          : say`wn status there shows the repair; for all servers: ${wn('tag', { show: true }, [tag])}`;
+      return found(name, failedServerText(server), repair, tag !== null);
+    }),
+  ];
 }
 
 /** `wn status` has a line with the state of each remote, so most findings need none of their own. */

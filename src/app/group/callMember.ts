@@ -20,6 +20,7 @@ import type { Context } from '../workspace/context.js';
 import { endpointOf, endpointOrNull, type Endpoint } from '../remotes/endpoint.js';
 import { firstConnection } from '../../core/firstConnection.js';
 import { logDebug } from '../workspace/debugLog.js';
+import { reportsOfAnchor } from '../remotes/sessionReports.js';
 
 /** Timeout for the greeting on a connection to a member. */
 const GREETING_TIMEOUT_MS = 5_000;
@@ -140,6 +141,8 @@ interface MemberSyncOptions extends Pick<
   readonly connectMs?: number;
   /** True to leave no link open after the session. */
   readonly isSingle?: boolean;
+  /** Set between anchors, which pass the reports of servers on. */
+  readonly withReports?: boolean;
   /** Default: that of the replica. */
   readonly store?: SyncStore;
 }
@@ -156,6 +159,7 @@ export async function syncWithMember(
     connectMs = STRONG_SILENCE_TIMEOUT_MS,
     store = shared.store(),
     isSingle = false,
+    withReports = false,
     ...options
   }: MemberSyncOptions,
 ): Promise<SyncReport | WnError> {
@@ -169,8 +173,9 @@ export async function syncWithMember(
   const run = async (): Promise<SyncReport | WnError> => {
     const channel = await atAnyAddress(context, shared.replica, member, open, signal);
     const session = { ...options, signal, expected: member.device, admissionMs: connectMs };
+    const reports = withReports ? reportsOfAnchor(shared.replica, true) : undefined;
     const report = await shared.read(() =>
-      runSync(store, shared.channel(channel), context, session),
+      runSync(store, shared.channel(channel), context, { ...session, reports }),
     );
     if (report.received + report.blobsReceived > 0) shared.announce();
     return report.error ?? report;

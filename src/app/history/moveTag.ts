@@ -29,12 +29,15 @@ import { ConsensusClient } from '../group/client.js';
 import { newNonce, type Proposal } from '../group/requests/requests.js';
 import { sendStrongRequest } from '../group/send.js';
 import { noSuchTag } from '../results/revision.js';
-import { shortStateId, tagMoveResult, type TagMoveResult } from '../results/tag.js';
+import { shortStateId } from '../../core/text/tagName.js';
+import { tagMoveResult, type TagMoveResult } from '../results/tag.js';
 import { workCopyAfterClaimCheck } from '../strong/commitLevel.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { deviceLabel } from '../results/authorship.js';
 import { howMemberGetsRight } from '../../repo/rights/api.js';
+import { reportStoreOf } from '../../sync/reports/store.js';
+import { refusalOfState, type RefusedRelease } from '../delivery/rollout.js';
 
 export interface TagRequest {
   readonly name: string;
@@ -58,6 +61,8 @@ export interface MovedTag extends TagMoveResult {
   readonly changed: boolean;
   /** The remotes that couldn't be asked for newer moves, each with the reason. */
   readonly unchecked?: readonly UserText[];
+  /** Present if servers have refused this state before. */
+  readonly refused?: RefusedRelease;
   /** Without a revision: what is on disk, but not in the tagged state. */
   readonly leftOut?: readonly PathOutsideCommit[];
 }
@@ -79,6 +84,8 @@ export async function moveTag(
   await group?.updateFiles();
   const { before, after, previous, unchanged } = checkMove(replica, request, seen);
   if (unchanged !== null) return unchanged;
+  const reports = await reportStoreOf(replica).all();
+  const refused = request.state && refusalOfState(replica, reports, name, request.state.id);
   const proposal = group && { nonce: toHex(newNonce(replica)), after };
   await commitMove(work, { name, cap, state: request.state, proposal }, request.message, before);
   if (group !== null && proposal !== null) await decide(group, request, proposal);
@@ -86,7 +93,14 @@ export async function moveTag(
   const isOwn = (move: TagMove): boolean =>
     move.author === replica.device && move.proposal?.nonce === proposal?.nonce;
   for (const move of movesOfTag(replica, name))
-    if (isOwn(move)) return { name, ...tagMoveResult(replica, move), previous, changed: true };
+    if (isOwn(move))
+      return {
+        name,
+        ...tagMoveResult(replica, move),
+        previous,
+        changed: true,
+        ...(refused && { refused }),
+      };
   throw movedMeanwhile(replica, name);
 }
 

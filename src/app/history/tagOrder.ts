@@ -24,6 +24,7 @@ import {
   type TagRequest,
 } from './moveTag.js';
 import { shownState } from './tagStates.js';
+import { fetchingAllReports } from '../remotes/sessionReports.js';
 
 /** A move with its revisions as the user has typed them. */
 export interface TagOrder extends Omit<TagRequest, 'state' | 'expected'> {
@@ -104,7 +105,9 @@ export async function catchUpOnTags(
   { name, rev, strong, timeout }: TagOrder,
 ): Promise<readonly UserText[]> {
   const { replica } = repository;
-  const unchecked = await catchUpFully(context, repository, timeout);
+  const unchecked = await fetchingAllReports(repository, () =>
+    catchUpFully(context, repository, timeout),
+  );
   const source = startOfRevision(rev ?? name);
   if (strong || isDecidedByGroup(replica, name)) {
     const group = new ConsensusClient(context, repository);

@@ -21,6 +21,7 @@ import { isTimeRevision, noSuchTag, type Revision } from '../results/revision.js
 import { tagMoveResult, tagResult, type TagMoveResult, type TagResult } from '../results/tag.js';
 import type { Repository } from '../workspace/repository.js';
 import type { TagRequest } from './moveTag.js';
+import type { Rollout } from '../delivery/rollout.js';
 
 /** Throws `usage`. A name must not mean something else on a copy that lacks the tag. */
 export function checkTagName(name: string, nowMs: number): void {
@@ -122,7 +123,8 @@ export function tagListing(replica: Replica, name: string | null): TagListing {
   return { items: listTags(replica).map((tag) => tagResult(replica, tag)) };
 }
 
-export interface TagDetails extends TagResult {
+/** The fields of `Rollout` are absent if an earlier version has answered a job. */
+export interface TagDetails extends TagResult, Partial<Rollout> {
   /** Null if this copy can't compute the files. `problem` then says why. */
   readonly files: number | null;
   readonly problem?: string;

@@ -25,8 +25,10 @@ import {
   lastDeviceAtRemote,
   checkpointsOfRemote,
 } from '../../sync/checkpointStore.js';
-import type { FileTrouble } from '../../sync/session/fileNotices.js';
-import { ownFileTrouble, savePeerFileTrouble } from '../remotes/fileTrouble.js';
+import type { FileTrouble } from '../../sync/reports/exchange.js';
+import { savePeerFileTrouble } from '../remotes/fileTrouble.js';
+import { reportsOfCopy } from '../remotes/sessionReports.js';
+import { noteReceiveError } from '../delivery/ownReport.js';
 import { isDeviceUnavailableError } from '../../sync/relay/client.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import { claimedAndChangedSince, newestOwnSeq } from '../../tree/commit/claimedFiles.js';
@@ -281,6 +283,7 @@ export class RemoteFollower {
     let session: FollowSession | null = null;
     let hasSettled = false;
     const vouches = live.sessions.hearVouches(connection.channel.peer);
+    const reports = reportsOfCopy(here, true, (trouble) => this.notePeerFiles(session, trouble));
     const run = (): ReturnType<typeof runSync> =>
       runSync(
         shared.store(this.checkpoints),
@@ -289,7 +292,7 @@ export class RemoteFollower {
         {
           mode: 'follow',
           about: () => aboutThisSide(clock),
-          ownFiles: () => ownFileTrouble(here),
+          reports,
           likely: lastDeviceAtRemote(storage, remote.name),
           signal: this.attempt.signal,
           vouchRequest: vouches,
@@ -299,18 +302,18 @@ export class RemoteFollower {
               const { received, sent, blobsReceived } = outcome;
               this.noteRefused(refusedInExchange(here.replica, remote.name, outcome));
               hasSettled = true;
+              noteReceiveError(here, null);
               void savePeerProgram(storage, outcome);
               this.failures = 0;
               this.peerHolds = peerHolds;
               this.inSyncMs = clock.wallMs();
               this.countChanges(received, sent, blobsReceived);
               session = this.sessionWith(outcome.peer);
-              this.notePeerFiles(session, outcome.peerFiles ?? null);
+              this.notePeerFiles(session, reports.peerFiles);
               this.notePeerRoom(outcome.peerRoom ?? null);
               live.sessions.update(session);
             },
             peerRoom: (room) => this.notePeerRoom(room),
-            peerFiles: (trouble) => this.notePeerFiles(session, trouble),
             moved: (received, sent, chunks) => {
               this.inSyncMs = clock.wallMs();
               if (received + sent + chunks > 0) this.countChanges(received, sent, chunks);
@@ -324,6 +327,7 @@ export class RemoteFollower {
       .finally(() => live.sessions.remove(session))
       .finally(vouches.end);
     const { error, received, sent, blobsReceived } = report;
+    if (error?.code === 'disk_full') noteReceiveError(here, error);
     // The first exchange may end early, as when a link takes over. No later session brings its
     // commits again, so the files must be written now.
     if (!hasSettled && received + blobsReceived > 0)

@@ -1,10 +1,10 @@
 /**
  * Settles the arrivals of a live workspace in the background, tries again after a failure, and has
- * the open sessions report what fails.
+ * the open sessions report how it went.
  */
 import type { BackgroundTask, BackgroundWork } from '../../core/backgroundTask.js';
 import type { SharedReplica } from '../../sync/shared.js';
-import { ownFileTrouble } from '../remotes/fileTrouble.js';
+import { deliveryFingerprint } from '../delivery/ownReport.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../../core/errors.js';
 import type { FileUpdater } from '../workspace/fileUpdater.js';
@@ -31,7 +31,7 @@ export class LiveArrivals {
   private pauseMs = RETRY_MS.first;
   private retryAtMs = -Infinity;
   private lastFailure: string | undefined;
-  private lastTrouble = 'null';
+  private lastDelivery = '';
 
   constructor(
     private readonly live: LiveParts,
@@ -51,11 +51,11 @@ export class LiveArrivals {
     await this.task.drain();
   }
 
-  /** Call this after an update of the files. Sessions look for changed trouble only when notified. */
-  announceTrouble(): void {
-    const trouble = JSON.stringify(ownFileTrouble(this.live.repository));
-    if (trouble !== this.lastTrouble) this.live.shared.announce();
-    this.lastTrouble = trouble;
+  /** Call this after an update of the files. Sessions look for a changed report only when notified. */
+  announceDelivery(): void {
+    const delivery = deliveryFingerprint(this.live.repository);
+    if (delivery !== this.lastDelivery) this.live.shared.announce();
+    this.lastDelivery = delivery;
   }
 
   /** The repository settles what is noted from now on, at the latest when it closes. */
@@ -76,7 +76,7 @@ export class LiveArrivals {
     const failure = await arrivals
       .settle({ exclusive: (work) => shared.write(work), retries })
       .catch(rethrowIfBug);
-    this.announceTrouble();
+    await shared.read(() => this.announceDelivery());
     if (failure !== null && failure.message !== this.lastFailure)
       await printFailure(context, failure);
     if (failure === null && !arrivals.isDue) {

@@ -100,12 +100,11 @@ export class LiveWorkspace {
     this.stopCompressing = compressWhenIdle(this.shared, (error) => this.fail(error));
     const update: UpdateFiles = async () => {
       const before = newestOwnSeq(repository.replica);
-      const result = await updateFiles();
+      const result = await updateFiles().finally(() => this.arrivals.announceDelivery());
       this.problems.set('files', '', null);
       this.files.retryIfInUse(result ?? null);
       // Writing files can make commits, as when two new notes have the same name.
       if (newestOwnSeq(repository.replica) !== before) this.shared.announce();
-      this.arrivals.announceTrouble();
       return result;
     };
     this.files = new FileUpdater(this.shared, clock, update, (error) => this.retryFiles(error));

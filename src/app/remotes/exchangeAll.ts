@@ -54,6 +54,7 @@ import { missingContentCauses } from './noRoom.js';
 import { endpointOrNull } from './endpoint.js';
 import { exchangeThroughNearest } from './throughNearest.js';
 import { takeVoidReminder } from './voidReminder.js';
+import { tryAnnounce } from '../delivery/ownReport.js';
 
 /**
  * Files are written once, after all exchanges, unless a remote takes this much longer than another.
@@ -358,15 +359,14 @@ export async function markCovered(
 }
 
 /**
- * Commits this device's name and capability, if it hasn't done so yet. A device that can't commit
- * now still exchanges, and a later exchange introduces it.
+ * Commits this device's name and capability, and the tag that it follows, if it hasn't yet. A
+ * device that can't commit now still exchanges, and a later exchange introduces it.
  */
-export async function tryIntroduceDevice(
-  { lockTimeoutMs }: Context,
-  { replica, signer }: Repository,
-): Promise<void> {
+export async function tryIntroduceDevice(context: Context, repository: Repository): Promise<void> {
+  const { replica, signer } = repository;
   if (isSilentRunner(replica) && !(await lacksStorageKey(replica))) return;
-  await commitDeviceIntroduction(replica, signer, lockTimeoutMs).catch(rethrowIfBug);
+  await commitDeviceIntroduction(replica, signer, context.lockTimeoutMs).catch(rethrowIfBug);
+  await tryAnnounce(context, repository);
 }
 
 /** Members give a storage's new key only to devices that they know. */

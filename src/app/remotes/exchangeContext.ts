@@ -7,7 +7,7 @@ import type { AdvertisedLogHead, RejectedRun } from '../../repo/history/api.js';
 import type { CheckpointStore } from '../../sync/checkpointStore.js';
 import type { SyncOptions } from '../../sync/driver.js';
 import type { ReplicaStore } from '../../sync/replicaStore.js';
-import type { FileTrouble } from '../../sync/session/fileNotices.js';
+import type { FileTrouble } from '../../sync/reports/exchange.js';
 import { sumSentCommits, type SentCommits } from '../../sync/session/sentCommits.js';
 import { SharedReplica } from '../../sync/shared.js';
 import type { SlotOptions, SlotOutcome } from '../../sync/storage/slots.js';
@@ -65,6 +65,8 @@ export interface ExchangeSettings {
   readonly acceptsLoss?: boolean;
   /** Makes a pull fetch only wanted chunks, and no commits or decisions. */
   readonly onlyChunks?: boolean;
+  /** With `onlyChunks`: fetches no chunks either, so that only reports travel. */
+  readonly isOnlyForReports?: boolean;
   /**
    * Set for a pull into a copy that is deleted afterwards. It leaves the mail and large files, and
    * the remote mustn't remember that this device has the commits.

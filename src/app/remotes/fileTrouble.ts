@@ -1,43 +1,27 @@
 /**
- * What keeps received commits from taking effect in a copy: files that aren't written, or a hook
- * that fails. Each side of a session reports its own trouble, and stores that of the other side.
+ * The paths that the other side of a session couldn't write, and whether its hook fails. Only that
+ * side's peers hear this. What servers report to everybody is in `delivery/`.
  */
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
-import { settingOf } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
-import { troubleIn, type FileTrouble } from '../../sync/session/fileNotices.js';
-import { listConflicts } from '../../tree/conflicts/conflicts.js';
+import type { FileTrouble } from '../../sync/reports/exchange.js';
+import { reportStoreOf } from '../../sync/reports/store.js';
 import { awaitedConflict } from '../../tree/hold/heldFiles.js';
-import { readUnwrittenRecord } from '../../tree/write/unwrittenRecord.js';
+import { failedServers, failedServerText, type FailedServer } from '../delivery/failedServers.js';
+import { placeOf } from '../delivery/followers.js';
+import { hasRight } from '../delivery/rollout.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
 import { countWithNoun } from '../results/counted.js';
 import { rethrowIfBug } from '../../core/errors.js';
-import { workspacePath } from '../../core/hints/commandLine.js';
-import { printText, say, joinTexts, printTextsIn, type UserText } from '../../core/phrase.js';
+import { say, joinTexts, type UserText } from '../../core/phrase.js';
 import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 
 const FOLDER = 'remotes/trouble';
+const SERVERS_NAMED_MAX = 3;
 
 export const FILE_TROUBLE_REPAIR = 'wn status in that copy shows the repair; then sync again';
-
-/** Leaves out the output of a hook, which may have secrets of this machine. */
-export function ownFileTrouble(repository: Repository): FileTrouble | null {
-  const { config, ports } = repository.replica;
-  const writesFiles = settingOf(config, 'receive.materialise');
-  const record = writesFiles ? readUnwrittenRecord(ports.storage) : null;
-  const failure = deliveryFailure(repository);
-  return record === null && failure === null
-    ? null
-    : { unwritten: [], total: 0, failure, ...printTextsIn(record) };
-}
-
-function deliveryFailure({ arrivals }: Repository): string | null {
-  if (arrivals.offError !== null) return 'publish.link or hooks.arrived is off';
-  if (arrivals.publisher?.problem?.wasTried === true) return 'the new state wasn’t published';
-  return arrivals.failure === null ? null : 'hooks.arrived has failed';
-}
 
 export interface TroubledPeer {
   readonly device: DeviceId;
@@ -55,45 +39,44 @@ export interface TroubleElsewhere extends FileTrouble {
   readonly isRemote: boolean;
 }
 
-/** What other copies have last reported. Leaves out removed remotes and former members. */
-export async function readTroubleElsewhere(replica: Replica): Promise<readonly TroubleElsewhere[]> {
-  const { authority, ports } = replica;
-  const records = [...(await readRecords(replica)).values()];
-  return records
-    .filter(({ device, remote }) =>
-      remote === undefined
-        ? authority.capsInForce(device, ports.clock.wallMs()).length > 0
-        : isConfigured(replica, remote),
-    )
-    .flatMap(({ device, remote, trouble: reported }) => {
-      const trouble = remote === undefined ? withoutResolved(replica, reported) : reported;
-      if (trouble === null) return [];
-      const name =
-        remote ?? deviceNameOrShortKey(showDevice(device), authority.deviceOf(device).name);
-      return { name, isRemote: remote !== undefined, ...trouble };
-    });
+export interface Elsewhere {
+  readonly elsewhere: readonly TroubleElsewhere[];
+  /** Those that aren't in `elsewhere`. */
+  readonly failedServers: readonly Omit<FailedServer, 'device'>[];
 }
 
-/**
- * A caller reports its files before it writes what the session brings. So its last report still has
- * the files that it held for a conflict whose resolution it has fetched, or is going to.
- */
-function withoutResolved(replica: Replica, trouble: FileTrouble): FileTrouble | null {
-  if (trouble.unwritten.every(({ why }) => awaitedConflict(why) === null)) return trouble;
-  const open = new Set(listConflicts(replica).map(({ path }) => printText(workspacePath(path))));
-  const unwritten = trouble.unwritten.filter(({ why }) => {
-    const conflict = awaitedConflict(why);
-    return conflict === null || open.has(conflict);
-  });
-  const resolved = trouble.unwritten.length - unwritten.length;
-  const total = unwritten.length === 0 ? 0 : trouble.total - resolved;
-  return troubleIn({ ...trouble, unwritten, total });
+/** What other copies have last said. Leaves out removed remotes and former members. */
+export async function readTroubleElsewhere(repository: Repository): Promise<Elsewhere> {
+  const { replica } = repository;
+  const { authority } = replica;
+  const failed = await failedServers(replica, () => placeOf(repository));
+  const reports = await reportStoreOf(replica).all();
+  const reporting = new Set(reports.map(({ report }) => report.device));
+  // A server's report is never older than its last call here, and may have come by another way since.
+  const records = (await readRecords(replica)).filter(({ device, remote, trouble }) =>
+    remote === undefined
+      ? hasRight(replica, device) && (!reporting.has(device) || onlyHoldsFiles(trouble))
+      : isConfigured(replica, remote),
+  );
+  const elsewhere = records.map(({ device, remote, trouble }) => ({
+    name: remote ?? deviceNameOrShortKey(showDevice(device), authority.deviceOf(device).name),
+    isRemote: remote !== undefined,
+    ...trouble,
+  }));
+  const listed = new Set(records.map(({ device }) => device));
+  return {
+    elsewhere,
+    failedServers: failed.flatMap(({ device, ...server }) => (listed.has(device) ? [] : server)),
+  };
+}
+
+function onlyHoldsFiles({ unwritten, failure }: FileTrouble): boolean {
+  return failure === null && unwritten.every(({ why }) => awaitedConflict(why) !== null);
 }
 
 /** True for a caller that only keeps files back for a conflict, as `receive.conflicts` tells it to. */
-export function onlyAwaitsConflicts({ isRemote, unwritten, failure }: TroubleElsewhere): boolean {
-  const areHeld = unwritten.every(({ why }) => awaitedConflict(why) !== null);
-  return !isRemote && failure === null && areHeld;
+export function onlyAwaitsConflicts(trouble: TroubleElsewhere): boolean {
+  return !trouble.isRemote && onlyHoldsFiles(trouble);
 }
 
 /** Stores what a copy has reported; null if it has no trouble. A full disk is no error here. */
@@ -104,20 +87,19 @@ export async function savePeerFileTrouble(
 ): Promise<void> {
   const { storage } = replica.ports;
   const { device } = peer;
-  const given = peer.remote !== undefined && isConfigured(replica, peer.remote);
-  let remote = given ? peer.remote : undefined;
+  const isRemote = peer.remote !== undefined && isConfigured(replica, peer.remote);
   // Several copies may belong to this device, so only a remote's name tells them apart.
-  const isOwn = device === replica.device;
-  if (isOwn && !given) return;
+  if (device === replica.device && !isRemote) return;
+  const isStored = (name: string): boolean => storage.readSync(pathOf(name), 0, 0) !== null;
   const save = async (): Promise<void> => {
-    for (const [path, old] of await readRecords(replica)) {
-      const isNamed = given && old.remote !== undefined;
-      if (isNamed ? old.remote !== remote : isOwn || old.device !== device) continue;
-      remote ??= old.remote;
-      if (trouble === null || old.remote !== remote) await storage.remove(path);
-    }
-    const path = `${FOLDER}/${remote ?? `@${device}`}`;
-    if (trouble !== null) await writeJsonCache(storage, path, { device, remote, trouble });
+    let remote = isRemote ? peer.remote : undefined;
+    for (const { name } of isRemote ? [] : replica.config.remotes)
+      if (isStored(name) && (await readRecord(replica, pathOf(name)))?.device === device)
+        remote = name;
+    const name = remote ?? `@${device}`;
+    for (const old of new Set([name, `@${device}`]))
+      if ((trouble === null || old !== name) && isStored(old)) await storage.remove(pathOf(old));
+    if (trouble !== null) await writeJsonCache(storage, pathOf(name), { device, remote, trouble });
   };
   await save().catch(rethrowIfBug);
 }
@@ -136,12 +118,16 @@ export function fileTroubleLines(name: UserText, trouble: FileTrouble): readonly
 /** One line for all remotes at which the commits haven't taken effect. Null if there is none. */
 export function undeliveredAtText(
   remotes: readonly { readonly name: string; readonly files?: FileTrouble | undefined }[],
+  servers: Elsewhere['failedServers'] = [],
 ): UserText | null {
   const lines = remotes.flatMap(({ name, files }) =>
     files === undefined
       ? []
       : fileTroubleLines(name, { ...files, unwritten: files.unwritten.slice(0, 1) }),
   );
+  lines.push(...servers.slice(0, SERVERS_NAMED_MAX).map(failedServerText));
+  const more = servers.length - SERVERS_NAMED_MAX;
+  if (more > 0) lines.push(`${countWithNoun(more, 'more server')} failed`);
   return lines.length === 0 ? null : joinTexts([...lines, FILE_TROUBLE_REPAIR], '; ');
 }
 
@@ -158,11 +144,17 @@ function isConfigured({ config }: Replica, remote: string): boolean {
   return config.remotes.some(({ name }) => name === remote);
 }
 
-async function readRecords({ ports }: Replica): Promise<ReadonlyMap<string, PeerFileTrouble>> {
-  const records = new Map<string, PeerFileTrouble>();
-  for (const path of await ports.storage.list(FOLDER)) {
-    const record = await readJsonCache<PeerFileTrouble>(ports.storage, path);
-    if (record !== null) records.set(path, record);
-  }
+function pathOf(remoteOrDevice: string): string {
+  return `${FOLDER}/${remoteOrDevice}`;
+}
+
+function readRecord({ ports }: Replica, path: string): Promise<PeerFileTrouble | null> {
+  return readJsonCache(ports.storage, path);
+}
+
+async function readRecords(replica: Replica): Promise<readonly PeerFileTrouble[]> {
+  const records: PeerFileTrouble[] = [];
+  for (const path of await replica.ports.storage.list(FOLDER))
+    records.push(...[(await readRecord(replica, path)) ?? []].flat());
   return records;
 }

@@ -26,7 +26,8 @@ import { contextAsDeviceOf, openRepositoryAt, type Repository } from '../workspa
 import { clockSkewWarning } from '../results/clocks.js';
 import { decidingRemoteOf, storageAddressOf } from './decidingStorage.js';
 import { ExchangeContext } from './exchangeContext.js';
-import { ownFileTrouble } from './fileTrouble.js';
+import { noteReportedTo, reportsOfCopy } from './sessionReports.js';
+import { tryAnnounce } from '../delivery/ownReport.js';
 import { REMOTE_LACKS_RIGHT_TEXT } from './refusals.js';
 import { incompleteAsRejected } from '../../repo/history/api.js';
 import { exchangeOverStorage } from './overStorage.js';
@@ -63,8 +64,14 @@ export async function exchangeOverFolder(
       await nearCheckpoints.save();
       return taken;
     }
-    const { isDryRun = false } = exchange.settings;
-    const options = { signal, isInProcess: true, wantsBlobs: !isDryRun, onSent: exchange.noteSent };
+    const { isDryRun = false, isOnlyForReports = false } = exchange.settings;
+    if (mode !== 'pull') await tryAnnounce(context, there);
+    const reports = isDryRun ? undefined : reportsOfCopy(here, true);
+    const farReports = reports && reportsOfCopy(there, false);
+    const options = {
+      ...{ signal, isInProcess: true, onSent: exchange.noteSent, reports, farReports },
+      wantsBlobs: !isDryRun && !isOnlyForReports,
+    };
     const { near: report } = await shared.read(() =>
       syncStores(near, far, mode, { clock, rng }, options, (end) => shared.channel(end)),
     );
@@ -76,12 +83,18 @@ export async function exchangeOverFolder(
         await there.arrivals.settle();
       });
     }
+    if (reports && farReports) {
+      const news = await farReports.ownNews();
+      await shared.read(() => reports.takeAfterSession(news));
+      await Promise.all([reports.end(), farReports.end()]);
+      noteReportedTo(here, remote.name, reports);
+    }
     if (!isDryRun) await Promise.all([nearCheckpoints.save(), farCheckpoints.save()]);
     const aheadMs = clock.wallMs() - (diskTimeMs(there.location.data) ?? clock.wallMs());
     if (Math.abs(aheadMs) > CLOCK_AHEAD_MAX_MS)
       warnings.push(clockSkewWarning(remote.name, aheadMs));
     const withheld = mode === 'push' ? [] : incompleteAsRejected(there.replica.history);
-    const peerFiles = ownFileTrouble(there) ?? undefined;
+    const peerFiles = reports?.peerFiles ?? undefined;
     return { ...report, rejected: [...withheld, ...report.rejected], peerFiles };
   } finally {
     await there.close();

@@ -13,8 +13,8 @@ import type { SyncMode } from '../../sync/session/frames.js';
 import { isPeerFailure } from '../../sync/session/refusal.js';
 import { heldBackWarning } from '../results/clocks.js';
 import type { ExchangeContext, OpenedConnection } from './exchangeContext.js';
-import { ownFileTrouble } from './fileTrouble.js';
 import { gapOfLag } from './gaps.js';
+import { noteReportedTo, reportsOfCopy } from './sessionReports.js';
 import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
 
 /** The peer asks for chunks as it goes, so the total isn't known. */
@@ -42,11 +42,13 @@ export async function exchangeOverStream(
 ): Promise<SyncReport> {
   const { context, here, shared } = exchange;
   const { idleMs, sharesUploads = false, urgency, isDryRun = false } = exchange.settings;
+  const { isOnlyForReports = false } = exchange.settings;
   const { clock, rng, storage } = here.replica.ports;
   const checkpoints = checkpointsOfRemote(storage, remote.name);
   const store = exchange.store(checkpoints);
   const connection: OpenedConnection = exchange.takeDialled(remote) ?? (await connect());
   const { channel, hello } = connection;
+  const reports = isDryRun ? undefined : reportsOfCopy(here, true);
   const report = await shared.read(() =>
     runSync(
       store,
@@ -57,12 +59,12 @@ export async function exchangeOverStream(
         sharesUploads,
         sharesCommits: exchange.settings.sharesCommits,
         ...exchange.sessionOptions.get(remote.name),
-        wantsBlobs: urgency !== 'renewal' && !isDryRun,
+        wantsBlobs: urgency !== 'renewal' && !isDryRun && !isOnlyForReports,
         isDryRun,
         onSent: exchange.noteSent,
         about: () => aboutThisSide(clock),
-        ownFiles: () => ownFileTrouble(here),
-        awaitsFiles: () => exchange.settings.earlyUpdater?.schedule(),
+        reports,
+        ...(!isOnlyForReports && { awaitsFiles: () => exchange.settings.earlyUpdater?.schedule() }),
         likely: lastDeviceAtRemote(storage, remote.name),
         ...(hello !== undefined && { hello }),
         // A jump host may be slow, or the server may wait for a second check.
@@ -75,6 +77,7 @@ export async function exchangeOverStream(
     ),
   );
   noteHeldBack(exchange, remote.name, report);
+  if (reports && report.peer !== null) noteReportedTo(here, remote.name, reports);
   await Promise.all([checkpoints.save(), savePeerProgram(storage, report)]);
   // Waits until the remote has updated its files, so that they are current when the command ends.
   if (report.ok && report.sent + report.blobsSent > 0) {

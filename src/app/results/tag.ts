@@ -7,6 +7,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { Tag, TagMove } from '../../repo/tags/api.js';
 import { deviceNameOrShortKey, type DeviceIdAndName } from './authorship.js';
 import { commitSummary } from './commit.js';
+import { shortStateId } from '../../core/text/tagName.js';
 
 export interface TagMoveResult extends DeviceIdAndName {
   /** The id of the tagged files. Null if the move deleted the tag. */
@@ -42,11 +43,6 @@ export function tagMoveResult(replica: Replica, { state, ref, entry }: TagMove):
 export function tagResult(replica: Replica, tag: Tag): TagResult {
   const rivals = tag.rivals.map((move) => tagMoveResult(replica, move));
   return { name: tag.name, ...tagMoveResult(replica, tag), rivals };
-}
-
-/** The beginning of a state's id, which works as a revision. */
-export function shortStateId(printedId: string): string {
-  return printedId.slice(0, 10);
 }
 
 /** Says which concurrent move lost, and how to settle it. Null if none did. */

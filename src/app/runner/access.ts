@@ -4,6 +4,7 @@ import { wn, elsewhere } from '../../core/hints/commandLine.js';
 import type { ClaimConflicts } from '../claims/claimConflicts.js';
 import type { ClaimResult, LeaseOptions } from '../claims/claims.js';
 import type { Warn } from '../claims/findCurrent.js';
+import type { ServerWait, WaitResult } from '../delivery/verdict.js';
 import type { MovedTag } from '../history/moveTag.js';
 import type { TagOrder } from '../history/tagOrder.js';
 import type { TagListing } from '../history/tagStates.js';
@@ -72,6 +73,7 @@ export interface RunnerAccess {
   listTags(read: RunnerTagRead): Promise<TagListing>;
   /** Resolves the order's revisions after it has fetched all moves that a majority has. */
   moveTag(order: TagOrder): Promise<MovedTag>;
+  waitForServers(wait: ServerWait): Promise<WaitResult>;
   claim(path: string, options: RunnerClaimOptions): Promise<RunnerClaim>;
   renew(token: number, options: LeaseOptions): Promise<ClaimResult>;
   release(

@@ -68,6 +68,9 @@ import {
 import { newTicketCommand, requireRightToTag, type Runner } from './identity.js';
 import { fileOfTask, scopeOf, tryReserving } from './newTask.js';
 import { signRunnerCommits, type RunnerCommits } from './ownCommits.js';
+import { waitAtAnchors } from './waitAtAnchors.js';
+import type { RefusedRelease } from '../delivery/rollout.js';
+import type { ServerWait } from '../delivery/verdict.js';
 
 /** A job can't ask for an outcome later, so it asks for this many time-outs more than a copy. */
 const RESEND_TIMEOUTS = 6;
@@ -194,7 +197,7 @@ export class AnchorAccess implements RunnerAccess {
     await this.reach(order.strong || token !== undefined, timeoutMs);
     if (token !== undefined) await this.confirmClaim(token, timeoutMs);
     const plan = await this.anchors.call('planTag', order, { timeoutMs }).catch(needsCopyIfOld);
-    if (plan.move === null) return plan.unchanged as MovedTag;
+    if (plan.move === null) return plan.notes as MovedTag;
     const { place, state, previous, after } = plan.move;
     requireRightToTag(runner, after !== null);
     const proposal = after === null ? null : { nonce: toHex(this.newNonce()), after };
@@ -212,9 +215,15 @@ export class AnchorAccess implements RunnerAccess {
       ...{ time: showTime(last.header.hlc), msg: message },
       ...(index === null ? { level: 'local' } : { level: 'strong', index }),
       ...{ previous, changed: true },
+      ...(plan.notes !== null && { refused: plan.notes as RefusedRelease }),
     };
     if (token !== undefined && index === null) await this.handIn(token, moved, timeoutMs);
     return moved;
+  }
+
+  async waitForServers(wait: ServerWait): Answer<'waitForServers'> {
+    await this.reach(false, wait.timeoutMs);
+    return waitAtAnchors(this.context, this.anchors, wait);
   }
 
   async claim(path: string, options: RunnerClaimOptions): Answer<'claim'> {

@@ -159,6 +159,12 @@ export class AnchorCalls {
     await kept?.channel.close();
   }
 
+  /** The next call asks the other anchors first. */
+  turnToNext(): Promise<void> {
+    this.failed = this.kept?.device ?? this.failed;
+    return this.close();
+  }
+
   private drop(line: AnchorLine): void {
     if (this.kept === line) this.kept = null;
     this.failed = line.device;

@@ -52,6 +52,8 @@ class AnchorsOrCopy implements RunnerAccess {
   listTags: RunnerAccess['listTags'] = (...asked) =>
     this.ask((access) => access.listTags(...asked));
   moveTag: RunnerAccess['moveTag'] = (...asked) => this.ask((access) => access.moveTag(...asked));
+  waitForServers: RunnerAccess['waitForServers'] = (wait) =>
+    this.ask((access) => access.waitForServers(wait));
   claim: RunnerAccess['claim'] = (path, options) => {
     const { clock } = this.context;
     const untilMs = clock.monotonicMs() + options.waitMs;

@@ -39,6 +39,7 @@ import { SlotPlanner } from './summary/planSlots.js';
 import { SummarisedStorage } from './summary/summarisedStorage.js';
 import { SummaryMiss } from './summary/summary.js';
 import { spellingInView } from '../../repo/spelling.js';
+import type { ServerWait } from '../delivery/verdict.js';
 
 type Answer<Call extends keyof RunnerAccess> = ReturnType<RunnerAccess[Call]>;
 type Plan<Result> = (
@@ -91,6 +92,10 @@ export class StorageAccess implements RunnerAccess {
 
   async moveTag(order: TagOrder): Answer<'moveTag'> {
     return (await this.openCopy()).moveTag(order);
+  }
+
+  async waitForServers(wait: ServerWait): Answer<'waitForServers'> {
+    return (await this.openCopy()).waitForServers(wait);
   }
 
   async setFields(change: RunnerChange): Answer<'setFields'> {

@@ -67,6 +67,8 @@ import {
 import { stateForRunner, tagRequestForRunner } from '../runnerHost/tags.js';
 import { fileOfTask, scopeOf, tryReserving } from './newTask.js';
 import { spellingInView } from '../../repo/spelling.js';
+import type { ServerWait } from '../delivery/verdict.js';
+import { serversNow, waitInCopy } from '../history/waitForServers.js';
 
 type Answer<Call extends keyof RunnerAccess> = ReturnType<RunnerAccess[Call]>;
 
@@ -130,7 +132,9 @@ export class TemporaryCopy implements RunnerAccess {
   async listTags(read: RunnerTagRead): Answer<'listTags'> {
     await this.catchUp(read);
     const listing = tagListing(this.repository.replica, read.name);
-    return 'missing' in listing ? { ...listing, missing: 0 } : listing;
+    if (!('missing' in listing)) return listing;
+    const servers = await serversNow(this.context, this.repository, listing.name, read.timeoutMs);
+    return { ...listing, missing: 0, ...servers };
   }
 
   async moveTag(order: TagOrder): Answer<'moveTag'> {
@@ -145,6 +149,10 @@ export class TemporaryCopy implements RunnerAccess {
       moved.changed && moved.level === 'local' ? await this.push(order.timeout) : null;
     if (failure !== null) throw failure;
     return unchecked.length === 0 ? moved : { ...moved, unchecked };
+  }
+
+  waitForServers(wait: ServerWait): Answer<'waitForServers'> {
+    return waitInCopy(this.context, this.repository, wait);
   }
 
   async setFields(change: RunnerChange): Answer<'setFields'> {

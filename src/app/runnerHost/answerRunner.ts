@@ -56,6 +56,9 @@ import { fileForRunner, nodeForRunner, showForRunner } from './reading.js';
 import { requireOnlyFileAt } from './reservations.js';
 import { stateForRunner, tagRequestForRunner } from './tags.js';
 import { takesTurns, Turn, type TurnQueues } from './turns.js';
+import { watchServers } from './watchServers.js';
+import { reportStoreOf } from '../../sync/reports/store.js';
+import { refusalOfState, rolloutNow } from '../delivery/rollout.js';
 
 const PIECE_BYTES = 1024 * 1024;
 const POLL_MS = 5;
@@ -189,7 +192,19 @@ class RunnerSession implements Handlers {
 
   listTags: Handlers['listTags'] = async ({ name, strong }, limits) => {
     await this.beforeReading(strong, true, limits);
-    return this.host.shared.read(() => tagListing(this.replica, name));
+    const reports = name === null ? [] : await reportStoreOf(this.replica).all();
+    return this.host.shared.read(() => ({
+      ...tagListing(this.replica, name),
+      ...(name !== null && rolloutNow(this.replica, reports, name)),
+    }));
+  };
+
+  watchServers: Handlers['watchServers'] = async ({ waitMs, ...question }, limits) => {
+    const { host } = this;
+    if (question.commit === null) await this.gather(limits);
+    const signal = AbortSignal.any([host.signal, this.watchHangUp()]);
+    host.setIdle(true);
+    return watchServers(host.shared, question, Math.min(waitMs, STRONG_RPC_TIMEOUT_MS_MAX), signal);
   };
 
   planTag: Handlers['planTag'] = async (question, limits) => {
@@ -197,16 +212,18 @@ class RunnerSession implements Handlers {
     await this.gather(limits);
     const isStrong = await host.shared.read(() => isDecidedByGroup(replica, question.name));
     if (question.strong || isStrong) await this.refresh(limits);
+    const reports = await reportStoreOf(replica).all();
     return host.shared.read(async () => {
       const order = { ...question, token: undefined, timeout: limits.timeoutMs };
       const [seen] = movesOfTag(replica, order.name);
       const request = await tagRequestForRunner(replica, order);
       const isProposal = needsGroup(request, seen);
       const { unchanged, previous, after } = checkMove(replica, request, seen);
-      if (unchanged !== null) return { unchanged, move: null };
+      if (unchanged !== null) return { notes: unchanged, move: null };
       const { place } = this.inOwnLog((log) => this.planner.commit(log, replica.root));
       const move = { place, state: request.state, previous, after: isProposal ? after : null };
-      return { unchanged, move };
+      const { state } = request;
+      return { notes: state && refusalOfState(replica, reports, order.name, state.id), move };
     });
   };
 

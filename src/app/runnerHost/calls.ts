@@ -205,14 +205,14 @@ const CALLS = {
   ],
   /** Returns the details of a tag, or without a name the list of all. */
   listTags: [record('listTags', { name: nullable(TAG), strong: flag }), JSON_OBJECT],
-  /** Has either the result of a move that changes nothing, or the plan of a move. */
+  /** With a `move`, `notes` has the servers that refused its state. Without one, it is the command's result. */
   planTag: [
     record('planTag', {
       ...{ name: TAG, rev: nullable(REVISION), isDelete: flag, expect: nullable(REVISION) },
       ...{ force: flag, strong: flag, message: nullable(text('message')) },
     }),
     record('plan of a tag', {
-      unchanged: nullable(JSON_OBJECT),
+      notes: nullable(JSON_OBJECT),
       move: nullable(
         record('move', {
           ...{
@@ -233,6 +233,14 @@ const CALLS = {
       proposal: record('proposal', { nonce: hex('nonce', 16), after: uint('index') }),
     }),
     DRAFT,
+  ],
+  /** Returns once the servers have answered a move of the tag, or when the call's time is over. */
+  watchServers: [
+    record('watchServers', {
+      ...{ name: TAG, commit: nullable(text('commit')) },
+      ...{ waitedMs: uint('time waited'), maxLagMs: nullable(uint('lag')), waitMs: uint('wait') },
+    }),
+    JSON_OBJECT,
   ],
 } as const;
 

@@ -4,6 +4,7 @@ import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import type { Clock } from '../../core/ports.js';
 import { metricLabel, type FindingCounts } from '../../node/net/metrics.js';
 import type { Replica } from '../../repo/replica.js';
+import { failedServers } from '../delivery/failedServers.js';
 import type { FindingKind } from '../findings/finding.js';
 import { historyFindings, readHistoryStatus } from '../findings/historyFindings.js';
 import { anchorTicketFindings, runnerTicketFindings } from '../findings/ticketFindings.js';
@@ -21,6 +22,7 @@ export const ALERT_KINDS = [
   'void_decisions',
   'draws_stopped',
   'ticket_expired',
+  'unwritten_elsewhere',
 ] as const satisfies readonly FindingKind[];
 
 /** A host may have thousands of workspaces, so a scrape opens only this many of the closed ones. */
@@ -87,7 +89,8 @@ export class AnchorFindings {
       ...anchorTicketFindings(replica, replica.device, 'this anchor'),
       ...(await runnerTicketFindings(replica)),
     ];
-    return [...(await this.voteKinds(replica)), ...found.map(({ kind }) => kind)];
+    const ofServers = (await failedServers(replica)).map(() => 'unwritten_elsewhere' as const);
+    return [...(await this.voteKinds(replica)), ...found.map(({ kind }) => kind), ...ofServers];
   }
 
   /** An anchor that doesn't vote can't tell whether the others have a majority without it. */

@@ -128,7 +128,7 @@ export class PeerFeed {
       // The short sessions report failures. Voters get their entries from Raft.
       await syncWithMember(context, shared, peer, {
         ...{ mode: 'follow', live, signal, isSingle: true },
-        ...{ feedsAnchor: true, withoutStrongLog: true },
+        ...{ feedsAnchor: true, withoutStrongLog: true, withReports: true },
       });
     } finally {
       this.session?.stopHeartbeat();

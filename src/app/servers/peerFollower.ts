@@ -127,7 +127,7 @@ export class PeerFollower {
     // Voters get their entries from Raft. Full syncs still carry them, because either side may have
     // lost its vote without the other's knowledge.
     const withoutStrongLog = !isFull && ledgerStoreOf(shared.replica).voter !== null;
-    const options = { mode: 'sync', signal, withoutStrongLog } as const;
+    const options = { mode: 'sync', signal, withoutStrongLog, withReports: isFull } as const;
     // These sessions are too rare to keep a link open for them.
     const result = await syncWithMember(context, shared, peer, { ...options, isSingle: true });
     if (signal.aborted) return;

@@ -25,8 +25,10 @@ import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
 import type { WorkerCall } from './jobService.js';
-import { ownFileTrouble, savePeerFileTrouble } from '../remotes/fileTrouble.js';
-import { fileNotice, type FileTrouble } from '../../sync/session/fileNotices.js';
+import { tryAnnounce } from '../delivery/ownReport.js';
+import { savePeerFileTrouble } from '../remotes/fileTrouble.js';
+import { reportsOfAnchor, reportsOfCopy } from '../remotes/sessionReports.js';
+import type { FileTrouble, ReportExchange } from '../../sync/reports/exchange.js';
 import { sessionProblem } from '../remotes/advice.js';
 import { refusedCommitsText, refusedInExchange } from '../results/refusedCommits.js';
 import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
@@ -311,6 +313,15 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     return result;
   }
 
+  private async prepareExchange(workspace: Workspace): Promise<void> {
+    const { shared, live } = workspace;
+    await this.host.beforeExchange?.(workspace);
+    await checkForDamage(shared, { dir: live?.repository.work.dir });
+    // A server that only gets pushes has no sync of its own in which to do this.
+    if (live?.repository.own.followed.name != null)
+      await live.write(() => tryAnnounce(this.context, live.repository));
+  }
+
   private async exchange(
     workspace: Workspace,
     channel: SecureChannel,
@@ -333,13 +344,14 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       live?.files.schedule();
     };
     let saving = Promise.resolve();
-    const reported = { trouble: false };
     const savePeerFiles = (device: DeviceId | null, trouble: FileTrouble | null): void => {
       if (live !== undefined && device !== null)
         saving = saving.then(() => savePeerFileTrouble(shared.replica, { device }, trouble));
     };
+    const reports = reportsOf(workspace, mode === 'follow', (trouble) =>
+      savePeerFiles(followed?.device ?? null, trouble),
+    );
     const following: FollowHooks = {
-      peerFiles: (trouble) => savePeerFiles(followed?.device ?? null, trouble),
       peerRoom: (room) => live?.sessions.notePeerRoom(followed, room),
       listen: (listener) =>
         live === undefined ? shared.listen(listener) : live.subscribe(listener),
@@ -356,7 +368,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
         onProgress(received, sent, blobsReceived);
         checkpoints.save().catch(host.onError);
         if (live) savePeerProgram(storage, outcome).catch(host.onError);
-        savePeerFiles(device, outcome.peerFiles ?? null);
+        savePeerFiles(device, reports.peerFiles);
         void host.afterExchange?.(workspace);
       },
       moved: (received, sent, chunks) => {
@@ -367,8 +379,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     // The caller takes the end of the connection as the sign that the files here are up to date.
     const session =
       live === undefined ? channel : overrideChannel(channel, { close: async () => {} });
-    await host.beforeExchange?.(workspace);
-    await checkForDamage(shared, { dir: live?.repository.work.dir });
+    await this.prepareExchange(workspace);
     const vouches = mode === 'follow' ? live?.sessions.hearVouches(channel.peer) : undefined;
     const report = await shared
       .read(() =>
@@ -380,7 +391,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
             mode,
             signal,
             about: () => aboutThisSide(clock, host.isDiskFull?.()),
-            ...(live && { ownFiles: () => troubleToReport(live, reported) }),
+            reports,
             isStalled: host.isStalled,
             live: following,
             voucher: host.voucherFor?.(workspace),
@@ -398,7 +409,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     await Promise.all([
       checkpoints.save(),
       live && savePeerProgram(storage, report),
-      live && finishFiles(live, channel, report, followed === null, reported),
+      live && finishFiles(live, channel, report, followed === null, reports),
       saving,
     ]);
     await host.afterExchange?.(workspace);
@@ -410,11 +421,14 @@ function groupOf({ context, repository, shared }: LiveWorkspace): ConsensusClien
   return new ConsensusClient(context, repository, { shared, write: (work) => shared.write(work) });
 }
 
-/** Notes in `reported` that the caller has heard of trouble, and so must hear of its end. */
-function troubleToReport(live: LiveWorkspace, reported: { trouble: boolean }): FileTrouble | null {
-  const trouble = ownFileTrouble(live.repository);
-  reported.trouble ||= trouble !== null;
-  return trouble;
+function reportsOf(
+  { shared, live }: ServedWorkspace,
+  isDialler: boolean,
+  onPeerFiles: (trouble: FileTrouble | null) => void,
+): ReportExchange {
+  return live === undefined
+    ? reportsOfAnchor(shared.replica, isDialler)
+    : reportsOfCopy(live.repository, isDialler, onPeerFiles);
 }
 
 /** Writes the files, runs the hook, and tells a caller that waits for this how it went. */
@@ -423,22 +437,19 @@ async function finishFiles(
   channel: SecureChannel,
   { ok, peer, received, blobsReceived }: SyncReport,
   isCallerWaiting: boolean,
-  reported: { readonly trouble: boolean },
+  reports: ReportExchange,
 ): Promise<void> {
-  const before = peer === null ? null : ownFileTrouble(live.repository);
   // Even if this session brought nothing, another caller's request may have scheduled a file
   // update. `drain` finishes that update.
-  const isDue = received + blobsReceived > 0 || before !== null;
+  const isDue = received + blobsReceived > 0 || reports.told.files !== null;
   const error = await (isDue ? live.files.flush() : live.files.drain()).catch(rethrowIfBug);
   const hasFailed = error instanceof WnError;
   if (peer !== null && !hasFailed) await live.arrivals.drain();
-  // The error's message may have details of this machine.
-  const after = hasFailed
-    ? { unwritten: [], total: 0, failure: `updating the files has failed (${error.code})` }
-    : ownFileTrouble(live.repository);
-  // Trouble that the session has reported may have ended with the commits that it brought.
-  if (ok && isCallerWaiting && (reported.trouble || after !== null))
-    await channel.send(fileNotice(after)).catch(rethrowIfBug);
+  const tell = async (): Promise<void> => {
+    for (const frame of await live.read(() => reports.ownNews())) await channel.send(frame);
+  };
+  if (ok && isCallerWaiting) await tell().catch(rethrowIfBug);
+  await reports.end();
   if (hasFailed) throw error;
 }
 

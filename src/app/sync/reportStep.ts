@@ -26,7 +26,7 @@ import {
   withoutGapNotes,
   type Gap,
 } from '../remotes/gaps.js';
-import { undeliveredAtText } from '../remotes/fileTrouble.js';
+import { readTroubleElsewhere, undeliveredAtText } from '../remotes/fileTrouble.js';
 import { loadRemoteState, noteGapsSince } from '../remotes/remotes.js';
 import { type Repository } from '../workspace/repository.js';
 import { refusedCommitsText } from '../results/refusedCommits.js';
@@ -226,7 +226,17 @@ async function judgeResult(
   }
   if (exitCodeOfGaps(gaps) === EXIT.denied)
     return new ResultWithExitCode(result, EXIT.denied, partly ?? undefined);
-  return withExitCode(result, partly, options);
+  const undelivered = options.failOnUndelivered ? await undeliveredText(repository, result) : null;
+  return withExitCode(result, partly, undelivered, options);
+}
+
+/** A failure at an earlier release doesn't count, since this sync may have sent the correction. */
+async function undeliveredText(repository: Repository, { remotes }: SyncResult) {
+  const { failedServers } = await readTroubleElsewhere(repository);
+  return undeliveredAtText(
+    remotes,
+    failedServers.filter(({ isCurrent }) => isCurrent),
+  );
 }
 
 /** The failures that count. A recent exchange with one learned remote excuses the others, too. */
@@ -259,10 +269,10 @@ function isTotalFailure(
 function withExitCode(
   result: SyncResult,
   partly: UserText | null,
-  { failOnConflict, failOnUndelivered }: SynchroniseOptions,
+  undelivered: UserText | null,
+  { failOnConflict }: SynchroniseOptions,
 ): Outcome<SyncResult> {
   if (partly !== null) return new ResultWithExitCode(result, EXIT.partly, partly);
-  const undelivered = failOnUndelivered === true ? undeliveredAtText(result.remotes) : null;
   if (undelivered !== null)
     return new ResultWithExitCode(result, EXIT.conditionNotMet, undelivered);
   if (!failOnConflict || result.conflicts === 0) return result;

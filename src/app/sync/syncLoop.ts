@@ -3,7 +3,7 @@
  * One round is usual. But an update of the files may commit, for example to keep an edited file
  * that another device has deleted, and the remotes should get that commit from the same sync.
  */
-import { rethrowIfBug, type WnError } from '../../core/errors.js';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { printText, uniqueTexts, type UserText } from '../../core/phrase.js';
 import { UNREPORTED_ERASURE } from '../../repo/purge/api.js';
 import { isDeviceMarkOutdated } from '../../repo/trustedCommands.js';
@@ -30,6 +30,9 @@ import { commitIfDue, isCommitDue, type SyncCommit } from './commitStep.js';
 import { isHealable, pullLostCommits, withDamageReport } from './healStep.js';
 import { noteLastSync, type ReceivedCommits } from './lastSync.js';
 import type { SynchroniseOptions } from './types.js';
+import { noteReceiveError } from '../delivery/ownReport.js';
+import { announceToRemotes, sendChangedReport } from '../remotes/reportCalls.js';
+import { remotesReportedTo } from '../remotes/sessionReports.js';
 
 /** What is still unsent after these rounds waits for the next sync. */
 const ROUNDS_MAX = 3;
@@ -63,7 +66,26 @@ export class SyncLoop {
     private readonly budget: UpkeepBudget,
   ) {}
 
+  /** Also after an error, the remotes hear what this copy has done with their commits. */
   async run(): Promise<SyncExchange> {
+    const { context, repository, options } = this;
+    remotesReportedTo(repository).clear();
+    const ended = await this.runRounds().catch(rethrowIfBug);
+    const errors =
+      ended instanceof WnError ? [ended] : ended.exchanged.ends.map(({ error }) => error);
+    noteReceiveError(repository, errors.find((error) => error?.code === 'disk_full') ?? null);
+    if (options.mode === 'pull' && !(ended instanceof WnError))
+      await announceToRemotes(context, repository).catch(rethrowIfBug);
+    const remotes = ended instanceof WnError ? [] : ended.remotes;
+    const known = [...repository.replica.config.remotes, ...remotes];
+    await sendChangedReport(context, repository, [
+      ...new Map(known.map((one) => [one.name, one])).values(),
+    ]);
+    if (ended instanceof WnError) throw ended;
+    return ended;
+  }
+
+  private async runRounds(): Promise<SyncExchange> {
     const { context, repository, options } = this;
     let mode: SyncMode | null = options.mode;
     let done: Exchanges | null = null;

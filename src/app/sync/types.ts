@@ -1,6 +1,6 @@
 /** What a sync is asked to do, and what it reports. */
 import type { Notices } from '../results/notices.js';
-import type { FileTrouble } from '../../sync/session/fileNotices.js';
+import type { FileTrouble } from '../../sync/reports/exchange.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { type AdoptedFilesResult } from '../results/adoptedFiles.js';
 import type { ExchangeSettings, RemoteOutcome } from '../remotes/exchangeContext.js';

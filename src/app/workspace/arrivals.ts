@@ -18,6 +18,7 @@ import { PURGED_IN_HOOK, type PurgedNames } from '../../repo/purge/api.js';
 import { distrustText, isDistrusted } from '../../repo/trustedCommands.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { unwrittenPaths } from '../../tree/write/upToDate.js';
+import { releaseText } from '../../core/text/tagName.js';
 import type { Context } from './context.js';
 import { hasHook, hookLogPath, runHook, type CopyWithHooks, type HookFailure } from './runHook.js';
 
@@ -31,6 +32,9 @@ const RUNS_MAX = 5;
 /** Runs `work` while nothing else in this process uses the replica. */
 export type Exclusive = <T>(work: () => Promise<T>) => Promise<T>;
 
+/** Records of earlier versions have no `code`. */
+export type PublishProblem = Pick<WnError, 'message' | 'hint'> & Partial<Pick<WnError, 'code'>>;
+
 /** Shows the copy's states at another place than the working directory. */
 export interface Publisher {
   isOn(): boolean;
@@ -38,7 +42,7 @@ export interface Publisher {
   /** Also repairs damage. Calls `Arrivals.note` before each switch. Returns why it couldn't. */
   publish(exclusive: Exclusive, retries: boolean): Promise<WnError | null>;
   /** Why the newest state isn't shown. Null if it is. `wasTried` is false before any attempt. */
-  readonly problem: (Pick<WnError, 'message' | 'hint'> & { readonly wasTried: boolean }) | null;
+  readonly problem: (PublishProblem & { readonly wasTried: boolean }) | null;
   /** The folders of states that may have purged files. `isInUse` is false for an earlier link. */
   foldersBeforePurge(): readonly { readonly folder: string; readonly isInUse: boolean }[];
   /** Runs `hooks.arrived`, and records what it builds in the published folder. */
@@ -57,6 +61,14 @@ export interface SettleOptions {
 export async function printFailure({ stderr }: Context, failure: WnError): Promise<void> {
   if (failure.code === 'interrupted') return;
   await stderr.write(`${printText(messageAndHint(failure))}\n`).catch(rethrowIfBug);
+}
+
+/** Names the release of a copy that follows a tag, after `preposition`. Empty for any other copy. */
+export function releaseSuffix(
+  { followed: { name, release } }: WorkCopy,
+  preposition: string,
+): string {
+  return name === null || release === null ? '' : ` ${preposition} ${releaseText(name, release)}`;
 }
 
 export class Arrivals {
@@ -97,6 +109,11 @@ export class Arrivals {
   get failure(): string | null {
     const bytes = this.isDue ? this.storage.readSync(FAILED) : null;
     return bytes && Buffer.from(bytes).toString('utf8');
+  }
+
+  /** False if more files have arrived since the failure, for which the hook hasn't run yet. */
+  get hasFailedForNewest(): boolean {
+    return !this.has(NOTED) && this.failure !== null;
   }
 
   /** Not null in a restored copy, whose syncs would otherwise succeed without delivering anything. */
@@ -176,8 +193,13 @@ export class Arrivals {
 
   private async runOnce(exclusive: Exclusive): Promise<WnError | null> {
     const { copy, storage, work } = this;
-    const take = () => work.replica.transact(() => this.takePaths(), work.lockTimeoutMs);
-    const paths = await exclusive(take);
+    let at = '';
+    const take = (): ReturnType<Arrivals['takePaths']> => {
+      // While the link is behind, the hook runs for an earlier release.
+      if (this.publisher?.problem == null) at = releaseSuffix(work, 'at');
+      return this.takePaths();
+    };
+    const paths = await exclusive(() => work.replica.transact(take, work.lockTimeoutMs));
     if (paths === null) return null;
     const failure = paths.length === 0 ? null : await this.run(paths);
     if (failure === null) {
@@ -189,7 +211,7 @@ export class Arrivals {
       await exclusive(() => work.updateFiles());
       return null;
     }
-    const message = `hooks.arrived failed: ${failure.why}`;
+    const message = `hooks.arrived failed${at}: ${failure.why}`;
     await storage.replace(FAILED, utf8(message), false);
     const log = pathForShell(join(copy.location.data, hookLogPath('arrived')));
     const hint = 'the files are written, and the next sync runs the hook again';

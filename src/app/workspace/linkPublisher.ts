@@ -20,7 +20,13 @@ import { currentStateOf } from '../../repo/past/api.js';
 import { distrustText, isDistrusted } from '../../repo/trustedCommands.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import type { Context } from './context.js';
-import type { Arrivals, Exclusive, Publisher } from './arrivals.js';
+import {
+  releaseSuffix,
+  type Arrivals,
+  type Exclusive,
+  type Publisher,
+  type PublishProblem,
+} from './arrivals.js';
 import { runCheck } from './checkHook.js';
 import { OldFolders, type OldFoldersRecord } from './oldFolders.js';
 import { hasHook, type CopyWithHooks } from './runHook.js';
@@ -35,8 +41,6 @@ import {
 
 const RECORD = 'published.json';
 const LOCK = 'published.lock';
-
-type PublishProblem = Pick<WnError, 'message' | 'hint'>;
 
 interface PublishRecord extends OldFoldersRecord {
   /** The state that was last published or tried; see `stateKey`. */
@@ -151,6 +155,7 @@ export class LinkPublisher implements Publisher {
     let key = seenKey ?? '';
     /** The number of purges that the chosen state knows of. */
     let purges = 0;
+    let to = '';
     let shown = last?.shown?.link === link.path ? last.shown : undefined;
     const attempt = async (): Promise<void> => {
       await link.makeRoom();
@@ -162,6 +167,7 @@ export class LinkPublisher implements Publisher {
       if (seenKey === null) return repairFormer();
       const chooseNewest = (): ChosenState => {
         key = this.stateKey() ?? '';
+        to = releaseSuffix(work, 'to');
         purges = work.replica.purges.all.length;
         return this.newestState(link, shown);
       };
@@ -175,7 +181,7 @@ export class LinkPublisher implements Publisher {
     };
     const error = await attempt().catch(asErrorAt(link));
     if (error?.code === 'interrupted') throw error;
-    const failure = error ? notPublishedError(context, link, work.followed.name, error) : null;
+    const failure = error ? notPublishedError(context, link, work.followed.name, to, error) : null;
     const old = {
       retired: last?.retired ?? {},
       purges: last?.links?.[link.path] ?? last?.purges ?? 0,
@@ -187,7 +193,7 @@ export class LinkPublisher implements Publisher {
     const record: PublishRecord = {
       key,
       folder: link.current(),
-      problem: failure && { message: failure.message, hint: failure.hint },
+      problem: failure && { code: failure.code, message: failure.message, hint: failure.hint },
       shown,
       ...cleaned,
       links: { ...last?.links, [link.path]: cleaned.purges },
@@ -363,6 +369,7 @@ function notPublishedError(
   { env }: Context,
   link: PublishedLink,
   tag: string | null,
+  to: string,
   { code, message, hint, details }: WnError,
 ): WnError {
   const remedy =
@@ -373,7 +380,7 @@ function notPublishedError(
   const hints = isInUnit
     ? [`add ${dirname(link.path)} to ReadWritePaths in this service’s systemd unit`]
     : [hint ?? [], code === 'check_failed' ? remedy : []].flat();
-  return new WnError(code, `${link.path} wasn’t switched: ${message}`, {
+  return new WnError(code, `${link.path} wasn’t switched${to}: ${message}`, {
     ...(hints.length > 0 && { hint: hints.join('; ') }),
     details,
   });

@@ -26,6 +26,7 @@ import { tokenFromFlagOrEnv } from '../../app/claims/token.js';
 import { fetchRevivedBlobs } from '../../app/remotes/oldVersions.js';
 import { workCopyAfterClaimCheck } from '../../app/strong/commitLevel.js';
 import { withHandIn } from '../../app/strong/withHandIn.js';
+import { onFailedServersChange } from '../../app/delivery/failedServers.js';
 
 /** A device that works on the board: this machine's own, or a guest. */
 export class BoardSession {
@@ -124,13 +125,18 @@ export class EventFeed {
 
   /** Publishes the changes of the workspace until `signal` is aborted. */
   async run(signal: AbortSignal): Promise<void> {
-    const stopListening = this.live.problems.listen(() => this.publish({ trouble: true }));
+    const { problems, repository } = this.live;
+    const stopListening = problems.listen(() => this.publish({ trouble: true }));
+    const stopWatching = onFailedServersChange(repository.replica, () =>
+      this.publish({ trouble: true }),
+    );
     try {
       for await (const all of this.live.changes((since) => this.newsSince(since), { signal })) {
         for (const news of all) this.publish(news);
       }
     } finally {
       stopListening();
+      stopWatching();
     }
   }
 

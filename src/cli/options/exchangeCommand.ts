@@ -56,7 +56,7 @@ export const exchangeFlags = {
   }),
   'fail-on-undelivered': Flags.boolean({
     description:
-      'Exit with 4 if a remote has refused to publish a release, its hook has failed, or it couldn’t write a file.',
+      'Exit with 4 if a remote or a server has refused to publish a release, its hook has failed, or it couldn’t write a file.',
   }),
   ...gitFlagsOfBoth,
 };

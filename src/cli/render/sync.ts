@@ -4,7 +4,7 @@ import type { FollowReport } from '../../app/live/follower.js';
 import type { TextOutput } from '../output.js';
 import type { TerminalDetails } from '../terminalDetails.js';
 import { FILE_TROUBLE_REPAIR, fileTroubleLines } from '../../app/remotes/fileTrouble.js';
-import type { FileTrouble } from '../../sync/session/fileNotices.js';
+import type { FileTrouble } from '../../sync/reports/exchange.js';
 import { LEFT_IN_MAILBOX_TEXT } from '../../app/remotes/mailbox.js';
 import { renderNotices } from './notices.js';
 import { renderCommittedFiles } from './committedFiles.js';

@@ -2,8 +2,11 @@
 import { adviceText } from '../../core/errors.js';
 import type { TagDetails } from '../../app/history/tagStates.js';
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
-import { countWithNoun } from '../../app/results/counted.js';
-import { rivalsAdvice, shortStateId, type TagMoveResult } from '../../app/results/tag.js';
+import { OUTCOME_TEXTS, type Rollout, type ServerResult } from '../../app/delivery/rollout.js';
+import { rollbackCommand } from '../../app/delivery/verdict.js';
+import { countWithNoun, timeAgoText } from '../../app/results/counted.js';
+import { shortStateId } from '../../core/text/tagName.js';
+import { rivalsAdvice, type TagMoveResult } from '../../app/results/tag.js';
 import type { TextOutput } from '../output.js';
 
 /** One row for each move, which begins with its label. */
@@ -38,4 +41,46 @@ export function renderTagDetails(tag: TagDetails, out: TextOutput): void {
     moves.map((move, back) => [labelOf(back), move]),
     out,
   );
+  renderServers(tag, out, true);
+}
+
+const SERVER_ROWS_MAX = 20;
+
+/** Without `listsAll`, only the servers that lack the release get a row. */
+export function renderServers(
+  {
+    name,
+    servers = [],
+    unreported = 0,
+    rollback = null,
+  }: Partial<Rollout> & { readonly name: string },
+  out: TextOutput,
+  listsAll = false,
+): void {
+  const lacking = servers.filter(({ status }) => status !== 'delivered');
+  const having = servers.length - lacking.length;
+  const verb = having === 1 ? 'has' : 'have';
+  if (servers.length > 0)
+    out.line`${having} of ${countWithNoun(servers.length, 'server')} ${verb} it.`;
+  const listed = listsAll ? servers : lacking;
+  // A script's log must name each server that the wait has skipped.
+  const shown = out.style.isPlain ? listed.slice(0, SERVER_ROWS_MAX) : listed;
+  out.fittedTable(shown.map(serverRow), 2);
+  if (shown.length < listed.length)
+    out.line`  … and ${listed.length - shown.length} more; to list all, add --verbose`;
+  if (unreported > 0)
+    out.prose`${countWithNoun(unreported, 'device')} that may only read ${unreported === 1 ? 'has' : 'have'} never reported. A server with an earlier wn isn’t awaited.`;
+  if (rollback !== null && servers.some(({ status }) => status === 'failed'))
+    out.nextStep('To roll back', rollbackCommand(name, rollback));
+}
+
+function serverRow(server: ServerResult): readonly string[] {
+  const { device, deviceName, status, outcome, serves, heardAgoMs } = server;
+  const said = outcome === null ? 'no answer yet' : OUTCOME_TEXTS[outcome];
+  return [
+    `  ${deviceNameOrShortKey(device, deviceName)}`,
+    status === 'silent' ? 'silent, so not awaited' : said,
+    serves === null ? '' : `serves ${shortStateId(serves)}`,
+    heardAgoMs === null ? '' : timeAgoText(heardAgoMs),
+  ];
 }

@@ -113,7 +113,7 @@ export interface Signatures {
   'status': { args: [...PathArgument[]]; switches: 'all' | 'short' | 's' | 'porcelain' | 'null' | 'z' | 'ignored' | 'no-untracked' | 'branch' | 'b' | 'check'; options: 'device' | 'max-lag' };
   'strong release': { args: [PathArgument, Word, ...Word[]]; switches: never; options: 'timeout' };
   'sync': { args: [...Word[]]; switches: 'commit' | 'dry-run' | 'n' | 'patch' | 'p' | 'all' | 'lan' | 'fail-on-conflict' | 'fail-on-undelivered' | 'tags' | 'prune' | 'progress' | 'no-progress' | 'stat' | 'no-stat' | 'v' | 'follow'; options: 'message' | 'm' | 'token' | 'retry' | 'tolerate' };
-  'tag': { args: [(Word | undefined)?, (Word | undefined)?]; switches: 'list' | 'l' | 'show' | 'force' | 'f' | 'delete' | 'd' | 'annotate' | 'a' | 'sign' | 's' | 'strong'; options: 'message' | 'm' | 'expect' | 'token' | 'timeout' | 'ticket' | 'as' };
+  'tag': { args: [(Word | undefined)?, (Word | undefined)?]; switches: 'list' | 'l' | 'show' | 'force' | 'f' | 'delete' | 'd' | 'annotate' | 'a' | 'sign' | 's' | 'strong'; options: 'message' | 'm' | 'expect' | 'wait' | 'max-lag' | 'token' | 'timeout' | 'ticket' | 'as' };
   'unbundle': { args: [Word]; switches: never; options: never };
   'undo': { args: [(Word | undefined)?]; switches: 'run' | 'keep' | 'if-head' | 'dry-run' | 'strong' | 'yes' | 'y'; options: 'author' | 'since' | 'until' | 'timeout' | 'token' };
   'up': { args: []; switches: 'foreground' | 'service'; options: 'listen' | 'warm' };

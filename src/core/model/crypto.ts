@@ -88,7 +88,9 @@ export type HashTag =
   | 'wn/storage-hint/1'
   | 'wn/storage-box/1'
   | 'wn/script-engine/1'
-  | 'wn/records/1';
+  | 'wn/records/1'
+  | 'wn/report/1'
+  | 'wn/report-place/1';
 
 /** Up to this size, copying the parts together is faster than a hash object. */
 const ONE_SHOT_BYTES_MAX = 16 * 1024;

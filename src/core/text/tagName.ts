@@ -1,4 +1,4 @@
-/** The names that a tag may have. */
+/** The names that a tag may have, and how messages name its states. */
 
 export const TAG_NAME_CHARS_MAX = 100;
 
@@ -9,4 +9,13 @@ export function isTagName(name: string): boolean {
     /^[A-Za-z][\w+-]*(?:[./][\w+-]+)*$/.test(name) &&
     !/\.lock(?:\/|$)|^HEAD$/.test(name)
   );
+}
+
+/** The beginning of a state's id, which works as a revision. */
+export function shortStateId(printedId: string): string {
+  return printedId.slice(0, 10);
+}
+
+export function releaseText(tag: string, printedId: string): string {
+  return `release ${shortStateId(printedId)} of ${tag}`;
 }

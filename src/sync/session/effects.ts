@@ -19,7 +19,6 @@ import type {
 } from './store.js';
 import type { ErasureState } from '../../repo/purge/api.js';
 import type { PeerDamage } from './damageNotices.js';
-import type { FileTrouble } from './fileNotices.js';
 import type { Confirmation, Vouch } from './vouching.js';
 import type { PeerRoom } from './roomNotices.js';
 
@@ -107,9 +106,7 @@ export type SyncEffect =
       readonly chunks: number;
       readonly acknowledged: number;
     }
-  /** The peer's trouble with its files has changed since `settled`. */
-  | { readonly do: 'peerFiles'; readonly trouble: FileTrouble | null }
-  /** The same for the files that the peer has no room for. */
+  /** The files that the peer has no room for have changed since `settled`. */
   | { readonly do: 'peerRoom'; readonly room: PeerRoom | null }
   /** Always the last effect: send the remaining frames, then close. */
   | { readonly do: 'end'; readonly outcome: SyncOutcome };
@@ -154,8 +151,6 @@ export interface SyncOutcome extends SentCommits {
   readonly peerDamage?: PeerDamage;
   /** Absent unless the peer has said that it hasn't erased all that was purged. */
   readonly peerErasure?: ErasureState;
-  /** What the peer has last said that it couldn't write. */
-  readonly peerFiles?: FileTrouble | undefined;
   /** Set if this side has no room for some files. */
   readonly hasDeclinedChunks?: true;
   /** Set if the peer has no room for some files. */

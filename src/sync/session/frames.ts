@@ -30,7 +30,7 @@
  * 139 FORKED  last shared entry | null
  * 140 BRANCH  after, last?, bytes   like RECORDS
  * 141 COMPARED                      the peer's branches are stored
- * 142 FILES   [[path, reason]…], total, failure | null    what the sender couldn't write (`fileNotices.ts`)
+ * 142 FILES   [[path, reason]…], total, failure | null    what the sender couldn't write (`reports/exchange.ts`)
  * 146 ANNOUNCE all?, [device…], hub?    offer these commits instead of sending them (`offers.ts`)
  * 147 OFFER   [[device, epoch, [[seq, head]]]…]    the sender has these commits
  * 148 FETCH   [[device, epoch, [[seq, head]?]]…], last page?, lasting?    send what follows
@@ -42,6 +42,8 @@
  *             `whole` if it is a sound anchor, holds nothing back, and has folded none of `pending`
  * 153 NO_ROOM [hash…], quota | null    the sender won't fetch these files (`roomNotices.ts`)
  * 154 ERASING erasing?, leftovers?   the sender hasn't erased all that was purged (`erasureNotices.ts`)
+ * 155 REPORTS [[report, age]…]       signed reports of servers (`reports/exchange.ts`)
+ * 156 WANT_REPORTS wanted, [[server, serial, age]…]    with those that the sender has
  *
  * Unknown types below 128 are refused. Those from 128 on are ignored, so that later versions can
  * add hints.
@@ -102,13 +104,15 @@ import type { CommitRun } from './store.js';
  * - 4 supports groups that were recovered, and 5 those in which a storage has decided.
  * - 7 paces chunks, and allows a WANT while another is open. Anchors pass chunks on to each other.
  * - 8 promises to read format 4. Commits are announced, and an anchor answers for the others.
+ * - 9 carries the reports of servers.
  */
-export const SYNC_VERSIONS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+export const SYNC_VERSIONS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 export const FIRST_VERSION_WITH_RECOVERY = 4;
 export const FIRST_VERSION_WITH_MOVES = 5;
 export const FIRST_VERSION_WITH_PURGES = 6;
 export const FIRST_VERSION_WITH_PACING = 7;
 export const FIRST_VERSION_FOR_TEAMS = 8;
+export const FIRST_VERSION_WITH_REPORTS = 9;
 
 /** Returns the largest credit in a protocol version. */
 export function creditMax(version: number): number {
@@ -367,12 +371,31 @@ const ROOM_MESSAGES = {
   },
 };
 
+export const REPORTS_PER_MESSAGE_MAX = 128;
+export const HELD_REPORTS_MAX = 4_096;
+
+const AGED_REPORT = record('report', { bytes: bytes('report'), ageMs: uint('age') });
+const HELD_REPORT = record('held report', {
+  server: hex('server', 16),
+  serial: uint('serial'),
+  ageMs: uint('age'),
+});
+
+const REPORT_MESSAGES = {
+  reports: { reports: list('reports', AGED_REPORT, REPORTS_PER_MESSAGE_MAX) },
+  wantReports: {
+    wanted: enumByIndex('kind of reports', ['collected', 'failures', 'all']),
+    held: list('held reports', HELD_REPORT, HELD_REPORTS_MAX),
+  },
+};
+
 const ALL_MESSAGES = {
   ...MESSAGES,
   ...ADVISORIES,
   ...ROUTING_MESSAGES,
   ...ROOM_MESSAGES,
   erasing: { isErasing: YES_NO, hasLeftovers: YES_NO },
+  ...REPORT_MESSAGES,
 };
 const MESSAGE = union('message', 'type', ALL_MESSAGES, 0, {
   ledger: FIRST_IGNORABLE_TYPE,

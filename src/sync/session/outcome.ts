@@ -5,7 +5,6 @@ import type { ChunkQueue } from './chunkQueue.js';
 import type { DamageNotices } from './damageNotices.js';
 import type { ErasureNotices } from './erasureNotices.js';
 import type { SyncOutcome } from './effects.js';
-import type { FileNotices } from './fileNotices.js';
 import type { DoneMessage } from './frames.js';
 import type { Handshake, VectorComparison } from './handshake.js';
 import { logKey, mergeVectors, vectorEntries, withoutLogs } from './have.js';
@@ -36,7 +35,6 @@ export interface SessionFacts {
   readonly strong: StrongLogTransfer;
   readonly damage: DamageNotices;
   readonly erasure: ErasureNotices;
-  readonly files: FileNotices;
   readonly room: RoomNotices;
   readonly said: PeerStatements;
 }
@@ -51,7 +49,7 @@ const NOTHING_RECEIVED = {
 };
 
 export function outcomeOf(facts: SessionFacts, error: WnError | null): SyncOutcome {
-  const { opening, out, incoming = NOTHING_RECEIVED, damage, files, said } = facts;
+  const { opening, out, incoming = NOTHING_RECEIVED, damage, said } = facts;
   const { compared, peer } = opening;
   const peerProgram = said.program ?? programOfHello(peer?.hello);
   const absent = [...(facts.chunks?.absentHashes ?? [])];
@@ -78,7 +76,6 @@ export function outcomeOf(facts: SessionFacts, error: WnError | null): SyncOutco
     wentBack: forks === 0 && compared?.wentBack === true && damage.ofPeer === null,
     ...(damage.ofPeer !== null && { peerDamage: damage.ofPeer }),
     ...(facts.erasure.ofPeer !== 'erased' && { peerErasure: facts.erasure.ofPeer }),
-    ...(files.ofPeer !== null && { peerFiles: files.ofPeer }),
     ...(facts.room.isDeclining && { hasDeclinedChunks: true }),
     ...(facts.room.ofPeer !== null && { peerRoom: facts.room.ofPeer }),
     ...(facts.room.lackedByBoth.length > 0 && { peerDeclined: facts.room.lackedByBoth }),

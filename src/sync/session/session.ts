@@ -60,7 +60,6 @@ import { forkedRanges } from '../../repo/history/api.js';
 import { ChunkQueue } from './chunkQueue.js';
 import { DamageNotices } from './damageNotices.js';
 import { ErasureNotices } from './erasureNotices.js';
-import { FileNotices } from './fileNotices.js';
 import { checkProvenByNow } from './hello.js';
 import { CommitRouting } from './routing.js';
 import type { SessionConfig } from './sessionConfig.js';
@@ -95,7 +94,6 @@ export class SyncSession {
   private readonly repairStage: string | undefined;
   private readonly damage: DamageNotices;
   private readonly erasure: ErasureNotices;
-  private files: FileNotices;
   private readonly room: RoomNotices;
   readonly routing: CommitRouting;
 
@@ -104,7 +102,6 @@ export class SyncSession {
     this.repairStage = config.store.forks?.stage;
     this.damage = new DamageNotices(config.store);
     this.erasure = new ErasureNotices(config.store);
-    this.files = new FileNotices(config.ownFiles);
     this.room = new RoomNotices(config.store);
     this.opening = new Handshake(config);
     this.routing = new CommitRouting(config);
@@ -130,6 +127,10 @@ export class SyncSession {
   /** True if the peer confirms the bytes of chunks, and knows the other messages of that version. */
   get isPaced(): boolean {
     return (this.version ?? 0) >= FIRST_VERSION_WITH_PACING;
+  }
+
+  get peer(): AdmittedPeer | null {
+    return this.halves?.peer ?? null;
   }
 
   get version(): number | undefined {
@@ -187,7 +188,7 @@ export class SyncSession {
         );
       case 'news':
         this.live?.news();
-        return [...(this.following ? this.files.due() : []), ...this.advance()];
+        return this.advance();
       case 'spread':
         return [...this.routing.vouches.answer(event.anchors), ...this.advance()];
       case 'confirm':
@@ -221,7 +222,10 @@ export class SyncSession {
 
   private open(): readonly SyncEffect[] {
     if (this.config.mode === 'answer') return [];
-    const flight = this.opening.dial(this.config.mode, this.routing.questions());
+    const flight = this.opening.dial(this.config.mode, [
+      ...this.routing.questions(),
+      ...(this.config.questions ?? []),
+    ]);
     const assumed = this.opening.assumed();
     if (assumed !== null) {
       this.assumed = assumed.have;
@@ -246,10 +250,6 @@ export class SyncSession {
     }
     if (message?.type === 'damage') return this.damage.take(message);
     if (message?.type === 'erasing') return this.erasure.take(message);
-    if (message?.type === 'files') {
-      const answer = this.files.take(message, this.halves.peer.hello.mode === 'follow');
-      return this.following ? [...answer, { do: 'peerFiles', trouble: this.files.ofPeer }] : answer;
-    }
     if (message?.type === 'noRoom') {
       this.room.take(message);
       return this.following ? [{ do: 'peerRoom', room: this.room.ofPeer }] : [];
@@ -283,10 +283,7 @@ export class SyncSession {
     const isReliedOn = mode === 'answer' && !follows;
     const sharesUploads = isPaced && !store.keepsAllVersions && store.isAnchor?.(hello.device);
     this.strong.setPeerVersion(peer.version);
-    if (peer.isUnproven) {
-      this.strong.withhold();
-      this.files = new FileNotices(undefined);
-    }
+    if (peer.isUnproven) this.strong.withhold();
     this.halves = {
       peer,
       chunks: new ChunkQueue(
@@ -311,13 +308,7 @@ export class SyncSession {
     const announce = sends(this.routing.admit(peer, this.halves.incoming));
     // A probe reads only up to ABOUT.
     const abouts = about === undefined ? [] : [encodeMessage(about())];
-    return [
-      ...sends(flight),
-      ...this.notices(),
-      ...sends(abouts),
-      ...this.files.due(),
-      ...announce,
-    ];
+    return [...sends(flight), ...this.notices(), ...sends(abouts), ...announce];
   }
 
   /** Handles the messages that mean the same during the exchange and after it. */
@@ -588,7 +579,7 @@ export class SyncSession {
   }
 
   private get facts(): SessionFacts {
-    const { opening, out, live, strong, damage, erasure, files, room, said } = this;
-    return { opening, out, live, strong, damage, erasure, files, room, said, ...this.halves };
+    const { opening, out, live, strong, damage, erasure, room, said } = this;
+    return { opening, out, live, strong, damage, erasure, room, said, ...this.halves };
   }
 }

@@ -1,6 +1,5 @@
 /** What the driver tells a session when it makes it. */
 import type { ChunkShare } from './chunkReservations.js';
-import type { FileTrouble } from './fileNotices.js';
 import type { AboutMessage } from './frames.js';
 import type { HandshakeConfig } from './handshake.js';
 import type { RoutingConfig } from './routing.js';
@@ -15,8 +14,6 @@ export interface SessionOptions extends Omit<RoutingConfig, 'fetching'> {
   readonly isInProcess?: boolean;
   /** Describes this side to an admitted peer. Left out if this process runs both sides. */
   readonly about?: () => AboutMessage;
-  /** What this side couldn't write. */
-  readonly ownFiles?: () => FileTrouble | null;
 }
 
 export interface SessionConfig extends SessionOptions, HandshakeConfig, RoutingConfig {
@@ -24,6 +21,8 @@ export interface SessionConfig extends SessionOptions, HandshakeConfig, RoutingC
   readonly wantsBlobs: boolean;
   /** True if the session may continue after the exchange, as with `follow`. */
   readonly mayFollow: boolean;
+  /** More frames for the dialler's first flight. */
+  readonly questions?: readonly Uint8Array[];
   readonly downloads?: ChunkShare | undefined;
   readonly uploads?: ChunkShare | undefined;
 }

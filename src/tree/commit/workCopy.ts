@@ -86,6 +86,7 @@ import { mixingTest } from './replacement.js';
 import { unreadableFiles } from './unreadableFiles.js';
 import { findChanges } from './findChanges.js';
 import { followMovedCommits } from './movedBases.js';
+import { failureOfUpdate, type UpdateFailure } from '../follow/writtenMove.js';
 
 export type { CommitOptions, CommitOutcome, StrongCommitInfo } from './commitTypes.js';
 
@@ -128,6 +129,7 @@ export class WorkCopy {
   readonly followed: FollowedTag;
   /** Counts the updates of the files, each of which may follow a new state. */
   updates = 0;
+  updateFailure: UpdateFailure | null = null;
   /** Set while the files stay as they are, because those that a purge keeps haven't arrived. */
   awaitedKeptFiles: SkippedPath | null = null;
   private readonly states = new TreeStateCache(this);
@@ -289,7 +291,11 @@ export class WorkCopy {
   async updateFiles(): Promise<MaterialiseResult> {
     if (this.replica.knownDamage.isHistoryCut) return NOTHING_MATERIALISED;
     const update: Update = () => this.transact((_state, finished) => Promise.resolve(finished));
-    const result = await catchIndexDamage(update);
+    const result = await catchIndexDamage(update).catch((error: unknown) => {
+      this.updateFailure = failureOfUpdate(error, this.followed);
+      throw error;
+    });
+    this.updateFailure = null;
     return result === 'damaged' ? update() : result;
   }
 

@@ -6,7 +6,7 @@
  * update brings the newest files once the setting is gone.
  */
 import { WnError } from '../../core/errors.js';
-import type { NodeId } from '../../core/model/ids.js';
+import { showId, type NodeId } from '../../core/model/ids.js';
 import { elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { BlobRef } from '../../repo/blobs/api.js';
@@ -52,6 +52,12 @@ export class FollowedTag {
     const kept = [...keepingOrders(this.replica, tag.state.purges).values()];
     const counting = kept.flatMap((record) => (record?.counts === true ? record.order : []));
     return [tag.state.id, tag.hlc, this.replica.purges.all.length, ...counting].join(' ');
+  }
+
+  /** The printed id of the state that the tag names. Null unless this copy follows one that is set. */
+  get release(): string | null {
+    const tag = this.name === null ? null : findTag(this.replica, this.name);
+    return tag && showId(tag.state.id);
   }
 
   /** Returns the reason if the tag can't be shown. All commits made here must be flushed first. */

@@ -14,6 +14,7 @@ import type { WritePlanInput } from '../write/plan.js';
 import { writeTargetsOf } from '../write/targets.js';
 import { saveUnwrittenRecord } from '../write/unwrittenRecord.js';
 import { dropHint, replicaShowing, type FollowedTag } from './followedTag.js';
+import { noteWrite } from './writtenMove.js';
 
 const PUT_ASIDE_HINT = 'to have wn put such changes aside: wn config receive.localEdits aside';
 
@@ -25,9 +26,11 @@ export async function writeTagged(
 ): Promise<MaterialiseResult> {
   const { storage } = present.replica.ports;
   await markFollowing(storage, true);
+  const { key } = followed;
   const opened = followed.open();
   if (opened instanceof WnError) {
     const why = messageAndHint(opened);
+    await noteWrite(storage, key, opened.code === 'not_found' ? 'lacking' : 'unreadable');
     return stayBehind(present.replica, [{ path: '.', why }]);
   }
   const replica = replicaShowing(present.replica, opened.state);
@@ -35,7 +38,10 @@ export async function writeTagged(
   for (const node of replica.dirtyNodes()) replica.markOutdated(node);
   const lacking = wantMissingContents(input);
   await replica.flush(null);
-  if (lacking.length > 0) return stayBehind(replica, lacking);
+  if (lacking.length > 0) {
+    await noteWrite(storage, key, 'lacking');
+    return stayBehind(replica, lacking);
+  }
   const found = findEditsInTheWay(input);
   const paths = [...Array.from(found.edited, ({ path }) => path), ...found.foreign].sort();
   if (paths.length > 0 && !putsEditsAside(replica)) {
@@ -43,10 +49,15 @@ export async function writeTagged(
       path,
       why: say`it was changed here, so all files stay behind the tag ${followed.name ?? ''}; ${dropHint(replica, path)}; ${PUT_ASIDE_HINT}`,
     }));
+    await noteWrite(storage, key, 'blocked');
     return stayBehind(replica, unwritten);
   }
   await putAside(input, found, onAside);
-  return materialise(input);
+  const result = await materialise(input);
+  const isBlocked = result.unwritten.length + result.waiting.length > 0;
+  const isLacking = result.incomplete.length > 0;
+  await noteWrite(storage, key, isBlocked ? 'blocked' : isLacking ? 'lacking' : 'whole');
+  return result;
 }
 
 /** Writes no file, and remembers the reasons. */

@@ -2,9 +2,12 @@
  * The programs that a claim, a job or a hook can run in the simulated world:
  *
  *     sleep SECONDS [WORD…]    ends after that much virtual time; the words only label the run
+ *     test ! -e PATH           fails if the file exists
  *     echo WORD…, true, false
  */
 import { EventEmitter } from 'node:events';
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { currentProcess, type ChildRecord } from '../process.js';
 
 export * from 'node:child_process';
@@ -24,15 +27,18 @@ class Child extends EventEmitter {
   unref(): void {}
 }
 
-export function spawn(line: string, words: readonly string[] | { shell: true }): Child {
-  // No keys are pressed here, so a shell's traps don't matter.
+export function spawn(
+  line: string,
+  words: readonly string[] | { shell: true; cwd?: string },
+): Child {
+  // No keys are pressed here, so a shell's traps don't matter, and no program here makes files.
   const [program = '', ...args] =
-    'shell' in words ? line.replace(/^trap [^;]*; /, '').split(' ') : [line, ...words];
+    'shell' in words ? line.replace(/^((trap|umask) [^;]*; )+/, '').split(' ') : [line, ...words];
   const child = new Child();
   const parent = currentProcess();
   // The shell that kills a command when `wn` dies. Here the parent's end does that.
   if (program === '/bin/sh') return child;
-  if (!['sleep', 'echo', 'true', 'false'].includes(program)) {
+  if (!['sleep', 'echo', 'true', 'false', 'test'].includes(program)) {
     const error = Object.assign(new Error(`spawn ${program} ENOENT`), { code: 'ENOENT' });
     parent.clock.after(0, () => child.emit('error', error));
     return child;
@@ -59,7 +65,9 @@ export function spawn(line: string, words: readonly string[] | { shell: true }):
     });
   };
   const lastsMs = program === 'sleep' ? Number(args[0]) * 1_000 : 1;
-  const cancel = clock.after(lastsMs, () => end(program === 'false' ? 1 : 0, null));
+  const cwd = ('cwd' in words && words.cwd) || '/';
+  const fails = program === 'test' ? existsSync(resolve(cwd, args.at(-1)!)) : program === 'false';
+  const cancel = clock.after(lastsMs, () => end(fails ? 1 : 0, null));
   child.pid = pid;
   kernel.children.push(run);
   kernel.signalHandlers.set(pid, (signal) => typeof signal === 'string' && end(null, signal));

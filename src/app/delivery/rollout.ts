@@ -1,0 +1,229 @@
+/** How far a move of a tag has come at the servers that follow it. */
+import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
+import { isRunnerCap } from '../../caps/cap.js';
+import { hlcMs } from '../../core/model/hlc.js';
+import { showId, type DeviceId } from '../../core/model/ids.js';
+import type { Replica } from '../../repo/replica.js';
+import { movesOfTag, placesOfTag, type TagMove } from '../../repo/tags/api.js';
+import {
+  isFailure,
+  serverKey,
+  statePrefix,
+  type DeliveryOutcome,
+} from '../../sync/reports/format.js';
+import type { HeldReport } from '../../sync/reports/store.js';
+import { deviceIdAndName, deviceLabel, type DeviceIdAndName } from '../results/authorship.js';
+import { announcements } from './followers.js';
+
+/** A longer search would read old moves for states that no report remembers. */
+const ROLLBACK_PLACES_MAX = 32;
+
+export const OUTCOME_TEXTS: Readonly<Record<DeliveryOutcome, string>> = {
+  taken: 'has it',
+  pending: 'is working on it',
+  failed: 'it has failed',
+  hook_failed: 'hooks.arrived failed',
+  check_refused: 'hooks.check refused it',
+  unpublished: 'it wasn’t published',
+  unwritten: 'files weren’t written',
+  disk_full: 'the disk is full',
+  hook_off: 'its hook or link is off',
+  tag_unreadable: 'the tag can’t be read',
+};
+
+export interface ServerResult extends DeviceIdAndName {
+  /** `silent` is a server that `--max-lag` skips. */
+  readonly status: 'delivered' | 'failed' | 'waiting' | 'silent';
+  /** What the server says about this move. Null if it hasn't answered. */
+  readonly outcome: DeliveryOutcome | null;
+  /** The id of the state in its folder, or behind its link. Null if that isn't known. */
+  readonly serves: string | null;
+  /** Null if no report of it has come here. */
+  readonly heardAgoMs: number | null;
+}
+
+export interface Rollout {
+  /** Those in trouble come first. */
+  readonly servers: readonly ServerResult[];
+  /** Devices that may only read, and have never reported. They may be servers with an earlier wn. */
+  readonly unreported: number;
+  /** The newest earlier state that servers took, and none refused. Null if none is known. */
+  readonly rollback: string | null;
+}
+
+export interface RolloutQuestion {
+  readonly name: string;
+  /** The commit of the move, as printed. Null for the tag's newest move. */
+  readonly commit: string | null;
+  /** For how long the asker has waited. A duration, because no two machines' clocks are compared. */
+  readonly waitedMs: number;
+  /** Skips the servers that had been silent for longer when the wait began. */
+  readonly maxLagMs: number | null;
+}
+
+export interface RolloutAnswer extends Rollout {
+  /** The commit of the move that the answer is about. Null if the tag has none. */
+  readonly commit: string | null;
+  /** `behind` if the move isn't here, so that servers may be missing, too. `past` after a later move. */
+  readonly position: 'behind' | 'at' | 'past';
+}
+
+interface TagServer {
+  readonly device: DeviceId;
+  readonly held: HeldReport | undefined;
+}
+
+const STATUS_ORDER = ['failed', 'waiting', 'silent', 'delivered'];
+
+/** The copies that follow the tag and still have a right: by their announcements, or else their reports. */
+export function serversOfTag(
+  replica: Replica,
+  reports: readonly HeldReport[],
+  name: string,
+): readonly TagServer[] {
+  const announced = announcements(replica);
+  const byKey = new Map(reports.map((held) => [serverKey(held.report), held]));
+  const servers: TagServer[] = [];
+  for (const [key, { device, tag, hlc }] of announced) {
+    const held = byKey.get(key);
+    // A commit of files hides a copy's last announcement, and may leave one from before a restore.
+    const hasStopped = held?.report.tag === null && held.report.serial > hlcMs(hlc);
+    if (tag === name && !hasStopped) servers.push({ device, held });
+  }
+  for (const [key, held] of byKey)
+    if (held.report.tag === name && !announced.has(key))
+      servers.push({ device: held.report.device, held });
+  return servers.filter(({ device }) => hasRight(replica, device));
+}
+
+export function hasRight({ authority, ports }: Replica, device: DeviceId): boolean {
+  return authority.capsInForce(device, ports.clock.wallMs()).length > 0;
+}
+
+export function commitOfMove({ history }: Replica, { ref }: TagMove): string {
+  return history.record(ref)!.id;
+}
+
+export function rolloutOf(
+  replica: Replica,
+  reports: readonly HeldReport[],
+  { name, commit: asked, waitedMs, maxLagMs }: RolloutQuestion,
+): RolloutAnswer {
+  const [newest] = movesOfTag(replica, name);
+  const current = newest === undefined ? null : showId(commitOfMove(replica, newest));
+  const commit = asked ?? current;
+  const nowMs = replica.ports.clock.monotonicMs();
+  const all = serversOfTag(replica, reports, name);
+  const servers = all.map(({ device, held }): ServerResult => {
+    const report = held?.report.tag === name ? held.report : undefined;
+    const heardAgoMs = held === undefined ? null : Math.max(0, Math.floor(nowMs - held.heardMs));
+    // A server whose disk is too full for the move's commit can't name that move.
+    const hasNoRoom = report?.outcome === 'disk_full' && heardAgoMs! < waitedMs;
+    const isAnswer = report?.move != null && (showId(report.move.commit) === commit || hasNoRoom);
+    const outcome = isAnswer ? report.outcome : null;
+    // Without a report nothing shows that it was silent: this copy may be the one that is new.
+    const isSilent = maxLagMs !== null && (heardAgoMs ?? 0) > waitedMs + maxLagMs;
+    const serves = report?.serves == null ? null : showId(report.serves);
+    const status = statusOf(outcome, isSilent);
+    return { ...deviceIdAndName(replica, device), status, outcome, serves, heardAgoMs };
+  });
+  return {
+    commit,
+    position: commit === current ? 'at' : hasMove(replica, name, commit) ? 'past' : 'behind',
+    servers: servers.sort(troubleFirst),
+    unreported: all.length === 0 && asked === null ? 0 : countUnreported(replica, reports),
+    rollback: all.length === 0 ? null : rollbackState(replica, all, name),
+  };
+}
+
+/** For the tag's newest move. */
+export function rolloutNow(
+  replica: Replica,
+  reports: readonly HeldReport[],
+  name: string,
+): Rollout {
+  const question = { name, commit: null, waitedMs: 0, maxLagMs: null };
+  const { servers, unreported, rollback } = rolloutOf(replica, reports, question);
+  return { servers, unreported, rollback };
+}
+
+function statusOf(outcome: DeliveryOutcome | null, isSilent: boolean): ServerResult['status'] {
+  if (outcome === 'taken') return 'delivered';
+  if (outcome !== null && isFailure(outcome)) return 'failed';
+  return isSilent ? 'silent' : 'waiting';
+}
+
+function troubleFirst(a: ServerResult, b: ServerResult): number {
+  const [first, second] = [a, b].map(({ deviceName, device }) => deviceName ?? device);
+  const byName = first! < second! ? -1 : Number(first !== second);
+  return STATUS_ORDER.indexOf(a.status) - STATUS_ORDER.indexOf(b.status) || byName;
+}
+
+function hasMove(replica: Replica, name: string, commit: string | null): boolean {
+  for (const move of movesOfTag(replica, name))
+    if (showId(commitOfMove(replica, move)) === commit) return true;
+  return false;
+}
+
+function countUnreported(replica: Replica, reports: readonly HeldReport[]): number {
+  const { authority, history, ports } = replica;
+  const known = [...announcements(replica).values(), ...reports.map(({ report }) => report)];
+  const reported = new Set(known.map(({ device }) => device));
+  const mayOnlyRead = (device: DeviceId): boolean => {
+    const caps = authority.capsInForce(device, ports.clock.wallMs());
+    const isMore = caps.some(
+      ({ cap }) =>
+        isRunnerCap(cap) ||
+        hasRights(cap.act, RIGHT_BITS.write) ||
+        hasRights(cap.act, RIGHT_BITS.vote),
+    );
+    return caps.length > 0 && !isMore;
+  };
+  // A ticket has a right, too, but no log.
+  const devices = new Set(history.allLogs().map(({ dev }) => dev));
+  return [...devices].filter((device) => !reported.has(device) && mayOnlyRead(device)).length;
+}
+
+function rollbackState(
+  replica: Replica,
+  servers: readonly TagServer[],
+  name: string,
+): string | null {
+  const wasTakenByAll = new Map<string, boolean>();
+  for (const { state, wasTaken } of servers.flatMap(({ held }) => held?.report.tried ?? []))
+    wasTakenByAll.set(state, wasTaken && wasTakenByAll.get(state) !== false);
+  let [current, left] = [undefined as string | null | undefined, ROLLBACK_PLACES_MAX];
+  for (const { state } of placesOfTag(replica, name)) {
+    if (current === undefined) current = state?.id ?? null;
+    else if (state !== null && state.id !== current && wasTakenByAll.get(statePrefix(state.id)))
+      return showId(state.id);
+    if (--left === 0) break;
+  }
+  return null;
+}
+
+/** What a move to a state should warn of. */
+export interface RefusedRelease {
+  /** The servers whose hooks have refused that state when they last tried it. */
+  readonly refusedBy: readonly string[];
+  /** The newest other state that servers took, and that the tag doesn't name now. */
+  readonly rollback: string | null;
+}
+
+/** Call it before the move. Null if no server is known to have refused the state. */
+export function refusalOfState(
+  replica: Replica,
+  reports: readonly HeldReport[],
+  name: string,
+  state: string,
+): RefusedRelease | null {
+  const prefix = statePrefix(state);
+  const hasRefused = (held: HeldReport | undefined): boolean =>
+    held?.report.tried.some((each) => each.state === prefix && !each.wasTaken) === true;
+  if (!reports.some(hasRefused)) return null;
+  const servers = serversOfTag(replica, reports, name);
+  const refusing = servers.filter(({ held }) => hasRefused(held));
+  if (refusing.length === 0) return null;
+  const refusedBy = refusing.map(({ device }) => deviceLabel(replica, device)).sort();
+  return { refusedBy, rollback: rollbackState(replica, servers, name) };
+}

@@ -1,0 +1,102 @@
+/** When a wait for the servers is over, and what it then says. */
+import { WnError, EXIT } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
+import { deviceNameOrShortKey } from '../results/authorship.js';
+import { namesInProse } from '../results/inWords.js';
+import { shortStateId } from '../../core/text/tagName.js';
+import type { Context } from '../workspace/context.js';
+import { ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
+import type { RefusedRelease, Rollout, RolloutAnswer, ServerResult } from './rollout.js';
+
+const NAMED_MAX = 3;
+
+export const BEHIND_EARLIER_VERSION =
+  'an earlier version of wn passes no reports on; update it (see wn help update)';
+
+type WaitVerdict = 'delivered' | 'failed' | 'moved_on' | 'no_servers';
+
+export interface ServerWait {
+  readonly name: string;
+  /** The commit of the move, as printed. Null for the tag's newest move. */
+  readonly commit: string | null;
+  readonly waitMs: number;
+  readonly maxLagMs: number | null;
+  /** For each call. */
+  readonly timeoutMs: number;
+}
+
+export interface WaitResult {
+  /** The last answer. Null if there was none. */
+  readonly answer: RolloutAnswer | null;
+  /** Why the reports can't come here, or didn't at the end. */
+  readonly obstacle?: UserText;
+}
+
+/** Null while the wait goes on. */
+export function verdictOn({ position, servers }: RolloutAnswer): WaitVerdict | null {
+  if (position !== 'at') return position === 'past' ? 'moved_on' : null;
+  if (servers.length === 0) return 'no_servers';
+  const has = (wanted: ServerResult['status']): boolean =>
+    servers.some(({ status }) => status === wanted);
+  if (has('failed')) return 'failed';
+  return has('delivered') && !has('waiting') ? 'delivered' : null;
+}
+
+export function showProgress({ progress }: Context, { servers }: Rollout): void {
+  const done = servers.filter(({ status }) => status === 'delivered').length;
+  progress?.show('waiting for servers', done, servers.length);
+}
+
+/** Adds the servers to the result of `wn tag`, and chooses the exit code. Throws `conflict`. */
+export function endingOfWait<Result extends object>(
+  name: string,
+  before: Result,
+  { answer, obstacle }: WaitResult,
+): Outcome<Result & Partial<Rollout>> {
+  const { servers = [], unreported = 0, rollback = null } = answer ?? {};
+  const result = answer === null ? before : { ...before, servers, unreported, rollback };
+  const namesOf = (wanted: ServerResult['status']): string =>
+    namesInProse(
+      servers.flatMap(({ status, device, deviceName }) =>
+        status === wanted ? deviceNameOrShortKey(device, deviceName) : [],
+      ),
+      NAMED_MAX,
+    );
+  const notMet = (text: UserText) => new ResultWithExitCode(result, EXIT.conditionNotMet, text);
+  const verdict = answer && verdictOn(answer);
+  if (verdict === 'failed')
+    return new ResultWithExitCode(
+      result,
+      EXIT.partly,
+      `the release failed at ${namesOf('failed')}`,
+    );
+  if (verdict === 'moved_on') {
+    throw new WnError('conflict', `${name} has moved on before all servers had the release`, {
+      hint: say`to see where it is now: ${wn('tag', { show: true }, [name])}`,
+      result: before,
+    });
+  }
+  if (obstacle !== undefined)
+    return notMet(say`wn can’t know whether the servers have the release: ${obstacle}`);
+  if (verdict === 'delivered') return result;
+  if (verdict === 'no_servers')
+    return notMet(
+      `no server is known to follow ${name}; each is known from its first sync with it`,
+    );
+  if (answer?.position !== 'at')
+    return notMet('the time ran out before the move had reached the anchor that answers');
+  const late = namesOf('waiting') || namesOf('silent');
+  return notMet(`the time ran out while waiting for ${late}`);
+}
+
+export function rollbackCommand(name: string, state: string): UserText {
+  return wn('tag', { force: true }, [name, shortStateId(state)]);
+}
+
+export function refusalWarning(name: string, { refusedBy, rollback }: RefusedRelease): UserText {
+  const text = `warning: ${namesInProse(refusedBy, NAMED_MAX)} refused this state before, and may do so again`;
+  return rollback === null
+    ? text
+    : say`${text}; to go back to one that the servers took: ${rollbackCommand(name, rollback)}`;
+}

@@ -1,0 +1,100 @@
+/** Who sees that a server has failed, and where a rollback goes then. */
+import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { needs } from '../../support/needs.js';
+import { inWorld } from '../load.js';
+import type { SimMachine } from '../world.js';
+import { CHECK, startSite } from './site.js';
+
+async function failedAt({ world, name }: SimMachine): Promise<number> {
+  const page = await world.network.statusPage(name, '/metrics');
+  return Number(/^wn_anchor_findings{.*kind="unwritten_elsewhere"} (\d+)$/m.exec(page)![1]);
+}
+
+describe('a server that has failed', () => {
+  before(function () {
+    needs(this, 'symlinks');
+  });
+
+  it('shows in status, doctor, a sync and each anchor’s metrics, but fails no other server', () =>
+    inWorld(async (world) => {
+      const { desk, addServer, setBroken, release } = await startSite(world, 3);
+      const [web1, web2] = [await addServer('web1'), await addServer('web2')];
+      const seen = async () => {
+        await world.advance(1_000);
+        const { exit } = await desk.run('sync', '--fail-on-undelivered');
+        const anchors = ['a1', 'a2', 'a3'].map((name) => world.machine(name));
+        const counts = await Promise.all(anchors.map(failedAt));
+        return [exit, (await desk.run('status', '--check')).exit, ...counts];
+      };
+      setBroken(web2);
+      const state = (await release('v2')).slice(0, 10);
+      await web2.run('sync');
+      assert.deepEqual(await seen(), [4, 4, 1, 1, 1]);
+      const line = new RegExp(`web2 failed at release ${state} of live: hooks.arrived failed`);
+      assert.match(await desk.text('status'), line);
+      assert.match((await desk.run('doctor')).text, line);
+      assert.match(await web2.text('status'), new RegExp(`failed at release ${state} of live`));
+
+      await web1.ok('tag', '--show', 'live');
+      const run = await web1.run('schedule', 'run', '--quiet');
+      assert.deepEqual([run.exit, run.text + run.notices], [0, '']);
+      await web1.ok('status', '--check');
+
+      setBroken(web2, false);
+      await release('v3');
+      assert.deepEqual(await seen(), [0, 4, 1, 1, 1]);
+      await web2.ok('sync');
+      assert.deepEqual(await seen(), [0, 0, 0, 0, 0]);
+    }));
+
+  it('costs the other servers no download', () =>
+    inWorld(async (world) => {
+      const { addServer, setBroken, release } = await startSite(world, 1);
+      const [web1, web2] = [await addServer('web1'), await addServer('web2')];
+      setBroken(web2);
+      await release('v2');
+      await web2.run('sync');
+      await web1.ok('sync');
+      assert.equal(readdirSync(join(web1.folder, '.wn/reports')).length, 1);
+    }));
+
+  it('is seen behind an anchor also if it follows no tag', () =>
+    inWorld(async (world) => {
+      const { desk, addServer, setBroken, commit } = await startSite(world, 1);
+      const web = await addServer('web', { settings: ['receive.tag='] });
+      setBroken(web);
+      await commit('v2');
+      await web.run('sync');
+      const { exit, failure } = await desk.run('sync', '--fail-on-undelivered');
+      assert.equal(exit, 4);
+      assert.match(failure!.message, /^web failed at the newest files: hooks.arrived failed/);
+      await web.ok('config', 'hooks.arrived', '--unset');
+      await web.ok('sync');
+      await desk.ok('sync', '--fail-on-undelivered');
+    }));
+
+  it('makes a move to the refused state warn, and the hint go to what the servers took', () =>
+    inWorld(async (world) => {
+      const { desk, addServer, setBroken, release, job } = await startSite(world, 1);
+      const link = `publish.link=${join(world.root, 'link')}`;
+      const web = await addServer('web', {
+        settings: [link, CHECK],
+      });
+      const ship = async (text: string) =>
+        [await release(text), await web.run('sync')][0] as string;
+      const good = await ship('good');
+      await ship('typo');
+      setBroken(web);
+      await ship('harmful');
+      assert.equal((await job('--show', 'live', '--wait', '1m')).result.rollback, good);
+      const hint = `web refused this state before.*wn tag --force live ${good.slice(0, 10)}`;
+      assert.match((await job('--force', 'live', 'live@{1}', '-q')).notices, new RegExp(hint));
+      await desk.ok('sync');
+      const back = await desk.run('tag', '--force', 'live', 'live@{1}');
+      assert.deepEqual(back.result.refused, { refusedBy: ['web'], rollback: good });
+      await desk.ok('sync');
+      assert.equal((await job('--force', 'live', good.slice(0, 10))).notices, '');
+    }));
+});
