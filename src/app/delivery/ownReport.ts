@@ -137,7 +137,9 @@ function nextReport(
     before !== null &&
     before.move?.commit === move?.commit &&
     isFailure(before.outcome);
-  const outcome = isRetry ? before.outcome : facts.outcome;
+  // Nobody waits for a copy without a tag, so it needn't sign twice for each commit that arrives.
+  const isUnawaited = facts.outcome === 'pending' && tag === null;
+  const outcome = isRetry ? before.outcome : isUnawaited ? 'taken' : facts.outcome;
   let tried = before?.tried ?? [];
   if (move !== null && ['taken', 'hook_failed', 'check_refused'].includes(outcome)) {
     const state = statePrefix(move.state);

@@ -78,7 +78,7 @@ export function endingOfWait<Result extends object>(
     });
   }
   if (obstacle !== undefined)
-    return notMet(say`wn can’t know whether the servers have the release: ${obstacle}`);
+    return notMet(say`there is no way to know whether the servers have the release: ${obstacle}`);
   if (verdict === 'delivered') return result;
   if (verdict === 'no_servers')
     return notMet(

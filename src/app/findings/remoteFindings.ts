@@ -59,11 +59,14 @@ export function elsewhereFindings(
     ...finding('unwritten_elsewhere', { subject, message, repair }),
     ...((isServer || !counts) && { level: 'warning' as const, holdsWork: false }),
   });
+  // A server's report also names the release.
+  const reported = new Set(failedServers.map(({ name }) => name));
   return [
     ...elsewhere.flatMap(({ name, isRemote, ...trouble }) =>
-      fileTroubleLines(named(name), trouble).map((message) =>
-        found(name, message, FILE_TROUBLE_REPAIR, isRemote),
-      ),
+      fileTroubleLines(named(name), {
+        ...trouble,
+        ...(!isRemote && reported.has(name) && { failure: null }),
+      }).map((message) => found(name, message, FILE_TROUBLE_REPAIR, isRemote)),
     ),
     ...failedServers.map((server) => {
       const { name, tag } = server;

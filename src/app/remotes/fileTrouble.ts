@@ -6,6 +6,7 @@ import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { FileTrouble } from '../../sync/reports/exchange.js';
+import { isFailure } from '../../sync/reports/format.js';
 import { reportStoreOf } from '../../sync/reports/store.js';
 import { awaitedConflict } from '../../tree/hold/heldFiles.js';
 import { failedServers, failedServerText, type FailedServer } from '../delivery/failedServers.js';
@@ -41,7 +42,7 @@ export interface TroubleElsewhere extends FileTrouble {
 
 export interface Elsewhere {
   readonly elsewhere: readonly TroubleElsewhere[];
-  /** Those that aren't in `elsewhere`. */
+  /** Without the remotes in `elsewhere`. */
   readonly failedServers: readonly Omit<FailedServer, 'device'>[];
 }
 
@@ -51,11 +52,15 @@ export async function readTroubleElsewhere(repository: Repository): Promise<Else
   const { authority } = replica;
   const failed = await failedServers(replica, () => placeOf(repository));
   const reports = await reportStoreOf(replica).all();
-  const reporting = new Set(reports.map(({ report }) => report.device));
-  // A server's report is never older than its last call here, and may have come by another way since.
-  const records = (await readRecords(replica)).filter(({ device, remote, trouble }) =>
+  // A server that has called with trouble may have reported its end by another way.
+  const repaired = new Set(
+    reports.flatMap(({ report, isCollected }) =>
+      isCollected || isFailure(report.outcome) ? [] : report.device,
+    ),
+  );
+  const records = (await readRecords(replica)).filter(({ device, remote }) =>
     remote === undefined
-      ? hasRight(replica, device) && (!reporting.has(device) || onlyHoldsFiles(trouble))
+      ? hasRight(replica, device) && !repaired.has(device)
       : isConfigured(replica, remote),
   );
   const elsewhere = records.map(({ device, remote, trouble }) => ({
@@ -63,20 +68,17 @@ export async function readTroubleElsewhere(repository: Repository): Promise<Else
     isRemote: remote !== undefined,
     ...trouble,
   }));
-  const listed = new Set(records.map(({ device }) => device));
+  const listed = new Set(records.flatMap(({ device, remote }) => (remote ? device : [])));
   return {
     elsewhere,
     failedServers: failed.flatMap(({ device, ...server }) => (listed.has(device) ? [] : server)),
   };
 }
 
-function onlyHoldsFiles({ unwritten, failure }: FileTrouble): boolean {
-  return failure === null && unwritten.every(({ why }) => awaitedConflict(why) !== null);
-}
-
 /** True for a caller that only keeps files back for a conflict, as `receive.conflicts` tells it to. */
-export function onlyAwaitsConflicts(trouble: TroubleElsewhere): boolean {
-  return !trouble.isRemote && onlyHoldsFiles(trouble);
+export function onlyAwaitsConflicts({ isRemote, unwritten, failure }: TroubleElsewhere): boolean {
+  const areHeld = unwritten.every(({ why }) => awaitedConflict(why) !== null);
+  return !isRemote && failure === null && areHeld;
 }
 
 /** Stores what a copy has reported; null if it has no trouble. A full disk is no error here. */

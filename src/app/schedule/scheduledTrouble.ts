@@ -14,7 +14,7 @@ import { updateConflictsFile } from '../trouble/conflictsFile.js';
 import { notifyOfConflicts, notifyOfProblems, notifyOfTakenOut } from '../trouble/notifications.js';
 
 export interface RunProblem extends CopyFinding {
-  /** Tells a remote's kinds of failure apart. Unlike the message, it has no numbers or times. */
+  /** Tells releases, or a remote's kinds of failure, apart. Unlike the message, it has no times. */
   readonly cause: string;
   /** Of a remote whose sync has failed. */
   readonly failure?: RemoteStatus['failure'];
@@ -68,8 +68,14 @@ export async function showProblemsOfRun(
   await notifyOfProblems(context, repository, 'schedule', [...notified.values()]);
   const isTolerated = (name: string): boolean =>
     result?.remotes.some((each) => each.name === name && each.toleratedMs !== undefined) === true;
+  const releaseOf = ({ kind, subject }: CopyFinding): string | null | undefined =>
+    kind === 'unwritten_elsewhere'
+      ? stored.failedServers?.find(({ name }) => name === subject)?.release
+      : OF_RELEASE.includes(kind)
+        ? repository.work.followed.release
+        : null;
   return found.flatMap((each) => {
-    if (each.check !== 'remotes') return { ...each, cause: '' };
+    if (each.check !== 'remotes') return { ...each, cause: releaseOf(each) ?? '' };
     const failure = failureOf(each.subject);
     const { code = '', refusal = false } = failure ?? {};
     return isTolerated(each.subject) ? [] : { ...each, cause: `${code} ${refusal}`, failure };
@@ -80,6 +86,9 @@ interface Advice {
   readonly message: UserText;
   readonly hint?: UserText | undefined;
 }
+
+/** Each release that fails in one of these ways is news. */
+const OF_RELEASE: readonly FindingKind[] = ['hook_failed', 'unpublished', 'unwritten'];
 
 /** All other findings that hold work keep received changes from the files. */
 const PROBLEM_OF_KIND: Partial<Record<FindingKind, LiveProblem['kind']>> = {

@@ -59,9 +59,7 @@ export function renderServers(
 ): void {
   const lacking = servers.filter(({ status }) => status !== 'delivered');
   const having = servers.length - lacking.length;
-  const verb = having === 1 ? 'has' : 'have';
-  if (servers.length > 0)
-    out.line`${having} of ${countWithNoun(servers.length, 'server')} ${verb} it.`;
+  if (servers.length > 0) out.line`${having} of ${servers.length} servers have it.`;
   const listed = listsAll ? servers : lacking;
   // A script's log must name each server that the wait has skipped.
   const shown = out.style.isPlain ? listed.slice(0, SERVER_ROWS_MAX) : listed;

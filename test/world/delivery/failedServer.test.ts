@@ -49,6 +49,42 @@ describe('a server that has failed', () => {
       assert.deepEqual(await seen(), [0, 0, 0, 0, 0]);
     }));
 
+  it('mails each release that it refuses once, by name', () =>
+    inWorld(async (world) => {
+      const { addServer, setBroken, release } = await startSite(world, 1);
+      const link = `publish.link=${join(world.root, 'link')}`;
+      const web = await addServer('web', { settings: [link, CHECK] });
+      const mail = async () => {
+        const { text, notices, failure } = await web.run('schedule', 'run', '--quiet');
+        return text + notices + (failure?.message ?? '');
+      };
+      setBroken(web);
+      for (const text of ['v2', 'v3', 'typo']) {
+        const state = (await release(text)).slice(0, 10);
+        assert.match(await mail(), new RegExp(`(failed at|switched to) release ${state} of live`));
+        assert.equal(await mail(), '');
+      }
+    }));
+
+  it('that calls a copy shows there in one line, and with its paths', () =>
+    inWorld(async (world) => {
+      const { desk, addServer, setBroken, release } = await startSite(world, 0);
+      const { address } = await desk.serve('serve', '--listen', 'desk:5000');
+      const web = await addServer('web', { via: address });
+      const statusAfter = async (text: string) => {
+        await release(text);
+        await web.run('sync');
+        await world.advance(1_000);
+        return desk.ok('status');
+      };
+      setBroken(web);
+      const { findings, elsewhere } = await statusAfter('v2');
+      assert.match(findings.map(({ message }) => message).join('\n'), /^web failed at release .*$/);
+      assert.equal(elsewhere[0].failure, 'hooks.arrived has failed');
+      web.write('index.html', 'mine\n');
+      assert.match((await statusAfter('v3')).findings[0].message, /^web couldn’t write index.html/);
+    }));
+
   it('costs the other servers no download', () =>
     inWorld(async (world) => {
       const { addServer, setBroken, release } = await startSite(world, 1);

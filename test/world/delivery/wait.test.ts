@@ -296,7 +296,7 @@ describe('a wait for the servers', () => {
       const startMs = world.clock.monotonicMs();
       const { exit, failure } = await desk.run('tag', '--force', 'live', '--wait', '1h');
       assert.deepEqual([exit, world.clock.monotonicMs() - startMs < 5_000], [4, true]);
-      assert.match(failure!.message, /can’t know .* a storage carries no reports/);
+      assert.match(failure!.message, /no way to know .* a storage carries no reports/);
       await web.ok('sync');
       assert.equal(web.read('index.html'), 'v2\n');
     }));
@@ -309,7 +309,7 @@ describe('a wait for the servers', () => {
       await addServer('web');
       const { exit, failure } = await desk.run('tag', '--show', 'live', '--wait', '1h');
       assert.equal(exit, 4);
-      assert.match(failure!.message, /can’t know .* an earlier version/);
+      assert.match(failure!.message, /no way to know .* an earlier version/);
     } finally {
       await world.dispose();
     }
