@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import { closeRepositorySession } from '../../src/app/workspace/context.js';
 import { openCurrentRepository } from '../../src/app/workspace/repository.js';
+import { History } from '../../src/repo/history/history.js';
 import type { Replica } from '../../src/repo/replica.js';
 import { tagOp, type StoredMove } from '../../src/repo/tags/format.js';
 import { findTag } from '../../src/repo/tags/moves.js';
@@ -53,6 +55,24 @@ describe('a tag', () => {
     await ben.ok('sync');
     assert.equal(await desk.text('tag'), 'v1\n');
     assert.equal((await desk.ok('conflicts')).items.length, 0);
+  });
+
+  it('is made and found without reading the moves of other tags', async () => {
+    const commitsRead = async (...argv: string[]): Promise<number> => {
+      const reads = mock.method(History.prototype, 'commit').mock;
+      await desk.ok(...argv).finally(() => reads.restore());
+      return reads.callCount();
+    };
+    const work = async (name: string) => [
+      await commitsRead('tag', name),
+      await commitsRead('show', 'v1:a.txt'),
+    ];
+    await work('first');
+    const amongFew = await work('few');
+    for (let n = 0; n < 30; n++) await commitMove(desk, () => ({ name: `other/${n}` }));
+    assert.deepEqual(await work('many'), amongFew);
+    await desk.ok('reindex');
+    assert.equal((await desk.ok('tag', '--show', 'other/7')).moves.length, 1);
   });
 
   it('is refused if the files differ from its hash, or commits are missing', async () => {

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import { PublishedLink } from '../../src/node/disk/publishedLink.js';
+import { View } from '../../src/repo/view.js';
 import { WorkCopy } from '../../src/tree/commit/workCopy.js';
 import { Machine, workspaceOfTwo, type Json } from '../commands/machine.js';
 import { needs } from '../support/needs.js';
@@ -54,6 +56,37 @@ describe('delivery to a server', function () {
     await desk.ok('commit', '--force');
     await desk.ok('tag', '--force', 'live');
   }
+
+  it('reads no file of the tag in an idle run, and still repairs what was changed', async () => {
+    const pages = Array.from({ length: 40 }, (_, n) => [`pages/${n}.html`, `Page ${n}.\n`]);
+    await release(Object.fromEntries(pages));
+    const contentsRead = async (): Promise<number> => {
+      const reads = mock.method(View.prototype, 'content').mock;
+      await web.ok('schedule', 'run').finally(() => reads.restore());
+      return reads.callCount();
+    };
+    assert.ok((await contentsRead()) >= pages.length);
+    assert.ok((await contentsRead()) < 5);
+    fs.rmSync(join(link, 'pages/1.html'));
+    fs.writeFileSync(join(link, 'pages/2.html'), 'Defaced.\n');
+    await web.ok('schedule', 'run');
+    assert.deepEqual(
+      [published('pages/1.html'), published('pages/2.html')],
+      ['Page 1.\n', 'Page 2.\n'],
+    );
+  });
+
+  it('fetches the large files of a deleted folder for a rollback, in the same run', async () => {
+    await release({ 'media/a/film.bin': Buffer.alloc(1_100_000, 1) });
+    fs.rmSync(at('media'), { recursive: true });
+    await release({});
+    const [late, ticket] = [new Machine(desk.root, 'late'), join(desk.root, 'late.ticket')];
+    await desk.ok('invite', '--act', 'read', '--via', desk.folder, '--out', ticket);
+    await late.ok('join', ticket, late.folder, '--config', 'receive.tag=live');
+    await desk.ok('tag', '--force', 'live', 'live@{1}');
+    await late.ok('sync');
+    assert.equal(fs.statSync(join(late.folder, 'media/a/film.bin')).size, 1_100_000);
+  });
 
   it('goes from any tagged state to any other, and commits nothing', async () => {
     const changes: (() => void)[] = [

@@ -26,6 +26,7 @@ export type HashTag =
   | 'wn/node/1'
   | 'wn/name/1'
   | 'wn/root/1'
+  | 'wn/tag-moves/1'
   | 'wn/blob/1'
   | 'wn/view/1'
   | 'wn/frontier/1'

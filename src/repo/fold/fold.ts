@@ -59,6 +59,7 @@ import {
 } from './strong.js';
 import { changesOfReplaced } from './replacements.js';
 import { FrameSearch } from './storedTexts.js';
+import { indexIdOfMove } from './tagIndex.js';
 import { OverruledChangeDetector } from './unseen.js';
 import { WholeTextVersions } from './wholeTexts.js';
 
@@ -161,7 +162,10 @@ export class Fold {
         continue;
       }
       const [isText, contentMs] = [op.op === 'text', contentMsOf(stamped)];
-      this.touches.add(node, { time, log: number, seq: at.seq, isText, contentMs });
+      const touch = { time, log: number, seq: at.seq, isText, contentMs };
+      this.touches.add(node, touch);
+      const tag = indexIdOfMove(op);
+      if (tag !== null) this.touches.add(tag, touch);
       if (this.node(node).document?.whiteout === true && this.documents.retired.isNamedBy(op)) {
         this.documents.forgetCheckpoints(node);
         this.refold(node);

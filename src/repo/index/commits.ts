@@ -7,6 +7,7 @@ import {
   decodeCommitRecord,
   encodeCommitRecord,
   hasCommitRecordAt,
+  isVoidRecordAt,
   type CommitRecord,
   type LogNumber,
 } from './records.js';
@@ -60,6 +61,17 @@ export function* commitRecords(
       if (seq > to) return;
       const record = recordIn(block, seq);
       if (record !== null) yield [seq, record];
+    }
+  }
+}
+
+/** The seqs of a log's void commits up to `to`. Much faster than `commitRecords`, since it decodes none. */
+export function* voidSeqs(tables: Tables, log: LogNumber, to: number): Iterable<number> {
+  for (const [at, block] of tables.prefix(key.commitsOf(log))) {
+    const first = seqOfKey(at);
+    for (let seq = first; seq < first + BLOCK_COMMITS; seq++) {
+      if (seq > to) return;
+      if (isVoidRecordAt(block, offsetOf(seq))) yield seq;
     }
   }
 }

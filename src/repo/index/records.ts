@@ -56,6 +56,10 @@ export function hasCommitRecordAt(block: Uint8Array, offset: number): boolean {
   return (block[offset + FLAGS_AT] ?? 0) >= IS_RECORD;
 }
 
+export function isVoidRecordAt(block: Uint8Array, offset: number): boolean {
+  return STATES[(block[offset + FLAGS_AT] ?? 0) & 3] === 'dead';
+}
+
 export function decodeCommitRecord(block: Uint8Array, offset: number): CommitRecord {
   const bytes = Buffer.from(block.buffer, block.byteOffset + offset, COMMIT_RECORD_BYTES);
   const flags = bytes.readUInt8(FLAGS_AT);

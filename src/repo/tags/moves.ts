@@ -13,6 +13,7 @@ import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import { namePlaceholderId } from '../../core/model/strong.js';
 import { readOp } from '../fold/ops.js';
+import { indexIdOfTag } from '../fold/tagIndex.js';
 import type { CommitRef } from '../history/history.js';
 import { oldestOpRefOfNode } from '../index/touches.js';
 import { liveOpLocationsOnNode } from '../fold/nodeOps.js';
@@ -117,7 +118,8 @@ export function* storedMoves(
 ): Generator<TagMove> {
   const { history, fold, root } = replica;
   const seenLogs = new Set<string>();
-  for (const { ref, index, at } of liveOpLocationsOnNode(replica, root, 'newest first')) {
+  const listedAt = name === undefined ? root : indexIdOfTag(root, name);
+  for (const { ref, index, at } of liveOpLocationsOnNode(replica, listedAt, 'newest first')) {
     if (unseenBy !== undefined && (seenLogs.has(ref.log) || history.inPast(ref, unseenBy))) {
       seenLogs.add(ref.log);
       continue;

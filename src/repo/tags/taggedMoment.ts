@@ -12,6 +12,7 @@ import { includes, type Frontier } from '../history/frontier.js';
 import type { CommitRef, History } from '../history/history.js';
 import { incompleteCommits } from '../history/incomplete.js';
 import { movedLogs } from '../history/movedLogs.js';
+import { voidSeqs } from '../index/commits.js';
 import { strongIndexAt, type Moment } from '../past/past.js';
 import type { ReplicaState } from '../replicaState.js';
 import type { TaggedHead, TagState, VoidRange } from './format.js';
@@ -25,7 +26,7 @@ export function describeMoment(replica: ReplicaState, moment: Moment): Omit<TagS
   return {
     heads: history.newestOf(moment.frontier).map((at) => ({ ...at, salt: saltOf(replica, at) })),
     entry: lastWritingEntry(replica, strongIndexAt(replica, moment)),
-    voided: voidRanges(history, moment.frontier),
+    voided: voidRanges(replica, moment.frontier),
     purges: purges.all.length,
   };
 }
@@ -116,11 +117,10 @@ function lastWritingEntry({ strong }: ReplicaState, upTo: number): TagState['ent
   return null;
 }
 
-function voidRanges(history: History, frontier: Frontier): readonly VoidRange[] {
+function voidRanges({ history, tables }: ReplicaState, frontier: Frontier): readonly VoidRange[] {
   const ranges: { log: LogId; first: number; last: number }[] = [];
   for (const [log, end] of frontier) {
-    for (const [seq, { state }] of history.records(log, history.log(log)!.firstSeq, end)) {
-      if (state !== 'dead') continue;
+    for (const seq of voidSeqs(tables, history.log(log)!.number, end)) {
       const open = ranges.at(-1);
       if (open?.log === log && open.last === seq - 1) open.last = seq;
       else ranges.push({ log, first: seq, last: seq });
@@ -137,7 +137,7 @@ function verdictsThatChanged(
 ): Moment['verdicts'] | null {
   const { history, authority } = replica;
   if (authority.revocations.all.length + restampedLogs(history).length === 0) return null;
-  const now = voidRanges(history, frontier);
+  const now = voidRanges(replica, frontier);
   const clipped = then.map((range) => ({
     ...range,
     first: Math.max(range.first, history.log(range.log)?.firstSeq ?? 0),

@@ -5,10 +5,14 @@
  * worknode that differs between the tag and the present stays marked as outdated, so the ordinary
  * update brings the newest files once the setting is gone.
  */
+import { equalBytes, toHex, utf8 } from '../../core/bytes.js';
+import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import { WnError } from '../../core/errors.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
+import { sha256 } from '../../core/model/crypto.js';
 import { elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
+import { VERSION } from '../../core/version.js';
 import type { BlobRef } from '../../repo/blobs/api.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import { followedTagName } from '../../repo/config/api.js';
@@ -20,7 +24,7 @@ import {
   type StateAtMoment,
 } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { findTag, keepingOrders } from '../../repo/tags/api.js';
+import { findTag, keepingOrders, momentOfState } from '../../repo/tags/api.js';
 import { openTag } from '../text/taggedFiles.js';
 
 export interface TaggedFiles {
@@ -29,8 +33,14 @@ export interface TaggedFiles {
   readonly state: StateAtMoment;
 }
 
+interface CheckedNote {
+  readonly basis: string;
+  /** The hash of the files. */
+  readonly id: string;
+}
+
 export class FollowedTag {
-  /** Opening a tag reads all of its files, so a process does that once for each move. */
+  /** Checking a tag reads all of its files, so a copy does that once for each move. */
   private verified: { readonly key: string; readonly id: string; readonly moment: Moment } | null =
     null;
 
@@ -69,13 +79,32 @@ export class FollowedTag {
     if (verified?.key === key)
       return { id: verified.id, state: stateAtMomentSync(replica, verified.moment) };
     try {
-      const { id, moment, state } = openTag(replica, tag);
+      const noted = decodeCheckedJson(this.note.get()) as CheckedNote | null;
+      const moment = momentOfState(replica, tag.state, `the tag ${name}`);
+      const { id, state } =
+        noted?.basis === basisOfCheck(key, moment)
+          ? { id: noted.id, state: stateAtMomentSync(replica, moment) }
+          : openTag(replica, tag);
       this.verified = { key, id, moment };
       return { id, state };
     } catch (error) {
       if (error instanceof WnError && !['interrupted', 'damage'].includes(error.code)) return error;
       throw error;
     }
+  }
+
+  /** Spares later processes the check of `open`. Call it under the writer lock, before a flush. */
+  noteCheck(): void {
+    if (this.verified === null) return;
+    const { key, id, moment } = this.verified;
+    const noted: CheckedNote = { basis: basisOfCheck(key, moment), id };
+    const bytes = encodeCheckedJson(noted);
+    if (!equalBytes(bytes, this.note.get() ?? new Uint8Array())) this.note.set(bytes);
+  }
+
+  /** Ends with the index from which the files were computed, and never goes to another copy. */
+  private get note(): ReturnType<Replica['note']> {
+    return this.replica.note('checked tag', { untilReboot: true });
   }
 
   /** Why the followed tag can't be shown. Null if it can, or if this copy follows none. */
@@ -91,14 +120,24 @@ export class FollowedTag {
     return opened instanceof WnError ? null : replicaShowing(this.replica, opened.state);
   }
 
-  /** The large contents that the folder needs, and this copy lacks. */
+  /**
+   * The large contents that the folder needs, and this copy lacks. A file that is written already, and
+   * that the tag has in its newest version, lacks nothing.
+   */
   missingBlobs(): readonly BlobRef[] {
     const shown = this.shown();
     if (shown === null) return [];
+    const { view } = shown;
     const omitted = new OmittedFolders(shown);
-    return [...shown.view.walk()].flatMap((entry) => {
-      const ref = omitted.has(entry) ? null : shown.view.blobOf(entry.node);
-      return ref === null || shown.view.holdsBlob(ref) ? [] : [ref];
+    const entries = shown.dirtyNodes().flatMap((node) => {
+      const entry = view.entryOf(node);
+      // A move or a delete of a folder may mark only the folder itself.
+      const isElsewhere = entry?.type === 'folder' && this.replica.view.pathOf(node) !== entry.path;
+      return isElsewhere ? [...view.walk(entry.path)] : (entry ?? []);
+    });
+    return entries.flatMap((entry) => {
+      const ref = omitted.has(entry) ? null : view.blobOf(entry.node);
+      return ref === null || view.holdsBlob(ref) ? [] : [ref];
     });
   }
 
@@ -110,6 +149,12 @@ export class FollowedTag {
       hint: 'do this in another copy and move the tag there, or drop an edit here: wn restore PATH --discard',
     });
   }
+}
+
+/** All from which the tagged files are computed, besides the commits, which don't change. */
+function basisOfCheck(key: string, { frontier, strongIndex, verdicts }: Moment): string {
+  const parts = [VERSION, key, [...frontier], strongIndex, verdicts];
+  return toHex(sha256(utf8(JSON.stringify(parts))));
 }
 
 /** How to get rid of a local change in a copy that follows a tag, whose view `shown` has. */

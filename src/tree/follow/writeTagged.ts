@@ -36,6 +36,7 @@ export async function writeTagged(
   const replica = replicaShowing(present.replica, opened.state);
   const input = { ...present, replica, isExact: true };
   for (const node of replica.dirtyNodes()) replica.markOutdated(node);
+  followed.noteCheck();
   const lacking = wantMissingContents(input);
   await replica.flush(null);
   if (lacking.length > 0) {
