@@ -140,7 +140,7 @@ function installCron(env: Env, plan: SchedulePlan): readonly string[] {
 
 function notesOnEdits(old: CronLine, rewritten: string | null): readonly string[] {
   if (rewritten === null)
-    return [`wn couldn’t keep your changes to the crontab’s line, which was: ${old.text}`];
+    return [`couldn’t keep your changes to the crontab’s line, which was: ${old.text}`];
   const { usersTimes, afterMark } = old;
   const hasNewTimes = usersTimes !== null && !rewritten.startsWith(`${usersTimes} `);
   return [
