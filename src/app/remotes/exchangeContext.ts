@@ -130,7 +130,7 @@ export class ExchangeContext {
     const { signal } = context.interruption;
     this.shared = shared ?? new SharedReplica(here.replica, here.replica.ports.clock);
     this.lan = new LanDiscovery(context, here.replica);
-    this.failover = new Failover(timeLimitClock(context));
+    this.failover = new Failover(timeLimitClock(context), here.replica);
     this.dialOptions = connectMs === undefined ? {} : { connectMs, signal };
   }
 

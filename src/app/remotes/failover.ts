@@ -4,14 +4,15 @@ import type { DialOptions } from '../../node/net/tcp.js';
 import type { Config, Remote } from '../../repo/config/api.js';
 import { onFirstFrame, overrideChannel } from '../../core/channels.js';
 import { givenUpError } from '../../core/firstConnection.js';
-import type { WnError } from '../../core/errors.js';
-import { isRefusedLogin } from '../../core/retry.js';
+import { orNull, type WnError } from '../../core/errors.js';
+import { isLastingLoginFailure } from '../../core/retry.js';
 import type { Repository } from '../workspace/repository.js';
+import { isWnUrl, parseAddressOfKind } from './connect/address.js';
 import { loadRemoteState } from './remotes.js';
 import { hasLeftGroup, isDeviceRefused, lacksRightThere } from './refusals.js';
 import type { Clock } from '../../core/ports.js';
 
-/** After an exchange with one learned remote, the others have this long to answer. */
+/** After an exchange with one anchor, the others have this long to answer. */
 export const GRACE_MS = 800;
 
 /** `partly` means that the connection worked, but commits were refused or couldn't be read. */
@@ -33,7 +34,7 @@ export function isRefusal(error: WnError, wasEverReached: boolean): boolean {
   const { code, details } = error;
   if (REFUSAL_CODES.has(code) || isDeviceRefused(error)) return true;
   if (details['refusal'] === 'version') return true;
-  const isLogin = isRefusedLogin(error) || (code === 'denied' && !lacksRightThere(error));
+  const isLogin = isLastingLoginFailure(error) || (code === 'denied' && !lacksRightThere(error));
   return isLogin && wasEverReached;
 }
 
@@ -71,33 +72,48 @@ export function coveringRemote(
   return equal?.name ?? (wasEverReached && isChosen ? undefined : working[0]);
 }
 
-/** Keeps a silent anchor from holding up a command that another one has served. */
+/**
+ * Keeps a silent anchor from holding up a command that another one has served. The anchors pass commits
+ * on to each other, so the silent one misses nothing. Any other remote would, and so gets its full time.
+ */
 export class Failover {
   private readonly served = new AbortController();
 
-  constructor(private readonly clock: Clock) {}
+  constructor(
+    private readonly clock: Clock,
+    private readonly replica: { readonly config: Pick<Config, 'knownAnchors'> },
+  ) {}
 
-  noteSuccess({ learned }: Remote): void {
-    if (learned === true) this.served.abort();
+  noteSuccess(remote: Remote): void {
+    if (this.isAnchor(remote)) this.served.abort();
   }
 
   /** Like `signal`, but also aborted once another try with `remote` is needless. */
-  retrySignal({ learned }: Remote, signal: AbortSignal): AbortSignal {
-    return learned === true ? AbortSignal.any([signal, this.served.signal]) : signal;
+  retrySignal(remote: Remote, signal: AbortSignal): AbortSignal {
+    return this.isAnchor(remote) ? AbortSignal.any([signal, this.served.signal]) : signal;
   }
 
   /** Aborted once another remote has done the work of `remote`. */
-  spareSignal({ learned }: Remote): AbortSignal | undefined {
-    return learned === true ? this.served.signal : undefined;
+  spareSignal(remote: Remote): AbortSignal | undefined {
+    return this.isAnchor(remote) ? this.served.signal : undefined;
+  }
+
+  /** A ticket may name an anchor by another address than the ledger does. */
+  private isAnchor({ learned, url }: Remote): boolean {
+    const deviceOf = (address: string): string | undefined =>
+      orNull(() => parseAddressOfKind('wn', address, '/'))?.device;
+    const device = learned === true && isWnUrl(url) ? deviceOf(url) : undefined;
+    const { knownAnchors = [] } = this.replica.config;
+    return device !== undefined && knownAnchors.some((anchor) => deviceOf(anchor) === device);
   }
 
   /** Gives up only before the first answer. A session that has begun may take its time. */
   async dial(
-    { learned }: Remote,
+    remote: Remote,
     { wasSilent, ...options }: DialOptions & { readonly wasSilent: () => boolean },
     open: (options: DialOptions) => Promise<Connection>,
   ): Promise<Connection> {
-    if (learned !== true) return open(options);
+    if (!this.isAnchor(remote)) return open(options);
     const late = new AbortController();
     let cancel = (): void => undefined;
     // A command with several exchanges waits only once.
