@@ -100,6 +100,46 @@ describe('the failure of a login', () => {
     }
   });
 
+  it('is judged by the last message, whatever a banner or a warning has said before', () => {
+    const refused = 'me@desk.example: Permission denied (publickey,password).';
+    const unknown = 'Host key verification failed.';
+    const closed = 'Connection closed by UNKNOWN port 65535';
+    const earlier = [
+      'Host key fingerprint is SHA256:abc\n+--[ED25519 256]--+\n|  .o.  |\n+----[SHA256]-----+\n',
+      'Our host key has changed, and the old one is revoked.\n',
+      `If you see "${refused}", call us. Idle? Connection closed by us.\n`,
+      `${unknown}\n${refused}\nWelcome`,
+    ];
+    for (const [last, reason] of [
+      [refused, 'login_refused'],
+      [`${refused}\r\n${DROPPED}\r\n${closed}`, 'login_refused'],
+      [`${refused}\r\n${closed}\r\n${closed}`, 'login_refused'],
+      [
+        'Received disconnect from ::1 port 22:2: Too many authentication failures\r\nDisconnected from ::1 port 22',
+        'login_refused',
+      ],
+      [`${unknown}\r\n${closed}`, 'host_key'],
+      ['Connection closed by 10.0.0.1 port 22', 'no_connection'],
+      ['ssh: connect to host desk port 22: Permission denied', 'no_connection'],
+      [
+        `channel 0: open failed: connect failed: Connection refused\r\nstdio forwarding failed\r\n${closed}`,
+        'no_connection',
+      ],
+      [
+        'Unable to negotiate with ::1 port 22: no matching host key type found. Their offer: ssh-rsa',
+        undefined,
+      ],
+    ] as const) {
+      for (const said of ['', ...earlier].map((before) => before + last)) {
+        const { details, hint = '' } = sshFailedError(TARGET, said);
+        assert.equal(details['reason'], reason, said);
+        assert.doesNotMatch(hint, /ssh-keygen -R/, said);
+      }
+    }
+    const changed = 'Host key for [desk]:2222 has changed and you have requested strict checking.';
+    assert.match(sshFailedError(TARGET, `${changed}\r\n${unknown}`).hint!, /-R '\[desk\]:2222'/);
+  });
+
   it('leads to pauses that allow three logins in ten minutes', () => {
     assert.ok(loginPauseMs(1) + loginPauseMs(2) + loginPauseMs(3) > 600_000);
   });

@@ -1,5 +1,6 @@
 /** Fills a new copy from the first of its sources that has the workspace. */
 import { assert, WnError, rethrowIfBug } from '../../core/errors.js';
+import { isLastingLoginFailure } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/api.js';
 import { isRunner } from '../../repo/introduction.js';
 import { noteAllChecked } from '../../repo/upkeep/api.js';
@@ -146,7 +147,9 @@ async function afterStartingPoint(
 
 /** A source that has answered, if only with a refusal, says more than those that are away. */
 function noSourceError(errors: readonly WnError[]): WnError {
-  const answer = errors.find(({ code }) => code !== 'unreachable' || errors.length === 1);
+  const answer =
+    errors.find(({ code }) => code !== 'unreachable' || errors.length === 1) ??
+    errors.find(isLastingLoginFailure);
   if (answer !== undefined) return answer;
   const reasons = [...new Set(errors.map(({ message }) => message))].join('; ');
   return new WnError('unreachable', `none of the ticket’s addresses works: ${reasons}`, {

@@ -314,5 +314,8 @@ function loginFailed(user: string, host: string, error: Error & { level?: string
 }
 
 function hostRefused(message: string, hint: UserText): WnError {
-  return new WnError('unreachable', message, { hint, details: { reason: 'host_key' } });
+  return new WnError('unreachable', message, {
+    hint,
+    details: { reason: 'host_key', stderr: message },
+  });
 }

@@ -6,21 +6,12 @@ import { WnError, safeAndNext } from '../../core/errors.js';
 import { DEAD_LOGIN_REASON, LOGIN_REFUSED_REASON } from '../../core/retry.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import type { UserText } from '../../core/phrase.js';
+import { judgeLastMessage } from './lastMessage.js';
 import { stderrSuffix } from './remoteCommand.js';
 import { byHand, type SshTarget, type SystemSshSettings } from './sshArguments.js';
 
 /** Exit status of ssh(1) for its own failures, whatever the program there exits with. */
 export const SSH_FAILURE_EXIT_CODE = 255;
-
-/** Reasons for a missing answer, by the text of `ssh`, which is English in every locale. */
-const REASONS: readonly (readonly [words: RegExp, reason: string])[] = [
-  [/host (key|identification)/i, 'host_key'],
-  [/permission denied|authentication failures|authentication methods/i, LOGIN_REFUSED_REASON],
-  [
-    /connection (refused|reset|closed|timed out)|operation timed out|no route to host|network is unreachable|temporary failure/i,
-    'no_connection',
-  ],
-];
 
 /** All that `ssh` prints if a server takes the connection and drops it, as past `MaxStartups`. */
 const DROPPED =
@@ -46,7 +37,7 @@ export function sshFailedError(
   { setting, couldAsk = false, hasAnswered = false }: FailedAttempt = {},
 ): WnError {
   const { host } = target;
-  const [, reason] = REASONS.find(([words]) => words.test(stderr)) ?? [];
+  const { reason, before } = judgeLastMessage(stderr);
   const isBusy = !hasAnswered && stderr.split(/\r?\n/).every((line) => DROPPED.test(line));
   const details = { host, stderr, ...(reason && { reason }), ...(isBusy && { brokenLogin: true }) };
   if (/subsystem request failed/.test(stderr)) {
@@ -64,7 +55,7 @@ export function sshFailedError(
   return new WnError('unreachable', `ssh can’t reach ${host}${stderrSuffix(stderr)}`, {
     hint:
       reason === 'host_key'
-        ? hostKeyHint(target, stderr)
+        ? hostKeyHint(target, before)
         : safeAndNext(
             'nothing was exchanged',
             `${unasked}try by hand${command}: ${byHand(target)}`,
@@ -117,10 +108,13 @@ export function cannotRunSshError(
 }
 
 /** Returns the hint for a rejected host key: remove a changed key, or verify a new host by hand. */
-function hostKeyHint(target: SshTarget, stderr: string): UserText {
+function hostKeyHint(target: SshTarget, why: string): UserText {
   // `ssh` names the host as `known_hosts` has it, which an alias or a port changes.
-  const known = /Host key for (\S+) has changed/.exec(stderr)?.[1] ?? target.host;
-  return /changed|revoked/i.test(stderr)
+  const known =
+    /Host key for (\S+) has changed/.exec(why)?.[1] ??
+    / host key for (\S+) was revoked/.exec(why)?.[1] ??
+    target.host;
+  return / has changed and you | was revoked and you | revoked by file /.test(why)
     ? safeAndNext(
         'nothing was exchanged',
         `if the host’s key was changed by its owner, remove the old one: ssh-keygen -R ${shellQuoteIfNeeded(known)}`,
