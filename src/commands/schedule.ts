@@ -6,6 +6,7 @@ import { localTimeText } from '../core/text/localTime.js';
 import { checkNewSchedule, hasNoRemote } from '../app/schedule/newSchedule.js';
 import type { ScheduleObstacle } from '../app/schedule/plan.js';
 import { failedRuns } from '../app/schedule/stoppedSchedule.js';
+import { removeUnusedKeys } from '../app/schedule/variables.js';
 import { renderObstacles } from '../cli/render/scheduleObstacles.js';
 import { styleFor, TextOutput } from '../cli/output.js';
 import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
@@ -66,7 +67,8 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
     'working. Each workspace has one schedule, and a new one replaces it. Other lines of the ' +
     'crontab stay as they are. The environment variables for logins are stored in a file that ' +
     'only you can read.\n\n' +
-    'wn then tries the logins as a run would, and warns if they fail or will end with your login.';
+    'wn then tries the logins as a run would, and warns if they fail or will end with your login. ' +
+    'At a terminal, it offers to install an SSH key that may only sync.';
   static override readonly allowsMissingFolder = true;
   static override readonly flags = {
     every: Flags.duration({
@@ -125,6 +127,7 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
       tolerateMs,
       commit,
     });
+    removeUnusedKeys(this.context.env);
     const warnings = await checkNewSchedule(this.context);
     this.#isAlone = await hasNoRemote(this.context);
     if (!this.context.json) await this.notices(result.notes).then(() => this.warnOf(warnings));
@@ -133,6 +136,7 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
 
   private async remove(): Promise<ScheduleResult> {
     const result = await removeSchedules(this.context);
+    removeUnusedKeys(this.context.env);
     if (!this.context.json) await this.notices(result.notes);
     return result;
   }

@@ -46,7 +46,7 @@ export default class Up extends WnCommand<typeof Up, UpResult> {
   static override readonly reports = true;
   static override readonly examples = ['cd ~/notes && wn up', 'wn up --foreground --listen :5000'];
   static override readonly result =
-    '{name, path, service, pid, address?, notes}; with --foreground, once it runs: {ready, address?, workspaces: [{path, address?, error?}]}';
+    '{name, path, service, pid, address?, notes, warnings?: [{message, repair, isAfterLogout?}]}; with --foreground, once it runs: {ready, address?, workspaces: [{path, address?, error?}]}';
 
   protected async execute(): Promise<UpResult | undefined> {
     const { context } = this;

@@ -98,12 +98,12 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
   'a passphrase without an agent': {
     prepare: (_, clients) => clients.forEach(protectSshKey),
     asks: CONNECTS,
-    scheduleWarning: /a key of its own/,
+    scheduleWarning: /a key that may only sync/,
   },
   'a password': {
     prepare: ({ server }, clients) => requirePassword(server, clients),
     asks: CONNECTS,
-    scheduleWarning: /a key of its own/,
+    scheduleWarning: /a key that may only sync/,
   },
   'a jump host': {
     async prepare({ gate, server }, clients) {
@@ -112,7 +112,7 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
       requirePassword(server, clients);
     },
     asks: CONNECTS,
-    scheduleWarning: /ssh-copy-id[^]*\sgate\s[^]*ssh-copy-id[^]*\sserver\s/,
+    scheduleWarning: /authorized_keys\s+at\s+server,\s+gate\?/,
   },
   'a protected device key': {
     async prepare({ desk, lap }) {
@@ -132,7 +132,7 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
         ? `N=$(${line}) && echo $N`
         : line.replace(/^wn [^&]*/, '$& | tee ~/log'),
     asks: CONNECTS,
-    scheduleWarning: /a key of its own/,
+    scheduleWarning: /a key that may only sync/,
   },
   'offline from here on': {
     prepare: () => undefined,

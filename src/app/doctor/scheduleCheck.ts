@@ -5,7 +5,7 @@ import { say } from '../../core/phrase.js';
 import { coveringRemote } from '../remotes/failover.js';
 import type { RemoteProbe } from '../remotes/probe.js';
 import type { ScheduleObstacle } from '../schedule/plan.js';
-import { isLoginFailure, probeSchedule } from '../schedule/probe.js';
+import { isLoginFailure, probeUnattended, startOfSchedule } from '../schedule/probe.js';
 import { keyFailureInBackground } from '../schedule/protectedKey.js';
 import {
   readSchedules,
@@ -72,7 +72,7 @@ async function checkRuns(
   );
   if (remotes.length === 0) return [];
   const limitMs = timeoutMs + SSH_LOGIN_MS;
-  const probe = await probeSchedule(context, schedule, {
+  const probe = await probeUnattended(context, startOfSchedule(context, schedule), {
     remotes,
     withoutAgent: false,
     timeoutMs,

@@ -1,14 +1,14 @@
 /**
- * Tries the logins of a schedule, without syncing. A login that works in the terminal proves nothing
- * about a scheduled run, which has other variables, no terminal, and maybe another Node.js or `wn`.
- * So this starts the schedule's own program as its scheduler would, with `wn schedule probe`.
+ * Tries the logins of a schedule or of `wn up`, without syncing. A login that works in the terminal proves
+ * nothing about a run that has other variables, no terminal, and maybe another Node.js or `wn`. So this
+ * starts the run's own program as the system would, with `wn schedule probe`.
  */
 import { existsSync } from 'node:fs';
 import { parseJson } from '../../core/encoding/json.js';
 import type { WnError } from '../../core/errors.js';
 import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
 import { mapConcurrent } from '../../core/pool.js';
-import { isRefusedLogin } from '../../core/retry.js';
+import { isLastingLoginFailure, isRefusedLogin } from '../../core/retry.js';
 import { userHomeFolder } from '../../node/home.js';
 import { collectOutput, stderrSuffix } from '../../node/ssh/remoteCommand.js';
 import { spawn } from '../../node/system/childProcess.js';
@@ -19,6 +19,7 @@ import { probeRemote } from '../remotes/probe.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import { openCurrentRepository } from '../workspace/repository.js';
+import type { ScheduledLaunch } from './plan.js';
 import { launchOfSchedule, type ScheduleWithCommand } from './schedule.js';
 import { withStoredVariables } from './variables.js';
 
@@ -35,7 +36,7 @@ export interface FailedRemote {
   readonly name: string;
   readonly message: string;
   readonly hint?: string | undefined;
-  /** True if credentials are missing or refused, so that waiting doesn't help. */
+  /** True if credentials are missing or refused, or the host has no `wn`, so that waiting doesn't help. */
   readonly isLogin: boolean;
   /** True if the host has refused this user, and not the other way round. */
   readonly isRefused: boolean;
@@ -52,21 +53,37 @@ export type ScheduleProbe =
   | { readonly kind: 'rewritten' };
 
 export function isLoginFailure(error: WnError): boolean {
-  return error.code === 'denied' || error.details['reason'] === 'host_key' || isRefusedLogin(error);
+  return error.code === 'denied' || isLastingLoginFailure(error);
+}
+
+/** How the system starts a run that nobody attends. */
+export interface UnattendedStart {
+  /** Null if the user has rewritten the command. */
+  readonly launch: ScheduledLaunch | null;
+  readonly folder: string;
+  readonly variablesFile: string | null;
+}
+
+export function startOfSchedule(context: Context, schedule: ScheduleWithCommand): UnattendedStart {
+  return {
+    launch: launchOfSchedule(context, schedule),
+    folder: schedule.folder ?? '',
+    variablesFile: schedule.variables?.file ?? null,
+  };
 }
 
 /** Ends the program after `limitMs`. Throws `interrupted`. */
-export async function probeSchedule(
+export async function probeUnattended(
   context: Context,
-  schedule: ScheduleWithCommand,
+  start: UnattendedStart,
   options: ScheduleProbeOptions & { readonly limitMs: number },
 ): Promise<ScheduleProbe> {
-  const launch = launchOfSchedule(context, schedule);
+  const { launch } = start;
   if (launch === null) return { kind: 'rewritten' };
   const [node = '', script = ''] = launch.program;
   const home = userHomeFolder(launch.env);
   const late = new AbortController();
-  const child = spawn(node, [script, ...probeArguments(schedule, options)], {
+  const child = spawn(node, [script, ...probeArguments(start, options)], {
     cwd: existsSync(home) ? home : '/',
     env: launch.env,
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -99,18 +116,18 @@ interface ProbeDocument {
 }
 
 function probeArguments(
-  { folder, variables }: ScheduleWithCommand,
+  { folder, variablesFile }: UnattendedStart,
   { remotes, withoutAgent, timeoutMs }: ScheduleProbeOptions,
 ): readonly string[] {
   return [
-    ...['-C', folder ?? '', 'schedule', 'probe', '--json', `--timeout=${timeoutMs}ms`],
-    ...(variables === null ? [] : ['--variables', variables.file]),
+    ...['-C', folder, 'schedule', 'probe', '--json', `--timeout=${timeoutMs}ms`],
+    ...(variablesFile === null ? [] : ['--variables', variablesFile]),
     ...(withoutAgent ? ['--without-agent'] : []),
     ...remotes.map((name) => `--remote=${name}`),
   ];
 }
 
-/** The work of `wn schedule probe`, in the program that `probeSchedule` has started. */
+/** The work of `wn schedule probe`, in the program that `probeUnattended` has started. */
 export async function tryRemotesAsScheduled(
   given: Context,
   variablesFile: string | null,

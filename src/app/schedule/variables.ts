@@ -3,15 +3,16 @@
  * no shell's settings. They may hold secrets, and cron writes its commands into the system's log. So
  * they go into a file beside the device's key, which only the user can read.
  */
-import { existsSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { delimiter, dirname, isAbsolute, join, resolve } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
 import { parseJson } from '../../core/encoding/json.js';
-import { WnError } from '../../core/errors.js';
+import { tryOr, WnError } from '../../core/errors.js';
 import { ensureFolder, replaceFileAtomically } from '../../node/disk/durable.js';
 import { toFileError } from '../../node/disk/faults.js';
 import { readSettingsFile } from '../../node/disk/readFile.js';
 import { deviceHomeFolder } from '../../node/home.js';
+import type { OwnKeys } from '../../node/ssh/ownKeys.js';
 import type { Context } from '../workspace/context.js';
 import type { Env } from './systemJob.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
@@ -74,9 +75,24 @@ export function hasEverScheduled(env: Env): boolean {
   return existsSync(dirname(variablesFile(env, '')));
 }
 
-/** The SSH key that the user may make for a schedule, so that its runs need no agent. */
+/** The SSH key that the user may add at a Git or SFTP host, so that runs need no agent. */
 export function sshKeyFile(variablesPath: string): string {
   return `${variablesPath.replace(/\.json$/, '')}.key`;
+}
+
+export function ownKeysOf(variablesPath: string): OwnKeys {
+  const general = sshKeyFile(variablesPath);
+  return { general, folder: `${general}s` };
+}
+
+/** Deletes the restricted keys of each schedule and service whose variables were removed. */
+export function removeUnusedKeys(env: Env): void {
+  const folder = dirname(variablesFile(env, ''));
+  for (const name of tryOr([], () => readdirSync(folder))) {
+    const id = /^(.+)\.keys$/.exec(name)?.[1];
+    if (id !== undefined && !existsSync(variablesFile(env, id)))
+      rmSync(join(folder, name), { recursive: true, force: true });
+  }
 }
 
 export async function storeVariables(env: Env, file: string): Promise<void> {
@@ -147,9 +163,8 @@ export function withStoredVariables(context: Context, file: string): Context {
   const variables = withoutEndedAgent(stored);
   // Connections look for their proxy there.
   Object.assign(process.env, variables);
-  const keyFile = sshKeyFile(resolveTyped(context.cwd, file));
-  const env = { ...context.env, ...variables };
-  return { ...context, env, ...(existsSync(keyFile) && { sshLogin: { keyFile } }) };
+  const ownKeys = ownKeysOf(resolveTyped(context.cwd, file));
+  return { ...context, env: { ...context.env, ...variables }, sshLogin: { ownKeys } };
 }
 
 export function withoutEndedAgent(stored: Variables): Variables {

@@ -14,6 +14,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { sleep } from '../../core/retry.js';
+import { wn } from '../../core/hints/commandLine.js';
 import type { UserText } from '../../core/phrase.js';
 import { ensureFolder } from '../../node/disk/durable.js';
 import { deviceHomeFolder, upLogFile } from '../../node/home.js';
@@ -25,17 +26,21 @@ import { SYSTEMD_SERVICES } from '../schedule/systemd.js';
 import {
   checkNoControlCharacters,
   startVariables,
+  userVariables,
   wnProgram,
   type Env,
   type SystemJob,
 } from '../schedule/systemJob.js';
 import {
   expiringVariables,
+  ownKeysOf,
   readVariables,
+  removeUnusedKeys,
   storeVariables,
   variablesFile,
   withoutEndedAgent,
 } from '../schedule/variables.js';
+import type { UnattendedUse } from '../schedule/unattendedLogins.js';
 import { WINDOWS_SERVICES } from '../schedule/windowsTask.js';
 import type { Context } from '../workspace/context.js';
 
@@ -148,15 +153,36 @@ export async function storeLoginVariables({ env }: Context, root: string): Promi
 }
 
 export function forgetLoginVariables({ env }: Context, root: string): void {
-  rmSync(loginVariablesFile(env, root), { force: true });
+  const variables = loginVariablesFile(env, root);
+  const { general } = ownKeysOf(variables);
+  for (const file of [variables, general, `${general}.pub`]) rmSync(file, { force: true });
+  removeUnusedKeys(env);
+}
+
+/** How the service logs in for the workspace in `root`. */
+export function serviceLogins({ env }: Context, root: string): UnattendedUse {
+  const manager = managerName(env);
+  return {
+    launch: { program: wnProgram(env), env: { ...userVariables(env), ...startVariables(env) } },
+    folder: root,
+    variablesFile: loginVariablesFile(env, root),
+    outlivesLogin: manager === null || manager === 'systemd',
+    again: wn('up'),
+    wording: {
+      owner: 'the service',
+      runs: 'background syncs',
+      failsAt: 'the service can’t sync with',
+    },
+  };
 }
 
 /** The context in which the service syncs the workspace in `root`. */
 export function withLoginVariables(context: Context, root: string): Context {
-  const stored = withoutEndedAgent(readVariables(loginVariablesFile(context.env, root)) ?? {});
+  const file = loginVariablesFile(context.env, root);
+  const stored = withoutEndedAgent(readVariables(file) ?? {});
   // Connections look for their proxy there, and programs that wn starts inherit it.
   Object.assign(process.env, withoutAws(stored));
-  return { ...context, env: { ...context.env, ...stored } };
+  return { ...context, env: { ...context.env, ...stored }, sshLogin: { ownKeys: ownKeysOf(file) } };
 }
 
 /**

@@ -1,14 +1,16 @@
 /** `wn up` and `wn down`: change the list of workspaces, and wait until the process has followed. */
-import { WnError, receivedHint } from '../../core/errors.js';
+import { WnError, receivedHint, rethrowIfBug } from '../../core/errors.js';
 import { checkOwner } from '../../node/disk/trustedRoot.js';
 import { sleep } from '../../core/retry.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
-import type { UserText } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { readConfig } from '../../repo/config/api.js';
 import { makeWorkspace } from '../copies/create.js';
 import { prepareForNotesPrograms } from '../copies/notesPrograms.js';
 import { askAboutInternet } from '../remotes/connect/discovery.js';
+import type { ScheduleObstacle } from '../schedule/plan.js';
 import { checkKeyOpensInBackground } from '../schedule/protectedKey.js';
+import { remotesWithLogin, setUpUnattendedLogins } from '../schedule/unattendedLogins.js';
 import { parseListenAddress } from '../servers/listen.js';
 import { letGoOfWorkspaces } from '../../node/warm/letGo.js';
 import type { Context } from '../workspace/context.js';
@@ -26,12 +28,12 @@ import {
   forgetLoginVariables,
   installService,
   removeService,
+  serviceLogins,
   serviceLogText,
   storeLoginVariables,
   type InstalledService,
 } from './service.js';
 import { forgetUpState } from '../live/upState.js';
-import { warningsOfFirstLogins } from './firstLogins.js';
 import { previewFolder } from './allFiles.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
 
@@ -51,6 +53,8 @@ export interface UpResult {
   /** Present if the process listens at an address that the user gave. */
   readonly address?: string;
   readonly notes: readonly UserText[];
+  /** The logins that fail, or will. `notes` has them as text. Absent if there are none. */
+  readonly warnings?: readonly Omit<ScheduleObstacle, 'steps'>[];
 }
 
 export interface DownResult {
@@ -93,7 +97,6 @@ export async function bringUp(
   checkOwner(location.data);
   const { storage } = createDiskPorts(context, location);
   const { name, remotes } = await readConfig(storage);
-  const beganMs = context.clock.wallMs();
   const registry = new UpRegistry(context);
   const isForeground = (await registry.processInfo())?.isService === false;
   if (!isForeground) await checkKeyOpensInBackground(context, location);
@@ -109,18 +112,46 @@ export async function bringUp(
   const warning = isForeground ? null : await storeLoginVariables(context, registration.root);
   if (listen !== undefined) await registry.setListenAddress(listen);
   const wasUp = (await registry.list()).some(({ root }) => root === registration.root);
-  await registry.add(registration);
   try {
+    // A process in the foreground has its own variables, and shows its failures itself.
+    const hasLogins = !isForeground && remotesWithLogin(remotes, location.root).length > 0;
+    const warnings = hasLogins ? await setUpLogins(context, location, registration) : [];
+    await registry.add(registration);
     const service = isForeground ? null : await installService(context);
     const { pid, path, address } = await untilOpened(context, registry, registration, listen);
-    const logins = await warningsOfFirstLogins(context, storage, remotes, beganMs);
+    const logins = warnings.map(({ message, repair }) => say`warning: ${message}; ${repair}`);
     const notes = [service?.note ?? [], warning ?? [], logins].flat();
     const kind = service?.kind ?? 'foreground';
-    return { name, path, service: kind, pid, ...(address && { address }), notes };
+    return {
+      name,
+      path,
+      service: kind,
+      pid,
+      ...(address && { address }),
+      notes,
+      ...(warnings.length > 0 && { warnings }),
+    };
   } catch (error) {
     if (listen !== undefined) await registry.setListenAddress(listenBefore);
     if (!wasUp) await unregister(context, registry, [registration]);
     throw error;
+  }
+}
+
+async function setUpLogins(
+  context: Context,
+  location: RepositoryLocation,
+  { root }: Registration,
+): Promise<readonly Omit<ScheduleObstacle, 'steps'>[]> {
+  try {
+    const obstacles = await withRepositoryAt(context, location, (here) =>
+      setUpUnattendedLogins(context, here, serviceLogins(context, root)),
+    );
+    return obstacles.map(({ steps: _, ...warning }) => warning);
+  } catch (error) {
+    if (rethrowIfBug(error).code === 'interrupted') throw error;
+    // The process may still be able to open the workspace. If not, it reports why.
+    return [];
   }
 }
 

@@ -7,6 +7,7 @@ import type { Environment } from '../../core/ports.js';
 import type { WriteWatcher } from '../../node/disk/storage.js';
 import type { DeviceKeyPair } from '../../node/opensshKey.js';
 import type { PrestartedSsh } from '../../node/ssh/sshProcess.js';
+import type { SystemSshSettings } from '../../node/ssh/sshArguments.js';
 import type { SshLogins } from '../../node/ssh/sshLogin.js';
 import type { GitLogin } from '../../node/storage/git/gitCredentials.js';
 import type { World } from '../../node/world/world.js';
@@ -133,8 +134,8 @@ export interface Context extends World, TerminalAccess {
   readonly progress?: ProgressPort;
   /** The login that `connect/earlyLogin.ts` started before the program was loaded. */
   readonly earlyLogin?: PrestartedSsh | null;
-  /** How a scheduled run logs in by SSH, beyond what the user's settings say. */
-  readonly sshLogin?: { readonly keyFile?: string; readonly isFresh?: boolean };
+  /** How a schedule or `wn up` logs in by SSH, beyond what the user's settings say. */
+  readonly sshLogin?: Pick<SystemSshSettings, 'ownKeys' | 'isFresh'>;
   /** The time after which an unused connection is closed, if not the usual half minute. */
   readonly linkIdleMs?: number;
   /** Set for a command that the warm process runs for a client. */

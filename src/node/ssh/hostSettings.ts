@@ -3,11 +3,13 @@
  * because of that.
  */
 import type { SpawnOptions } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { CONNECT_MS } from '../../core/limits.js';
 import { waitAtMost } from '../../core/retry.js';
 import { nodeClock } from '../clock.js';
 import { spawn, spawnSync } from '../system/childProcess.js';
 import { SYSTEM } from '../system/current.js';
+import { userAccount } from '../userAccount.js';
 import { collectOutput } from './remoteCommand.js';
 import {
   isOpenSsh,
@@ -60,6 +62,17 @@ export class HostSettings {
     });
   }
 
+  /** Options that offer `files` first. Given a key, `ssh` no longer tries its default files by itself. */
+  keyOptions(files: readonly string[]): readonly string[] {
+    if (files.length === 0) return [];
+    // OpenSSH takes the home folder from the user database, not from `HOME`.
+    const home = userAccount()?.homedir ?? '';
+    const usual = this.all('identityfile').filter((file) =>
+      existsSync(file.replace(/^~/, () => home)),
+    );
+    return [...files, ...usual].flatMap((file) => ['-i', file]);
+  }
+
   /**
    * The time limit for connecting, if wn sets one. A proxy's own login counts towards that limit, so
    * it may be slow, or wait for the user to type.
@@ -74,10 +87,9 @@ export class HostSettings {
 export async function readHostSettings(
   settings: SystemSshSettings,
   target: SshTarget,
-  options: readonly string[] = [],
 ): Promise<HostSettings | null> {
   if (!isOpenSsh(settings)) return null;
-  const [program = '', ...args] = sshWords(settings, target, ['-G', ...options]);
+  const [program = '', ...args] = sshWords(settings, target, ['-G']);
   const child = spawn(program, args, { ...placeOf(settings), stdio: ['ignore', 'pipe', 'pipe'] });
   const ended = new Promise((resolve) => child.on('error', resolve).once('close', resolve));
   const { stdout } = await collectOutput(child, waitAtMost(nodeClock, ANSWER_MS, ended));

@@ -2,11 +2,16 @@
  * Writes the route of `ProxyJump` as a `ProxyCommand`. OpenSSH passes no option of its command line on
  * to the `ssh` that it starts for a jump host, so a schedule's key would miss it.
  */
-import { existsSync } from 'node:fs';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
-import { userAccount } from '../userAccount.js';
 import { readHostSettings, type HostSettings } from './hostSettings.js';
-import { sshOptions, sshWords, type SshTarget, type SystemSshSettings } from './sshArguments.js';
+import { keyFilesAmong, keyToJump } from './ownKeys.js';
+import {
+  sshOptions,
+  sshWords,
+  UNSHARED,
+  type SshTarget,
+  type SystemSshSettings,
+} from './sshArguments.js';
 import { parseSshLocation } from './sshLocation.js';
 
 /** Ends the search if the settings lead in a circle. */
@@ -15,6 +20,8 @@ const JUMP_HOSTS_MAX = 8;
 export interface JumpHost {
   readonly target: SshTarget;
   readonly host: HostSettings;
+  /** For a login at this host itself. */
+  readonly settings: SystemSshSettings;
 }
 
 /** The jump hosts on the way to a host, the nearest first. Empty if one of them can't be read. */
@@ -27,9 +34,10 @@ export async function jumpHostsOf(
     const names = route.split(',');
     const target = parseSshLocation(`ssh://${names.pop()!.replace(/^ssh:\/\//, '')}/`);
     const earlier = names.length === 0 ? [] : ['-J', names.join(',')];
-    const host = target && (await readHostSettings(forJumpHost(settings), target, earlier));
+    const own = forJumpHost(settings, earlier);
+    const host = target && (await readHostSettings(own, target));
     if (host === null || hops.length === JUMP_HOSTS_MAX) return [];
-    hops.unshift({ target: target!, host });
+    hops.unshift({ target: target!, host, settings: own });
     route = host.get('proxyjump');
   }
   return hops;
@@ -42,17 +50,14 @@ export function jumpCommandOf(
   last: HostSettings,
   prefix: string,
 ): string {
-  const { keyFile, isFresh = false } = settings;
+  const { ownKeys, isFresh = false } = settings;
   return hops.reduce((earlier, { target, host }, at) => {
     const next = hops[at + 1]?.host ?? last;
-    // Given a key, `ssh` no longer tries its default files, with which this login may work.
-    const keys = keyFile === undefined ? [] : [keyFile, ...existingKeysOf(host)];
+    const files = keyFilesAmong(ownKeys, (keys) => keyToJump(keys, target, next));
     const words = sshWords(forJumpHost(settings), target, [
-      ...keys.flatMap((file) => ['-i', file]),
-      ...sshOptions({
-        ...(isFresh && { ControlPath: 'none' }),
-        ...(earlier !== '' && { ProxyCommand: earlier }),
-      }),
+      ...host.keyOptions(files),
+      ...(isFresh || files.length > 0 ? UNSHARED : []),
+      ...sshOptions(earlier === '' ? {} : { ProxyCommand: earlier }),
       ...host.overrides,
       ...['-W', `[${next.get('hostname')}]:${next.get('port')}`],
     ]);
@@ -66,14 +71,11 @@ export function proxyLine(words: readonly string[]): string {
 }
 
 /** Of the user's own options, a jump host gets only the file of settings, as in OpenSSH. */
-function forJumpHost(settings: SystemSshSettings): SystemSshSettings {
+function forJumpHost(
+  settings: SystemSshSettings,
+  options: readonly string[] = [],
+): SystemSshSettings {
   const [program = 'ssh', ...given] = settings.words;
   const file = given.filter((word, at) => word.startsWith('-F') || given[at - 1] === '-F');
-  return { ...settings, words: [program, ...file] };
-}
-
-function existingKeysOf(host: HostSettings): readonly string[] {
-  // OpenSSH takes the home folder from the user database, not from `HOME`.
-  const home = userAccount()?.homedir ?? '';
-  return host.all('identityfile').filter((file) => existsSync(file.replace(/^~/, () => home)));
+  return { ...settings, words: [program, ...file, ...options] };
 }

@@ -28,7 +28,7 @@ export class OpenLogins {
     const { settings, target, host } = route;
     if (host === null || settings.isFresh === true) return [];
     const own = settings.keepSeconds > 0 ? ownSharedLogin(settings, target, host) : null;
-    const users = usersSharedLogin(host);
+    const users = usersSharedLogin(host, settings.keyFiles);
     return [this.held?.shared ?? null, own, this.isDead(users) ? null : users].flatMap((shared) =>
       shared !== null && existsSync(shared.socket) ? { ...route, shared } : [],
     );
@@ -37,7 +37,7 @@ export class OpenLogins {
   /** How a new login is shared. Null if it isn't. */
   toOpen({ settings, target, host }: SshRoute, mayPrompt: boolean): SharedLogin | null {
     if (host === null || settings.isFresh === true) return null;
-    const users = usersSharedLogin(host);
+    const users = usersSharedLogin(host, settings.keyFiles);
     const isDead = this.isDead(users);
     if (users !== null && !isDead && (users.persists || !mayPrompt)) return users;
     // A user whose settings let no login stay gets one that ends with this process.

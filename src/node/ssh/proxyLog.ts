@@ -87,7 +87,7 @@ export async function withOwnProxy(route: SshRoute): Promise<SshRoute> {
   if (host?.isProxied !== true || !SYSTEM.programs.sharesSshLogins) return route;
   const isSilenced =
     shared !== null && (shared.owner !== 'user' || host.get('controlpersist') !== 'no');
-  if (!isSilenced && settings.keyFile === undefined && settings.isFresh !== true) return route;
+  if (!isSilenced && settings.ownKeys === undefined && settings.isFresh !== true) return route;
   const own = host.get('proxycommand');
   const hops = own === undefined ? await jumpHostsOf(settings, host) : [];
   if (own === undefined && hops.length === 0) return route;

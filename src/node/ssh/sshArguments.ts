@@ -3,6 +3,7 @@
  * hardware keys and `known_hosts` all count. No shell runs here; the shell over there gets words in
  * single quotes. `sshLocation.ts` checks the host's name.
  */
+import type { OwnKeys } from './ownKeys.js';
 import type { SshLogins } from './sshLogin.js';
 import type { Environment } from '../../core/ports.js';
 import type { TerminalAccess } from '../../core/terminal.js';
@@ -54,8 +55,10 @@ export interface SystemSshSettings {
   readonly askpassMs?: number;
   /** Seconds for which a login stays open for later commands. With 0, it ends with this process. */
   readonly keepSeconds: number;
-  /** A private key to offer, also to jump hosts. */
-  readonly keyFile?: string;
+  /** Where a schedule or `wn up` has its keys, also those for jump hosts. */
+  readonly ownKeys?: OwnKeys;
+  /** Those of `ownKeys` to offer at the host. They may be restricted, so their login is never the user's. */
+  readonly keyFiles?: readonly string[];
   /** True to use no open login, even if the user's configuration shares logins. */
   readonly isFresh?: boolean;
   readonly env: Environment;
@@ -79,6 +82,9 @@ export function isOpenSsh({ variant, words }: SystemSshSettings): boolean {
 export function sshOptions(options: Readonly<Record<string, string | number>>): readonly string[] {
   return Object.entries(options).flatMap(([name, value]) => ['-o', `${name}=${value}`]);
 }
+
+/** Uses and leaves no shared login. Unlike `-o`, this overrides the user's own words. */
+export const UNSHARED: readonly string[] = ['-S', 'none'];
 
 /** The program, its options and the host. The command for the host may follow. */
 export function sshWords(

@@ -91,8 +91,20 @@ export function hasOpenLogin(settings: SystemSshSettings, target: SshTarget): Pr
 export class SshLogins {
   private readonly byHost = new Map<string, HostLogin>();
 
-  at({ words, env, cwd }: SystemSshSettings, { user, host, port }: SshTarget): HostLogin {
-    const key = JSON.stringify([words, cwd, env['HOME'], env['SSH_AUTH_SOCK'], user, host, port]);
+  at(
+    { words, env, cwd, keyFiles = [] }: SystemSshSettings,
+    { user, host, port }: SshTarget,
+  ): HostLogin {
+    const key = JSON.stringify([
+      words,
+      cwd,
+      env['HOME'],
+      env['SSH_AUTH_SOCK'],
+      user,
+      host,
+      port,
+      keyFiles,
+    ]);
     return getOrInsert(this.byHost, key, () => new HostLogin({ user, host, port }));
   }
 

@@ -1,10 +1,12 @@
 /** Puts together the options of one `ssh`: for the host, its jump hosts, and a shared login. */
+import { startsAskpass, withAskpassGuard } from './askpass.js';
 import type { HostSettings } from './hostSettings.js';
 import type { ProxyLog } from './proxyLog.js';
 import {
   isOpenSsh,
   sshOptions,
   sshWords,
+  UNSHARED,
   type SshTarget,
   type SystemSshSettings,
 } from './sshArguments.js';
@@ -38,7 +40,7 @@ export function spawnOptionsOf(
   route: SshRoute,
   { flags = [], line, mayPrompt = false }: SshRequest,
 ): SshSpawnOptions {
-  const { settings, target, shared } = route;
+  const { settings, target, host, shared } = route;
   const { words, env } = settings;
   const options = [...flags, ...(isOpenSsh(settings) ? openSshOptions(route, mayPrompt) : [])];
   // A shared login outlives this process, and would keep its working directory's disk from being
@@ -49,7 +51,7 @@ export function spawnOptionsOf(
       ...sshWords(settings, target, options, mayPrompt),
       ...(line === undefined ? [] : [line]),
     ],
-    env,
+    env: mayPrompt || !isOpenSsh(settings) ? env : withAskpassGuard(env, host),
     cwd: mayLeave ? '/' : settings.cwd,
     mayPrompt,
     proxyLog: route.proxy?.log,
@@ -61,7 +63,7 @@ export function needsCurrentFolder(words: readonly string[]): boolean {
   return words.length !== 1 || words[0]!.includes('/');
 }
 
-/** The user's askpass program can answer without a terminal. */
+/** The user has named an askpass program, which may answer without a terminal. */
 export function usesAskpass(settings: SystemSshSettings): boolean {
   return isOpenSsh(settings) && Boolean(settings.env['SSH_ASKPASS']);
 }
@@ -70,15 +72,15 @@ function openSshOptions(
   { settings, host, proxy, shared }: SshRoute,
   mayPrompt: boolean,
 ): readonly string[] {
-  const { keyFile, isFresh, connectMs: givenMs } = settings;
+  const { keyFiles = [], isFresh = false, connectMs: givenMs } = settings;
   const connectMs = host === null ? givenMs : host.connectLimitMs(givenMs, mayPrompt);
   const isAliveUnset = (host?.get('serveraliveinterval') ?? '0') === '0';
   return [
-    ...(keyFile === undefined ? [] : ['-i', keyFile]),
+    ...(host?.keyOptions(keyFiles) ?? keyFiles.flatMap((file) => ['-i', file])),
+    ...(shared === null && (isFresh || keyFiles.length > 0) ? UNSHARED : []),
     ...sshOptions({
-      ...(!mayPrompt && !usesAskpass(settings) && { BatchMode: 'yes' }),
+      ...(!mayPrompt && !startsAskpass(settings.env) && { BatchMode: 'yes' }),
       ...(connectMs !== undefined && { ConnectTimeout: Math.ceil(connectMs / 1000) }),
-      ...(isFresh === true && { ControlPath: 'none' }),
       ...(proxy && { ProxyCommand: proxy.command }),
       ...(isAliveUnset && {
         ServerAliveInterval: ALIVE_SECONDS,

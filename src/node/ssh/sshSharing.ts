@@ -27,8 +27,15 @@ export interface SharedLogin {
   readonly persists: boolean;
 }
 
-/** Null unless the user's settings name a socket for this host. */
-export function usersSharedLogin(host: HostSettings): SharedLogin | null {
+/**
+ * Null unless the user's settings name a socket for this host. Null, too, with a key of wn's: the user's
+ * own `ssh` would find that login there, and get no shell.
+ */
+export function usersSharedLogin(
+  host: HostSettings,
+  keyFiles: readonly string[] = [],
+): SharedLogin | null {
+  if (keyFiles.length > 0) return null;
   const socket = host.get('controlpath');
   if (socket === undefined || !SYSTEM.programs.sharesSshLogins) return null;
   const persists = host.get('controlmaster') === 'auto' && host.get('controlpersist') !== 'no';
@@ -40,7 +47,12 @@ export function usersSharedLogin(host: HostSettings): SharedLogin | null {
  * Null if the user's own words rule that out, or if there is no folder that is ours alone.
  */
 export function ownSharedLogin(
-  { words, env, keepSeconds }: Pick<SystemSshSettings, 'words' | 'env' | 'keepSeconds'>,
+  {
+    words,
+    env,
+    keepSeconds,
+    keyFiles = [],
+  }: Pick<SystemSshSettings, 'words' | 'env' | 'keepSeconds' | 'keyFiles'>,
   target: SshTarget,
   host: HostSettings,
 ): SharedLogin | null {
@@ -50,7 +62,7 @@ export function ownSharedLogin(
   if (folder === null || folder.length + 1 + NAME_CHARS > PATH_CHARS_MAX) return null;
   // Two names in ssh_config often mean two keys for one user and host, so the name counts, too.
   const route = ['hostname', 'port', 'user', 'proxyjump'].map((name) => host.get(name));
-  const madeWith = JSON.stringify([words, env['SSH_AUTH_SOCK'], target.host, route]);
+  const madeWith = JSON.stringify([words, env['SSH_AUTH_SOCK'], target.host, route, ...keyFiles]);
   const name = sha256Hex(keepSeconds > 0 ? utf8(madeWith) : randomBytes(NAME_CHARS));
   const socket = join(folder, name.slice(0, NAME_CHARS));
   const options = sshOptions({

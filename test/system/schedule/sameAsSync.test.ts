@@ -7,8 +7,10 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { discard, scratch } from '../../support/device.js';
 import { skip } from '../../support/skip.js';
-import { createHosts, whyNoHosts, type Host } from '../support/hosts.js';
+import { createHosts, whyNoHosts, type Ending, type Host } from '../support/hosts.js';
+import { protectSshKey } from '../support/loginSetups.js';
 import { Network } from '../support/namespaces.js';
+import { typeLine } from '../support/terminalUser.js';
 
 /** Each script runs for both copies, in a folder with a disk of its own. It has `notes` and `home`. */
 interface Condition {
@@ -20,6 +22,8 @@ interface Condition {
   readonly last?: string;
   /** The remote is the server's folder, for which no key is needed. Otherwise it is reached by SSH. */
   readonly isByFolder?: true;
+  /** The SSH key has a passphrase. The user types it, and agrees to what `wn schedule` offers. */
+  readonly isKeyProtected?: true;
   /** True if no sync can work. */
   readonly fails?: true;
   /** What the first run prints. A run that works prints nothing. */
@@ -41,6 +45,7 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
   },
   'a full disk': { later: FILL },
   'a slow login': { later: 'touch ~/slow', last: '[ $(wc -l < ~/slow) -ge 2 ]' },
+  'a protected key': { isKeyProtected: true },
   'a disk that stays full': {
     later: `rm notes/.wn/spare.bin; ${FILL}`,
     last: 'rm ballast',
@@ -90,6 +95,11 @@ describe('a scheduled run and wn sync', function () {
   for (const [name, condition] of Object.entries(CONDITIONS))
     it(`give the same files with ${name}`, async () => {
       const { fromStart = ':', later = ':', last = ':', isByFolder, fails, mail } = condition;
+      const byUser = async (script: string): Promise<Ending> => {
+        if (!condition.isKeyProtected) return desk.attempt(script);
+        const { exit, screen } = await typeLine(desk, script, { keys: [['[y/N]', 'y\n']] });
+        return { exit, stdout: screen, stderr: '' };
+      };
       const address = isByFolder ? join(server.home, 'notes') : 'server:notes';
       for (const copy of ['hand', 'cron']) {
         await desk.run(`mkdir ${copy}; mount -t tmpfs -o size=48m,nr_inodes=300 none ${copy}`);
@@ -97,12 +107,14 @@ describe('a scheduled run and wn sync', function () {
         await server.run(`wn -C notes invite --via ${address} --out ${ticket}`);
         await desk.run(at(copy, `${fromStart}; wn join ${ticket} notes; wn -C notes sync`));
       }
-      await desk.run(at('cron', 'wn -C notes schedule --using cron --jitter 0s'));
+      if (condition.isKeyProtected) protectSshKey(desk);
+      const made = await byUser(at('cron', 'wn -C notes schedule --using cron --jitter 0s'));
+      assert.equal(made.exit, 0, made.stdout + made.stderr);
       await server.run('cd notes; echo two > a.md; echo new > b.md; wn commit -m two');
       for (const copy of ['hand', 'cron']) await desk.run(at(copy, later));
 
       // Neither may use a login that is still open.
-      const byHand = await desk.attempt(at('hand', 'rm -rf /run/user/*; wn -C notes sync'));
+      const byHand = await byUser(at('hand', 'rm -rf /run/user/*; wn -C notes sync'));
       const byCron = await desk.attempt(`rm -rf /run/user/*; ${CRON_RUN}`);
       const printed = byCron.stdout + byCron.stderr;
       assert.equal(byHand.exit !== 0, fails === true, byHand.stdout + byHand.stderr);

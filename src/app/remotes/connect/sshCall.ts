@@ -1,5 +1,6 @@
 /** Builds the `ssh` command for a remote, and the command to run there. */
 import { needsLauncher } from '../../../node/ssh/launchedHosts.js';
+import { keyFilesAmong, keyToServe } from '../../../node/ssh/ownKeys.js';
 import type { RemoteServeCommand } from '../../../node/ssh/remoteCommand.js';
 import type { LoginUser, SystemSshSettings } from '../../../node/ssh/sshArguments.js';
 import type { DialOptions } from '../../../node/net/tcp.js';
@@ -24,7 +25,9 @@ export function sshAndRemoteCommands(
   const command = sshCommand(context, config, dialOptions);
   const words = splitWords(servePath);
   const isLaunched = needsLauncher(context.env, address, words);
-  return { command, remote: { words, isLaunched, path: address.path, ...(url && { url }) } };
+  const remote = { words, isLaunched, path: address.path, ...(url && { url }) };
+  const keyFiles = keyFilesAmong(command.ownKeys, (keys) => keyToServe(keys, address, remote));
+  return { command: { ...command, keyFiles }, remote };
 }
 
 /**
@@ -48,5 +51,6 @@ export function sshCommand(
     signal: dialOptions?.signal,
     keepSeconds: settingOf(set, 'core.sshPersist'),
     ...sshLogin,
+    keyFiles: keyFilesAmong(sshLogin?.ownKeys),
   };
 }

@@ -1,0 +1,189 @@
+/** The SSH key of a schedule or of `wn up`, with real cron and sshd: what it may do, and what it may not. */
+import assert from 'node:assert/strict';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { eventually } from '../../support/anchor.js';
+import { discard, scratch } from '../../support/device.js';
+import { skip } from '../../support/skip.js';
+import { createHosts, whyNoHosts, type Host } from '../support/hosts.js';
+import { addSshSettings, protectSshKey, requireJumpHost } from '../support/loginSetups.js';
+import { Network } from '../support/namespaces.js';
+import { typeLine } from '../support/terminalUser.js';
+
+/** The tutorial's line, without the random wait. */
+const SCHEDULE = 'wn schedule --every 15m --commit --jitter 0s';
+const CRON_RUNS = `cd; crontab -l | grep 'schedule run' | cut -d ' ' -f 6- | while read -r line; do
+  env -i HOME="$HOME" PATH=/usr/bin:/bin sh -c "$line" < /dev/null; done`;
+
+describe('the key of an unattended login', function () {
+  this.timeout(300_000);
+  let top: string;
+  let network: Network;
+  let desk: Host;
+  let server: Host;
+  let gate: Host;
+  let serverLog: () => string;
+
+  const logOut = () => desk.run('rm -rf /run/user/*');
+  const typed = (line: string, answer = 'y') =>
+    typeLine(desk, `cd ~/notes; ${line}`, { keys: [['[y/N]', `${answer}\n`]] });
+  const authorized = (host: Host) =>
+    fs.readFileSync(join(host.home, '.ssh/authorized_keys'), 'utf8');
+  const isAtServer = (path: string) => fs.existsSync(join(server.home, path));
+  const keyFiles = async () =>
+    (await desk.run(`find ~/.config/wn -name '*.key'`)).split('\n').filter(Boolean);
+  const withKey = (key: string, words: string) =>
+    desk.attempt(`ssh -i ${key} -o BatchMode=yes -S none ${words} < /dev/null`);
+
+  async function followRepair(line: string, variables = {}): Promise<void> {
+    const { warnings } = JSON.parse(await desk.run(`${line} --json`, variables)).result;
+    const commands = warnings[0].repair.slice(warnings[0].repair.indexOf('ssh-keygen'));
+    const end = await typeLine(desk, `${line.split(';')[0]}; ${commands}`, { variables });
+    assert.equal(end.exit, 0, end.screen);
+    assert.doesNotMatch(end.screen, /warning|y\/N/);
+  }
+
+  beforeEach(async function () {
+    const why = whyNoHosts();
+    if (why !== null) skip(this, why);
+    [top, network] = [scratch(), new Network()];
+    const hosts = createHosts(network, top, ['desk', 'server', 'gate']);
+    [desk, server, gate] = [hosts.get('desk')!, hosts.get('server')!, hosts.get('gate')!];
+    serverLog = await server.startSshd();
+    await desk.run('mkdir notes; cd notes; wn init; wn clone . server:notes');
+    await logOut();
+  });
+
+  afterEach(() => {
+    network?.close();
+    if (top) discard(top);
+  });
+
+  it('lets cron sync after a yes, and gives no shell, files or forwarding', async () => {
+    desk.startCron(100);
+    protectSshKey(desk);
+    addSshSettings(desk, 'ControlMaster auto', 'ControlPath /run/user/%C', 'ControlPersist 10m');
+    const before = authorized(server);
+    assert.match((await typed(SCHEDULE, 'n')).screen, /y\/N[^]*warning[^]*ssh-keygen/);
+    await desk.run(`cd notes; ${SCHEDULE}`);
+    assert.deepEqual([authorized(server), await keyFiles()], [before, []]);
+
+    const { exit, screen, questions } = await typed(SCHEDULE);
+    assert.deepEqual([exit, questions.length], [0, 1], screen);
+    assert.doesNotMatch(screen, /warning/);
+    await logOut();
+    await desk.run('echo Milk. > notes/todo.md');
+    await eventually('cron has synced', () => isAtServer('notes/todo.md'), 200_000);
+
+    // The run has left its login open, and the user's own commands must not end up in it.
+    assert.match((await typed('ssh server id')).screen, /uid=0/);
+    await desk.run('rm /run/user/[0-9a-f]*');
+    assert.equal((await typed('wn clone . server:second')).exit, 0);
+
+    const [key = '', ...others] = await keyFiles();
+    assert.deepEqual(others, []);
+    for (const line of ['id', 'sh -c id', `sh -c "" sh id`, 'wn serve --stdio notes; id', '']) {
+      const { stdout, stderr } = await withKey(key, `server '${line}'`);
+      assert.match(stdout, /^wn-frames\//, stderr);
+      assert.doesNotMatch(stdout + stderr, /uid=/);
+    }
+    assert.match((await withKey(key, '-s server sftp')).stdout, /^wn-frames\//);
+    assert.match((await withKey(key, '-W localhost:22 server')).stderr, /prohibited/);
+    const listen = '-N -o ExitOnForwardFailure=yes -R 4000:localhost:22 server';
+    assert.match((await withKey(key, listen)).stderr, /forwarding failed/);
+    await desk.run('cd notes; wn schedule --remove');
+    assert.deepEqual(await keyFiles(), []);
+  });
+
+  it('comes from the printed commands, for each copy at a server, whatever its name', async () => {
+    desk.startCron(0.001);
+    const odd = `it's "$HOME" \\`;
+    await desk.run(
+      `cd notes; wn clone . "server:$ODD"; mkdir ~/work; cd ~/work; wn init; wn clone . server:work`,
+      { ODD: odd },
+    );
+    protectSshKey(desk);
+    fs.writeFileSync(join(server.home, '.ssh/authorized_keys'), authorized(server).trim());
+    for (const folder of ['notes', 'work']) await followRepair(`cd ~/${folder}; ${SCHEDULE}`);
+    await logOut();
+    await desk.run(`echo a > notes/a.md; echo b > work/b.md; ${CRON_RUNS}`);
+    const paths = ['notes/a.md', `${odd}/a.md`, 'work/b.md'];
+    assert.deepEqual(paths.filter(isAtServer), paths);
+  });
+
+  it('outlasts the loss of wn at the server, and finds it in a new place', async () => {
+    desk.startCron(0.001);
+    protectSshKey(desk);
+    await typed(SCHEDULE);
+    fs.renameSync(join(top, 'bin/wn'), join(top, 'wn'));
+    const [key = ''] = await keyFiles();
+    const { stdout } = await desk.attempt(`cd notes; ${top}/wn ${SCHEDULE.slice(3)} --json`);
+    assert.match(JSON.parse(stdout).result.warnings[0].message, /has Node\.js, but no wn/);
+    await server.run(`mkdir bin; ln -s ${top}/wn bin/wn`);
+    await desk.run(`echo a > notes/a.md; ${CRON_RUNS}`);
+    assert.ok(isAtServer('notes/a.md'));
+    assert.doesNotMatch((await withKey(key, `server 'sh -c id'`)).stdout, /uid=/);
+  });
+
+  it('leads through a jump host to the server alone, and no password is sent there', async () => {
+    desk.startCron(0.001);
+    const gateLog = await gate.startSshd();
+    requireJumpHost(gate, server, [desk]);
+    protectSshKey(desk);
+    await desk.run('cd notes; wn config core.sshPersist 0');
+    const { error } = JSON.parse((await desk.attempt('wn -C notes sync --json')).stdout);
+    assert.equal(error.reason, 'login_refused');
+    assert.doesNotMatch((await typed(SCHEDULE)).screen, /warning/);
+    await desk.run(`echo a > notes/a.md; ${CRON_RUNS}`);
+    assert.ok(isAtServer('notes/a.md'));
+    assert.doesNotMatch(gateLog(), /Failed (password|none)/);
+    for (const key of await keyFiles()) {
+      assert.equal((await withKey(key, 'gate id')).stdout, '');
+      assert.equal((await withKey(key, '-W localhost:22 gate')).stdout, '');
+    }
+  });
+
+  it('sends no password if the askpass program fails, or can’t be started', async () => {
+    desk.startCron(0.001);
+    protectSshKey(desk);
+    for (const SSH_ASKPASS_REQUIRE of ['prefer', 'force']) {
+      const variables = { SSH_ASKPASS: '/bin/false', SSH_ASKPASS_REQUIRE, DISPLAY: ':0' };
+      assert.match(await desk.run(`cd notes; ${SCHEDULE} 2>&1`, variables), /can’t log in/);
+      await desk.attempt(CRON_RUNS);
+      assert.equal((await desk.attempt('wn -C notes sync', variables)).exit, 15);
+    }
+    const refusals = () => serverLog().split('authenticating user').length - 1;
+    await eventually('the log has all logins', () => refusals() >= 6);
+    assert.doesNotMatch(serverLog(), /Failed (password|none)/);
+  });
+
+  it('isn’t installed for a copy that is the home folder', async () => {
+    desk.startCron(0.001);
+    await server.run('mv notes/.wn .');
+    await desk.run('cd notes; wn remote set-url origin server:~');
+    protectSshKey(desk);
+    const before = authorized(server);
+    assert.match((await typed(SCHEDULE)).screen, /can’t\s+be\s+restricted[^]*warning/);
+    assert.equal(authorized(server), before);
+  });
+
+  it('serves wn up, also for strong commits that the server decides', async () => {
+    await desk.run(
+      `cd notes; echo lock > lock.md; wn sync -m lock; wn anchors add origin --timeout 60s`,
+    );
+    protectSshKey(desk);
+    const up = 'WN_SERVICE=none wn up --listen 127.0.0.1:0';
+    await desk.run('cd notes; wn config discovery.internet false');
+    // The login that is still open proves nothing.
+    const { warnings } = JSON.parse(await desk.run(`cd notes; ${up} --json`)).result;
+    assert.match(warnings[0].repair, /ssh-keygen/);
+    await logOut();
+    assert.doesNotMatch((await typed(up)).screen, /warning/);
+    await desk.run('echo saved > notes/up.md');
+    await eventually('the save arrives', () => isAtServer('notes/up.md'));
+    const WN_SSH_COMMAND = `ssh -i ${(await keyFiles())[0]}`;
+    await desk.run('wn -C notes set lock.md k=1 --strong --timeout 60s', { WN_SSH_COMMAND });
+    await desk.run('cd notes; wn down');
+    assert.deepEqual(await keyFiles(), []);
+  });
+});
