@@ -8,6 +8,7 @@ import { View } from '../../src/repo/view.js';
 import { WorkCopy } from '../../src/tree/commit/workCopy.js';
 import { Machine, workspaceOfTwo, type Json } from '../commands/machine.js';
 import { needs } from '../support/needs.js';
+import { Browser } from '../support/browser.js';
 
 /** Each path with its type, the mode bits that wn keeps, and its content. */
 function snapshot(folder: string, below = ''): string[] {
@@ -121,12 +122,16 @@ describe('delivery to a server', function () {
     assert.equal((await web.ok('commit')).commit, null);
   });
 
-  it('tells others that its hook has failed, and nothing of what the hook printed', async () => {
+  it('tells others that its hook has failed, also at the board, and nothing of what it printed', async () => {
     await web.ok('config', 'hooks.arrived', 'echo the door code is $((4700 + 11))x; false');
     await release({ 'a.conf': 'port 443\n' });
     assert.match((await web.run('sync')).failure!.message, /4711x/);
     const { exit, result } = await desk.run('tag', '--show', 'live', '--wait', '1m');
     assert.deepEqual([exit, result.servers[0].outcome], [3, 'hook_failed']);
+    const board = await desk.serve('board', '--no-open');
+    const browser = await Browser.signedIn(board.address);
+    const { items } = await browser.get<Json>('api/trouble').finally(() => board.stop());
+    assert.match(items[0].text, /failed at release \w+ of live: hooks.arrived failed/);
     for (const name of fs.readdirSync(desk.folder, { recursive: true, encoding: 'utf8' }))
       assert.ok(!fs.statSync(at(name)).isFile() || !fs.readFileSync(at(name)).includes('4711x'));
   });
