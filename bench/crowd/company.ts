@@ -1,7 +1,8 @@
-/** A workspace with anchors, two real copies, and many members who have each written one file. */
+/** A workspace with anchors, two real copies, and many members who have each written one file, or follow a tag. */
 import { setMaxListeners } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { commitAnnouncement } from '../../src/app/delivery/followers.js';
 import { decodeTicket } from '../../src/caps/ticket.js';
 import { advertisedLogHeads } from '../../src/repo/runs.js';
 import { signAndBufferOwnCommits } from '../../src/repo/writer.js';
@@ -10,7 +11,7 @@ import { Device } from '../../test/support/device.js';
 import { borrowCopy, commitNewFile, type Borrower } from '../borrowedCopy.js';
 import { DelayProxy } from '../delayProxy.js';
 import { openCopy } from '../longHistory.js';
-import { StandIn } from './standIn.js';
+import { PLACE, StandIn } from './standIn.js';
 
 /** Below the ports of outgoing connections, one of which would take it during a restart. */
 const FIRST_PORT = 23_100;
@@ -36,12 +37,12 @@ export class Company {
   /** Ends all processes and connections after `use`. */
   static async run<T>(
     folder: string,
-    size: { readonly members: number; readonly anchors: number },
+    size: { readonly members: number; readonly anchors: number; readonly tag?: string },
     use: (company: Company) => Promise<T>,
   ): Promise<T> {
     const company = new Company(folder);
     try {
-      await company.found(size.members, size.anchors);
+      await company.found(size.members, size.anchors, size.tag);
       return await use(company);
     } finally {
       company.closing.abort();
@@ -81,7 +82,7 @@ export class Company {
     return (performance.now() - startMs) / 1_000;
   }
 
-  private async found(members: number, anchors: number): Promise<void> {
+  private async found(members: number, anchors: number, tag?: string): Promise<void> {
     const { desk, lap, folder } = this;
     const ticket = join(folder, 'ticket');
     desk.write('people/desk.md', 'The founder.\n');
@@ -94,7 +95,7 @@ export class Company {
     await lap.in(folder).json(['join', ticket, lap.root]);
     await lap.json(['sync']);
     await desk.json(['sync']);
-    await this.addMembers(ticket, members);
+    await this.addMembers(ticket, members, tag);
     await desk.json(['sync']);
     await lap.json(['sync']);
   }
@@ -111,7 +112,7 @@ export class Company {
     await this.desk.json(['anchors', 'add', url, '--timeout', '60s']);
   }
 
-  private async addMembers(ticketFile: string, count: number): Promise<void> {
+  private async addMembers(ticketFile: string, count: number, tag?: string): Promise<void> {
     const ticket = decodeTicket(readFileSync(ticketFile, 'utf8').trim(), Date.now());
     const repository = await openCopy(this.desk);
     const { replica } = repository;
@@ -120,7 +121,8 @@ export class Company {
       while (members.length < count) {
         const name = `member-${members.length + 1}`;
         const member = borrowCopy(replica, ticket, name, false);
-        await commitNewFile(member, 'people', `${name}.md`, 'hello');
+        if (tag === undefined) await commitNewFile(member, 'people', `${name}.md`, 'hello');
+        else await commitAnnouncement(member.author, name, { place: PLACE, tag });
         await signAndBufferOwnCommits(member.replica, member.signer);
         members.push(member);
       }

@@ -7,12 +7,23 @@ import { encodeCap } from '../../src/caps/cap.js';
 import { encodeCanonical } from '../../src/core/encoding/canonical.js';
 import { WnError } from '../../src/core/errors.js';
 import { decodePayload } from '../../src/core/model/frame.js';
-import type { CommitId, DeviceId, Epoch, WorkspaceId } from '../../src/core/model/ids.js';
+import { Listeners } from '../../src/core/listeners.js';
+import {
+  parseId,
+  showId,
+  type CommitId,
+  type DeviceId,
+  type Epoch,
+  type WorkspaceId,
+} from '../../src/core/model/ids.js';
 import { backOffMs, sleep } from '../../src/core/retry.js';
 import { dialTcp } from '../../src/node/net/tcp.js';
 import { startSshClientChannel } from '../../src/node/ssh/secureSsh.js';
 import { realWorld } from '../../src/node/world/world.js';
 import { runSync } from '../../src/sync/driver.js';
+import { ReportExchange } from '../../src/sync/reports/exchange.js';
+import { signReport, type SignedReport } from '../../src/sync/reports/format.js';
+import type { ReportStore } from '../../src/sync/reports/store.js';
 import type {
   AdvertisedLogHead,
   Checkpoint,
@@ -30,10 +41,26 @@ export interface Start {
   readonly heads: ReadonlyMap<string, AdvertisedLogHead>;
 }
 
+/** The folder of each stand-in that serves a tag. */
+export const PLACE = '00'.repeat(8);
+
+/** A server asks for no reports, and so has none to keep. */
+const NO_REPORTS = {
+  ofDevice: () => [],
+  all: async () => [],
+  take: () => 'old',
+  listen: () => () => undefined,
+  saved: async () => undefined,
+} as unknown as ReportStore;
+
 export class StandIn {
   isFollowing = false;
   /** The port of the anchor that it has called last. */
   port = 0;
+  /** When its hook has last ended, by `performance.now()`. */
+  reportedMs = 0;
+  private report: SignedReport | null = null;
+  private readonly news = new Listeners<[]>();
   private readonly store: HeadsOnlyStore;
   private closedBytes = 0;
   private socket: { readonly bytesRead: number } | null = null;
@@ -48,6 +75,23 @@ export class StandIn {
 
   get commitsReceived(): number {
     return this.store.received;
+  }
+
+  get newestCommit(): string | null {
+    return this.store.last && showId(this.store.last);
+  }
+
+  /** Takes each further commit for a move of the tag to `stateId`, and reports success at once. */
+  serve(tag: string, stateId: string): void {
+    const [{ signer }, { workspace }, state] = [this.member, this.store, parseId(stateId)];
+    this.store.onReceived = (commit) => {
+      const serial = Math.max(Date.now(), (this.report?.serial ?? 0) + 1);
+      const facts = { tag, move: { commit, state }, outcome: 'taken', serves: state } as const;
+      const report = { ...facts, device: signer.publicKey, place: PLACE, serial, tried: [] };
+      this.report = signReport(workspace, report, signer);
+      this.reportedMs = performance.now();
+      this.news.notify();
+    };
   }
 
   /** Includes SSH's framing, but not TCP's. */
@@ -67,7 +111,7 @@ export class StandIn {
       this.isFollowing = true;
       failures = 0;
     };
-    const live = { listen: () => () => undefined, settled };
+    const live = { listen: this.news.add, settled };
     for (let turn = 0; !signal.aborted; turn++) {
       try {
         await this.call(ports[turn % ports.length]!, { mode: 'follow', live, signal });
@@ -87,6 +131,10 @@ export class StandIn {
     const channel = await startSshClientChannel(socket, { seed: this.member.seed, expected: null });
     const { error } = await runSync(this.store, channel, realWorld, {
       ...options,
+      reports: new ReportExchange({
+        ...{ store: NO_REPORTS, clock: realWorld.clock, isDialler: true, wanted: null },
+        own: async () => ({ report: this.report, files: null }),
+      }),
       likely: channel.peer,
     });
     if (error !== null) throw error;
@@ -96,6 +144,8 @@ export class StandIn {
 class HeadsOnlyStore implements SyncStore {
   readonly workspace: WorkspaceId;
   received = 0;
+  last: CommitId | null = null;
+  onReceived: (last: CommitId) => void = () => undefined;
   private readonly moved = new Map<string, AdvertisedLogHead>();
   private readonly checkpoints = new Map<DeviceId, Checkpoint>();
 
@@ -127,8 +177,10 @@ class HeadsOnlyStore implements SyncStore {
         if (seq <= (this.newest(dev, epoch)?.seq ?? -1)) continue;
         this.moved.set(dev + epoch, { dev, epoch, seq, head: commit.id });
         this.received += 1;
+        this.last = commit.id;
       }
     }
+    if (this.received > before) this.onReceived(this.last!);
     return { added: this.received - before, pending: 0, rejected: [], forks: 0 };
   }
 

@@ -108,11 +108,20 @@ export async function announceFollowedTag(
     // Checked again, because another process may have done it meanwhile.
     if (!isDue()) return;
     const tag = followedTagName(replica.config);
-    const draft = await author.draft(tag === null ? FOLLOWS_NONE : FOLLOWS + tag);
-    draft.beginSaltWith(concat([SALT_MARK, fromHex(place)]));
-    // Repeats the name. Every version allows a reader that op, and leaves it out of `HEAD`.
-    draft.add({ op: 'device', name: authority.deviceOf(device).name ?? name });
-    author.commit(draft);
+    await commitAnnouncement(author, authority.deviceOf(device).name ?? name, { place, tag });
     await replica.flush(signer);
   }, lockTimeoutMs);
+}
+
+/** Call it under the lock. `name` is the device's present one. */
+export async function commitAnnouncement(
+  author: Replica['author'],
+  name: string,
+  { place, tag }: Pick<FollowAnnouncement, 'place' | 'tag'>,
+): Promise<void> {
+  const draft = await author.draft(tag === null ? FOLLOWS_NONE : FOLLOWS + tag);
+  draft.beginSaltWith(concat([SALT_MARK, fromHex(place)]));
+  // Repeats the name. Every version allows a reader that op, and leaves it out of `HEAD`.
+  draft.add({ op: 'device', name });
+  author.commit(draft);
 }
