@@ -136,7 +136,6 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
 
   private async remove(): Promise<ScheduleResult> {
     const result = await removeSchedules(this.context);
-    removeUnusedKeys(this.context.env);
     if (!this.context.json) await this.notices(result.notes);
     return result;
   }

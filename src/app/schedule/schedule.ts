@@ -38,6 +38,7 @@ import {
   sshKeyFile,
   storeVariablesFor,
   variablesFile,
+  removeUnusedKeys,
 } from './variables.js';
 import { WINDOWS_SCHEDULER } from './windowsTask.js';
 
@@ -198,6 +199,7 @@ function removeWhole(env: Context['env'], ids: readonly string[]): readonly Remo
     for (const file of [variables, key, `${key}.pub`, logFile(env, id)])
       rmSync(file, { force: true });
   }
+  removeUnusedKeys(env);
   return removed;
 }
 
