@@ -43,6 +43,7 @@ describe('a shared login', () => {
     assert.equal(socketOf({ keepSeconds: 60 }), path);
     assert.notEqual(socketOf({ name: 'work-account' }), path);
     assert.notEqual(socketOf({ lines: 'user other' }), path);
+    assert.notEqual(socketOf({ lines: 'proxycommand tunnel other' }), path);
     assert.notEqual(socketOf({ words: ['ssh', '-i', 'deploy'] }), path);
     assert.notEqual(socketOf({ more: { SSH_AUTH_SOCK: '/agent' } }), path);
   });

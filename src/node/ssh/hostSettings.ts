@@ -25,7 +25,7 @@ const ANSWER_MS = 5_000;
 export class HostSettings {
   private readonly values = new Map<string, readonly string[]>();
 
-  constructor(printed: string) {
+  constructor(readonly printed: string) {
     for (const [, name = '', value = ''] of printed.matchAll(/^(\w+) (.*)$/gm))
       this.values.set(name, [...this.all(name), value]);
   }

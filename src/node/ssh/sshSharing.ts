@@ -61,7 +61,7 @@ export function ownSharedLogin(
   const folder = SYSTEM.programs.sharesSshLogins && !isSettled ? socketFolder(env) : null;
   if (folder === null || folder.length + 1 + NAME_CHARS > PATH_CHARS_MAX) return null;
   // Two names in ssh_config often mean two keys for one user and host, so the name counts, too.
-  const route = ['hostname', 'port', 'user', 'proxyjump'].map((name) => host.get(name));
+  const route = host.printed;
   const madeWith = JSON.stringify([words, env['SSH_AUTH_SOCK'], target.host, route, ...keyFiles]);
   const name = sha256Hex(keepSeconds > 0 ? utf8(madeWith) : randomBytes(NAME_CHARS));
   const socket = join(folder, name.slice(0, NAME_CHARS));
