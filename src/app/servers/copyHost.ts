@@ -33,6 +33,9 @@ import { routeOf } from '../group/route.js';
 import { UpkeepBudget } from '../../repo/upkeep/api.js';
 import { checkForDamage } from '../workspace/healing.js';
 
+/** Commands that follow each other closely find the copy open. */
+const LINK_HOLD_MS = 5_000;
+
 interface OpenCopy {
   readonly shared: SharedReplica;
   readonly live: LiveWorkspace;
@@ -40,6 +43,7 @@ interface OpenCopy {
 }
 
 export class WorkingCopyHost implements SessionHost<AcquiredWorkspace<OpenCopy>> {
+  readonly linkHoldMs = LINK_HOLD_MS;
   private readonly pool: WorkspacePool<OpenCopy>;
   private readonly server: SessionServer<AcquiredWorkspace<OpenCopy>>;
   /** Differs after the user has put another copy in the folder's place. */
@@ -73,7 +77,7 @@ export class WorkingCopyHost implements SessionHost<AcquiredWorkspace<OpenCopy>>
   }
 
   async answerInLink(channel: SecureChannel, { from }: Caller): Promise<void> {
-    // The link keeps the copy open, for minutes if a warm process has made it.
+    // The link may have kept the copy open since its last session.
     if (inodeIdentity(this.location.data) !== this.openedFolder)
       void this.pool.evict(this.location);
     const error = await this.answer(channel, from, true);

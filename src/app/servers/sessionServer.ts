@@ -29,6 +29,7 @@ import { tryAnnounce } from '../delivery/ownReport.js';
 import { savePeerFileTrouble } from '../remotes/fileTrouble.js';
 import { reportsOfAnchor, reportsOfCopy } from '../remotes/sessionReports.js';
 import type { FileTrouble, ReportExchange } from '../../sync/reports/exchange.js';
+import { LinkHold } from './linkHold.js';
 import { sessionProblem } from '../remotes/advice.js';
 import { refusedCommitsText, refusedInExchange } from '../results/refusedCommits.js';
 import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
@@ -53,6 +54,7 @@ export interface ServedWorkspace {
   readonly shared: SharedReplica;
   /** Set for a working copy, which has files to update and which other processes write to. */
   readonly live?: LiveWorkspace;
+  /** A second call does nothing. */
   readonly release: () => void;
 }
 
@@ -93,6 +95,8 @@ export interface SessionHost<Workspace extends ServedWorkspace> {
   readonly acceptWorker?: (workspace: WorkspaceId, call: WorkerCall) => Promise<void>;
   /** Runs one session of the link that `link` has dialled. */
   answerInLink(channel: SecureChannel, link: Caller): Promise<unknown>;
+  /** After this time without a session, a link releases its workspace. Absent: only at its end. */
+  readonly linkHoldMs?: number;
   /** Takes over a link in which this side may open sessions too. Only `wn up` does that. */
   readonly acceptLink?: (channel: SecureChannel, caller: Caller) => Promise<void>;
   /** Answers a request to host a workspace. Only an anchor takes these. */
@@ -243,22 +247,32 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     return new QueueGate(decider, workspace.shared, greeting.hello);
   }
 
-  private async answerLink(
-    { shared }: Workspace,
-    greeting: Greeting,
-    caller: Caller,
-  ): Promise<void> {
+  private async answerLink(first: Workspace, greeting: Greeting, caller: Caller): Promise<void> {
     const { host, context } = this;
-    const { channel } = await shared.read(() =>
-      admitAndAnswerGreeting(shared.store(), greeting, context),
+    const { clock } = context;
+    const { channel } = await first.shared.read(() =>
+      admitAndAnswerGreeting(first.shared.store(), greeting, context),
     );
     caller.isLink = true;
-    const isAdmitted = admissionCheck(shared, greeting);
-    const check = async (): Promise<void> => ((await isAdmitted()) ? undefined : channel.close());
-    const stopChecks = every(context.clock, LINK_CHECK_MS, () => void check().catch(host.onError));
+    // A session reports why the workspace can't be opened.
+    const acquire = () => host.acquire(greeting.hello.workspace).catch(() => null);
+    const hold = new LinkHold(clock, host.linkHoldMs ?? null, first, acquire);
+    const check = async (held: Promise<Workspace | null>): Promise<void> => {
+      const workspace = await held;
+      if (workspace === null || !(await admissionCheck(workspace.shared, greeting)()))
+        await channel.close();
+    };
+    // By SSH, the link takes none of a server's connections, and checks would keep waking the drive.
+    const stopChecks =
+      channel.peer === null
+        ? null
+        : every(clock, LINK_CHECK_MS, () => void hold.briefly(check).catch(host.onError));
     const answer = (opened: SecureChannel): Promise<unknown> =>
-      host.answerInLink(opened, caller).catch(host.onError);
-    await serveLink(channel, context.clock, answer, caller.signal).finally(stopChecks);
+      hold.during(() => host.answerInLink(opened, caller)).catch(host.onError);
+    await serveLink(channel, clock, answer, caller.signal).finally(() => {
+      stopChecks?.();
+      return hold.release();
+    });
   }
 
   private workerHandler(workspace: Workspace, greeting: Greeting, caller: Caller): CallHandler {

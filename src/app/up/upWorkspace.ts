@@ -224,7 +224,11 @@ export class UpWorkspace {
   private acquire(): ServedWorkspace {
     const { live } = this;
     this.sessions += 1;
-    const release = (): void => void (--this.sessions === 0 && this.onNoSessions());
+    let isReleased = false;
+    const release = (): void => {
+      if (!isReleased && --this.sessions === 0) this.onNoSessions();
+      isReleased = true;
+    };
     return { live, shared: live.shared, release };
   }
 
