@@ -16,8 +16,6 @@ export interface CommandContext extends Context {
   readonly style: Style;
   /** True with `--verbose`. */
   readonly verbose?: boolean;
-  /** True if `bin/load.js` has started this process. Otherwise no client could call it. */
-  readonly isInstalled?: boolean;
 }
 
 /**

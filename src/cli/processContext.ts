@@ -58,7 +58,7 @@ export async function processContext(
     progress: (...given) => new CommandProgress(...given),
     terminal: (progress) => new ProcessTerminal(progress),
   });
-  return { ...context, earlyLogin, isInstalled: start !== undefined };
+  return { ...context, earlyLogin };
 }
 
 export async function callerContext(

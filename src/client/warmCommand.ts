@@ -22,15 +22,17 @@ interface Terminal {
 }
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-/** A process that misses a signal for this long is in a computation that nothing else can stop. */
-const DEAF_MS = 1_000;
+/** A process that hasn't confirmed Ctrl-C after this time is computing, and needs the real signal. */
+const CONFIRM_MS = 100;
+/** As for a cold command: its time to end, and the time for its clean-up. */
+const LATE_MS = 4_000;
 const LEFT_PAGER: WriteFailure = { code: 'EPIPE', message: 'the pager was closed' };
 
 export class WarmCommand {
   private readonly written: Buffer[] = [];
   private isRepeatable = true;
-  /** Until then, the process may be working for another client. */
-  private isHeard = false;
+  /** The process confirms the command, and then the signal. Before, it may be working for another client. */
+  private confirmations = 0;
   private signalled: { readonly signal: NodeJS.Signals; readonly atMs: number } | null = null;
 
   constructor(
@@ -43,7 +45,6 @@ export class WarmCommand {
     const { frames } = this.call;
     for (const signal of SIGNALS) process.on(signal, this.passOn);
     let frame = await frames.next();
-    this.isHeard = true;
     this.terminal.onHeard();
     while (frame !== null && frame.kind !== FRAME.exit && frame.kind !== FRAME.cold) {
       await this.take(frame);
@@ -65,10 +66,11 @@ export class WarmCommand {
   private async take({ kind, bytes }: Frame): Promise<void> {
     const { stdout, stderr } = this.terminal;
     if (kind === FRAME.progress) await stderr.write(bytes).catch(() => undefined);
+    else if (kind === FRAME.heard) this.confirmations += 1;
     else if (kind === FRAME.stderr) {
       this.written.push(bytes);
       await this.write(stderr, bytes);
-    } else if (kind !== FRAME.heard) {
+    } else {
       this.isRepeatable = false;
       if (kind === FRAME.stdout) await this.write(stdout, bytes);
       else if (kind === FRAME.page) await this.page(bytes);
@@ -129,15 +131,17 @@ export class WarmCommand {
     }
     this.signalled = { signal, atMs };
     frames.send(FRAME.signal, signal);
-    const { received } = frames;
-    setTimeout(() => {
-      if (frames.received > received) return;
+    setTimeout(() => void this.die(signal), LATE_MS).unref();
+    if (signal !== 'SIGINT') return;
+    const interrupt = (): void => {
       try {
-        if (this.isHeard && welcome.pid !== null) process.kill(welcome.pid, 'SIGKILL');
-      } finally {
-        void this.die(signal);
+        if (this.confirmations === 1 && !frames.isClosed) process.kill(welcome.pid, signal);
+      } catch {
+        // The process has died, and `follow` is about to notice.
       }
-    }, DEAF_MS);
+    };
+    // After the frames that have arrived meanwhile, since the command may have ended.
+    setTimeout(() => setImmediate(interrupt), CONFIRM_MS).unref();
   };
 
   private stopListening(): void {

@@ -1,4 +1,5 @@
 /** Shows and changes the settings of this copy. */
+import { keptWarmText } from '../app/doctor/warmCheck.js';
 import { stopKeepingWarm } from '../app/warm/keepWarm.js';
 import {
   Args,
@@ -52,6 +53,9 @@ interface SettingList {
 
 type ConfigResult = SettingResult | SettingList;
 
+/** The settings that say what a warm process keeps, and for how long. */
+const WARM_SETTINGS: readonly SettingName[] = ['core.keepWarm', 'core.sshPersist'];
+
 export default class Config extends WnCommand<typeof Config, ConfigResult> {
   static override readonly summary = 'Show or change settings of this copy';
   static override readonly purpose = 'care';
@@ -92,6 +96,7 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
       const names = Object.keys(SETTINGS) as SettingName[];
       const items: SettingResult[] = [];
       for (const name of names) items.push(await this.read(name));
+      await this.sayWhatIsKept();
       return { items, total: items.length, next: null };
     }
     const name = checkSettingName(key);
@@ -102,6 +107,7 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
     }
     if (unset) await this.change(name, null);
     else if (value !== undefined) await this.change(name, parseSetting(name, value));
+    else if (WARM_SETTINGS.includes(name)) await this.sayWhatIsKept();
     if (isSizeLimit(name)) {
       const { config } = (await this.repository()).replica;
       const bytes = sizeLimitOf(config, name, settingOf(config, 'up.allFiles'));
@@ -111,6 +117,11 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
     const undone = unset || value !== undefined ? await this.deliver(name) : null;
     const result = await this.read(name);
     return partlyIf(result, undone === null ? null : say`the setting has changed, but ${undone}`);
+  }
+
+  private async sayWhatIsKept(): Promise<void> {
+    const text = await keptWarmText(this.context, await this.repository());
+    if (text !== null) await this.notice(text);
   }
 
   /** Returns what is left undone. */
@@ -159,7 +170,7 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
         ? checkedLinkPath(this.context, String(value), repository.location.root)
         : value,
     });
-    if (name === 'core.keepWarm' && value === 0) await stopKeepingWarm(this.context, repository);
+    if (WARM_SETTINGS.includes(name)) await stopKeepingWarm(this.context, repository);
     if (name === 'hooks.arrived' && value === null) await repository.arrivals.forget();
     if (name !== 'receive.without') return;
     await nameOmissionsByKey(repository.replica);

@@ -1,6 +1,6 @@
 /** `wn up`: keeps a workspace in sync, by one background process for all workspaces. */
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { runWarmProcess, whileAnsweringCommands } from '../cli/warm/commandServer.js';
+import { runWarmProcess } from '../cli/warm/commandServer.js';
 import { askAboutInternet } from '../app/remotes/connect/discovery.js';
 import { runUpProcess, runUpService } from '../app/up/process.js';
 import { UpRegistry, type OpeningResult } from '../app/up/registry.js';
@@ -38,7 +38,7 @@ export default class Up extends WnCommand<typeof Up, UpResult> {
       exclusive: ['foreground', 'listen'],
       description: 'Run the workspaces that are up already. The installed service does this.',
     }),
-    /** Commands start the process with it, for the workspace in this folder. */
+    /** Commands start the warm process with it, for the workspace in this folder. */
     warm: Flags.string({ hidden: true, exclusive: ['foreground', 'listen', 'service'] }),
   };
   static override readonly endless = 'foreground';
@@ -54,21 +54,19 @@ export default class Up extends WnCommand<typeof Up, UpResult> {
     const find = (): ReturnType<typeof findOrOfferWorkspace> =>
       findOrOfferWorkspace(context, this.notice);
     if (warm !== undefined) await runWarmProcess(context, warm);
-    else if (service && !context.inBatch) await whileAnsweringCommands(context, runUpService);
+    else if (service && !context.inBatch) await runUpService(context);
     else if (!foreground) return bringUp(context, await find(), listen);
     else {
       const isOutside = findRepositoryOrNull(context.cwd, context.env) === null;
       const runsOthers = isOutside && (await new UpRegistry(context).list()).length > 0;
       const here = runsOthers ? null : await find();
       await askAboutInternet(context);
-      await whileAnsweringCommands(context, (own, begin) =>
-        runUpProcess(own, {
-          here,
-          isService: false,
-          listen: listen ?? null,
-          ready: (workspaces) => (begin(), this.sayReady(workspaces)),
-        }),
-      );
+      await runUpProcess(context, {
+        here,
+        isService: false,
+        listen: listen ?? null,
+        ready: (workspaces) => this.sayReady(workspaces),
+      });
     }
     return undefined;
   }

@@ -34,11 +34,11 @@ let watchdog: SigintWatchdog | null | undefined;
  * Call it before `runUntilSigint`, and let the event loop deliver earlier signals in between. From
  * then on, the process must always have a listener for SIGINT, or the signal kills it.
  */
-export function startSigintWatchdog(): void {
+export function startSigintWatchdog(pollMs = POLL_MS): void {
   if (watchdog !== undefined || process.listenerCount('SIGINT') === 0) return;
   const binding = internalBinding<SigintWatchdog>('contextify');
   watchdog = tryOr(false, () => binding?.startSigintWatchdog()) === true ? binding : null;
-  if (watchdog !== null) setInterval(deliverPendingSigint, POLL_MS).unref();
+  if (watchdog !== null) setInterval(deliverPendingSigint, pollMs).unref();
 }
 
 /** Calls the process's listeners now if the watchdog has noted a signal. */

@@ -41,6 +41,15 @@ export function openTerminalFile(side: 'input' | 'output'): number | null {
   }
 }
 
+/** Identifies the terminal of a process that has one, for `isTerminalOpen`. Null if that is unknown. */
+export function terminalOf(pid: number): string | null {
+  return SYSTEM.programs.terminalSessionOf(pid);
+}
+
+export function isTerminalOpen(terminal: string): boolean {
+  return terminalOf(Number.parseInt(terminal)) === terminal;
+}
+
 export function isCi(env: Environment): boolean {
   return !['', '0', 'false'].includes(env['CI']?.toLowerCase() ?? '');
 }

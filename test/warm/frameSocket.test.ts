@@ -26,9 +26,10 @@ describe('the frames between a client and the warm process', () => {
       const stream = Buffer.concat(sender.wire.written);
       for (let [from, at] = [0, 0]; from < stream.length; at++)
         wire.receive(stream.subarray(from, (from += cuts[at % cuts.length]!)));
-      assert.equal(frames.received, sent.length);
       for (const { kind, bytes } of sent)
         assert.deepEqual(await frames.next(), { kind, bytes: Buffer.from(bytes) });
+      frames.destroy();
+      assert.equal(await frames.next(), null);
     });
     await fc.assert(property);
   });

@@ -38,6 +38,25 @@ describe('the workspaces of the warm process', () => {
     assert.deepEqual([closed, idleEnds, workspaces.isEmpty], [['/no/a', '/no/b'], 2, true]);
   });
 
+  it('go with their last terminal, unless the user has chosen their time', async () => {
+    let isOpen = true;
+    for (const [root, endsWithTerminal] of Object.entries({ '/no/a': true, '/no/b': false })) {
+      await workspaces.use({ root, data: `${root}/.wn` }, async (workspace) => {
+        workspace.keepFor({ seconds: 600, endsWithTerminal, terminal: null });
+        workspace.hasOpenTerminal = () => isOpen;
+        workspace.links.close = () => void closed.push(root);
+      });
+    }
+    await clock.advance(100_000);
+    const kept = { leftMs: 500_000, endsWithTerminal: true, urls: [] };
+    assert.deepEqual([closed, workspaces.describe('/no/a')], [[], kept]);
+    isOpen = false;
+    await clock.advance(1_001);
+    assert.deepEqual([closed, idleEnds, workspaces.describe('/no/a')], [['/no/a'], 1, null]);
+    await clock.advance(500_000);
+    assert.deepEqual([closed, idleEnds], [['/no/a', '/no/b'], 2]);
+  });
+
   it('go at once if a command doesn’t ask for them to stay, or fails before that', async () => {
     await use('/no/a', 1_000);
     await use('/no/a', 0);

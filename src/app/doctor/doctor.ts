@@ -33,6 +33,7 @@ import { checkClocks, checkRemotes, checkVersions } from './remoteChecks.js';
 import { checkRights } from './rightsCheck.js';
 import { checkSchedule } from './scheduleCheck.js';
 import { isSeriousWarning } from './strictness.js';
+import { checkWarm } from './warmCheck.js';
 
 export interface DoctorResult {
   readonly findings: readonly (Finding & { readonly check: string })[];
@@ -76,6 +77,7 @@ export async function runChecks(
     key: () => checkKey(context, here),
     schedule: () => checkSchedule(context, here, probes, timeoutMs),
     service: () => checkService(here),
+    warm: () => checkWarm(context, here),
     disk: () => [...checkDisk(here, probes), ...checkDamage(here, probes)],
     files: () => [
       listed instanceof WnError ? failureOf(listed) : ok('all are committed and up to date'),

@@ -56,8 +56,8 @@ export interface Endpoint {
   readonly device: DeviceId | null;
   /** True if the address names the device and its host, so that dialling needs no search. */
   readonly isDirect: boolean;
-  /** True if dialling begins with a search, in the DHT or in the local network. */
-  readonly isSearched: boolean;
+  /** True if reaching it never asks the user, runs no other program, and begins with no search. */
+  readonly isQuiet: boolean;
   /** Null unless the address names a workspace. */
   readonly workspace: WorkspaceId | null;
   /** Set for a copy on this machine, which this process opens itself. */
@@ -98,7 +98,7 @@ const DEFAULTS = {
   needsHistory: false,
   device: null,
   isDirect: false,
-  isSearched: false,
+  isQuiet: false,
   workspace: null,
   folder: null,
   ssh: null,
@@ -117,6 +117,7 @@ const KINDS: {
 } = {
   path: ({ folder }, remote) => ({
     description: 'a folder',
+    isQuiet: true,
     canDecide: true,
     folder,
     exchange: (exchange, mode) => exchangeOverFolder(exchange, remote, folder, mode),
@@ -133,6 +134,7 @@ const KINDS: {
     streamRecord(remote, {
       description: 'a device that listens for calls',
       isDirect: true,
+      isQuiet: true,
       device: address.device,
       workspace: address.workspace,
       open: async (context, _config, options) =>
@@ -142,7 +144,6 @@ const KINDS: {
   dht: (address, remote) =>
     streamRecord(remote, {
       description: 'a device that is found in the DHT',
-      isSearched: true,
       device: address.device,
       workspace: address.workspace,
       open: async (context, _config, options) => dialThroughDht(context, address, options),
@@ -151,6 +152,7 @@ const KINDS: {
   relay: (address, remote) =>
     streamRecord(remote, {
       description: 'a device behind a relay',
+      isQuiet: true,
       device: address.device,
       workspace: address.workspace,
       mailbox: address,
@@ -160,13 +162,13 @@ const KINDS: {
   up: (address, remote) =>
     streamRecord(remote, {
       description: 'a device to which wn up is linked',
+      isQuiet: true,
       open: async (context, _config, options) => dialUpLink(context, address, options),
     }),
 
   mdns: ({ device }, remote) => ({
     description: 'found in the local network each time',
     needsHistory: true,
-    isSearched: true,
     lan: { device },
     openSession: (context, replica) =>
       device === null ? refuseCall() : new LanDiscovery(context, replica).connect(device),
@@ -178,6 +180,7 @@ const KINDS: {
 
   storage: ({ storage }, remote) => ({
     description: 'a storage',
+    isQuiet: storage.kind === 'folder',
     checksRights: false,
     storage,
     exchange: async (exchange, mode) => exchangeOverStorage(exchange, remote, storage, mode),
@@ -185,11 +188,12 @@ const KINDS: {
 };
 
 type StreamKind = Pick<Endpoint, 'description' | 'open'> &
-  Partial<Pick<Endpoint, 'device' | 'isDirect' | 'isSearched' | 'workspace' | 'ssh' | 'mailbox'>>;
+  Partial<Pick<Endpoint, 'device' | 'isDirect' | 'isQuiet' | 'workspace' | 'ssh' | 'mailbox'>>;
 
 /** The record of a kind whose `open` leads to a `wn` on another machine. */
 function streamRecord(remote: Remote, kind: StreamKind): KindRecord {
   const open: Endpoint['open'] = async (context, config, options) => {
+    if (kind.isQuiet !== true) context.warm?.beforeLogin();
     logDebug(context, 'connection', () => `dialing ${remote.url}`);
     const opened = await kind.open(context, config, options).catch(rethrowIfBug);
     if (!(opened instanceof WnError)) return opened;

@@ -80,12 +80,12 @@ export async function runUpProcess(context: Context, options: UpProcessOptions):
 }
 
 /** Ends with an error after an upgrade, so that the system starts the new program. */
-export async function runUpService(context: Context, onReady: () => void): Promise<void> {
+export async function runUpService(context: Context): Promise<void> {
   const ending = new AbortController();
   context.interruption.signal.addEventListener('abort', () => ending.abort());
   const inner = withInterruptSignal(context, ending.signal);
   const upgraded = untilUpgrade(inner).finally(() => ending.abort());
-  const options = { here: null, isService: true, listen: null, ready: async () => onReady() };
+  const options = { here: null, isService: true, listen: null, ready: async () => undefined };
   const error = await runUpProcess(inner, options)
     .catch(rethrowIfBug)
     .finally(() => ending.abort());

@@ -19,7 +19,6 @@ import type { Context } from '../workspace/context.js';
 
 export const REGISTERED_FOLDER = 'workspaces';
 const PROCESS_LOCK = 'lock';
-const COMMANDS_LOCK = 'commands.lock';
 const PROCESS_FILE = 'process.json';
 const SETTINGS_FILE = 'settings.json';
 
@@ -100,11 +99,6 @@ export class UpRegistry {
   /** Returns a function that unlocks, or null if a process runs. */
   lock(): Promise<(() => void) | null> {
     return this.storage.lock(PROCESS_LOCK);
-  }
-
-  /** Like `lock`, for the process that answers commands. It may sync no workspace. */
-  lockCommands(): Promise<(() => void) | null> {
-    return this.storage.lock(COMMANDS_LOCK);
   }
 
   writeProcessInfo(info: UpProcessInfo): Promise<void> {

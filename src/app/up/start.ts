@@ -12,7 +12,7 @@ import type { ScheduleObstacle } from '../schedule/plan.js';
 import { checkKeyOpensInBackground } from '../schedule/protectedKey.js';
 import { remotesWithLogin, setUpUnattendedLogins } from '../schedule/unattendedLogins.js';
 import { parseListenAddress } from '../servers/listen.js';
-import { letGoOfWorkspaces } from '../../node/warm/letGo.js';
+import { letGoOfWorkspaces } from '../../node/warm/askProcess.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import {

@@ -1,9 +1,9 @@
 /** The connections of a warm workspace between two commands. */
 import { statSync } from 'node:fs';
-import { join } from 'node:path';
 import { getOrInsert } from '../../core/collections.js';
-import { tryOr } from '../../core/errors.js';
+import { orNull, tryOr } from '../../core/errors.js';
 import { userHomeFolder } from '../../node/home.js';
+import { readHostSettings } from '../../node/ssh/hostSettings.js';
 import { needsCurrentFolder } from '../../node/ssh/sshRoute.js';
 import { SYSTEM } from '../../node/system/current.js';
 import { settingOf, type Config } from '../../repo/config/api.js';
@@ -17,7 +17,7 @@ import type { Repository } from '../workspace/repository.js';
 /** Shells change these from one command to the next. */
 const PASSING = /^(_|PWD|OLDPWD|SHLVL|COLUMNS|LINES)$/;
 
-/** A drive can't be ejected while ssh runs in a folder there. Nobody ejects that of `/` or the home. */
+/** A drive can't be ejected while ssh runs in a folder there. That of `/` or the home is in use anyway. */
 function wouldSshHoldDrive(context: Context, config: Config): boolean {
   return tryOr(true, () => {
     if (!needsCurrentFolder(sshCommand(context, config).words)) return false;
@@ -28,28 +28,49 @@ function wouldSshHoldDrive(context: Context, config: Config): boolean {
   });
 }
 
+/** What `ssh -G` prints for a remote. Empty for a remote without SSH, and null if it is unknown. */
+type Destination = string | null;
+
+/** One command's view of the remotes. */
+interface Command {
+  readonly context: Context;
+  readonly config: Config;
+  readonly root: string;
+  /** Whether each link may be used. */
+  readonly checks: Map<string, Promise<boolean>>;
+  /** Read before each link is used or made. */
+  readonly destinations: Map<string, Destination>;
+}
+
+async function destinationOf({ context, config, root }: Command, url: string) {
+  const target = endpointOrNull(url, root)?.ssh ?? null;
+  if (target === null) return '';
+  const command = orNull(() => sshCommand(context, config));
+  return (command && (await readHostSettings(command, target)))?.printed ?? null;
+}
+
 export class KeptLinks implements LinkKeeper {
   idleMs = 0;
-  private readonly byUrl = new Map<string, OutgoingLink>();
-  /** Whether each link has answered since the current command began. */
-  private readonly checks = new Map<string, Promise<boolean>>();
-  private readonly answered = new Set<string>();
+  private readonly byUrl = new Map<string, { link: OutgoingLink; destination: Destination }>();
+  /** Null between commands, so that nothing here keeps a repository in memory. */
+  private command: Command | null = null;
   private madeWith = '';
   private keepsSsh = false;
-  private root = '';
   private isClosed = false;
 
+  /** The addresses to which a connection is open. */
+  get urls(): readonly string[] {
+    return [...this.byUrl.keys()].filter((url) => this.has(url));
+  }
+
   /** Offers the links to a command, unless it would make other ones. Gets them back when it ends. */
-  attach({ replica, location }: Repository, context: Context, idleMs: number): void {
-    const [{ config }, { env }] = [replica, context];
-    const variables = Object.entries(env).filter(([name]) => !PASSING.test(name));
-    const sshConfig = join(userHomeFolder(env), '.ssh/config');
-    const changedMs = tryOr(null, () => statSync(sshConfig, { throwIfNoEntry: false })?.ctimeMs);
-    const madeWith = JSON.stringify([config, variables.sort(), changedMs]);
+  attach({ replica, location: { root } }: Repository, context: Context, idleMs: number): void {
+    const { config } = replica;
+    const variables = Object.entries(context.env).filter(([name]) => !PASSING.test(name));
+    const madeWith = JSON.stringify([config, variables.sort()]);
     if (madeWith !== this.madeWith) this.closeLinks();
-    [this.madeWith, this.root, this.idleMs] = [madeWith, location.root, idleMs];
-    this.checks.clear();
-    this.answered.clear();
+    [this.madeWith, this.idleMs] = [madeWith, idleMs];
+    this.command = { context, config, root, checks: new Map(), destinations: new Map() };
     // A user who has limited how long a login stays open means these, too.
     const isLimited =
       'core.sshPersist' in config.settings && settingOf(config, 'core.sshPersist') * 1_000 < idleMs;
@@ -58,43 +79,51 @@ export class KeptLinks implements LinkKeeper {
     linkPoolOf(replica).keeper = this;
   }
 
+  /** Call this when the command has closed its repository. */
+  detach(): void {
+    this.command = null;
+  }
+
   wants(url: string): boolean {
-    const endpoint = this.isClosed ? null : endpointOrNull(url, this.root);
+    const endpoint = this.command && !this.isClosed ? endpointOrNull(url, this.command.root) : null;
     return endpoint !== null && (endpoint.ssh === null ? endpoint.isDirect : this.keepsSsh);
   }
 
   has(url: string): boolean {
-    return this.byUrl.get(url)?.takesSessions === true;
+    return this.byUrl.get(url)?.link.takesSessions === true;
   }
 
-  /** The machine may have slept or changed its network, and the link wouldn't know yet. */
-  isAlive(url: string): Promise<boolean> {
-    return getOrInsert(this.checks, url, async () => {
-      const link = this.byUrl.get(url);
-      if (link === undefined) return false;
-      if (await link.answersPing()) this.answered.add(url);
-      else link.close();
-      return this.answered.has(url);
+  /**
+   * Whether a link is there, answers, and leads to where a new one would. The machine may have slept,
+   * and any file of the SSH settings may have changed. Closes a link that fails.
+   */
+  async isAlive(url: string): Promise<boolean> {
+    const { command } = this;
+    if (command === null || !(this.has(url) || this.wants(url))) return false;
+    return getOrInsert(command.checks, url, async () => {
+      const kept = this.byUrl.get(url);
+      const [destination, hasAnswered] = await Promise.all([
+        destinationOf(command, url),
+        kept?.link.answersPing(),
+      ]);
+      command.destinations.set(url, destination);
+      const isAlive = hasAnswered === true && destination === kept?.destination;
+      if (!isAlive) kept?.link.close();
+      return isAlive;
     });
   }
 
-  async pingAll(): Promise<void> {
-    await Promise.all([...this.byUrl.keys()].map((url) => this.isAlive(url)));
-  }
-
-  hasAnswered(url: string): boolean {
-    return this.answered.has(url);
-  }
-
   async take(url: string): Promise<OutgoingLink | null> {
-    const link = (await this.isAlive(url)) && this.has(url) ? this.byUrl.get(url)! : null;
+    const link = (await this.isAlive(url)) && this.has(url) ? this.byUrl.get(url)!.link : null;
     this.byUrl.delete(url);
     return link;
   }
 
   keep(url: string, link: OutgoingLink): void {
-    this.byUrl.get(url)?.close();
-    this.byUrl.set(url, link);
+    const destination = this.command?.destinations.get(url) ?? null;
+    this.byUrl.get(url)?.link.close();
+    if (destination === null) link.close();
+    else this.byUrl.set(url, { link, destination });
   }
 
   close(): void {
@@ -103,7 +132,7 @@ export class KeptLinks implements LinkKeeper {
   }
 
   closeLinks(): void {
-    for (const link of this.byUrl.values()) link.close();
+    for (const { link } of this.byUrl.values()) link.close();
     this.byUrl.clear();
   }
 }

@@ -8,7 +8,8 @@ import { isDeviceKeyProtected } from '../../node/home.js';
 import { hasOpenLogin } from '../../node/ssh/sshLogin.js';
 import { readConfigIfValid, settingOf, type Config } from '../../repo/config/api.js';
 import { sshCommand } from '../remotes/connect/sshCall.js';
-import { endpointOrNull, isBySsh, type Endpoint } from '../remotes/endpoint.js';
+import { decidingRemoteOf } from '../remotes/decidingStorage.js';
+import { endpointOrNull, type Endpoint } from '../remotes/endpoint.js';
 import type { Context } from '../workspace/context.js';
 import { repositoryLocationAt } from '../workspace/location.js';
 import { createDiskPorts, deviceKeyFolder, type Repository } from '../workspace/repository.js';
@@ -36,59 +37,46 @@ export function whyWritingNeedsClient(context: Context, repository: Repository):
   return isLocked ? 'the key has a passphrase' : null;
 }
 
-function endpointsOf({ replica, location }: Repository, names: readonly string[] | null) {
-  const chosen = replica.config.remotes.filter(({ name }) => names?.includes(name) !== false);
-  return chosen.flatMap((remote) => endpointOrNull(remote, location.root) ?? []);
-}
+/** Lets a command call only remotes that are known to ask nothing. `names` are theirs, or null for all. */
+export class RemoteCheck {
+  /** The addresses at which a login by SSH is open and has answered. */
+  private readonly loggedIn = new Set<string>();
 
-function mayAsk({ canAsk }: Context, endpoint: Endpoint): boolean {
-  return canAsk && (isBySsh(endpoint) || endpoint.storage?.kind === 'git-https');
-}
+  constructor(
+    private readonly context: Context,
+    private readonly repository: Repository,
+    private readonly links: KeptLinks,
+  ) {}
 
-function whyRemotesNeedClient(
-  context: Context,
-  { replica }: Repository,
-  endpoints: readonly Endpoint[],
-): string | null {
-  if (endpoints.some((each) => hasHooksInFolder(context, each))) return 'a hook may run';
-  // A search leaves sockets and announcements behind, which end with the process.
-  const searches =
-    settingOf(replica.config, 'discovery.lan') || endpoints.some(({ isSearched }) => isSearched);
-  return searches ? 'it searches for devices' : null;
-}
-
-const loginText = ({ remote }: Endpoint): string => `the login at ${remote.name} may ask`;
-
-/** `names` are those of the remotes, or null for all. */
-export async function whyExchangeNeedsClient(
-  context: Context,
-  repository: Repository,
-  names: readonly string[] | null,
-  links: KeptLinks,
-): Promise<string | null> {
-  const endpoints = endpointsOf(repository, names);
-  // The answers arrive while the command commits.
-  for (const { remote } of endpoints) void links.isAlive(remote.url);
-  for (const endpoint of endpoints.filter((each) => mayAsk(context, each))) {
-    const { ssh, remote } = endpoint;
-    const isOpen =
-      (await links.isAlive(remote.url)) ||
-      (ssh !== null && (await hasOpenLogin(sshCommand(context, repository.replica.config), ssh)));
-    if (!isOpen) return loginText(endpoint);
+  async findOpenLogins(names: readonly string[] | null): Promise<void> {
+    const { context, repository, links } = this;
+    const find = async ({ ssh, remote: { url } }: Endpoint): Promise<void> => {
+      // Other remotes answer while the command commits.
+      const isLinked = links.isAlive(url);
+      if (ssh === null) return;
+      const command = orNull(() => sshCommand(context, repository.replica.config));
+      if ((await isLinked) || (command !== null && (await hasOpenLogin(command, ssh))))
+        this.loggedIn.add(url);
+    };
+    await Promise.all(this.endpointsOf(names).map(find));
   }
-  return whyRemotesNeedClient(context, repository, endpoints);
-}
 
-export function whyRequestsNeedClient(
-  context: Context,
-  repository: Repository,
-  links: KeptLinks,
-): string | null {
-  const endpoints = endpointsOf(repository, null);
-  const asking = endpoints.find(
-    (each) => mayAsk(context, each) && !links.hasAnswered(each.remote.url),
-  );
-  return asking === undefined
-    ? whyRemotesNeedClient(context, repository, endpoints)
-    : loginText(asking);
+  /** A host counts as asking unless `findOpenLogins` has found its login. */
+  whyCold(names: readonly string[] | null): string | null {
+    const endpoints = this.endpointsOf(names);
+    const other = endpoints.find((each) => !each.isQuiet && !this.loggedIn.has(each.remote.url));
+    if (other !== undefined) return `${other.remote.name} isn’t known to ask nothing`;
+    if (endpoints.some((each) => hasHooksInFolder(this.context, each))) return 'a hook may run';
+    // A search leaves sockets and announcements behind, which end with the process.
+    const searches = settingOf(this.repository.replica.config, 'discovery.lan');
+    return searches ? 'it searches for devices' : null;
+  }
+
+  private endpointsOf(names: readonly string[] | null): readonly Endpoint[] {
+    const { replica, location } = this.repository;
+    const chosen = replica.config.remotes.filter(({ name }) => names?.includes(name) !== false);
+    // An exchange with any remote may go on to the storage that decides.
+    const remotes = [...chosen, decidingRemoteOf(this.repository)];
+    return remotes.flatMap((remote) => (remote && endpointOrNull(remote, location.root)) ?? []);
+  }
 }

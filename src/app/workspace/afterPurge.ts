@@ -29,7 +29,7 @@ import { checkSignerOwnsCopy } from '../../repo/rights/api.js';
 import { editsOfPurgedFiles, eraseTraces } from '../../repo/upkeep/api.js';
 import type { PurgedFiles } from '../../tree/commit/purgedFiles.js';
 import type { PurgeStep } from '../../tree/commit/purgeStep.js';
-import { letGoOfWorkspaces } from '../../node/warm/letGo.js';
+import { letGoOfWorkspaces } from '../../node/warm/askProcess.js';
 import type { Context } from './context.js';
 import { purgeLeftovers, type CopyWithPurges } from './purgeLeftovers.js';
 

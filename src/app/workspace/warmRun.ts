@@ -12,11 +12,13 @@ export interface WarmRun {
   noteEffect(): void;
   /**
    * Call this before the commit of an exchange with these remotes, or with all. Hands the command
-   * back if a login might ask the user.
+   * back unless each of them is known to ask nothing.
    */
   beforeExchange(names: readonly string[] | null): Promise<void>;
   /** The same for a command that is going to ask the consensus group. */
   beforeRequests(): void;
+  /** Call this before a login that may ask. Hands the command back unless one of those two has passed. */
+  beforeLogin(): void;
   /** Gives text to the client's pager. */
   page(chunks: Iterable<string | Uint8Array> | AsyncIterable<string | Uint8Array>): Promise<void>;
 }

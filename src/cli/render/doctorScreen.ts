@@ -31,8 +31,11 @@ export function renderDoctorScreen(
   );
   const passed = new Set(findings.map(({ check }) => check));
   for (const { check } of bad) passed.delete(check);
+  // It tells what is kept, which its name among the others wouldn't.
+  const warm = passed.delete('warm') ? findings.find(({ check }) => check === 'warm') : undefined;
   if (!isQuiet && passed.size > 0 && diagnosis?.cause !== 'access')
     out.prose`Passed: ${[...passed].join(', ')}.`;
+  if (!isQuiet && warm !== undefined) out.prose`Note: ${warm.message}`;
   if (diagnosis?.repair) out.nextStep(diagnosis.repair.purpose, diagnosis.repair.command);
   if (diagnosis?.cause === 'offline')
     out.nextStep('If your network works, see what each remote says', 'wn doctor --all');

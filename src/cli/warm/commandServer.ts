@@ -1,24 +1,26 @@
 /**
- * The part of the background process that answers commands, one at a time. A client that finds it busy
- * runs its command cold, so nothing waits for a slow sync.
+ * The warm process, which answers commands one at a time. A client that finds it busy runs its command
+ * cold, so nothing waits for a slow sync.
  */
 import { dirname, join } from 'node:path';
-import { letGoOfWorkspaces } from '../../node/warm/letGo.js';
-import { WarmWorkspaces } from '../../app/warm/warmWorkspaces.js';
-import { lockForUp, UpRegistry } from '../../app/up/registry.js';
+import { firstStayOf } from '../../app/warm/keepWarm.js';
+import { WarmWorkspaces, type WarmWorkspace } from '../../app/warm/warmWorkspaces.js';
 import { logDebug } from '../../app/workspace/debugLog.js';
 import {
   findRepository,
   repositoryLocationAt,
   type RepositoryLocation,
 } from '../../app/workspace/location.js';
-import { tryOr, WnError } from '../../core/errors.js';
+import { tryOr } from '../../core/errors.js';
 import { whenAborted } from '../../core/listeners.js';
 import { sleep } from '../../core/retry.js';
 import { hasFlag } from '../../core/text/shellWords.js';
+import { deliverPendingSigint, startSigintWatchdog } from '../../node/breakOnSigint.js';
 import { deviceHomeFolder } from '../../node/home.js';
 import { trimMemory } from '../../node/trimMemory.js';
+import { isWarmProcessRunning } from '../../node/warm/askProcess.js';
 import { buildMark } from '../../node/warm/build.js';
+import { ClientGuard } from '../../node/warm/clientGuard.js';
 import { asCaller, CallerCheck, mayHaveEqualCallers } from '../../node/warm/equalCaller.js';
 import { listenForClients } from '../../node/warm/listener.js';
 import {
@@ -42,56 +44,16 @@ const COLD_FLAGS = ['--follow', '--lan', '--ticket', '--file', '--edit'];
 const TRIM_AFTER_MS = 2_000;
 /** A process that was unused for this long ends for a caller that it can't serve, who starts another. */
 const GIVE_WAY_MS = 60_000;
-const TAKE_OVER_MS = 5_000;
+/** A client's Ctrl-C arrives as a frame, or stops a computation at once. So an idle process may sleep. */
+const SIGINT_POLL_MS = 1_000;
 
 /** Keeps the workspace in `root` warm, and others that commands add. Ends when none is left. */
 export async function runWarmProcess(context: CommandContext, root: string): Promise<void> {
   const location = repositoryLocationAt(root);
-  if (location !== null) await serve(context, context.interruption.signal, location);
-}
-
-/** Answers commands during the `syncing` of `wn up`, in place of a process that only did that. */
-export async function whileAnsweringCommands<T>(
-  context: CommandContext,
-  syncing: (context: CommandContext, begin: () => void) => Promise<T>,
-): Promise<T> {
-  const ending = new AbortController();
-  const answer = async (): Promise<void> => {
-    while (!ending.signal.aborted) {
-      await letGoOfWorkspaces(context.env, null);
-      if (await serve(context, ending.signal, null)) return;
-      await sleep(context.clock, TAKE_OVER_MS, ending.signal);
-    }
-  };
-  const isWanted = context.isInstalled === true && context.env['WN_KEEP_WARM'] !== '0';
-  let answering = Promise.resolve();
-  // Commands can do without it, so its failure must not end the syncing.
-  const begin = (): void => void (isWanted && (answering = answer().catch(() => undefined)));
-  // During a command, `process.env` has the caller's variables.
-  const env = { ...context.env };
-  try {
-    return await syncing({ ...context, env, userEnv: env }, begin);
-  } finally {
-    ending.abort();
-    await answering;
-  }
-}
-
-/** `first` is null in the process of `wn up`. False if another process answers commands. */
-async function serve(
-  context: CommandContext,
-  stop: AbortSignal,
-  first: RepositoryLocation | null,
-): Promise<boolean> {
-  if (!mayHaveEqualCallers()) return true;
-  const taken = new WnError('busy', 'another process answers commands');
-  const lock = () => new UpRegistry(context).lockCommands();
-  const unlock = await lockForUp(context, lock, taken).catch((error: unknown) => {
-    if (error !== taken) throw error;
-  });
-  if (unlock === undefined) return false;
-  await new CommandServer(context, first === null).run(stop, first).finally(unlock);
-  return true;
+  if (location === null || !mayHaveEqualCallers() || (await isWarmProcessRunning(context.env)))
+    return;
+  startSigintWatchdog(SIGINT_POLL_MS);
+  await new CommandServer(context).run(location);
 }
 
 class CommandServer {
@@ -99,6 +61,7 @@ class CommandServer {
   private readonly home: string;
   private readonly callers: CallerCheck;
   private workspaces!: WarmWorkspaces;
+  private guard!: ClientGuard;
   private running: { readonly client: RemoteClient; readonly ended: Promise<unknown> } | null =
     null;
   private usedMs: number;
@@ -106,22 +69,18 @@ class CommandServer {
   private end = (): void => undefined;
   private cancelTrim = (): void => undefined;
 
-  constructor(
-    private readonly context: CommandContext,
-    private readonly isSyncing: boolean,
-  ) {
+  constructor(private readonly context: CommandContext) {
     this.home = deviceHomeFolder(context.env);
     this.callers = new CallerCheck(this.build, this.home);
     this.usedMs = context.clock.monotonicMs();
   }
 
-  async run(stop: AbortSignal, first: RepositoryLocation | null): Promise<void> {
+  async run(first: RepositoryLocation): Promise<void> {
     const { context, home } = this;
-    const { env } = context;
-    const pid = this.isSyncing ? null : process.pid;
+    const { env, interruption } = context;
     const answer = (frames: FrameSocket, welcome: Welcome): void =>
       void ready.then(() => this.answer(frames, welcome)).catch(() => frames.destroy());
-    const listening = listenForClients({ env, home, pid, serve: answer });
+    const listening = listenForClients({ env, home, serve: answer });
     const ended = new Promise<void>((resolve) => {
       this.end = () => {
         this.isEnding = true;
@@ -132,17 +91,18 @@ class CommandServer {
     const ready = listening.then(async (listener) => {
       if (listener === null) return null;
       this.workspaces = new WarmWorkspaces(context, listener.folder, () => this.endIfUnneeded());
-      const keptMs = 1_000 * Number(env['WN_KEEP_WARM']);
-      if (first !== null) await this.workspaces.use(first, async (one) => (one.keptMs = keptMs));
+      this.guard = new ClientGuard(listener.folder, () => this.end());
+      await this.workspaces.use(first, async (one) => one.keepFor(firstStayOf(env)));
       return listener;
     });
-    const listener = await ready;
+    const listener = await ready.catch(() => (this.end(), null));
     if (listener === null) return;
     const endIfUnlisted = (): void => void (listener.isListed() || this.end());
     const watch = context.watchFolders(join(home, dirname(ADDRESS_FILE)), endIfUnlisted);
     watch.follow(new Set(['']));
-    const forget = whenAborted(stop, () => {
-      this.running?.client.interruption.interrupt('SIGTERM');
+    endIfUnlisted();
+    const forget = whenAborted(interruption.signal, () => {
+      this.running?.client.interruption.interrupt(interruption.reason ?? 'SIGTERM');
       this.end();
     });
     this.endIfUnneeded();
@@ -152,10 +112,11 @@ class CommandServer {
     forget();
     this.cancelTrim();
     this.workspaces.letGo(null);
+    this.guard.close();
   }
 
   private endIfUnneeded(): void {
-    if (!this.isSyncing && this.workspaces.isEmpty) this.end();
+    if (this.workspaces.isEmpty) this.end();
   }
 
   private async answer(frames: FrameSocket, welcome: Welcome): Promise<void> {
@@ -164,7 +125,9 @@ class CommandServer {
       const roots = this.workspaces.letGo(String(frame.bytes) || null);
       this.endIfUnneeded();
       frames.send(FRAME.exit, JSON.stringify(roots));
-    } else if (frame?.kind === FRAME.run)
+    } else if (frame?.kind === FRAME.describe)
+      frames.send(FRAME.exit, JSON.stringify(this.workspaces.describe(String(frame.bytes))));
+    else if (frame?.kind === FRAME.run)
       await this.runCommand(frames, JSON.parse(String(frame.bytes)) as RunRequest, welcome);
     frames.destroy();
   }
@@ -177,9 +140,9 @@ class CommandServer {
     else {
       this.cancelTrim();
       const client = new RemoteClient(frames);
-      const ended = this.workspaces.use(found, (workspace) =>
-        asCaller(request, () => new ServedCommand(client, request, workspace).run(context.table)),
-      );
+      const run = (workspace: WarmWorkspace): Promise<ServedEnding> =>
+        asCaller(request, () => new ServedCommand(client, request, workspace).run(context.table));
+      const ended = this.guard.during(request.pid, () => this.workspaces.use(found, run));
       this.running = {
         client,
         ended: ended.then(ignore, ignore).then(() => sleep(context.clock, 0)),
@@ -210,13 +173,15 @@ class CommandServer {
   }
 
   private whyUnable(request: RunRequest, { challenge }: Welcome): string | null {
+    // A signal from before this command is meant for the process.
+    deliverPendingSigint();
     if (this.isEnding || this.running !== null) return 'the warm process is busy';
     const difference = this.callers.differenceOf(request, challenge);
     if (difference === null) return null;
     const { clock } = this.context;
     const isReplaced = tryOr(null, buildMark) !== this.build;
     const isUnused = clock.monotonicMs() - this.usedMs > GIVE_WAY_MS;
-    if (!this.isSyncing && (isReplaced || isUnused)) this.end();
+    if (isReplaced || isUnused) this.end();
     return `the warm process differs from this one: ${difference}`;
   }
 

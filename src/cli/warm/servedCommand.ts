@@ -2,12 +2,8 @@
  * Runs one client's command in the warm process, by the same code as a cold one. It opens its own
  * repository, and borrows only the workspace's last scan and its connections.
  */
-import { warmSeconds } from '../../app/warm/keepWarm.js';
-import {
-  whyExchangeNeedsClient,
-  whyRequestsNeedClient,
-  whyWritingNeedsClient,
-} from '../../app/warm/needsClient.js';
+import { stayOf } from '../../app/warm/keepWarm.js';
+import { RemoteCheck, whyWritingNeedsClient } from '../../app/warm/needsClient.js';
 import type { WarmRun } from '../../app/workspace/warmRun.js';
 import type { WarmWorkspace } from '../../app/warm/warmWorkspaces.js';
 import { interruptedError } from '../../app/workspace/failure.js';
@@ -16,7 +12,7 @@ import { WnError } from '../../core/errors.js';
 import type { TerminalPort } from '../../core/terminal.js';
 import { SshLogins } from '../../node/ssh/sshLogin.js';
 import { SYSTEM } from '../../node/system/current.js';
-import { isCi, isInteractive } from '../../node/tty.js';
+import { isCi, isInteractive, terminalOf } from '../../node/tty.js';
 import type { RunRequest } from '../../node/warm/protocol.js';
 import { hasFlag } from '../../core/text/shellWords.js';
 import { callerContext, type ProcessContext } from '../processContext.js';
@@ -29,7 +25,7 @@ import type { RemoteClient } from './remoteClient.js';
 const READING = ['status', 'log', 'diff', 'show'];
 
 export type ServedEnding = {
-  /** True if the command didn't end when it was interrupted. Only the end of the process stops it. */
+  /** True if an interrupted command still runs, or was stopped halfway. The process must end then. */
   readonly isAbandoned?: boolean;
 } & ({ readonly exit: number } | { readonly whyCold: string });
 
@@ -39,6 +35,9 @@ export class ServedCommand implements WarmRun {
   private whyCold: string | null = null;
   private hasCheckedRemotes = false;
   private hasEffect = false;
+  private remotes: RemoteCheck | undefined;
+  /** Stays true if Ctrl-C stops a computation, which may leave a cache of any module half changed. */
+  isComputing = false;
 
   constructor(
     private readonly client: RemoteClient,
@@ -54,20 +53,25 @@ export class ServedCommand implements WarmRun {
       (this.prepared = await prepareCommand(request.argv, context));
     try {
       const ran = await workspace.scans.during(() => runToEnding(context, find));
-      const { isAbandoned, ending } = ran;
+      const { ending } = ran;
       // The command may have left the scan's results half changed.
-      if (isAbandoned || ending.failure?.code === 'failed' || this.wasStopped)
+      if (ran.isAbandoned || ending.failure?.code === 'failed' || this.wasStopped)
         workspace.scans.close();
       // The far end may answer pings and yet fail each session, as after its folder was replaced.
       if (this.hasCheckedRemotes && this.whyCold === null && ending.failure !== undefined)
         workspace.links.closeLinks();
-      if (this.whyCold !== null) return { whyCold: this.whyCold, isAbandoned };
-      return { exit: (await printEnding(context, request.argv, ran)) ?? ending.exit, isAbandoned };
+      const { whyCold } = this;
+      const end =
+        whyCold === null
+          ? { exit: (await printEnding(context, request.argv, ran)) ?? ending.exit }
+          : { whyCold };
+      return { ...end, isAbandoned: ran.isAbandoned || this.isComputing };
     } finally {
       // Ends what a cold command would leave to its exit.
       client.leave();
       await client.interruption.cleanUp();
       sshLogins.close();
+      workspace.links.detach();
     }
   }
 
@@ -103,15 +107,17 @@ export class ServedCommand implements WarmRun {
     const { root, data } = repository.location;
     if (root !== workspace.location.root || data !== workspace.location.data)
       this.handBack('it works in another folder than expected');
-    const keptMs = 1_000 * warmSeconds(context, repository, workspace.keptMs > 0);
-    workspace.keptMs = keptMs;
-    if (keptMs === 0) this.handBack('this workspace isn’t kept warm');
+    const { pid, argv, hasControllingTerminal } = this.request;
+    const terminal = hasControllingTerminal ? terminalOf(pid) : null;
+    workspace.keepFor(stayOf(context, repository, terminal, workspace.hasOpenTerminal()));
+    if (workspace.keptMs === 0) this.handBack('this workspace isn’t kept warm');
     if (!READING.includes(this.prepared?.id ?? ''))
       this.handBackFor(whyWritingNeedsClient(context, repository));
     workspace.scans.attach(repository);
-    workspace.links.attach(repository, context, keptMs);
+    workspace.links.attach(repository, context, workspace.keptMs);
+    this.remotes = new RemoteCheck(context, repository, workspace.links);
     // `beforeRequests` can't wait for the answers.
-    if (context.canAsk && hasFlag(this.request.argv, '--strong')) await workspace.links.pingAll();
+    if (hasFlag(argv, '--strong')) await this.remotes.findOpenLogins(null);
   }
 
   noteEffect(): void {
@@ -122,15 +128,22 @@ export class ServedCommand implements WarmRun {
 
   async beforeExchange(names: readonly string[] | null): Promise<void> {
     if (this.hasCheckedRemotes) return;
-    this.hasCheckedRemotes = true;
-    const { context, workspace, repository } = this;
-    this.handBackFor(await whyExchangeNeedsClient(context, repository, names, workspace.links));
+    await this.remotes?.findOpenLogins(names);
+    this.checkRemotes(names);
   }
 
   beforeRequests(): void {
-    if (this.hasCheckedRemotes || !this.client.isRepeatable) return;
+    if (!this.hasCheckedRemotes && this.client.isRepeatable) this.checkRemotes(null);
+  }
+
+  private checkRemotes(names: readonly string[] | null): void {
+    if (this.remotes === undefined) this.handBack('it has no repository of its own');
+    this.handBackFor(this.remotes.whyCold(names));
     this.hasCheckedRemotes = true;
-    this.handBackFor(whyRequestsNeedClient(this.context, this.repository, this.workspace.links));
+  }
+
+  beforeLogin(): void {
+    if (!this.hasCheckedRemotes && this.client.isRepeatable) this.handBack('a login may ask');
   }
 
   page(chunks: Parameters<WarmRun['page']>[0]): Promise<void> {
@@ -186,7 +199,6 @@ class WarmProgress extends CommandProgress {
     ...rest: ConstructorParameters<typeof CommandProgress>
   ) {
     super(...rest);
-    this.stopsSynchronousWork = false;
   }
 
   override async step(label: string, done: number, total?: number): Promise<void> {
@@ -194,10 +206,16 @@ class WarmProgress extends CommandProgress {
     await super.step(label, done, total);
   }
 
-  /** A client's signal can't stop running code here, so it counts right afterwards. */
-  override async interruptible<T>(work: () => T): Promise<T> {
-    const result = work();
-    if (await this.isInterrupted()) throw interruptedError();
-    return result;
+  override interruptible<T>(work: () => T): Promise<T> {
+    const { command } = this;
+    return super.interruptible(() => {
+      command.isComputing = true;
+      try {
+        return work();
+      } finally {
+        // Ctrl-C skips even this.
+        command.isComputing = false;
+      }
+    });
   }
 }

@@ -3,7 +3,8 @@ import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { getOrInsert } from '../../core/collections.js';
 import { orNull, tryOr } from '../../core/errors.js';
-import { isBackgroundJob, isUnderNohup, watchCallers } from './linuxCallers.js';
+import { guardCommand, STATE_BY_PROC } from './guardScript.js';
+import { isBackgroundJob, isUnderNohup, terminalSessionOf, watchCallers } from './linuxCallers.js';
 import { canSyncDisk, shareBlocks, syncDisk } from './linuxDisks.js';
 import { usersOfGroup } from './linuxGroups.js';
 import { groupMembersWith } from './linuxJob.js';
@@ -41,6 +42,8 @@ export const LINUX: OperatingSystem = {
     showsRights: true,
     groupMembersWith,
     isBackgroundJob,
+    terminalSessionOf,
+    guardCommand: (pid, file) => guardCommand(STATE_BY_PROC, pid, file),
     hasLiveProcess,
     isRunning,
     isUnderNohup,

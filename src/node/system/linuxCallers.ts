@@ -24,11 +24,21 @@ export function isUnderNohup(): boolean {
   return POSIX.programs.isUnderNohup() && !inherited.includes(`_=${process.env['_']}`);
 }
 
-/** Compares the fields `pgrp` and `tpgid` of proc_pid_stat(5). */
-export function isBackgroundJob(): boolean {
-  const [, group, foreground] =
-    /^.*\) \S \d+ (\d+) \S+ \S+ (\d+)/s.exec(readSystemFile('/proc/self/stat')) ?? [];
-  return group !== foreground;
+/** Compares the fields `pgrp` and `tpgid` of proc_pid_stat(5). gVisor always gives 0 for `tpgid`. */
+export function isBackgroundJob(stat = readSystemFile('/proc/self/stat')): boolean {
+  const [, group, foreground] = /^.*\) \S \d+ (\d+) \S+ \S+ (\d+)/s.exec(stat) ?? [];
+  return foreground !== '0' && group !== foreground;
+}
+
+/**
+ * The session's leader, with its start time and its terminal (fields 22 and 7). Linux takes the terminal
+ * away when it hangs up, so the result also changes if the leader outlives that.
+ */
+export function terminalSessionOf(pid: number): string | null {
+  const { session } = statOf(pid);
+  const stat = readSystemFile(`/proc/${session}/stat`);
+  const [state, , , , terminal, ...rest] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return terminal === undefined || state === 'Z' ? null : `${session} ${rest[14]} ${terminal}`;
 }
 
 /** At a terminal, GNU's nohup replaces the input by one that can't be read. */

@@ -141,6 +141,16 @@ export interface ProgramRules {
   readonly terminalFiles: { readonly input: string; readonly output: string };
   /** Whether another job has the controlling terminal, as after `wn … &`. False if unknown. */
   isBackgroundJob(): boolean;
+  /**
+   * Identifies the session of a process that has a terminal, and begins with the id of the session's
+   * leader. The leader gives the same result until the terminal closes. Null if the system doesn't show that.
+   */
+  terminalSessionOf(pid: number): string | null;
+  /**
+   * A command that stops, continues and kills `pid` together with the process whose id is in `file`. It
+   * looks at the file after each line of input, and until the file is blank. Null without signals.
+   */
+  guardCommand(pid: number, file: string): readonly string[] | null;
   /** Whether `nohup` has started this process, or the script that runs it. False if unknown. */
   isUnderNohup(): boolean;
   /**

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { tryOr } from '../../core/errors.js';
 import { splitWords } from '../../core/text/shellWords.js';
+import { guardCommand, STATE_BY_PS } from './guardScript.js';
 import type { OperatingSystem } from './operatingSystem.js';
 
 /**
@@ -91,6 +92,8 @@ export const POSIX: OperatingSystem = {
     terminalFiles: { input: '/dev/tty', output: '/dev/tty' },
     groupMembersWith: () => [],
     isBackgroundJob: () => false,
+    terminalSessionOf: () => null,
+    guardCommand: (pid, file) => guardCommand(STATE_BY_PS, pid, file),
     // bash and zsh set this variable to the program that they start.
     isUnderNohup: () => process.env['_']?.endsWith('/nohup') === true,
     watchCallers: () => null,

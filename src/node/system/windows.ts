@@ -83,6 +83,8 @@ export const WINDOWS: OperatingSystem = {
     terminalFiles: { input: '\\\\.\\CONIN$', output: '\\\\.\\CONOUT$' },
     groupMembersWith: () => [],
     isBackgroundJob: () => false,
+    terminalSessionOf: () => null,
+    guardCommand: () => null,
     isUnderNohup: () => false,
     watchCallers: () => null,
     watchdogCommand: () => null,

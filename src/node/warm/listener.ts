@@ -28,7 +28,6 @@ export interface WarmListener {
 export interface ListenerOptions {
   readonly env: Environment;
   readonly home: string;
-  readonly pid: Welcome['pid'];
   /** Gets each client that knows the key, after the `Welcome`. */
   readonly serve: (frames: FrameSocket, welcome: Welcome) => void;
 }
@@ -43,9 +42,12 @@ function ownFolder(env: Environment): string | null {
   return tryOr(null, () => (ensureFolder(folder), folder));
 }
 
-/** Null if there is no place for a socket. The caller must hold the lock of the address file. */
+/**
+ * Null if there is no place for a socket. Of two processes that start at once, the later one replaces
+ * the address file. A lock would keep the home's drive from being unmounted.
+ */
 export async function listenForClients(options: ListenerOptions): Promise<WarmListener | null> {
-  const { env, home, pid, serve } = options;
+  const { env, home, serve } = options;
   const { pipeFolder, showsRights } = SYSTEM.programs;
   const folder = pipeFolder === null ? ownFolder(env) : join(home, dirname(ADDRESS_FILE));
   if (folder === null) return null;
@@ -64,7 +66,7 @@ export async function listenForClients(options: ListenerOptions): Promise<WarmLi
     void frames.next().then((first) => {
       if (first?.kind !== FRAME.key || String(first.bytes) !== address.key) return frames.destroy();
       const challenge = showsRights ? randomText(CHALLENGE_BYTES) : null;
-      const welcome = { answer: address.answer, challenge, pid };
+      const welcome = { answer: address.answer, challenge, pid: process.pid };
       frames.send(FRAME.welcome, JSON.stringify(welcome));
       serve(frames, welcome);
     });

@@ -43,6 +43,8 @@ export const FRAME = {
   progress: 13,
   /** From the client: the name of a signal. */
   signal: 14,
+  /** From the client: a workspace's folder. `exit` has a `KeptWorkspace`, or null. */
+  describe: 15,
 } as const;
 
 export interface WarmAddress {
@@ -57,8 +59,7 @@ export interface Welcome {
   readonly answer: string;
   /** On Linux, the client takes this name for a moment, to prove that its process id is its own. */
   readonly challenge: string | null;
-  /** Null if the process also syncs workspaces, so that a client must never kill it. */
-  readonly pid: number | null;
+  readonly pid: number;
 }
 
 export interface RunRequest {
@@ -73,6 +74,15 @@ export interface RunRequest {
   /** For each standard stream: its width if it is a terminal, and otherwise null. */
   readonly columns: readonly [number | null, number | null, number | null];
   readonly hasControllingTerminal: boolean;
+}
+
+/** What the process keeps of one workspace. */
+export interface KeptWorkspace {
+  /** The time that is left, unless a command comes. */
+  readonly leftMs: number;
+  readonly endsWithTerminal: boolean;
+  /** The addresses of the remotes to which it has a connection. */
+  readonly urls: readonly string[];
 }
 
 /** What the client passes to the program if the warm process hasn't run the command to its end. */
@@ -103,12 +113,11 @@ export interface Frame {
 const HEAD_BYTES = 5;
 
 export class FrameSocket {
-  /** Counts the frames that have arrived, read or not. */
-  received = 0;
+  /** Frames that have arrived can still be read. */
+  isClosed = false;
   private readonly unread: Frame[] = [];
   private pieces: Buffer[] = [];
   private length = 0;
-  private isClosed = false;
   private wake = (): void => undefined;
 
   constructor(private readonly socket: ByteConnection) {
@@ -147,7 +156,6 @@ export class FrameSocket {
       if (this.length < end) break;
       const all = this.pieces.length === 1 ? first! : Buffer.concat(this.pieces);
       this.unread.push({ kind: all[0]!, bytes: all.subarray(HEAD_BYTES, end) });
-      this.received += 1;
       this.length -= end;
       this.pieces = this.length === 0 ? [] : [all.subarray(end)];
     }

@@ -119,12 +119,12 @@ export const SETTINGS = {
   ),
   'core.keepWarm': spec(
     KEEP_WARM_SECONDS,
-    'Idle seconds for which a background process speeds up commands; 0 turns it off. If set, scripts start it, too.',
+    'Idle seconds for which a background process keeps scans and connections; 0 turns it off. Unless set, it ends with your terminal.',
     upTo(KEEP_WARM_SECONDS_MAX, 'a whole number of seconds'),
   ),
   'core.sshPersist': spec(
     SSH_PERSIST_SECONDS,
-    'Seconds for which an ssh login stays open for the next sync; 0 closes it at once.',
+    'Seconds for which an ssh login stays open after a command, or after core.keepWarm unless set lower than that.',
     upTo(SSH_PERSIST_SECONDS_MAX, 'a whole number of seconds'),
   ),
   'discovery.internet': spec(

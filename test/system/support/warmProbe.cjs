@@ -96,4 +96,4 @@ function watchCommands() {
 
 if (IMPATIENT === undefined) waitForEachAnswer();
 waitForEachStart();
-if (process.argv.includes('up')) watchCommands();
+if (process.argv.includes('--warm')) watchCommands();

@@ -17,6 +17,10 @@ export function isRunning(pid: number): boolean {
   }
 }
 
+export function isStopped(pid: number): boolean {
+  return /\) T/.test(textOf(`/proc/${pid}/stat`));
+}
+
 export function untilEnded(pid: number): Promise<unknown> {
   return eventually(`process ${pid} ends`, () => !isRunning(pid));
 }

@@ -9,7 +9,7 @@ import { needs } from '../../support/needs.js';
 import { skip } from '../../support/skip.js';
 import { familyOf } from '../../support/usage.js';
 import { served, Sshd, whyNoSshd } from '../support/sshd.js';
-import { untilEnded, WarmProbe } from '../support/warmProbe.js';
+import { openFilesOf, untilEnded, WarmProbe } from '../support/warmProbe.js';
 
 describe('the connections of the warm process', () => {
   let folder: string;
@@ -109,12 +109,41 @@ describe('the connections of the warm process', () => {
       // As in CI, nobody could be asked.
       warm = probe.warm(lap).with({ WN_SSH_COMMAND: sshd.command(), CI: 'true' });
       await probe.untilWarm(warm);
+      // Without an open login, ssh may ask.
+      await probe.runs('cold', warm, ['sync', 'far']);
     });
     afterEach(() => sshd?.stop());
+
+    it('while the server keeps no file open, and doctor and config tell of it', async () => {
+      await untilReused(warm, lastServer);
+      const server = lastServer()!;
+      const held = () => [...openFilesOf(server), folderOf(server) ?? ''];
+      await eventually('the copy is closed', () => !held().some((at) => at.includes(desk.root)));
+      const said = /connection to far for \d+ minutes from now; an SSH login stays for 30 seconds/;
+      assert.match((await warm.run(['config', 'core.sshPersist'])).stderr, said);
+      assert.match((await warm.run(['doctor', '--json'])).stdout, said);
+      await send(warm);
+      assert.equal(textOf(join(desk.root, 'b.md')), `${edits}\n`);
+    });
+
+    it('unless an included file of the SSH settings now leads elsewhere', async () => {
+      const [config, included] = [join(folder, 'config'), join(folder, 'included')];
+      fs.writeFileSync(config, `Include ${included}\n`);
+      fs.writeFileSync(included, '');
+      const WN_SSH_COMMAND = sshd.command().replace(`'-F' 'none'`, `-F '${config}'`);
+      warm = warm.with({ WN_SSH_COMMAND });
+      await probe.runs('cold', warm, ['sync', 'far']);
+      await untilReused(warm, lastServer);
+      fs.writeFileSync(included, 'HostKeyAlias other\n');
+      warm.write('c.md', 'c\n');
+      assert.equal((await warm.run(['sync', 'far', '-m', 'c'])).status, 15);
+      assert.equal(fs.existsSync(join(desk.root, 'c.md')), false);
+    });
 
     it('if the login ends, or the folder on the server is replaced', async () => {
       await untilReused(warm, lastServer);
       process.kill(loginOf(lastServer()!), 'SIGKILL');
+      await probe.runs('cold', warm, ['sync', 'far']);
       await send(warm);
       assert.equal(textOf(join(desk.root, 'b.md')), `${edits}\n`);
 

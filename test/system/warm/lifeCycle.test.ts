@@ -62,9 +62,8 @@ describe('the warm process', () => {
     const pid = await probe.untilWarm(script);
     desk.write('theirs.md', 'theirs\n');
     await desk.json(['commit', '-m', 'theirs']);
-    await lap.json(['config', 'core.keepWarm', '1']);
     const before = await history();
-    await probe.runs('warm', script, ['status']);
+    await probe.runs('warm', warm.with({ WN_KEEP_WARM: '1' }), ['status']);
     lap.write('mine.md', 'mine\n');
     await untilEnded(pid);
     assert.equal(await history(), before);
@@ -112,33 +111,24 @@ describe('the warm process', () => {
     assert.equal(fs.existsSync(desk.home), false);
   });
 
-  it('gives way to wn up, which then serves commands and keeps its own variables', async () => {
-    await commitLongFile();
+  it('ends after a wn down that found it stopped', async () => {
     const pid = await probe.untilWarm(warm);
-    // A program for SSH that only the process of wn up knows.
-    const [ssh, calls] = [join(folder, 'ssh'), join(folder, 'calls')];
-    fs.writeFileSync(ssh, `#!/bin/sh\necho "$OWNER" >> ${calls}\nexit 255\n`, { mode: 0o755 });
-    const variables = (OWNER: string) => ({ OWNER, WN_SSH_COMMAND: ssh });
-    const up = start(warm.with(variables('up')), ['up', '--foreground', '--listen', '127.0.0.1:0']);
+    process.kill(pid, 'SIGSTOP');
+    await lap.json(['down']);
+    process.kill(pid, 'SIGCONT');
+    await untilEnded(pid);
+  });
+
+  it('runs beside wn up, whose process never runs a command', async () => {
+    const up = start(warm, ['up', '--foreground', '--listen', '127.0.0.1:0']);
     const ended = finished(up);
     try {
-      await untilEnded(pid);
-      await eventually('wn up listens', () => fs.existsSync(join(lap.home, 'up/commands.json')));
-      assert.equal(await probe.untilWarm(warm), up.pid);
       lap.write('saved.md', 'saved\n');
       await eventually('the save arrives', () => fs.existsSync(join(desk.root, 'saved.md')));
+      assert.equal(fs.existsSync(join(lap.home, 'up/commands.json')), false);
+      assert.notEqual(await probe.untilWarm(warm), up.pid);
       await probe.runs('warm', warm, ['set', 'a.md', 'status=done']);
-
-      // Nobody reads its output, so this command stays in the process.
-      const reader = start(warm.with(variables('caller')), ['show', 'HEAD:long.txt']);
-      try {
-        await eventually('the output begins', () => reader.stdout.read(1) !== null);
-        await lap.json(['remote', 'add', 'far', 'ssh://127.0.0.1/nowhere']);
-        assert.match(await eventually('wn up calls', () => textOf(calls) || null), /^(up\n)+$/);
-      } finally {
-        reader.kill('SIGKILL');
-      }
-      assert.deepEqual(probe.started, [pid]);
+      await eventually('the field arrives', () => /done/.test(textOf(join(desk.root, 'a.md'))));
     } finally {
       up.kill();
       await ended;
@@ -243,9 +233,9 @@ describe('the warm process', () => {
     for (let at = 1; at <= rounds(50, 2); at++) await round(at);
     await eventually('the descriptors are closed', () => count() <= first, 10_000);
     const held = [...openFilesOf(pid), fs.readlinkSync(`/proc/${pid}/cwd`)];
-    const isInWorkspace = (file: string): boolean =>
-      [desk, lap].some(({ root }) => `${file}/`.startsWith(`${root}/`));
-    assert.deepEqual(held.filter(isInWorkspace), []);
+    const isUsers = (file: string): boolean =>
+      [desk.root, lap.root, lap.home].some((top) => `${file}/`.startsWith(`${top}/`));
+    assert.deepEqual(held.filter(isUsers), []);
   });
 
   it('lets the folder be renamed, replaced and unmounted', async function () {

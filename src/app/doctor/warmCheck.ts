@@ -1,0 +1,38 @@
+/** Says what the warm process keeps of this workspace right now, and for how long. */
+import { askWhatIsKept } from '../../node/warm/askProcess.js';
+import { settingOf } from '../../repo/config/api.js';
+import { endpointOrNull } from '../remotes/endpoint.js';
+import { countWithNoun } from '../results/counted.js';
+import { namesInProse } from '../results/inWords.js';
+import type { Context } from '../workspace/context.js';
+import type { Repository } from '../workspace/repository.js';
+import { ok, type Finding } from './finding.js';
+
+export async function checkWarm(context: Context, here: Repository): Promise<readonly Finding[]> {
+  const text = await keptWarmText(context, here);
+  return text === null ? [] : [ok(text)];
+}
+
+/** Null unless the workspace is warm. */
+export async function keptWarmText(
+  { env }: Context,
+  { replica: { config }, location: { root } }: Repository,
+): Promise<string | null> {
+  const kept = await askWhatIsKept(env, root);
+  if (kept === null) return null;
+  const linked = config.remotes.filter(({ url }) => kept.urls.includes(url));
+  const names = namesInProse(linked.map(({ name }) => name));
+  const connections = linked.length === 1 ? 'its connection' : 'its connections';
+  const what = linked.length === 0 ? '' : ` and ${connections} to ${names}`;
+  const terminal = kept.endsWithTerminal ? ', or until the terminals that used it are closed' : '';
+  const hasLogin = linked.some((remote) => endpointOrNull(remote, root)?.ssh);
+  const loginTime = timeText(settingOf(config, 'core.sshPersist'));
+  const login = hasLogin ? `; an SSH login stays for ${loginTime} after that` : '';
+  return `a background process keeps this workspace’s last scan${what} for ${timeText(kept.leftMs / 1_000)} from now${terminal}${login}`;
+}
+
+function timeText(seconds: number): string {
+  return seconds < 120
+    ? countWithNoun(Math.max(0, Math.round(seconds)), 'second')
+    : countWithNoun(Math.round(seconds / 60), 'minute');
+}
