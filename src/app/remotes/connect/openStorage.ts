@@ -93,6 +93,7 @@ export function openAdapter(
   options: AdapterOptions,
   here?: Copy,
 ): FileStorage {
+  if (address.kind !== 'folder') context.warm?.beforeLogin();
   const { env } = context;
   const folder = here?.location.root ?? context.cwd;
   const ssh = sshCommand(context, here?.replica.config ?? null);
