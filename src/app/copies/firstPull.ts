@@ -5,6 +5,7 @@ import type { Remote } from '../../repo/config/api.js';
 import { isRunner } from '../../repo/introduction.js';
 import { noteAllChecked } from '../../repo/upkeep/api.js';
 import type { KnownStorageState } from '../../sync/storage/memory.js';
+import { withSshAccountHint } from '../members/sshAccount.js';
 import { isWnUrl } from '../remotes/connect/address.js';
 import type { OpenedStorage } from '../remotes/connect/openStorage.js';
 import { endpointOf } from '../remotes/endpoint.js';
@@ -59,7 +60,7 @@ export async function pullFromAnySource(
       left = left.filter((each) => each.remote !== remote);
       const pulled = await pullFrom(context, repository, source, (count) => (received += count));
       if (pulled instanceof WnError) {
-        failures.set(remote, pulled);
+        failures.set(remote, ticket ? withSshAccountHint(pulled, remote.url) : pulled);
         // A storage would let in whom the host has refused. Another host decides for itself.
         if (isDeviceRefused(pulled)) left = left.filter((each) => checksRights(each.remote));
         continue;

@@ -3,6 +3,7 @@ import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import { loneRepositoryOf } from '../group/sshVoter.js';
+import { storageAddressOf } from '../remotes/decidingStorage.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
 import { openLedger } from '../workspace/ledger.js';
 import type { Repository } from '../workspace/repository.js';
@@ -37,6 +38,19 @@ export async function remoteThatShouldDecide(
     .filter(({ url }) => addresses?.includes(url) ?? true)
     .find(canDecide);
   return remote?.name ?? null;
+}
+
+/** A `file:` folder never decides. A device whose key is known needs no decision when it joins. */
+export async function onlyFoldersWarning(
+  { replica }: Repository,
+  member: string,
+  addresses: readonly string[],
+): Promise<readonly UserText[]> {
+  if (!addresses.every((url) => storageAddressOf(url)?.kind === 'folder')) return [];
+  if (loneRepositoryOf((await openLedger(replica)).state.configuration) === null) return [];
+  return [
+    say`an invitation doesn’t work through a file: folder alone; instead run wn id on the new device, then here: ${wn('member invite', [member], { key: 'KEY' })}`,
+  ];
 }
 
 export function decidingPlaceText(command: UserText): UserText {

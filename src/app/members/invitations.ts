@@ -9,6 +9,7 @@ import { showDevice } from '../../core/model/ids.js';
 import { FORMAT_FOR_TEAMS } from '../../core/model/op.js';
 import { wn, elsewhere } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
+import { declareTicketAddresses } from '../anchors/declareAddress.js';
 import { ticketOfIssuedKey } from '../group/roster/invitations.js';
 import { pushCommitsForTicket } from '../remotes/pushForNewDevice.js';
 import { showTimeOrNull } from '../results/capabilities.js';
@@ -28,10 +29,15 @@ import {
   type DecisionOptions,
   type WithVote,
 } from './decide.js';
-import { commandToLetRemoteDecide, decidingPlaceText } from './decidingPlace.js';
+import {
+  commandToLetRemoteDecide,
+  decidingPlaceText,
+  onlyFoldersWarning,
+} from './decidingPlace.js';
 import { memberResult, type MemberResult } from './list.js';
 import { checkedMemberName, findMember, ownMember, startedRoster } from './names.js';
 import { removalOfRevokedDevices } from './revokedDevices.js';
+import { sshLoginNotice, withSshAccount } from './sshAccount.js';
 import { changedTerms, usualTerms, type TermsOptions } from './terms.js';
 
 export interface InvitationOptions {
@@ -137,18 +143,28 @@ async function admit(
   const via = resolveFetchAddresses(given, replica, context.cwd);
   const addresses = via.length > 0 ? via : [location.root];
   const admitOne = options.key === undefined ? invite : admitKey;
-  const admitted = await admitOne(context, repository, admission, addresses, options);
-  if (admitted.vote !== undefined) return { ...admitted, addresses };
+  const isOwn = admission.name === ownMember(replica)?.name;
+  const named = isOwn
+    ? addresses
+    : await Promise.all(addresses.map((url) => withSshAccount(context, repository, url)));
+  const admitted = await admitOne(context, repository, admission, named, options);
+  if (admitted.vote !== undefined) return { ...admitted, addresses: named };
   const { terms } = findMember(replica, admission.name);
   const missing = await commandToLetRemoteDecide(repository, addresses);
   const noun = admission.kind === 'ci' ? 'ticket' : 'invitation';
+  const isInvitation = admission.kind === 'person' && options.key === undefined;
+  const unreached = await pushCommitsForTicket(context, repository, addresses, noun);
+  const mayDeclare = options.via !== undefined && unreached.length === 0;
   const warnings = [
     ...(missing === null || options.key !== undefined ? [] : [decidingPlaceText(missing)]),
+    ...(isInvitation ? await onlyFoldersWarning(repository, admission.name, addresses) : []),
+    ...(admission.kind === 'person' && !isOwn ? sshLoginNotice(admission.name, named) : []),
     ...admitted.warnings,
     ...grantWarnings({ ...terms, nbf: null, fields: null }, addresses, via.length === 0, noun),
-    ...(await pushCommitsForTicket(context, repository, addresses, noun)),
+    ...unreached,
+    ...(mayDeclare ? await declareTicketAddresses(context, repository, addresses) : []),
   ];
-  return { ...admitted, addresses, warnings };
+  return { ...admitted, addresses: named, warnings };
 }
 
 type Admitted = Omit<InvitationResult, 'addresses'>;

@@ -22,24 +22,25 @@ import { renderMemberTable } from '../render/members.js';
 const OTHERS_LISTED_MAX = 5;
 
 /**
- * Does nothing in a script, or if the workspace has members. Also lets a remote decide, without which
- * nobody could join there. Throws `interrupted` if the user declines.
+ * Does nothing if the workspace has members, or in a script without `yes`. Also lets a remote decide,
+ * without which nobody could join there. Throws `interrupted` if the user declines.
  */
 export async function offerToBeginMembers(
   context: CommandContext,
   repository: Repository,
-  options: DecisionOptions,
+  options: DecisionOptions & { readonly yes: boolean },
 ): Promise<void> {
   const isStarted = (): boolean => repository.replica.authority.roster.isStarted;
   // People send an invitation into a pipe or a file, and can still answer on standard error.
   const isAtTerminal =
     context.canAsk && !context.json && !context.inBatch && context.stderr.isTty && isTerminal(0);
-  if (!(context.interactive || isAtTerminal) || isStarted()) return;
+  if (!(options.yes || context.interactive || isAtTerminal) || isStarted()) return;
   await refreshRoster(context, repository, options);
   if (isStarted()) return;
   let remote = null as string | null;
   const confirm = async (preview: MoveOverResult): Promise<boolean> => {
     remote = await remoteThatShouldDecide(repository);
+    if (options.yes) return true;
     const out = new TextOutput(styleFor(context), false, invocationOf(context));
     out.prose('This workspace has no list of members yet. It would begin with:');
     const servers = new Set([...serverDevices(repository)].map(showDevice));
@@ -63,11 +64,14 @@ export async function offerToBeginMembers(
   };
   const choices = { name: undefined, persons: [], leftOut: [], force: false };
   await moveOver(context, repository, { ...options, ...choices, confirm });
+  if (options.yes) await notice(context, 'began the list of members, with you as the owner');
   if (remote === null) return;
   const move = { url: remote, keepFounder: false, timeoutMs: options.timeoutMs };
   // The invitation is still of use, and comes with a warning that names the missing step.
   const moved = await addAnchor(new ConsensusClient(context, repository), move).catch(rethrowIfBug);
   const notes = moved instanceof WnError ? [`${remote}: ${moved.message}`] : (moved.notes ?? []);
+  if (options.yes && !(moved instanceof WnError))
+    await notice(context, `${remote} now decides on members, claims and strong commits`);
   for (const note of notes) await notice(context, note);
 }
 

@@ -66,6 +66,11 @@ export function termsOptionsOf(
   return { role, act, path: path === undefined ? path : repository.path(path), expiresMs: expires };
 }
 
+export const beginMembersFlag = Flags.boolean({
+  char: 'y',
+  description: 'If there is no list of members yet, begin it without asking.',
+});
+
 export const invitationFlags = {
   key: Flags.string({
     helpValue: 'KEY',

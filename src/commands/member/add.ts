@@ -5,6 +5,7 @@ import { Args, Flags, type Outcome } from '../../cli/command.js';
 import { offerToBeginMembers } from '../../cli/options/beginMembers.js';
 import { InvitationCommand } from '../../cli/options/invitationCommand.js';
 import {
+  beginMembersFlag,
   decisionFlags,
   decisionOptionsOf,
   invitationFlags,
@@ -30,8 +31,11 @@ export default class MemberAdd extends InvitationCommand<typeof MemberAdd> {
   };
   static override readonly flags = {
     ...termsFlags,
-    ci: Flags.boolean({ description: 'Add a CI system, not a person.' }),
+    ci: Flags.boolean({
+      description: 'Add a CI system, or servers or workers that share one secret.',
+    }),
     ...invitationFlags,
+    yes: beginMembersFlag,
     ...decisionFlags,
   };
   static override readonly examples = [
@@ -50,7 +54,7 @@ export default class MemberAdd extends InvitationCommand<typeof MemberAdd> {
       ci: flags.ci,
     };
     const name = checkedMemberName(this.args.name);
-    await offerToBeginMembers(context, repository, options);
+    await offerToBeginMembers(context, repository, { ...options, yes: flags.yes });
     return this.finish(await addMember(context, repository, name, options));
   }
 }

@@ -4,6 +4,7 @@ import { Args, type Outcome } from '../../cli/command.js';
 import { offerToBeginMembers } from '../../cli/options/beginMembers.js';
 import { InvitationCommand } from '../../cli/options/invitationCommand.js';
 import {
+  beginMembersFlag,
   decisionFlags,
   decisionOptionsOf,
   invitationFlags,
@@ -23,7 +24,7 @@ export default class MemberInvite extends InvitationCommand<typeof MemberInvite>
   static override readonly args = {
     name: Args.string({ description: 'The member. Default: you.' }),
   };
-  static override readonly flags = { ...invitationFlags, ...decisionFlags };
+  static override readonly flags = { ...invitationFlags, yes: beginMembersFlag, ...decisionFlags };
   static override readonly examples = [
     'wn member invite --out ../laptop.invitation',
     'wn member invite ci --out ../ci.ticket',
@@ -33,7 +34,7 @@ export default class MemberInvite extends InvitationCommand<typeof MemberInvite>
     const { context, flags } = this;
     const options = { ...invitationOptionsOf(context, flags), ...decisionOptionsOf(flags) };
     const repository = await this.repository();
-    await offerToBeginMembers(context, repository, options);
+    await offerToBeginMembers(context, repository, { ...options, yes: flags.yes });
     return this.finish(await inviteDevice(context, repository, this.args.name, options));
   }
 }

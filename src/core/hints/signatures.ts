@@ -68,9 +68,9 @@ export interface Signatures {
   'list': { args: [...Word[]]; switches: 'reverse' | 'deleted'; options: 'sort' | 'at' | 'limit' | 'n' | 'after' | 'fields' };
   'log': { args: [...PathArgument[]]; switches: 'last-sync' | 'all-match' | 'invert-grep' | 'fixed-strings' | 'F' | 'ignore-case' | 'i' | 'reverse' | 'all' | 'patch' | 'p' | 'no-patch' | 's' | 'stat' | 'numstat' | 'shortstat' | 'name-only' | 'name-status' | 'null' | 'z' | 'ignore-all-space' | 'w' | 'ignore-space-change' | 'b' | 'ignore-space-at-eol' | 'word-diff' | 'color-words' | 'exact' | 'find-renames' | 'M' | 'oneline' | 'abbrev-commit' | 'decorate' | 'follow' | 'E' | 'each' | 'graph'; options: 'since' | 'until' | 'search' | 'S' | 'changed-lines' | 'G' | 'grep' | 'author' | 'limit' | 'n' | 'after' | 'max-count' | 'skip' | 'diff-filter' | 'unified' | 'U' | 'color' | 'format' | 'date' };
   'mcp': { args: []; switches: never; options: 'for' | 'timeout' };
-  'member add': { args: [Word]; switches: 'ci'; options: 'role' | 'act' | 'path' | 'expires' | 'key' | 'valid-for' | 'via' | 'out' | 'recovery-key' | 'timeout' };
+  'member add': { args: [Word]; switches: 'ci' | 'yes' | 'y'; options: 'role' | 'act' | 'path' | 'expires' | 'key' | 'valid-for' | 'via' | 'out' | 'recovery-key' | 'timeout' };
   'member init': { args: []; switches: 'dry-run' | 'yes' | 'y' | 'force'; options: 'name' | 'person' | 'leave-out' | 'recovery-key' | 'timeout' };
-  'member invite': { args: [(Word | undefined)?]; switches: never; options: 'key' | 'valid-for' | 'via' | 'out' | 'recovery-key' | 'timeout' };
+  'member invite': { args: [(Word | undefined)?]; switches: 'yes' | 'y'; options: 'key' | 'valid-for' | 'via' | 'out' | 'recovery-key' | 'timeout' };
   'member list': { args: [(Word | undefined)?]; switches: 'removed'; options: 'limit' | 'n' | 'after' };
   'member recovery-key': { args: []; switches: never; options: 'out' | 'key' | 'recovery-key' | 'timeout' };
   'member remove': { args: [Word]; switches: 'force' | 'dry-run' | 'offline'; options: 'since' | 'recovery-key' | 'timeout' };
