@@ -57,3 +57,9 @@ export function parseRights(text: string): number {
 export function formatRights(acts: number): string {
   return NAMES.filter((name) => hasRights(acts, RIGHT_BITS[name])).join(',');
 }
+
+/** The shortest value of `--act` that gives these rights. */
+export function rightsAsTyped(acts: number): string {
+  const implied = hasRights(acts, WRITE_RIGHTS) ? WRITE_RIGHTS & ~RIGHT_BITS.write : 0;
+  return formatRights(acts & ~implied);
+}

@@ -198,7 +198,7 @@ export function encodeTicket(ticket: Ticket, format = 1): string {
 export function decodeTicket(given: string, nowMs: number): Ticket {
   if (given.trim() === '') {
     const hint =
-      'in CI, check that the job gets the secret with the ticket; wn invite makes a ticket';
+      'in CI, check that the job gets the secret with the ticket; wn member add NAME --ci makes a ticket';
     throw invalidTicket('the input is empty, not a ticket', hint);
   }
   const payload = decodeLine(LINE, given);

@@ -133,7 +133,7 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     if (flags.fresh) {
       throw new WnError('usage', '--fresh is for a ticket, not for the four words of wn pair', {
         safe: 'nothing was changed',
-        hint: 'get a ticket on the other device: wn invite',
+        hint: 'get an invitation on the other device: wn member invite',
       });
     }
     if (flags.as !== undefined) {

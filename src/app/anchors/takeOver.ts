@@ -3,6 +3,7 @@
  * one more change promotes it and removes all others. Raft orders both changes, so no decision is lost.
  * A copy that SSH reaches hands over by a move instead.
  */
+import { RIGHT_BITS } from '../../caps/acts.js';
 import { signMove } from '../../consensus/ledger/appender.js';
 import { membersOf } from '../../consensus/strong/configuration.js';
 import type { MembershipChange } from '../../consensus/strong/types.js';
@@ -86,7 +87,7 @@ async function joinAsLearner(group: ConsensusClient, timeoutMs: number): Promise
     throw new WnError('denied', 'this device lacks the right to vote in place of the anchors', {
       safe: 'nothing was changed',
       hint:
-        howMemberGetsRight(replica) ??
+        howMemberGetsRight(replica, { act: RIGHT_BITS.admin }) ??
         'ask another member: wn invite --act write,strong,admin,vote',
     });
   }

@@ -60,7 +60,7 @@ export async function rightToVote(repository: Repository, device: DeviceId): Pro
     throw new WnError('denied', 'this device lacks the right to add an anchor', {
       safe: 'nothing was changed',
       hint:
-        howMemberGetsRight(replica) ??
+        howMemberGetsRight(replica, { act: RIGHT_BITS.admin }) ??
         'ask another member: wn invite --act write,strong,admin,vote,delegate',
     });
   }
@@ -117,7 +117,9 @@ export async function adminOf({ replica, signer }: Repository): Promise<Entitled
   if (admin !== null) return admin;
   throw new WnError('denied', 'this device lacks the right to change who decides', {
     safe: 'nothing was changed',
-    hint: howMemberGetsRight(replica) ?? 'ask another member: wn invite --act write,strong,admin',
+    hint:
+      howMemberGetsRight(replica, { act: RIGHT_BITS.admin }) ??
+      'ask another member: wn invite --act write,strong,admin',
   });
 }
 

@@ -49,7 +49,7 @@ export async function cloneForAgent(
   const from = folder === null ? null : repositoryLocationAt(folder);
   if (from === null) {
     throw new WnError('usage', `${address} is not a workspace in a folder on this machine`, {
-      hint: 'for a workspace on another machine, run wn invite there and wn join here',
+      hint: 'for a workspace on another machine, run wn member add NAME there and wn join here',
     });
   }
   const root = targetFolder(context, dir, as);

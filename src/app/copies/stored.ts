@@ -49,11 +49,11 @@ export async function findWorkspaceInStorage(
       findWorkspaces(openedStorage.storage, seed, workspace),
     );
     const [only, another] = found;
-    if (only === undefined) throw noKey(workspace !== null);
+    if (only === undefined) throw noKey(workspace !== null, address);
     if (another === undefined) return { ...only, openedStorage };
     throw new WnError('usage', `this storage has ${found.length} workspaces of this device`, {
       safe: 'nothing was changed',
-      hint: 'run wn invite in the one that you want, and here wn join TICKET',
+      hint: `run ${inviteCommandFor(address)} in the one that you want, and here wn join TICKET`,
     });
   } catch (error) {
     await openedStorage.closeUnlessTaken();
@@ -97,7 +97,12 @@ async function findWorkspaces(
   return [...found.values()];
 }
 
-function noKey(hasTicket: boolean): WnError {
+/** An invitation needs a decision, which a folder can't make. */
+function inviteCommandFor({ kind }: StorageAddress): string {
+  return kind === 'folder' ? 'wn invite' : 'wn member invite';
+}
+
+function noKey(hasTicket: boolean, address: StorageAddress): WnError {
   const hint = hasTicket
     ? safeAndNext(
         'nothing was changed',
@@ -105,7 +110,7 @@ function noKey(hasTicket: boolean): WnError {
       )
     : safeAndNext(
         'nothing was changed',
-        'a new device joins with a ticket: run wn invite on another device, and here wn join TICKET',
+        `a new device joins with a ticket: run ${inviteCommandFor(address)} on another device, and here wn join TICKET`,
       );
   return new WnError(
     'denied',

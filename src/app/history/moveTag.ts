@@ -2,6 +2,7 @@
  * Sets, moves and deletes tags. Each move is an ordinary commit, so that rights and revocations
  * apply to it as usual. A strong move is a proposal in such a commit, which the group then accepts.
  */
+import { RIGHT_BITS, WRITE_RIGHTS } from '../../caps/acts.js';
 import { fromHex, toHex } from '../../core/bytes.js';
 import { orNull, withHint, WnError } from '../../core/errors.js';
 import { showId, type CapId } from '../../core/model/ids.js';
@@ -151,7 +152,10 @@ export function capForTags(replica: Replica, isStrong: boolean): CapId {
   throw new WnError('denied', `this device lacks the right ${right} in the whole workspace`, {
     safe: 'nothing was changed',
     hint:
-      howMemberGetsRight(replica) ??
+      howMemberGetsRight(replica, {
+        act: WRITE_RIGHTS | RIGHT_BITS.execute | (isStrong ? RIGHT_BITS.strong : 0),
+        inWholeWorkspace: true,
+      }) ??
       'servers deploy what a tag names, so ask for a ticket with that right: wn invite --act write,strong,execute',
     details: { reason: 'right_to_tag' },
   });

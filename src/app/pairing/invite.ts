@@ -257,7 +257,7 @@ function noWayError(failures: readonly string[], { ways, member }: PairingOption
   const why = failures.length === 0 ? '' : ` (${failures.join('; ')})`;
   const byFile =
     member === null
-      ? 'a ticket with wn invite'
+      ? 'an invitation with wn member invite'
       : say`an invitation with ${wn('member invite', [member])}`;
   return new WnError('unreachable', `no other device can reach this one${why}`, {
     safe: 'nothing was changed',

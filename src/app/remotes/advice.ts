@@ -32,7 +32,7 @@ export function forkOrRollbackWarning({ forks, forksProven, wentBack }: SyncRepo
  * workspace sends the same refusal, so the hint covers that case too.
  */
 export function newAnchorHintSuffix({ url }: { readonly url: string }): string {
-  return isWnUrl(url) ? `; if it is a new anchor, ${ALLOW_HOSTING_HINT}` : '';
+  return isWnUrl(url) ? '; if it is a new anchor, run: wn anchors add ADDRESS' : '';
 }
 
 export const ALLOW_HOSTING_HINT =

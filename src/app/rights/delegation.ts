@@ -81,7 +81,9 @@ export function planDelegation(replica: Replica, options: DelegationOptions): De
         'ask another member for a ticket (wn invite) and use it here: wn join TICKET',
     });
   }
-  const asMember = hasRights(own.cap.act, RIGHT_BITS.delegate) ? null : howMemberGetsRight(replica);
+  const asMember = hasRights(own.cap.act, RIGHT_BITS.delegate)
+    ? null
+    : howMemberGetsRight(replica, { act: RIGHT_BITS.delegate });
   if (asMember !== null) {
     throw new WnError('denied', `no capability was issued: ${DENY_MESSAGES.no_delegate}`, {
       safe: 'nothing was changed',

@@ -135,7 +135,7 @@ export function grantWarnings(
 export function readTicketArgument(context: Context, argument: string): Promise<TextArgument> {
   const hint = safeAndNext(
     'nothing was changed',
-    'give the file that wn invite --out wrote, or - for standard input',
+    'give the file with the ticket or invitation, or - for standard input',
   );
   return readTextArgument(context, argument, 'wn-ticket-', hint);
 }

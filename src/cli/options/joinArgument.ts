@@ -18,7 +18,7 @@ export type JoinArgument = { readonly dir: string | undefined } & (
 const WORDS_CHARS_MAX = 200;
 const HINT = safeAndNext(
   'nothing was changed',
-  'give the four words of wn pair, the file that wn invite --out wrote, or - for standard input',
+  'give the four words of wn pair, the file with the ticket or invitation, or - for standard input',
 );
 
 /** Takes all positional arguments. Throws `invalid` for a mistyped word, before any try is made. */
@@ -60,7 +60,10 @@ async function askForWords(
     throw new WnError('usage', 'missing argument: TICKET', { hint: HINT });
   }
   for (;;) {
-    const text = await ask(context, { text: 'The four words that wn pair shows:', flag: 'WORDS' });
+    const text = await ask(context, {
+      text: 'The four words of wn pair, or an invitation:',
+      flag: 'WORDS',
+    });
     if (text.includes('wn-ticket-')) return { ticket: { text, literal: false } };
     try {
       return { words: parseWords(text) };

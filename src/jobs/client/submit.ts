@@ -70,7 +70,7 @@ export function checkExecuteRight(replica: Replica): void {
   throw new WnError('denied', 'this device lacks the right execute here', {
     safe: 'nothing was changed',
     hint:
-      howMemberGetsRight(replica) ??
+      howMemberGetsRight(replica, { act: RIGHT_BITS.execute }) ??
       'ask for a ticket with it: wn invite --act write,strong,execute',
   });
 }

@@ -1,10 +1,12 @@
 /** Errors for missing rights. */
+import { RIGHT_BITS, hasRights, rightsAsTyped } from '../../caps/acts.js';
 import { isRunnerCap } from '../../caps/cap.js';
 import type { RosterMember } from '../../caps/roster/records.js';
+import { ROLE_RIGHTS } from '../../caps/roster/terms.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { withHint, WnError, hasReason, safeAndNext } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
-import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { elsewhere, wn, type CommandFlags } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { Authority } from './authority.js';
 import { guestTicketOf, memberOfDevice } from './memberOf.js';
@@ -30,12 +32,19 @@ export function checkSignerOwnsCopy(
 export interface DeviceInWorkspace {
   readonly authority: Authority;
   readonly device: DeviceId;
+  readonly ports?: { readonly clock: { wallMs(): number } };
+}
+
+/** What a refused command needs, as far as its caller knows. */
+export interface NeededRights {
+  readonly act: number;
+  readonly inWholeWorkspace?: boolean;
 }
 
 /** With `here`, a member's device gets a hint that fits. */
-export function denied(why: string, here?: DeviceInWorkspace): WnError {
+export function denied(why: string, here?: DeviceInWorkspace, needed?: NeededRights): WnError {
   const next =
-    (here && howMemberGetsRight(here)) ??
+    (here && howMemberGetsRight(here, needed)) ??
     'ask a member for a ticket (wn invite --act …) and use it here (wn join TICKET), or send that member the line that wn request prints';
   return new WnError('denied', why, {
     safe: 'nothing was written',
@@ -62,11 +71,16 @@ export function withMemberHint(error: WnError, here: DeviceInWorkspace): WnError
  * Null if a ticket is the way: without members, and for an agent, a browser or a ticket's runner. A
  * ticket would give any other device a right beside a role.
  */
-export function howMemberGetsRight({ authority, device }: DeviceInWorkspace): UserText | null {
+export function howMemberGetsRight(
+  here: DeviceInWorkspace,
+  needed: NeededRights = { act: ROLE_RIGHTS.writer },
+): UserText | null {
+  const { authority, device, ports } = here;
   if (!authority.roster.isStarted) return null;
   const key = authority.roster.key(device);
   const member = memberOfDevice(authority, device)?.member;
-  if (member?.kind === 'ci') return howCiSystemGetsRight(member);
+  const change = (one: RosterMember): string => changeCommand(one, needed, ports?.clock.wallMs());
+  if (member?.kind === 'ci') return howCiSystemGetsRight(member, change(member));
   if (key === null || member === undefined)
     return isUnattended(authority, device)
       ? null
@@ -77,14 +91,34 @@ export function howMemberGetsRight({ authority, device }: DeviceInWorkspace): Us
   if (key.endedMs !== null)
     return say`${removedMs === null ? 'this device' : name} was removed; ${askForInvitation(invite ?? 'wn member add NAME')}`;
   const again = invite === null ? '' : say`, or invite this device again (${invite})`;
-  return say`see what ${name} may do: ${wn('member list', [name])}; an admin can change that (${elsewhere(wn('member set', [name]))})${again}; to fetch such a change: ${wn('sync')}`;
+  return say`see what ${name} may do: ${wn('member list', [name])}; an admin can change that (${change(member)})${again}; to fetch such a change: ${wn('sync')}`;
+}
+
+/** The `wn member set` that gives a member what it lacks. It names the rights if nothing is known to lack. */
+function changeCommand(
+  { name, kind, terms }: RosterMember,
+  needed: NeededRights,
+  nowMs = 0,
+): string {
+  const set = (flags: CommandFlags<'member set'>): string =>
+    elsewhere(wn('member set', [name], flags));
+  if ((terms.exp ?? Infinity) <= nowMs)
+    return set({ expires: hasRights(terms.act, RIGHT_BITS.vote) ? '0' : '90d' });
+  const act = terms.act | needed.act;
+  const isFolderTooSmall = terms.scope.length > 1 && (act === terms.act || needed.inWholeWorkspace);
+  const path = isFolderTooSmall ? '.' : null;
+  if (act === terms.act && path !== null) return set({ path });
+  if (act !== terms.act && hasRights(needed.act, RIGHT_BITS.admin))
+    return set({ role: 'admin', path });
+  const becomesWriter = terms.role === 'reader' && kind !== 'anchor' && act === ROLE_RIGHTS.writer;
+  return set(becomesWriter ? { role: 'writer', path } : { act: rightsAsTyped(act), path });
 }
 
 /** A secret keeps the rights with which it was made, so a changed role needs a new secret. */
-function howCiSystemGetsRight({ name, removedMs }: RosterMember): string {
+function howCiSystemGetsRight({ name, removedMs }: RosterMember, change: string): string {
   const how =
     removedMs === null
-      ? `an admin can change what ${name} may do (${elsewhere(wn('member set', [name]))}), and make a new secret (${elsewhere(wn('member invite', [name]))})`
+      ? `an admin can change what ${name} may do (${change}), and make a new secret (${elsewhere(wn('member invite', [name]))})`
       : `${name} was removed; ask an admin for a new secret (wn member add NAME --ci)`;
   return `${how}; make a new copy with it: wn join FILE DIR --as NAME`;
 }

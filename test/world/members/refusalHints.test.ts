@@ -92,6 +92,34 @@ describe('the hint of a refusal in a workspace with members', () => {
       await copy.ok('claim', 't.md');
     }));
 
+  it('names a wn member set that gives a person the missing right, as it is printed', () =>
+    inWorld(async (world) => {
+      const ann = await team(world);
+      ann.write('docs/t.md', 'Text.\n');
+      await ann.ok('commit');
+      const cases = [
+        { terms: [], line: 'tag v1', flags: '--act write,strong,execute' },
+        { terms: ['--path', 'docs'], line: 'tag v2', flags: '--act write,strong,execute --path .' },
+        { terms: ['--path', 'docs'], line: 'set t.md n=1', flags: '--path .' },
+        { terms: ['--role', 'reader'], line: 'set t.md n=2', flags: '--role writer' },
+        { terms: ['--expires', '1h'], line: 'set t.md n=3', flags: '--expires 90d' },
+        { terms: [], line: 'invite', flags: '--act write,delegate,strong' },
+      ];
+      for (const [at, { terms, line, flags }] of cases.entries()) {
+        const [one, invitation] = [world.machine(`p${at}`), `${world.root}/invitation${at}`];
+        await ann.ok('member', 'add', one.name, ...terms, '--out', invitation);
+        await one.ok('join', invitation, '.');
+        if (terms[0] === '--expires') await world.advance(3_600_000);
+        const { failure } = await one.run(...line.split(' '));
+        const [, command = ''] = /\(wn (member set [^)]*)\)/.exec(failure?.hint ?? '') ?? [];
+        assert.equal(command, `member set ${one.name} ${flags}`, failure?.hint);
+        await ann.ok(...command.split(' '));
+        await ann.ok('sync');
+        await one.ok('sync');
+        await one.ok(...line.split(' '));
+      }
+    }));
+
   it('leads a device that has only a ticket to an invitation', () =>
     inWorld(async (world) => {
       const [ann, ben] = [await team(world), world.machine('ben')];
@@ -112,7 +140,7 @@ describe('the hint of a refusal in a workspace with members', () => {
       await ann.ok('clone', '.', 'server:server');
       await ann.ok('member', 'set', 'server', '--act', 'write');
       await ann.ok('sync');
-      await assertSentToAdmin(server, 'claim t.md', /wn member set server\);/);
+      await assertSentToAdmin(server, 'claim t.md', /wn member set server --act write,strong\);/);
       await ann.ok('member', 'set', 'server', '--act', 'write,strong');
       await ann.ok('sync');
       await server.ok('set', 't.md', 'n++', '--strong');

@@ -78,7 +78,7 @@ async function cloneWithRight(
   if (grant && address === null) {
     throw new WnError('usage', `--grant needs a copy that ssh reaches, and ${source} is none`, {
       safe: 'nothing was changed',
-      hint: 'leave it out; a new device can get its right with wn pair or wn invite',
+      hint: 'leave it out; a new device can get its right with wn pair or wn member invite',
     });
   }
   const first = await cloneWorkspace(context, source, options).catch(rethrowIfBug);

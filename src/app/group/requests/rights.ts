@@ -88,7 +88,11 @@ export function checkMayOrderPurges(
     const { request } = parseSignedRequest(signed);
     if (request === null || orderValueIn(group.root, request.actions) === undefined) continue;
     if (!provesRight(group, { ...request, device: request.author }, 'purge', ports.clock.wallMs()))
-      throw denied('this device has no right to purge', { authority, device: request.author });
+      throw denied(
+        'this device has no right to purge',
+        { authority, device: request.author },
+        { act: RIGHT_BITS.purge },
+      );
   }
 }
 

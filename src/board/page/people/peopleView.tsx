@@ -60,7 +60,7 @@ export function PeopleView({ who, mayPair }: { who: string; mayPair: boolean }) 
         <h2 id="pairing">Add a device</h2>
         {mayPair && <Pairing status={pairing} />}
         <p class="soft">
-          <code>wn invite</code> lets in a device that isn’t online now.{' '}
+          <code>wn member invite</code> lets in a device that isn’t online now.{' '}
           <code>wn board --phone</code> adds a phone.
         </p>
       </section>
