@@ -4,7 +4,7 @@ description: Puts wn on the PATH, and gives later steps a ticket. Needs Node.js 
 
 inputs:
   ticket:
-    description: A secret with the line from wn invite. Later steps get it as WN_TICKET, and the log hides it.
+    description: A secret with the line from wn member add NAME --ci. Later steps get it as WN_TICKET, and the log hides it.
     required: false
 
 runs:

@@ -2,7 +2,6 @@
 # that shares its disk with another protects against little. See docs/guide/deploy.md.
 #
 #   docker compose -p wn -f deploy/compose.yaml up --detach --build
-#   docker compose -p wn -f deploy/compose.yaml exec -T anchor-1 wn anchor allow - --root /data/anchor < ticket
 #
 # To have them vote, by a name of this machine that they and the members reach it by (the KEYs are in their logs):
 #

@@ -1,6 +1,6 @@
 # Two workers, each with a copy of the workspace and a key of its own. They join with a ticket that has
 # the right execute:
-#   wn invite --act write,strong,execute --via ADDRESS --out ticket
+#   wn member add workers --ci --act write,strong,execute --via ADDRESS --out ticket
 #   kubectl --namespace wn create secret generic wn-worker --from-file ticket
 apiVersion: v1
 kind: Service

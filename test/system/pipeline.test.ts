@@ -203,13 +203,13 @@ describe('a pipeline that releases to servers', function () {
       blockWith(CI_PAGE, 'wn anchors add'),
       [/^wn remote add .*\n/m, ''],
       [/^wn anchors add .*/m, anchors.map(({ address }) => `wn anchors add ${address}`).join('\n')],
-      [/--act \S+/, rights],
+      [/--ci/, `--ci ${rights}`],
     );
     await run('desk', `mkdir site; cd site\n${forJobs}`);
     ticket = fs.readFileSync(join(top, 'desk/ci.ticket'), 'utf8').trim();
     // The workspace exists already, and the servers fetch from its anchors.
     const forServers = adapted(
-      settingsLines('--act read'),
+      settingsLines('--role reader'),
       [/wn init .* && /, ''],
       [/ --via \S+/, ''],
     );

@@ -299,11 +299,11 @@ describe('the runbooks', function () {
     await type('lap', line);
     assert.match(await type('lap', 'wn sync -m unsent && wn show --raw unsent.md'), /^unsent$/m);
 
-    const [, , invite, down, afresh, revoke] = inlineCommands(
+    const [, , down, afresh, revoke] = inlineCommands(
       section('commits-wait-for-a-device-that-is-gone'),
     );
     await type('new', 'wn join TICKET gone && wn -C gone sync && rm -r gone ~/.config/wn');
-    await type('desk', `rm TICKET; ${invite} --out TICKET && wn sync`);
+    await type('desk', 'rm TICKET; wn invite --out TICKET && wn sync');
     for (const step of [down!, afresh!]) await type('lap', step, { FOLDER: '~/notes' });
     await type('desk', revoke!, { NAME: 'new' });
     assert.equal(await type('lap', 'cat unsent.md && ls -d .wn-former'), 'unsent\n.wn-former\n');

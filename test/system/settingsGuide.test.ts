@@ -135,7 +135,8 @@ describe('the guide to settings on servers', function () {
     fs.writeFileSync(home('web1', '.bashrc'), '# of the laptop\n');
     await follow('## Dotfiles');
     await operator.type('web1', 'cd ~');
-    await follow('On each other machine', 'web1');
+    fs.copyFileSync(home('desk', 'lap.invitation'), home('web1', 'lap.invitation'));
+    await follow('Copy the invitation', 'web1');
     assert.equal(fs.readFileSync(home('web1', '.bashrc'), 'utf8'), '# of the desk\n');
     assert.equal(fs.readFileSync(home('web1', '.bashrc~'), 'utf8'), '# of the laptop\n');
     assert.equal(fs.statSync(home('web1', '.msmtprc')).mode & 0o777, 0o600);
