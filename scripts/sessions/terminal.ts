@@ -137,6 +137,7 @@ export class Terminal {
     const settings = {
       LANG: 'C.UTF-8',
       TZ: 'UTC',
+      USER: 'ann',
       TERM: 'xterm-256color',
       PAGER: 'cat',
       WN_KEEP_WARM: '0',

@@ -12,10 +12,21 @@ import type { SyncResult } from '../app/sync/types.js';
 import { rethrowIfBug, WnError } from '../core/errors.js';
 import { Repository } from '../app/workspace/repository.js';
 import type { CommandContext } from './context.js';
+import { decidingRemoteOf } from '../app/remotes/decidingStorage.js';
+import { remoteNamesOf } from '../app/remotes/remoteNames.js';
+import { deviceLabel } from '../app/results/authorship.js';
+import { countWithNoun } from '../app/results/counted.js';
+import { openLedger } from '../app/workspace/ledger.js';
+import { showDevice } from '../core/model/ids.js';
+import { boundFieldsOf, type BoundFile } from '../tree/commit/boundFiles.js';
 
 export interface TerminalDetails {
   /** Of a result that has a commit. */
   readonly files?: CommittedFiles;
+  /** Of a strong commit: `origin`, `3 anchors` or `this device`. */
+  readonly decider?: string;
+  /** Of a strong commit: the files in which earlier ones have bound nothing else. */
+  readonly wholeFiles?: readonly string[];
   /** Of a sync. */
   readonly uncommitted?: UncommittedPaths;
   /** Of a sync: the message that stands for the errors of remotes that are out of reach. */
@@ -47,7 +58,10 @@ async function addDetails<Result>(
   repository: Repository,
   result: Result,
 ): Promise<Result> {
-  if (isCommit(result)) return { ...result, ...(await filesOf(repository, result)) };
+  if (isCommit(result)) {
+    const files = await filesOf(repository, result);
+    return { ...result, ...files, ...(await decisionOf(repository, result)) };
+  }
   if (isSync(result)) {
     const uncommitted = await uncommittedPaths(repository, result);
     const stoppedSchedule = await stoppedScheduleFindings(context, repository);
@@ -67,6 +81,29 @@ async function filesOf(
   if (commit === null) return {};
   await repository.flush();
   return { files: committedFiles(repository.replica, commit, index) };
+}
+
+async function decisionOf(
+  repository: Repository,
+  { index, bound = [] }: CommitCommandResult,
+): Promise<TerminalDetails> {
+  if (index === undefined) return {};
+  const isWhole = ({ path, fields }: BoundFile): boolean =>
+    boundFieldsOf(repository.own, path).every((name) => fields.includes(name));
+  const wholeFiles = bound.filter(isWhole).map(({ path }) => path);
+  return { decider: await deciderText(repository), wholeFiles };
+}
+
+async function deciderText(repository: Repository): Promise<string> {
+  const { replica } = repository;
+  const storage = decidingRemoteOf(repository);
+  if (storage !== null) return storage.name;
+  const { voters } = (await openLedger(replica)).state.configuration;
+  const [voter] = voters;
+  if (voter === undefined || voters.length > 1) return countWithNoun(voters.length, 'anchor');
+  if (voter.device === replica.device) return 'this device';
+  const remote = remoteNamesOf(repository).get(showDevice(voter.device));
+  return remote ?? deviceLabel(replica, voter.device);
 }
 
 /** Leaves out the paths that the sync's own commit has refused, since the result names them. */

@@ -1,6 +1,6 @@
 /** `wn anchor`: runs an always-on peer for many workspaces. */
 import { Flags, ServerCommand } from '../cli/command.js';
-import { runAnchor, type AnchorOptions } from '../app/servers/anchor.js';
+import { runAnchor, type AnchorOptions, type AnchorReadyResult } from '../app/servers/anchor.js';
 import { parseListenAddress } from '../app/servers/listen.js';
 import { AnchorJobs } from '../jobs/dispatch/anchorJobs.js';
 import { serveAnchorBoard } from '../board/anchorBoard.js';
@@ -8,6 +8,8 @@ import { readTlsFiles, type TlsCertAndKey } from '../board/server.js';
 import { isWildcardAddress, ANCHOR_ADDRESS_HINT } from '../app/remotes/connect/address.js';
 import { isHostAndPort } from '../app/servers/anchorConfig.js';
 import { WnError } from '../core/errors.js';
+import { styleFor, TextOutput } from '../cli/output.js';
+import { elsewhere, wn } from '../core/hints/commandLine.js';
 
 export default class Anchor extends ServerCommand<typeof Anchor> {
   static override readonly summary = 'Run a server that keeps workspaces reachable';
@@ -95,10 +97,23 @@ export default class Anchor extends ServerCommand<typeof Anchor> {
       });
     }
     const withBoard = board === undefined ? {} : { startBoard: this.boardAt(board) };
+    const isPlain =
+      styleFor(this.context).isPlain && !this.context.json && this.flags.get === undefined;
+    const logsReady = !(isPlain && this.context.stderr.isTty);
     await runAnchor(
       this.context,
-      { root, listen, address, http: http ?? null, dht, jobs: new AnchorJobs(), ...withBoard },
+      {
+        root,
+        listen,
+        address,
+        http: http ?? null,
+        dht,
+        logsReady,
+        jobs: new AnchorJobs(),
+        ...withBoard,
+      },
       (ready) => {
+        if (isPlain) return this.showReady(ready);
         const next = isWildcardAddress(ready.address) && !dht ? `; ${ANCHOR_ADDRESS_HINT}` : '';
         const all = [ready.address, ready.dht, ready.http, ready.board].filter(
           (one) => one !== undefined,
@@ -106,6 +121,20 @@ export default class Anchor extends ServerCommand<typeof Anchor> {
         return this.announce({ ...ready }, `listening: ${all.join(', ')}${next}`);
       },
     );
+  }
+
+  private showReady({ address, dht, http, board }: AnchorReadyResult): Promise<void> {
+    const out = new TextOutput(styleFor(this.context));
+    out.prose`The anchor is running. Its health and metrics are at ${http}.`;
+    if (board !== undefined) out.prose`Its boards are at ${board}.`;
+    const direct = isWildcardAddress(address) ? undefined : address;
+    const addresses = [direct, dht].filter((one) => one !== undefined);
+    if (addresses.length === 0) out.prose`Others can’t call ${address}: ${ANCHOR_ADDRESS_HINT}`;
+    for (const one of addresses) {
+      const how = one === dht ? 'through the DHT' : 'to a workspace';
+      out.nextStep(`To add it ${how}, run on your device`, elsewhere(wn('anchors add', [one])));
+    }
+    return this.context.stdout.write(out.content());
   }
 
   private boardAt(place: string): NonNullable<AnchorOptions['startBoard']> {

@@ -23,6 +23,7 @@ import type { GivenSettings } from '../app/copies/newCopySettings.js';
 import { newCopyFlags, newCopySetup, serveCommandFlag } from '../cli/options/newCopy.js';
 import { LITERAL_TICKET_WARNING } from '../app/rights/tickets.js';
 import { renderJoinedScreen, withFileCount } from '../cli/render/newCopyScreen.js';
+import { roleInProse } from '../cli/render/memberWords.js';
 
 /** `up` is present if the new copy syncs in the background. */
 type JoinedByWords = PairedJoinResult & { readonly up?: UpResult };
@@ -164,7 +165,9 @@ export default class Join extends WnCommand<typeof Join, Joined> {
       for (const right of result.besides) out.prose`as before it may ${rightText(right, out)}`;
     } else if ('inviter' in result) renderPaired(result, out);
     else out.line`joined ${out.style.bold(name)}: ${countWithNoun(commits, 'commit')}, in ${path}`;
-    if (member !== undefined)
+    if (member !== undefined && out.style.isPlain)
+      out.prose`This device belongs to ${out.style.bold(member.name)}, ${roleInProse(member, out.style)}.`;
+    else if (member !== undefined)
       out.prose`this device belongs to ${out.style.bold(member.name)}: ${termsText(member, out.style.when)}`;
     const { expires = null } = result;
     if (expires !== null && member === undefined && !('renewed' in result))

@@ -51,7 +51,6 @@ describe('a terminal', () => {
       ['restore texts/b.md --at @~1', 'added  texts/b.md  +2  -0'],
       ['new empty/', 'added  empty/'],
       ['set a.md status=done --strong', 'modified  a.md  +1  -1  status'],
-      ['strong release a.md status', 'unchanged  a.md'],
     ] as const)
       assert.equal((await linesOf(desk, ...line.split(' ')))[1], `  ${row}`, line);
   });

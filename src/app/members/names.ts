@@ -3,6 +3,8 @@ import { type RosterMember } from '../../caps/roster/records.js';
 import type { Roster } from '../../caps/roster/roster.js';
 import { orNull, WnError } from '../../core/errors.js';
 import type { Replica } from '../../repo/replica.js';
+import { anchorsByRemote } from '../rights/anchorNames.js';
+import { memberBehind } from '../results/memberNames.js';
 
 export const NAME_CHARS_MAX = 40;
 /** Without spaces and brackets, so that no name reads like the rest of a line in `wn log`. */
@@ -34,13 +36,21 @@ export function findMember(
   name: string,
   { orRemoved = false } = {},
 ): RosterMember {
-  const member = startedRoster(replica).memberNamed(name.normalize('NFC'));
+  const member =
+    startedRoster(replica).memberNamed(name.normalize('NFC')) ?? anchorAt(replica, name);
   if (member !== null && (orRemoved || member.removedMs === null)) return member;
   const message = member === null ? `no member is called ${name}` : `${member.name} was removed`;
   throw new WnError('not_found', message, {
     safe: 'nothing was changed',
     hint: 'see the names with wn member list, or add a member: wn member add NAME',
   });
+}
+
+/** The anchor that answers at the remote with this name. */
+function anchorAt(replica: Replica, remote: string): RosterMember | null {
+  const device = anchorsByRemote(replica).get(remote);
+  const member = device === undefined ? null : memberBehind(replica, device);
+  return member?.kind === 'anchor' ? member : null;
 }
 
 /**

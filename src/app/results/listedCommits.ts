@@ -34,8 +34,10 @@ export function unlistedKindOf(replica: Replica, commit: TimelineCommit): Unlist
   if ('at' in commit) return isMemberDecision(commit) ? 'rights' : null;
   if (commit.autosaves !== undefined) return null;
   if (isTagCommit(replica, commit)) return 'tag';
-  if (history.record({ log: commit.log, seq: commit.seq - 1 })?.part === true) return null;
   const groups = fold.groups.of(history.commit(commit));
+  // An earlier part may have changed files. The barrier's only other part is the upgrade of the format.
+  if (history.record({ log: commit.log, seq: commit.seq - 1 })?.part === true)
+    return groups.some((group) => group?.ops.some(({ op }) => op === 'barrier')) ? 'rights' : null;
   const changesOnlyRights = groups.every((group) => group?.ops.length === 0)
     ? precedesDecision(replica, commit)
     : groups.every((group) => group?.ops.every(({ op }) => RIGHTS_OPS.includes(op)) === true);

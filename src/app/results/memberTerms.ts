@@ -43,10 +43,15 @@ function pathOf({ view, root }: Replica, { scope }: MemberTerms): string | null 
   return view.pathOf(scope.at(-1) ?? root);
 }
 
-/** `writer`, `CI system, writer below builds`, `reader with read,execute`. Without the end. */
-export function roleText({ kind, role, act, path }: MemberTermsResult): string {
+export function hasUsualRights({ kind, role, act }: MemberTermsResult): boolean {
   const usual = kind === 'anchor' ? ANCHOR_RIGHTS : ROLE_RIGHTS[role];
-  const isUsual = formatRights(usual).split(',').sort().join() === act.join();
+  return formatRights(usual).split(',').sort().join() === act.join();
+}
+
+/** `writer`, `CI system, writer below builds`, `reader with read,execute`. Without the end. */
+export function roleText(terms: MemberTermsResult): string {
+  const { kind, role, act, path } = terms;
+  const isUsual = hasUsualRights(terms);
   const right = { act, path: '', from: null, expires: null, valid: true };
   const machine = act.includes('vote') ? 'anchor' : 'server';
   const title = { person: role, ci: `CI ${role}`, anchor: machine }[kind];

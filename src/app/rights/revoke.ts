@@ -22,6 +22,7 @@ import { allCaps, capsInForce, holdersOf, isAdministrator } from './chains.js';
 import { adviceIfMajorityLost, type LostMajorityAdvice } from './effectsOnGroup.js';
 import { RevocationPlan } from './revocationPlan.js';
 import { CapHolderLookup, holderText } from './holders.js';
+import { anchorsByRemote } from './anchorNames.js';
 
 export const WITHOUT_SINCE_HINT = safeAndNext(
   'nothing was changed',
@@ -250,6 +251,8 @@ export function findDeviceByNameOrId(replica: Replica, word: string): DeviceId {
       hint: say`to see its devices: ${wn('member list', [member.name])}; to remove it with all of them: ${wn('member remove', [member.name])}`,
     });
   }
+  const anchor = anchorsByRemote(replica).get(word);
+  if (anchor !== undefined) return anchor;
   throw new WnError('not_found', `no device here is called ${word}`, {
     safe: 'nothing was changed',
     hint: 'give a name or an id as they stand in wn device list; wn pull fetches newer ones',

@@ -37,6 +37,8 @@ import { resolveTyped } from '../../node/disk/nativePaths.js';
 const ANCHOR_DRAIN_MS = 9_000;
 
 export interface AnchorOptions {
+  /** False if the log goes to the screen on which `onReady` says the same. */
+  readonly logsReady?: boolean;
   readonly root: string;
   readonly listen: string;
   /** The `HOST:PORT` at which others reach the anchor. Overrides that of `anchor.json`. */
@@ -153,7 +155,8 @@ export async function runAnchor(
 
   state = 'ready';
   const next = isWildcardAddress(address) && inDht === null ? ANCHOR_ADDRESS_HINT : undefined;
-  log.info('ready', { address, http, board: board?.address, root: folder.root, next });
+  if (options.logsReady !== false)
+    log.info('ready', { address, http, board: board?.address, root: folder.root, next });
   await onReady({
     ready: true,
     address,

@@ -18,7 +18,7 @@ import { asValue, type Value } from '../../crdt/value.js';
 import type { OpSink } from '../../repo/draft.js';
 import { isOwned } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { filesBoundBy } from '../../tree/commit/boundFiles.js';
+import { boundFieldsOf, filesBoundBy } from '../../tree/commit/boundFiles.js';
 import { claimedByOthers, newestOwnSeq } from '../../tree/commit/claimedFiles.js';
 import type { ChangeCommitter } from '../../tree/commit/edit.js';
 import { StrongDraft } from '../../tree/commit/strongDraft.js';
@@ -413,6 +413,23 @@ function contentPaths({ view }: Replica, node: NodeId): readonly FieldPath[] {
     BODY_FIELD_PATH,
     ...owned.map(({ path }) => path).filter(([name]) => typeof name === 'number'),
   ];
+}
+
+/** All fields of a file that strong commits have bound. Throws `not_found` if there is none. */
+export async function fetchBoundFields(
+  group: ConsensusClient,
+  path: string,
+  timeoutMs: number,
+): Promise<readonly string[]> {
+  const { replica, own } = group.repository;
+  await group.refresh(timeoutMs);
+  nodeAt(replica, path);
+  const fields = boundFieldsOf(own, path);
+  if (fields.length > 0) return fields;
+  throw new WnError('not_found', `${path} has nothing to release`, {
+    safe: 'nothing was changed',
+    hint: 'ordinary commits can change it, except for the fields that wn.yaml declares as strong',
+  });
 }
 
 /**

@@ -11,13 +11,18 @@ import { firstFew } from '../../app/results/counted.js';
 import { holderText } from '../../app/rights/holders.js';
 import { notice } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
-import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { orNull, rethrowIfBug, WnError } from '../../core/errors.js';
 import { showDevice } from '../../core/model/ids.js';
 import { invocationOf } from '../../app/workspace/invocation.js';
 import { isTerminal } from '../../node/tty.js';
 import type { CommandContext } from '../context.js';
 import { styleFor, TextOutput } from '../output.js';
 import { renderMemberTable } from '../render/members.js';
+import { checkedMemberName } from '../../app/members/names.js';
+import { ownNameOf } from '../../app/results/memberNames.js';
+import { allCaps, holdersOf } from '../../app/rights/chains.js';
+import { foldedName } from '../../caps/roster/records.js';
+import { rightInProse } from '../render/memberWords.js';
 
 const OTHERS_LISTED_MAX = 5;
 
@@ -47,14 +52,11 @@ export async function offerToBeginMembers(
     const persons = preview.members.filter(
       ({ devices }) => !devices.some(({ device }) => servers.has(device)),
     );
-    renderMemberPlan(
-      preview,
-      out,
-      persons,
-      'answer no, and run: wn member init --person NAME=DEVICE,DEVICE',
-    );
+    renderMemberPlan(preview, out, persons, true);
     if (remote !== null)
-      out.prose`others join through ${remote}, so it will decide on members, claims and strong commits`;
+      out.prose`New devices join through ${remote}, so it will make the workspace’s decisions in place of this device.`;
+    if (out.style.isPlain)
+      out.nextStep('For another name, answer no, and run', 'wn member init --name NAME');
     await context.stderr.write(out.content());
     const question = { text: 'Begin with these members', flag: 'wn member init' };
     if (await context.prompter.confirm({ ...context, interactive: true }, question)) return true;
@@ -62,7 +64,9 @@ export async function offerToBeginMembers(
       hint: 'to choose names and devices, see: wn member init --help',
     });
   };
-  const choices = { name: undefined, persons: [], leftOut: [], force: false };
+  // In a script, nobody sees the name first, and the login is often a runner's.
+  const name = options.yes ? undefined : personName(context, repository);
+  const choices = { name, persons: [], leftOut: [], force: false };
   await moveOver(context, repository, { ...options, ...choices, confirm });
   if (options.yes) await notice(context, 'began the list of members, with you as the owner');
   if (remote === null) return;
@@ -75,24 +79,50 @@ export async function offerToBeginMembers(
   for (const note of notes) await notice(context, note);
 }
 
-/** `persons` are the members that may be devices of one person, and `howToGroup` tells how to say so. */
+/** The login, since a device is usually named after its host. Undefined if that names no person, or another device. */
+function personName({ env }: CommandContext, { replica }: Repository): string | undefined {
+  const login = env['USER'] ?? env['LOGNAME'] ?? env['USERNAME'] ?? '';
+  if (login === 'root' || orNull(() => checkedMemberName(login)) === null) return undefined;
+  const others = [...holdersOf(allCaps(replica))].filter((device) => device !== replica.device);
+  const isTaken = others.some(
+    (device) => foldedName(ownNameOf(replica, device) ?? '') === foldedName(login),
+  );
+  return isTaken ? undefined : login;
+}
+
+/** `persons` are the members that may be devices of one person. `isOffer` is false in `wn member init`. */
 export function renderMemberPlan(
   { members, others, unfit, upgrades, outdated, unreached }: MoveOverResult,
   out: TextOutput,
   persons = members,
-  howToGroup = 'say so with --person NAME=DEVICE,DEVICE',
+  isOffer = false,
 ): void {
+  const { isPlain } = out.style;
   renderMemberTable(members, out);
   for (const right of others.slice(0, OTHERS_LISTED_MAX))
-    out.prose`no member, and ends with its maker’s right: ${holderText(right)}, ${rightText(right, out.style.time)}`;
+    if (isPlain)
+      out.prose`Not a member: ${holderText(right)} (${rightInProse(right, out.style)}). It ends with its maker’s right.`;
+    else
+      out.prose`no member, and ends with its maker’s right: ${holderText(right)}, ${rightText(right, out.style.time)}`;
   if (others.length > OTHERS_LISTED_MAX)
     out.prose`and ${others.length - OTHERS_LISTED_MAX} more: wn cap list`;
   if (unfit !== undefined)
     out.prose`no person holds the key of ${firstFew(unfit)}, so it doesn’t become a device of an admin or owner`;
   if (unreached !== undefined)
     out.prose`nothing was fetched from ${firstFew(unreached.map(({ name }) => name))}, so devices may be missing`;
-  if (persons.filter(({ kind, devices }) => kind === 'person' && devices.length === 1).length > 1)
-    out.prose`if several devices belong to one person, ${howToGroup}`;
-  if (upgrades) out.prose('with members, every device and anchor needs this version of wn');
+  if (persons.filter(({ kind, devices }) => kind === 'person' && devices.length === 1).length > 1) {
+    const flag = '--person NAME=DEVICE,DEVICE';
+    const [how, what] = isOffer
+      ? ['answer no, and run:', `wn member init ${flag}`]
+      : ['say so with', flag];
+    if (isPlain)
+      out.nextStep(
+        `If one person has several of these devices, ${isOffer ? 'answer no, and run' : 'add'}`,
+        what,
+      );
+    else out.prose`if several devices belong to one person, ${how} ${what}`;
+  }
+  if (upgrades && isPlain) out.prose('With members, every machine needs this version of wn.');
+  else if (upgrades) out.prose('with members, every device and anchor needs this version of wn');
   if (outdated !== undefined) out.prose`${outdatedText(outdated)}`;
 }

@@ -1,4 +1,4 @@
-/** Shows `wn anchors status` on a plain screen. */
+/** Shows `wn anchors status`, and the change of an anchor, on a plain screen. */
 import {
   rightlessAdvice,
   whyVoteless,
@@ -14,11 +14,14 @@ import { printText } from '../../core/phrase.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { TextOutput } from '../output.js';
 import { addressText } from './addresses.js';
+import type { AddAnchorResult, RemoveAnchorResult } from '../../app/anchors/addAndRemove.js';
+import type { RemoteNames } from '../../app/remotes/remoteNames.js';
 
 /** An anchor goes by the name of its remote, as in the output of `wn sync`. */
 export function renderAnchorsScreen(
   status: GroupStatusResult,
   remotes: readonly Remote[],
+  remoteNames: RemoteNames,
   out: TextOutput,
 ): void {
   const { members, lost, needsRecovery = false, forked = false } = status;
@@ -28,8 +31,7 @@ export function renderAnchorsScreen(
     remotes.find(({ url }) => url === address)?.name ?? deviceNameOrShortKey(device, name);
   const [first] = members;
   if (members.length === 1 && first?.address === '' && !needsRecovery && !forked) {
-    out.prose`There are no anchors. The device ${nameOf(first)} alone decides on strong commits and claims.`;
-    out.nextStep('To add an anchor', 'wn anchors add ADDRESS');
+    renderLoneCopy(first, remoteNames.get(first.device), out);
   } else {
     out.fittedTable(
       members.map((each) => [
@@ -62,6 +64,62 @@ export function renderAnchorsScreen(
   );
   if (isOneSilent && !needsRecovery && !forked)
     out.nextStep('If one has moved, or is lost for good', 'wn help anchors');
+}
+
+/** `remote` leads to that copy. */
+function renderLoneCopy(
+  { device, name, state }: MemberStatusResult,
+  remote: string | undefined,
+  out: TextOutput,
+): void {
+  const copy = remote ?? `the device ${deviceNameOrShortKey(device, name)}`;
+  if (state === 'leader') {
+    out.prose`Strong commits work. They are decided by ${copy} alone.`;
+    return out.nextStep('To add an anchor', 'wn anchors add ADDRESS');
+  }
+  out.prose`Strong commits don’t work now. Only ${copy} decides them, and it doesn’t answer.`;
+  out.nextStep('To see why', 'wn doctor');
+}
+
+/** `hasVotedHere` is true if this copy was a voter before. */
+export function renderAnchorAdded(
+  { remote, address, voters, founderLeft, storage, ssh, here }: AddAnchorResult,
+  hasVotedHere: boolean,
+  out: TextOutput,
+): void {
+  const name = out.style.bold(remote);
+  if (here === true) {
+    out.prose('This device now decides strong commits alone.');
+    return out.prose('Other devices need a remote that leads to it.');
+  }
+  if (ssh === true || storage === true) {
+    out.prose`${name} now decides strong commits. While it is away, only ordinary commits work.`;
+    const needs = ssh === true ? 'it as a remote' : 'access to it, and this version of wn';
+    return out.prose`Every device needs ${needs}.`;
+  }
+  out.prose`Added ${addressText(address, out.style)} as an anchor. Its name here is ${name}.`;
+  if (founderLeft && hasVotedHere) out.prose('It decides strong commits in place of this device.');
+  renderSpareAnchors(voters, out);
+}
+
+export function renderAnchorRemoved(
+  { voters, storage, secondAddress, dryRun }: RemoveAnchorResult & { readonly dryRun?: true },
+  name: string,
+  out: TextOutput,
+): void {
+  const stops = dryRun ? 'would no longer decide' : 'no longer decides';
+  const where = secondAddress === true ? ' at that address' : '';
+  const heir = storage === true ? ` This device ${dryRun ? 'would' : 'does'}.` : '';
+  out.prose`${out.style.bold(name)} ${stops} strong commits${where}.${heir}`;
+  if (!(dryRun ?? storage ?? secondAddress)) renderSpareAnchors(voters, out);
+}
+
+function renderSpareAnchors(voters: number, out: TextOutput): void {
+  const spare = Math.floor((voters - 1) / 2);
+  if (spare > 0)
+    return out.prose`Any ${spare === 1 ? 'one' : spare} of the ${voters} anchors may fail.`;
+  const more = voters === 1 ? 'two' : 'one';
+  out.nextStep(`Add ${more} more, and any one may fail`, 'wn anchors add ADDRESS');
 }
 
 function stateText({ state, role, lacks, storage, ssh }: MemberStatusResult): string {

@@ -12,6 +12,7 @@ import type {
 } from '../../app/results/committed.js';
 import type { CommitLabel } from '../../app/history/othersCommits.js';
 import { releaseHint } from '../../tree/fields/owned.js';
+import { renderBound, renderDecided, renderUndecided } from './strongScreen.js';
 
 export function renderCommitted(
   result: CommitCommandResult & TerminalDetails,
@@ -19,14 +20,18 @@ export function renderCommitted(
 ): void {
   const { style } = out;
   if (out.isQuiet) return renderNotices(result, out);
+  const isDecided = style.isPlain && result.index !== undefined;
   if (result.commit === null) out.line('nothing to commit');
+  else if (isDecided) renderDecided(result.commit, result, out);
   else if (result.files !== undefined) renderCommittedFiles(result.commit, result.files, out);
+  else if (style.isPlain) out.line`${style.yellow(result.commit.slice(0, 10))} Committed.`;
   else
     out.line`${style.yellow(result.commit.slice(0, 10))} ${countWithNoun(result.ops, 'operation')}`;
-  if (result.index !== undefined) out.line`strong entry ${result.index}, term ${result.term}`;
+  if (result.index !== undefined && !isDecided)
+    out.line`strong entry ${result.index}, term ${result.term}`;
   if (style.isTerminal) renderReplacedDecisions(result, out);
-  renderBoundFiles(result, out);
-  renderUndecidedFiles(result, out);
+  (isDecided ? renderBound : renderBoundFiles)(result, out);
+  (isDecided ? renderUndecided : renderUndecidedFiles)(result, out);
   for (const [name, value] of Object.entries(result.values ?? {})) {
     out.line`${name}: ${JSON.stringify(value)}`;
   }

@@ -1,4 +1,4 @@
-/** Shows members, invitations and votes to people. */
+/** Shows members, invitations and votes. `memberScreens.ts` has the parts that only a plain screen shows. */
 import type { WithVote } from '../../app/members/decide.js';
 import type { RosterEndingResult } from '../../app/members/endings.js';
 import type { InvitationResult } from '../../app/members/invitations.js';
@@ -7,14 +7,18 @@ import type { Leftovers } from '../../app/members/leftovers.js';
 import type { RemovalResult } from '../../app/members/remove.js';
 import { shortTime } from '../../app/results/authorship.js';
 import { countWithNoun, firstFew } from '../../app/results/counted.js';
-import { roleText } from '../../app/results/memberTerms.js';
-import { endingLines } from '../../app/rights/endingText.js';
+import { hasUsualRights, roleText } from '../../app/results/memberTerms.js';
 import { holderText } from '../../app/rights/holders.js';
 import type { OtherRight } from '../../app/rights/otherRights.js';
 import { visibleWidth } from '../../core/text/wrapMessage.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say, joinTexts, type UserText } from '../../core/phrase.js';
 import { PLAIN_STYLE, TextOutput, type Style } from '../output.js';
+import type { RemoteNames } from '../../app/remotes/remoteNames.js';
+import { namesInProse } from '../../app/results/inWords.js';
+import { renderMemberRows, type EndedOptions } from './memberScreens.js';
+import { isMachine, NOTHING_CHANGED, whenInProse } from './memberWords.js';
+import { renderEnding } from './revoked.js';
 
 const DEVICES_NAMED_MAX = 3;
 const LET_IN_NAMED_MAX = 20;
@@ -25,11 +29,15 @@ export function renderMemberTable(
   out: TextOutput,
   marksSelf = false,
   otherRights: readonly OtherRight[] = [],
+  anchorNames?: RemoteNames,
 ): void {
   const exceeding = new Set(otherRights.map((one) => one.heldBy === 'member' && one.member));
+  const hasMore = ({ state, name }: MemberResult): boolean =>
+    state !== 'removed' && exceeding.has(name);
+  if (out.style.isPlain) return renderMemberRows(members, out, { marksSelf, hasMore, anchorNames });
   const parts = members.map((member) => ({
     head: [...(marksSelf ? [member.self ? '*' : ' '] : []), out.style.bold(member.name)],
-    facts: memberFacts(member, out.style, member.state !== 'removed' && exceeding.has(member.name)),
+    facts: memberFacts(member, out.style, hasMore(member)),
   }));
   const rows = parts.map(({ head, facts }) => [...head, ...facts]);
   const whole = new TextOutput(out.style, out.isQuiet, out.invocation);
@@ -52,6 +60,19 @@ function memberFacts(member: MemberResult, style: Style, hasMore: boolean): read
   return [role, endText(member, style.time), keys.join('; ') || none];
 }
 
+/** A plain screen shows only roles, so it names the members whose rights aren't those of theirs. */
+export function renderUnusualRights(members: readonly MemberResult[], out: TextOutput): void {
+  const unusual = members.filter(
+    (one) => one.state === 'active' && !isMachine(one) && !hasUsualRights(one),
+  );
+  if (unusual.length === 0) return;
+  const names = namesInProse(unusual.map(({ name }) => name));
+  out.nextStep(
+    `To see how the rights of ${names} differ from the role`,
+    'wn member list --verbose',
+  );
+}
+
 /** `writer, until 2026-12-24 10:00Z` */
 export function termsText(member: MemberResult, time = shortTime): string {
   return `${roleText(member)}, ${endText(member, time)}`;
@@ -59,6 +80,11 @@ export function termsText(member: MemberResult, time = shortTime): string {
 
 export function renderOpenVote(vote: OpenVote, out: TextOutput): void {
   const { command, votes, needed, voted, waitingFor, expires } = vote;
+  if (out.style.isPlain) {
+    const end = expires === null ? '' : `, and ends ${whenInProse(expires, out.style)}`;
+    out.prose`The vote ${vote.vote} has ${votes} of the ${needed} owners that it needs (${firstFew(voted)})${end}.`;
+    return out.nextStep(`Waiting for ${namesInProse(waitingFor)}. To agree`, command);
+  }
   const until = expires === null ? '' : `, until ${out.style.time(expires)}`;
   out.prose`open vote ${vote.vote}: ${votes} of ${needed} (${firstFew(voted)}); ${firstFew(waitingFor)} can agree${until}: ${command}`;
 }
@@ -68,14 +94,24 @@ export function renderNotDone({ vote, dryRun }: WithVote, out: TextOutput): bool
   if (dryRun !== true && vote !== undefined) renderOpenVote(vote, out);
   if (dryRun === true && vote !== undefined)
     out.prose`${countWithNoun(vote.needed - vote.votes, 'more owner')} would have to agree, of ${firstFew(vote.waitingFor)}`;
-  if (dryRun === true) out.prose('nothing was changed; to go on, leave out --dry-run');
+  if (dryRun === true) renderDryRun(out);
   return dryRun === true || vote !== undefined;
 }
 
+export function renderDryRun(out: TextOutput): void {
+  out.prose(
+    out.style.isPlain ? NOTHING_CHANGED : 'nothing was changed; to go on, leave out --dry-run',
+  );
+}
+
 /** What ends with a change, or would end. */
-export function renderEnded(result: RosterEndingResult, out: TextOutput): void {
+export function renderEnded(
+  result: RosterEndingResult,
+  out: TextOutput,
+  options: EndedOptions = { isRemoval: false },
+): void {
   const shown = result.vote === undefined ? result : { ...result, dryRun: true as const };
-  for (const line of endingLines(shown, { time: out.style.time })) out.prose`${line}`;
+  renderEnding(shown, out, options);
   if (result.keptServers !== undefined)
     out.prose`these copies on servers ${shown.dryRun ? 'would stay' : 'stay'}, as members of their own: ${firstFew(result.keptServers)}; to end one: wn member remove NAME`;
   if (result.endsRecoveryKey === true)
@@ -98,13 +134,19 @@ function renderLasting(
 
 export function renderDelivery(result: RosterEndingResult, out: TextOutput): void {
   if (renderNotDone(result, out) || result.unsent === undefined) return;
-  out.prose`not yet sent to ${firstFew(result.unsent)}; next: wn sync`;
+  if (out.style.isPlain) out.nextStep(`To tell ${namesInProse(result.unsent)}`, 'wn sync');
+  else out.prose`not yet sent to ${firstFew(result.unsent)}; next: wn sync`;
 }
 
-export function renderRemoval(result: RemovalResult, out: TextOutput): void {
+export function renderRemoval(
+  result: RemovalResult,
+  out: TextOutput,
+  anchorNames: RemoteNames,
+): void {
   const { member, otherDevices, addedTo } = result;
-  renderEnded(result, out);
-  if (otherDevices?.length === 0)
+  renderEnded(result, out, { isRemoval: true, anchorNames });
+  if (out.style.isPlain) renderStayingMember(result, out);
+  else if (otherDevices?.length === 0)
     out.prose`${member} stays a member, without a device; to add one: ${wn('member invite', [member])}`;
   else if (otherDevices !== undefined)
     out.prose`${member} stays a member, with ${firstFew(otherDevices.map(holderText))}; to end that: ${wn('member remove', [member])}`;
@@ -112,6 +154,16 @@ export function renderRemoval(result: RemovalResult, out: TextOutput): void {
     out.prose`what it has added to ${firstFew(addedTo)} stays; if a thief may have done that, check: wn device list`;
   renderLeftovers(member, result, out);
   renderDelivery(result, out);
+}
+
+function renderStayingMember({ member, otherDevices }: RemovalResult, out: TextOutput): void {
+  if (otherDevices === undefined) return;
+  if (otherDevices.length > 0) {
+    out.prose`${member} stays a member, with ${namesInProse(otherDevices.map(holderText))}.`;
+    return out.nextStep('To remove the member, too', wn('member remove', [member]));
+  }
+  out.prose`${member} stays a member, without a device.`;
+  out.nextStep('To add one', wn('member invite', [member]));
 }
 
 export function renderLeftovers(

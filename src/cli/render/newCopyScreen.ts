@@ -16,7 +16,7 @@ import type { CommandContext } from '../context.js';
 import { styleFor, type TextOutput } from '../output.js';
 import { renderAdoptedFiles } from './adoptedFiles.js';
 import { renderNotices } from './notices.js';
-import { termsText } from './members.js';
+import { roleInProse } from './memberWords.js';
 
 type Counted<Result> = Result & { readonly files?: number };
 
@@ -69,7 +69,7 @@ export function renderJoinedScreen(result: Counted<JoinResult>, out: TextOutput)
   const count = files === undefined ? '' : `: ${countWithNoun(files, 'file')}`;
   out.prose`Joined "${name}"${count} in ${folder(path)}.`;
   if (member !== undefined)
-    out.prose`This device belongs to ${bold(member.name)}: ${termsText(member, when)}.`;
+    out.prose`This device belongs to ${bold(member.name)}, ${roleInProse(member, out.style)}.`;
   else if (expires !== null) out.prose`${grantEndText('Your access', { expires }, when)}.`;
   renderRemarks(result, out);
   renderHowToSync(result, out);

@@ -4,6 +4,7 @@ import { holderText } from '../../app/rights/holders.js';
 import type { OtherRight } from '../../app/rights/otherRights.js';
 import type { TextOutput } from '../output.js';
 import { wn } from '../../core/hints/commandLine.js';
+import { rightInProse } from './memberWords.js';
 
 export function renderOtherRights(
   rights: readonly OtherRight[],
@@ -11,14 +12,22 @@ export function renderOtherRights(
   linesMax: number,
 ): void {
   if (rights.length === 0) return;
-  out.prose('other rights; each ends with those of the member on its left:');
+  const { isPlain, time } = out.style;
+  out.prose(
+    isPlain
+      ? 'Other rights, which end with those of the member on the left:'
+      : 'other rights; each ends with those of the member on its left:',
+  );
+  // What exceeds a role may be one single right.
+  const textOf = (right: OtherRight): string =>
+    isPlain && right.heldBy !== 'member' ? rightInProse(right, out.style) : rightText(right, time);
   out.fittedTable(
     rights
       .slice(0, linesMax)
       .map((right) => [
         ' ',
         out.style.bold(right.member ?? 'no member'),
-        `${holderText(right)}: ${rightText(right, out.style.time)}; ${whoHasText(right)}`,
+        `${holderText(right)}: ${textOf(right)}; ${whoHasText(right)}`,
       ]),
   );
   if (rights.length > linesMax)

@@ -11,6 +11,7 @@ import {
 import { forceFormatFlag, timeoutFlag } from '../../cli/options/groupFlags.js';
 import { addAnchor, type AddAnchorResult } from '../../app/anchors/addAndRemove.js';
 import { grantEndText } from '../../app/results/grantEnd.js';
+import { renderAnchorAdded } from '../../cli/render/anchorsScreen.js';
 
 export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorResult> {
   static override readonly summary = 'Let a server or a storage decide claims';
@@ -89,13 +90,14 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
   }
 
   protected render(result: AddAnchorResult, out: TextOutput): void {
-    if (result.here === true) {
+    if (out.style.isPlain) renderAnchorAdded(result, this.#hasVotedHere, out);
+    else if (result.here === true) {
       out.line`this repository decides alone; to claim, other devices need a remote that leads to it`;
     } else this.renderPlace(result, out);
     const { expires = null } = result;
     if (expires !== null)
-      out.line(grantEndText('its right to vote', { ...result, expires }, out.style.exactTime));
-    for (const note of result.notes ?? []) out.line(note);
+      out.prose(grantEndText('its right to vote', { ...result, expires }, out.style.exactTime));
+    for (const note of result.notes ?? []) out.prose(note);
   }
 
   private renderPlace(

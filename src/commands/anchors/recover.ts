@@ -11,6 +11,7 @@ import {
   recoverLostGroup,
   type GroupRecoveryResult,
 } from '../../app/anchors/recover.js';
+import { NOTHING_CHANGED } from '../../cli/render/memberWords.js';
 
 /** The gap in the example that the command prints. */
 const USUAL_SKIP = 100;
@@ -75,11 +76,12 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
   protected render(result: GroupRecoveryResult, out: TextOutput): void {
     const { upTo, dropped, voided, raised = [], dryRun } = result;
     for (const { place, why } of dropped)
-      out.line`can’t read the decisions of ${place}, so any that this copy lacks ${dryRun ? 'would be' : 'are'} void: ${why}`;
+      out.prose`can’t read the decisions of ${place}, so any that this copy lacks ${dryRun ? 'would be' : 'are'} void: ${why}`;
     if (voided !== undefined)
       out.line`${dryRun ? 'would drop' : 'dropped'} ${countWithNoun(voided, 'decision')} that the remaining log lacks`;
     for (const number of raised) out.line(raisedText(number));
     this.renderCounters(result, out);
+    if (out.style.isPlain) return this.renderOutcome(dryRun === true, out);
     if (this.flags['follow-storage']) {
       out.line`this copy goes on from the storage’s entry ${upTo}`;
       return;
@@ -90,6 +92,15 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
     }
     out.line`the group goes on from entry ${upTo}; this repository decides alone`;
     out.line('next: wn anchors add URL, for each anchor; wn sync tells the others');
+  }
+
+  private renderOutcome(isDryRun: boolean, out: TextOutput): void {
+    if (this.flags['follow-storage']) return out.prose('This copy follows the storage again.');
+    if (isDryRun)
+      return out.prose`This device would decide strong commits alone. ${NOTHING_CHANGED}`;
+    out.prose('Strong commits work again. This device decides them alone.');
+    out.nextStep('To add each anchor again', 'wn anchors add ADDRESS');
+    out.nextStep('To tell the other devices', 'wn sync');
   }
 
   private renderCounters({ counters = [], dryRun }: GroupRecoveryResult, out: TextOutput): void {

@@ -12,6 +12,9 @@ import { withSshKeyAsId } from '../../app/workspace/deviceArgument.js';
 import { parseDevice } from '../../core/model/ids.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { endingFlags } from '../../cli/options/revokeCommand.js';
+import { remoteNamesOf, type RemoteNames } from '../../app/remotes/remoteNames.js';
+import { renderAnchorRemoved } from '../../cli/render/anchorsScreen.js';
+import { NOTHING_CHANGED } from '../../cli/render/memberWords.js';
 
 interface Removal extends RemoveAnchorResult {
   /** Present if the anchor still has a right, and so gets all new commits. */
@@ -43,11 +46,15 @@ export default class AnchorsRemove extends WnCommand<typeof AnchorsRemove, Remov
   static override readonly result =
     '{device, voters, storage?, secondAddress?, warning?, keepsRight?, dryRun?}';
 
+  /** From before the removal, which drops the anchor's remote. */
+  #names: RemoteNames = new Map();
+
   protected async execute(): Promise<Removal> {
     const { context } = this;
     const { timeout, 'dry-run': dryRun } = this.flags;
     const group = await this.group();
     const { repository } = group;
+    this.#names = remoteNamesOf(repository);
     const who = withSshKeyAsId(context, this.args.device);
     // The removal itself fetches from the anchor. It voids no work, because no right ends.
     if (dryRun) await fetchBeforeEnding(context, repository);
@@ -63,6 +70,7 @@ export default class AnchorsRemove extends WnCommand<typeof AnchorsRemove, Remov
   }
 
   protected render(result: Removal, out: TextOutput): void {
+    if (out.style.isPlain) return this.renderScreen(result, out);
     const { device, voters, storage, secondAddress, warning, keepsRight, dryRun } = result;
     const [decides, votes] = dryRun
       ? ['would no longer decide', 'would no longer vote']
@@ -75,5 +83,15 @@ export default class AnchorsRemove extends WnCommand<typeof AnchorsRemove, Remov
       out.line`its right to read stays; to end that: ${wn('device revoke', [device])}`;
     if (warning !== undefined) out.line(warning);
     if (dryRun) out.line('no vote has ended; to go on, leave out --dry-run');
+  }
+
+  private renderScreen(result: Removal, out: TextOutput): void {
+    const { device, warning, keepsRight, dryRun } = result;
+    const name = this.#names.get(device) ?? this.args.device;
+    renderAnchorRemoved(result, name, out);
+    if (warning !== undefined) out.prose(warning);
+    if (dryRun) out.prose(NOTHING_CHANGED);
+    else if (keepsRight)
+      out.nextStep(`${name} can still read. To end that`, wn('device revoke', [device]));
   }
 }

@@ -15,6 +15,8 @@ import { FORKED_REPAIR, FORKED_TEXT } from '../../app/workspace/ledgerForks.js';
 import { renderAnchorsScreen } from '../../cli/render/anchorsScreen.js';
 import type { Remote } from '../../repo/config/api.js';
 import { joinTexts, say } from '../../core/phrase.js';
+import { withLoneVoterAsked } from '../../app/anchors/loneVoter.js';
+import { remoteNamesOf, type RemoteNames } from '../../app/remotes/remoteNames.js';
 
 export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, GroupCheckResult> {
   static override readonly summary = 'Show who votes, who answers, and who lags';
@@ -36,13 +38,16 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
     '{group, term, leader, commit, leaderCommit?, members: [{device, address, role, state, hint?, diskFull?, rightless?, renewal?, lacks?: {commits, chunks}, storage?, ssh?, problem?}], lost: [{file, from, entries}], needsRecovery?, forked?, cannotAsk?: {message, repair}, findings?: [{level, kind?, subject?, message, repair}]}; findings only with --check';
 
   #remotes: readonly Remote[] = [];
+  #remoteNames: RemoteNames = new Map();
 
   protected async execute(): Promise<Outcome<GroupCheckResult>> {
     const repository = await this.repository();
     const { check, timeout } = this.flags;
     const ask = check ? checkGroup : fetchGroupStatus;
-    const status: GroupCheckResult = await ask(this.context, repository, timeout);
+    const asked: GroupCheckResult = await ask(this.context, repository, timeout);
+    const status = await withLoneVoterAsked(await this.group(), asked, timeout);
     this.#remotes = repository.replica.config.remotes;
+    this.#remoteNames = remoteNamesOf(repository);
     const messages = (status.findings ?? []).map(({ message }) => message);
     if (messages.length === 0) return status;
     return new ResultWithExitCode(status, EXIT.conditionNotMet, joinTexts(messages, '; '));
@@ -51,7 +56,7 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
   protected render(shown: GroupCheckResult, out: TextOutput): void {
     const { cannotAsk } = shown;
     if (cannotAsk !== undefined) return out.prose`${cannotAsk.message}; ${cannotAsk.repair}`;
-    if (out.style.isPlain) renderAnchorsScreen(shown, this.#remotes, out);
+    if (out.style.isPlain) renderAnchorsScreen(shown, this.#remotes, this.#remoteNames, out);
     else this.renderLines(shown, out);
     // The lines above have the repairs of the other kinds.
     for (const { kind, message, repair } of shown.findings ?? [])

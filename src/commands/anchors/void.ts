@@ -115,6 +115,7 @@ export default class AnchorsVoid extends WnCommand<typeof AnchorsVoid, VoidResul
 
   protected render(result: VoidResult, out: TextOutput): void {
     const { decisions, elsewhere, numbers, raised, index, dismissed } = result;
+    if (index !== undefined && out.style.isPlain) return out.line('Committed it again.');
     if (index !== undefined) return out.line`committed it again, as strong entry ${index}`;
     if (raised?.length === 0) out.line('no counter is stopped, as far as this copy knows');
     for (const number of raised ?? []) out.line(raisedText(number));

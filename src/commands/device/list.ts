@@ -7,6 +7,8 @@ import { listDevices, listDevicesByTicket, type DeviceResult } from '../../app/r
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { type Page } from '../../app/results/paging.js';
 import { renderNextPageHint, screenPage, screenPageFlags } from '../../cli/render/pages.js';
+import { anchorNamesOf } from '../../app/rights/anchorNames.js';
+import type { RemoteNames } from '../../app/remotes/remoteNames.js';
 
 export default class DeviceList extends WnCommand<typeof DeviceList, Page<DeviceResult>> {
   static override readonly summary = 'List devices and their rights';
@@ -38,10 +40,12 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
   static override readonly result =
     '{items: [{device, name, member?, self, right: {act, path, from, expires, valid, why?} or null, moreRights?, by, byName, lastWriteAt, ticket, runner, version?}], total, next}';
 
+  #anchorNames: RemoteNames = new Map();
+
   protected async execute(): Promise<Page<DeviceResult>> {
     const { replica } = await this.repository();
     const { text } = this.args;
-
+    this.#anchorNames = anchorNamesOf(replica);
     const page = { ...screenPage(this.flags, this.context), voters: await votingDevices(replica) };
     const isEach = this.flags.all || this.context.json || text !== undefined;
     return isEach ? listDevices(replica, page, text) : listDevicesByTicket(replica, page);
@@ -49,7 +53,7 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
 
   protected render(page: Page<DeviceResult>, out: TextOutput): void {
     const { style } = out;
-    if (style.isPlain) renderPlainRows(page.items, out);
+    if (style.isPlain) renderPlainRows(page.items, this.#anchorNames, out);
     else
       out.table(
         page.items.map((item) => [
@@ -71,13 +75,17 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
   }
 }
 
-function renderPlainRows(devices: readonly DeviceResult[], out: TextOutput): void {
+function renderPlainRows(
+  devices: readonly DeviceResult[],
+  anchorNames: RemoteNames,
+  out: TextOutput,
+): void {
   const { bold, dim, when } = out.style;
   out.fittedTable(
     devices
       .map((item) => [
-        `${item.self ? '*' : ' '} ${nameText(item)}`,
-        dim(grantedByText(item)),
+        `${item.self ? '*' : ' '} ${anchorNames.get(item.device) ?? nameText(item)}`,
+        dim(anchorNames.has(item.device) ? 'anchor' : grantedByText(item)),
         rightsText(item, (right) => plainRightText(right, out.style)),
         item.lastWriteAt === null ? 'never wrote' : `wrote ${when(item.lastWriteAt)}`,
       ])

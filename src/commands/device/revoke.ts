@@ -11,6 +11,9 @@ import { RevokeCommand, runRevokeCommand, revokeFlags } from '../../cli/options/
 import type { RevokeResult } from '../../app/rights/endRights.js';
 import { pinDevice } from '../../app/rights/revoke.js';
 import { withSshKeyAsId } from '../../app/workspace/deviceArgument.js';
+import { anchorNamesOf } from '../../app/rights/anchorNames.js';
+import type { RemoteNames } from '../../app/remotes/remoteNames.js';
+import { renderRevoked } from '../../cli/render/revoked.js';
 
 export default class DeviceRevoke extends RevokeCommand<typeof DeviceRevoke> {
   static override readonly summary = 'End the rights of a lost or untrusted device';
@@ -48,9 +51,13 @@ export default class DeviceRevoke extends RevokeCommand<typeof DeviceRevoke> {
     'wn device revoke laptop --since "tuesday 12:00" --with-invited',
   ];
 
+  /** From before the removal, which drops an anchor's remote. */
+  #anchorNames: RemoteNames = new Map();
+
   protected async execute(): Promise<Outcome<RevokeResult>> {
     const repository = await this.repository();
     const { replica } = repository;
+    this.#anchorNames = anchorNamesOf(replica);
     const what = withSshKeyAsId(this.context, this.args.device);
     const device = pinDevice(replica, what);
     const options = { ...decisionOptionsOf(this.flags), ...removalOptionsOf(this.flags) };
@@ -60,7 +67,7 @@ export default class DeviceRevoke extends RevokeCommand<typeof DeviceRevoke> {
   }
 
   protected override render(result: RevokeResult | RemovalResult, out: TextOutput): void {
-    if ('member' in result) renderRemoval(result, out);
-    else super.render(result, out);
+    if ('member' in result) renderRemoval(result, out, this.#anchorNames);
+    else renderRevoked(result, out, false, this.#anchorNames);
   }
 }

@@ -44,6 +44,8 @@ export default class MemberAdd extends InvitationCommand<typeof MemberAdd> {
     'wn member add ci --ci --out ../ci.ticket',
   ];
 
+  protected override readonly addsMember = true;
+
   protected async execute(): Promise<Outcome<InvitationResult>> {
     const { context, flags } = this;
     const repository = await this.repository();

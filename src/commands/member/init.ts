@@ -7,6 +7,8 @@ import { renderMemberPlan } from '../../cli/options/beginMembers.js';
 import { forceFormatFlag } from '../../cli/options/groupFlags.js';
 import { decisionFlags, decisionOptionsOf } from '../../cli/options/memberFlags.js';
 import { styleFor, TextOutput as Text } from '../../cli/output.js';
+import { namesInProse } from '../../app/results/inWords.js';
+import { renderDryRun } from '../../cli/render/members.js';
 
 export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverResult> {
   static override readonly summary = 'Begin the list of members';
@@ -79,8 +81,12 @@ export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverRes
   private renderMembers(result: MoveOverResult, out: TextOutput): void {
     if (result.members.length === 0) return out.prose('no device is left to make a member of');
     if (!this.#wasShown) renderMemberPlan(result, out);
-    if (result.dryRun === true) out.prose('nothing was changed; to go on, leave out --dry-run');
-    else if (this.#wasShown || this.flags.yes)
+    if (result.dryRun === true) renderDryRun(out);
+    else if (out.style.isPlain) {
+      out.prose`Added ${namesInProse(result.members.map(({ name }) => name))} to the members.`;
+      if (result.next === undefined)
+        out.nextStep('To add a colleague', 'wn member add NAME --out FILE');
+    } else if (this.#wasShown || this.flags.yes)
       out.prose`moved ${countWithNoun(result.members.length, 'member')} over; for the next steps: wn help members`;
   }
 }

@@ -2,9 +2,15 @@
 import { listMembers, type MemberList as Members } from '../../app/members/list.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { MEMBER_SHAPE, VOTE_SHAPE } from '../../cli/options/memberFlags.js';
-import { renderMemberTable, renderOpenVote } from '../../cli/render/members.js';
+import {
+  renderMemberTable,
+  renderOpenVote,
+  renderUnusualRights,
+} from '../../cli/render/members.js';
 import { renderOtherRights } from '../../cli/render/otherRights.js';
 import { screenPage, screenPageFlags } from '../../cli/render/pages.js';
+import { anchorNamesOf } from '../../app/rights/anchorNames.js';
+import type { RemoteNames } from '../../app/remotes/remoteNames.js';
 
 const OTHER_RIGHTS_ON_SCREEN = 10;
 
@@ -34,22 +40,26 @@ export default class MemberList extends WnCommand<typeof MemberList, Members> {
   ];
   static override readonly result = `{items: [${MEMBER_SHAPE}], total, next, votes: [${VOTE_SHAPE}], otherDevices, otherRights: [{member, heldBy, … as in wn cap list}], recoveryKey: {madeBy}}`;
 
+  #anchorNames: RemoteNames = new Map();
+
   protected async execute(): Promise<Members> {
     const { replica } = await this.repository();
+    this.#anchorNames = anchorNamesOf(replica);
     const page = screenPage(this.flags, this.context);
     return listMembers(replica, { ...page, text: this.args.text, withRemoved: this.flags.removed });
   }
 
   protected render(list: Members, out: TextOutput): void {
     const { items, total, next, votes, otherRights, recoveryKey } = list;
-    renderMemberTable(items, out, true, otherRights);
+    renderMemberTable(items, out, true, otherRights, this.#anchorNames);
     if (total === 0) out.prose('no member matches');
     if (next !== null)
       out.prose`${items.length} of ${total}; to search: wn member list TEXT; for all, add --limit 0`;
     const isCut = out.style.isPlain && this.flags.limit !== 0;
     renderOtherRights(otherRights, out, isCut ? OTHER_RIGHTS_ON_SCREEN : Infinity);
     if (out.style.isPlain && recoveryKey !== null && this.args.text === undefined)
-      out.prose`the recovery key may do everything; ${recoveryKey.madeBy ?? 'an owner'} has made it`;
+      out.prose`The recovery key, which ${recoveryKey.madeBy ?? 'an owner'} has made, may do everything.`;
+    if (out.style.isPlain) renderUnusualRights(items, out);
     for (const vote of votes) renderOpenVote(vote, out);
   }
 }

@@ -9,6 +9,8 @@ import {
 } from '../../cli/options/memberFlags.js';
 import { revokeFlags } from '../../cli/options/revokeCommand.js';
 import { renderRemoval } from '../../cli/render/members.js';
+import { anchorNamesOf } from '../../app/rights/anchorNames.js';
+import type { RemoteNames } from '../../app/remotes/remoteNames.js';
 
 const { 'with-invited': _withInvited, ...removalFlags } = revokeFlags;
 
@@ -31,15 +33,26 @@ export default class MemberRemove extends WnCommand<typeof MemberRemove, Removal
   static override readonly reports = true;
   static override readonly result = `{member, vote?: ${VOTE_SHAPE}, knownSecrets?, endsRecoveryKey?, exposedRecoveryKey?, lasting?: [{time, text, undo}], stillListed?, revoked, …} as of wn device revoke`;
 
+  /** From before the removal, which drops an anchor's remote. */
+  #anchorNames: RemoteNames = new Map();
+
   protected async execute(): Promise<Outcome<RemovalResult>> {
     const { since, force, offline } = this.flags;
     const options = { since, force, offline, ...decisionOptionsOf(this.flags) };
-    return removeMember(this.context, await this.repository(), this.args.member, options);
+    const repository = await this.repository();
+    this.#anchorNames = anchorNamesOf(repository.replica);
+    return removeMember(this.context, repository, this.args.member, options);
   }
 
   protected render(result: RemovalResult, out: TextOutput): void {
     const { member, vote, dryRun, stillListed } = result;
-    if (!(vote ?? dryRun ?? stillListed)) out.line`${out.style.bold(member)} is no longer a member`;
-    renderRemoval(result, out);
+    const { isPlain, bold } = out.style;
+    const isAnchor = [...this.#anchorNames.values()].includes(this.args.member);
+    if (!(vote ?? dryRun ?? stillListed)) {
+      if (isPlain)
+        out.line`Removed ${bold(isAnchor ? this.args.member : member)} from the members.`;
+      else out.line`${bold(member)} is no longer a member`;
+    }
+    renderRemoval(result, out, this.#anchorNames);
   }
 }

@@ -3,7 +3,7 @@ import { changeMember, namesTerms, type MemberChangeResult } from '../../app/mem
 import { endingOfVote } from '../../app/members/decide.js';
 import { shortTime } from '../../app/results/authorship.js';
 import { countWithNoun } from '../../app/results/counted.js';
-import { rightText } from '../../app/results/capabilities.js';
+import { actsText, rightText } from '../../app/results/capabilities.js';
 import { holderText } from '../../app/rights/holders.js';
 import { warnEvenIfQuiet } from '../../app/workspace/context.js';
 import { partlyIf } from '../../app/workspace/outcome.js';
@@ -25,6 +25,7 @@ import {
 } from '../../cli/render/members.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
+import { roleInProse } from '../../cli/render/memberWords.js';
 
 export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeResult> {
   static override readonly summary = 'Change a member’s role, name or end';
@@ -81,15 +82,22 @@ export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeR
 
   protected render(result: MemberChangeResult, out: TextOutput): void {
     const { before, member, changed, vote, dryRun } = result;
-    const { bold, time } = out.style;
+    const { bold, time, isPlain } = out.style;
     const terms = termsText(member, time);
     if (!changed) {
-      out.prose`${bold(member.name)}: ${terms}; nothing had to change`;
+      if (isPlain) out.prose`${bold(member.name)} is ${roleInProse(member, out.style)} already.`;
+      else out.prose`${bold(member.name)}: ${terms}; nothing had to change`;
       return renderEnded(result, out);
     }
     const is = vote === undefined && dryRun !== true ? 'is now' : 'would be';
-    if (member.name !== before.name) out.prose`${before.name} ${is} called ${bold(member.name)}`;
-    if (terms !== termsText(before, time))
+    if (member.name !== before.name)
+      out.prose`${before.name} ${is} called ${bold(member.name)}${isPlain ? '.' : ''}`;
+    const [role, earlier] = [roleInProse(member, out.style), roleInProse(before, out.style)];
+    if (isPlain && role !== earlier)
+      out.prose`${bold(member.name)} ${is} ${role} (before: ${earlier}).`;
+    else if (isPlain && terms !== termsText(before, time))
+      out.prose`${bold(member.name)} ${is} ${role} with the rights ${actsText(member.act)}.`;
+    else if (terms !== termsText(before, time))
       out.prose`${bold(member.name)} ${is}: ${terms} (before: ${termsText(before, time)})`;
     renderEnded(result, out);
     renderLeftovers(member.name, result, out);
@@ -108,7 +116,13 @@ function voteEndWarning(name: string, until: string): UserText {
 function renderSecrets({ before, member }: MemberChangeResult, out: TextOutput): void {
   const { name, invitations } = member;
   const renew = wn('member invite', [name], { out: 'FILE' });
-  if (invitations.length === 0)
+  if (out.style.isPlain) {
+    if (invitations.length === 0)
+      out.nextStep(`${name} has no ticket now, so its jobs fail. To make one`, renew);
+    else if (termsText(member) !== termsText(before))
+      out.nextStep('Jobs get this only with a new ticket', renew);
+    else out.prose`${name} has ${countWithNoun(invitations.length, 'ticket')} left.`;
+  } else if (invitations.length === 0)
     out.prose`with that, ${name} has no secret, so its jobs fail; make one: ${renew}`;
   else if (termsText(member) !== termsText(before))
     out.prose`jobs get this only with a new secret: ${renew}`;

@@ -1,9 +1,11 @@
 /** Releases a field that only strong commits may change, so that ordinary commits can again. */
-import { Args, type Outcome } from '../../cli/command.js';
+import { Args, type Outcome, type TextOutput } from '../../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../../app/results/committed.js';
-import { releaseFields } from '../../app/strong/strongCommit.js';
+import { fetchBoundFields, releaseFields } from '../../app/strong/strongCommit.js';
 import { CommitCommand } from '../../cli/options/commitCommand.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
+import { renderNotices } from '../../cli/render/notices.js';
+import { fieldsText } from '../../cli/render/strongScreen.js';
 
 export default class StrongRelease extends CommitCommand<typeof StrongRelease> {
   static override readonly summary = 'Let ordinary commits write a strong field again';
@@ -15,9 +17,9 @@ export default class StrongRelease extends CommitCommand<typeof StrongRelease> {
   static override readonly args = {
     path: Args.string({ required: true, description: 'The file.' }),
     field: Args.string({
-      required: true,
       multiple: true,
-      description: 'A field; body means the file’s text.',
+      description:
+        'A field; body means the file’s text. Default: all that strong commits have written.',
     }),
   };
   static override readonly flags = { timeout: timeoutFlag };
@@ -27,11 +29,22 @@ export default class StrongRelease extends CommitCommand<typeof StrongRelease> {
   ];
   static override readonly result = '{commit, hlc, ops, level, index, term, outcome, receipt}';
 
+  #released = { path: '', fields: [] as readonly string[] };
+
   protected async execute(): Promise<Outcome<CommitCommandResult>> {
     const group = await this.group();
     const path = group.repository.path(this.args.path);
-    return commitCommandResult(
-      await releaseFields(group, path, this.args.field, this.flags.timeout),
-    );
+    const { timeout } = this.flags;
+    const named = this.args.field ?? [];
+    const fields = named.length > 0 ? named : await fetchBoundFields(group, path, timeout);
+    this.#released = { path, fields };
+    return commitCommandResult(await releaseFields(group, path, fields, timeout));
+  }
+
+  protected override render(result: CommitCommandResult, out: TextOutput): void {
+    if (!out.style.isPlain || out.isQuiet) return super.render(result, out);
+    const { path, fields } = this.#released;
+    out.prose`Ordinary commits can change ${fieldsText(fields)} of ${out.style.path(path)} again.`;
+    renderNotices(result, out);
   }
 }

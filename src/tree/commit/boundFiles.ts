@@ -40,18 +40,26 @@ export function filesBoundBy(
   index: number,
   nodes: readonly NodeId[],
 ): readonly BoundFile[] {
+  return [...new Set(nodes)].flatMap((node) => boundFile(work, node, index) ?? []);
+}
+
+/** What any entry has bound in this file, and none has released. */
+export function boundFieldsOf(work: Omit<Files, 'dir'>, path: string): readonly string[] {
+  const node = work.replica.view.entry(path)?.node;
+  return node === undefined ? [] : (boundFile(work, node)?.fields ?? []);
+}
+
+function boundFile(work: Omit<Files, 'dir'>, node: NodeId, index?: number): BoundFile | null {
   const { view } = work.replica;
-  return [...new Set(nodes)].flatMap((node) => {
-    const taken = [...(view.record(node).strong?.fields.values() ?? [])]
-      .filter(({ taken, released }) => taken.index === index && released === null)
-      .map(({ path }) => path)
-      .filter(([name]) => typeof name === 'string' || name === BODY_FIELD_PATH[0]);
-    const path = taken.length === 0 ? null : view.pathOf(node);
-    if (path === null) return [];
-    const schema = work.schemaInForce();
-    const bound = taken.filter(([name]) => firstStrongOnlyField(schema, path, [name]) === null);
-    return bound.length === 0 ? [] : [{ path, fields: releaseNamesOf(bound) }];
-  });
+  const taken = [...(view.record(node).strong?.fields.values() ?? [])]
+    .filter(({ taken, released }) => taken.index === (index ?? taken.index) && released === null)
+    .map(({ path }) => path)
+    .filter(([name]) => typeof name === 'string' || name === BODY_FIELD_PATH[0]);
+  const path = taken.length === 0 ? null : view.pathOf(node);
+  if (path === null) return null;
+  const schema = work.schemaInForce();
+  const bound = taken.filter(([name]) => firstStrongOnlyField(schema, path, [name]) === null);
+  return bound.length === 0 ? null : { path, fields: releaseNamesOf(bound) };
 }
 
 /** The changes that an ordinary commit would leave out. Reads only files with strong fields. */

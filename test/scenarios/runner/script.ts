@@ -59,7 +59,7 @@ export function parseScript(text: string): ScriptStep[] {
 /** Values that differ between runs, and that later lines may need. */
 const NUMBERED: readonly (readonly [name: string, pattern: RegExp])[] = [
   ['REQUEST', /\bwn-request-1\.[\w-]+/g],
-  ['TICKET', /\bwn-ticket-1\.[\w-]+/g],
+  ['TICKET', /\bwn-ticket-\d\.[\w-]+/g],
   ['SECRET', /\bwn[a-z]*\d*[:_.-]?[\w-]{80,}/g],
   ['KEY', /\bz6Mk\w{44}\b/g],
   ['TOKEN', /(?<=\btoken"?[ :]+)\d{6,}/g],
