@@ -9,6 +9,7 @@ import {
   isGlobalFlag,
   isListParagraph,
   paragraphsOf,
+  TOPIC_SUMMARIES,
   usageLine,
 } from '../src/cli/help/help.js';
 import { groupByPurpose } from '../src/cli/purposes.js';
@@ -107,6 +108,7 @@ export function mainPage(commands: readonly CommandDescription[], version: strin
         })
         .join('\n'),
     ),
+    ...section('TOPICS', `${prose('To read one, run wn help TOPIC.')}\n${terms(TOPIC_SUMMARIES)}`),
     ...section('JSON', ...JSON_CONTRACT.map(prose)),
     ...section('EXIT STATUS', terms(EXIT_CODES.map(([code, meaning]) => [String(code), meaning]))),
     ...section('ENVIRONMENT', terms(ENVIRONMENT)),

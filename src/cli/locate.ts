@@ -6,8 +6,8 @@ import { isAbsolute } from 'node:path';
 import { WnError } from '../core/errors.js';
 import type { CommandTable } from './table.js';
 import { answerGitLine, hasGitSpellings } from './git/lookUp.js';
-import { GIT_FLAG_SYNONYMS, OTHER_WORDS } from './git/spellings.js';
-import { didYouMeanHint } from './suggest.js';
+import { GIT_FLAG_SYNONYMS } from './git/spellings.js';
+import { unknownCommand } from './unknownCommand.js';
 import { hasFlag } from '../core/text/shellWords.js';
 import { resolveTyped } from '../node/disk/nativePaths.js';
 
@@ -142,25 +142,4 @@ function countLeading(argv: readonly string[]): number {
 /** A flag and its value in one word: `-Cdir`, `--lock-timeout=2s`. */
 function isJoined(token: string): boolean {
   return /^(-C.|--directory=|--lock-timeout=|--get=)/.test(token);
-}
-
-function unknownCommand(table: CommandTable, first: string, second: string | undefined): WnError {
-  const below = table.below(first);
-  if (below.length > 0) {
-    const message =
-      second === undefined || second.startsWith('-')
-        ? `wn ${first} needs one of: ${below.join(', ')}`
-        : `no command: ${first} ${second}`;
-    const hint = didYouMeanHint(second ?? '', below, `wn ${first} `, `see wn help ${first}`);
-    return new WnError('usage', message, { hint });
-  }
-  if (first === 'update' || first === 'upgrade') {
-    const hint = 'for the changes of others: wn sync; for a newer program: wn help update';
-    return new WnError('usage', `no command: ${first}`, { hint });
-  }
-  const names = [...table.ids, ...table.topics];
-  const hint =
-    OTHER_WORDS.get(first) ??
-    didYouMeanHint(first, names, 'wn ', 'wn help --all lists the commands');
-  return new WnError('usage', `no command: ${first}`, { hint });
 }

@@ -48,13 +48,22 @@ export function nearestWord(word: string, words: readonly string[]): string | un
   let bestDistance = Infinity;
   for (const candidate of words) {
     const candidateDistance = distance(word, candidate);
-    // Of two equally near words, prefers the one of the same length: swapped letters are likelier
-    // than missing ones.
-    const isTie = candidateDistance === bestDistance && candidate.length === word.length;
+    const isTie =
+      candidateDistance === bestDistance && likelihood(word, candidate) > likelihood(word, best!);
     if (candidateDistance < bestDistance || isTie) {
       [best, bestDistance] = [candidate, candidateDistance];
     }
   }
   if (best === undefined) return undefined;
   return bestDistance <= Math.max(1, Math.floor(best.length / 3)) ? best : undefined;
+}
+
+/**
+ * Ranks equally near words. People swap or drop a letter more often than they hit a wrong key, so
+ * `staus` means `status`, not `stats`. An extra letter comes last.
+ */
+function likelihood(typed: string, candidate: string): number {
+  if (candidate.length !== typed.length) return candidate.length > typed.length ? 2 : 0;
+  const letters = (word: string): string => Array.from(word).sort().join('');
+  return letters(candidate) === letters(typed) ? 3 : 1;
 }

@@ -83,8 +83,7 @@ export default class Anchor extends ServerCommand<typeof Anchor> {
   static override readonly graceMs = 10_000;
   static override readonly unlocksKeyFirst = false;
   static override readonly examples = [
-    'wn anchor --root /var/lib/wn --listen :5000 --address a1.example:5000',
-    'wn anchor allow ticket --root /var/lib/wn',
+    'wn anchor --root ~/anchor --listen :5000 --address a1.example:5000',
   ];
   static override readonly result = '{ready, address, dht?, http, board?}, once it listens';
 

@@ -78,10 +78,9 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
     'serve-command': serveCommandFlag,
   };
   static override readonly examples = [
-    'wn clone ~/notes /media/stick/notes',
     'wn clone . me@server:notes',
+    'wn clone . /media/usb/notes',
     'wn clone . me@server:notes --install',
-    'wn clone me@server:notes --grant',
     'wn clone . ../a1 --as a1 --act write,strong --path tasks/ --for 8h',
   ];
   static override readonly reports = true;

@@ -89,7 +89,11 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
       description: 'Take this clock as right, even if commits of several devices are later.',
     }),
   };
-  static override readonly examples = ['wn commit -m "rotate the keys"', 'wn commit docs/'];
+  static override readonly examples = [
+    'wn commit -m "rotate the keys"',
+    'wn commit docs/ -m "fix the intro"',
+    'wn commit --strong -m "book the room"',
+  ];
   static override readonly reports = true;
   static override readonly result =
     `{commit, hlc, ops, level, ${noticesShape('commit', 'refused')}, remade?}; ` +

@@ -169,6 +169,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
   static override readonly unlocksKeyFirst = false;
   static override readonly examples = [
     'wn conflicts',
+    'wn conflicts notes.md --resolve mine',
     'wn conflicts tasks/7.md --resolve theirs --field status',
     'wn conflicts notes.md --resolve notes-lap.md',
     'wn conflicts nginx.conf --tool meld',

@@ -1,18 +1,19 @@
-/** Shows help for all commands or for one. The manual comes from the same descriptions. */
-import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
+/** Shows help for all commands, for one, or for a topic. The manual comes from the same descriptions. */
+import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import type { CommandDescription } from '../cli/help/describe.js';
 import {
   commandHelp,
   fullOverview,
   gitHelp,
-  membersHelp,
   shortOverview,
+  subcommandsHelp,
   topicHelp,
   updateHelp,
 } from '../cli/help/help.js';
 import { hasGitSpellings } from '../cli/git/lookUp.js';
 import { readCommandDescriptions } from '../cli/help/manifest.js';
-import { didYouMeanHint } from '../cli/suggest.js';
+import { findHelpTopic } from '../cli/helpTopics.js';
+import { unknownHelp } from '../cli/unknownCommand.js';
 
 interface HelpResult {
   readonly version: string;
@@ -21,23 +22,25 @@ interface HelpResult {
 }
 
 export default class Help extends WnCommand<typeof Help, HelpResult> {
-  static override readonly summary = 'Show help for a command';
+  static override readonly summary = 'Show help for a command or a topic';
   static override readonly purpose = 'care';
   static override readonly args = {
-    command: Args.string({ multiple: true, description: 'The command, as in wn help remote add.' }),
+    command: Args.string({
+      multiple: true,
+      description: 'A command, as in wn help remote add, or a topic, as in wn help cron.',
+    }),
   };
   static override readonly flags = {
     all: Flags.boolean({ description: 'List all commands, not only the everyday ones.' }),
     version: Flags.boolean({ description: 'Show the version instead.' }),
   };
   static override readonly examples = [
-    'wn help',
-    'wn help --all',
+    'wn help devices',
+    'wn help ci',
     'wn help commit',
     'wn help remote add',
     'wn help git',
-    'wn help members',
-    'wn help update',
+    'wn help --all',
   ];
   static override readonly result = '{version, commands: [{id, summary, args, flags, …}], text}';
   static override readonly paged = true;
@@ -56,17 +59,18 @@ export default class Help extends WnCommand<typeof Help, HelpResult> {
     const id = words.join(' ');
     if (id === 'update') return { version, commands: [], text: updateHelp(version) };
     if (id === 'git') return { version, commands: [], text: gitHelp() };
-    if (id === 'members') return { version, commands: [], text: membersHelp() };
     const command = all.find((candidate) => candidate.id === id);
     const below = all.filter((candidate) => candidate.id.startsWith(`${id} `));
-    if (command === undefined && below.length === 0) {
+    const topic = command === undefined ? findHelpTopic(id) : undefined;
+    const texts = [
+      ...(command === undefined ? [] : [commandHelp(command)]),
+      ...(topic === undefined ? [] : [topicHelp(topic)]),
+      ...(below.length === 0 ? [] : [subcommandsHelp(id, below)]),
+    ];
+    if (texts.length === 0) {
       if (hasGitSpellings(id)) return { version, commands: [], text: gitHelp(id) };
-      const names = all.map((candidate) => candidate.id);
-      const hint = didYouMeanHint(id, names, 'wn help ', 'wn help --all lists the commands');
-      throw new WnError('usage', `no command: ${id}`, { hint });
+      throw unknownHelp(this.context.table, id);
     }
-    const texts = command === undefined ? [] : [commandHelp(command)];
-    if (below.length > 0) texts.push(topicHelp(id, below));
     const commands = command === undefined ? below : [command, ...below];
     return { version, commands, text: texts.join('\n') };
   }

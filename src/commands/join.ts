@@ -30,7 +30,7 @@ type JoinedByWords = PairedJoinResult & { readonly up?: UpResult };
 type Joined = JoinResult | MembershipRenewalResult | JoinedByWords;
 
 export default class Join extends WnCommand<typeof Join, Joined> {
-  static override readonly summary = 'Join a workspace with four words or a ticket';
+  static override readonly summary = 'Join a workspace with an invitation, a ticket or four words';
   static override readonly purpose = 'people';
   static override readonly description =
     'With the four words that wn pair shows, wn finds that device, fetches the workspace from it ' +
@@ -90,12 +90,12 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     ...meetingFlags,
   };
   static override readonly examples = [
+    'wn join lap.invitation',
+    'wn join lap.invitation ~/notes',
     'wn join lemon-river-guitar-sunset',
-    'wn join ticket notes && cd notes',
-    'wn join ticket ~/notes',
-    'wn join ticket --without videos',
-    'wn join ticket state --as ci',
-    'wn join ticket site --config receive.tag=live',
+    'wn join lap.invitation --without videos',
+    'wn join web1.invitation site --config receive.tag=live',
+    'echo "$WN_TICKET" | wn join - state --as ci',
   ];
   static override readonly reports = true;
   static override readonly hasFinalResult = true;

@@ -132,11 +132,12 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     }),
   };
   static override readonly examples = [
+    'wn log',
     'wn log -5',
-    'wn log origin..HEAD --stat',
-    'wn log v1..v2 --format="- %s (%an)"',
     'wn log -p party.md',
     'wn log -p --last-sync',
+    'wn log origin..HEAD --stat',
+    'wn log v1..v2 --format="- %s (%an)"',
     'wn log -S "brings lamps"',
     'wn log docs/ --since "2d ago"',
     'wn log --author laptop',

@@ -97,7 +97,8 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
   };
   static override readonly examples = [
     'wn status',
-    'wn status docs/ --json',
+    'wn status docs/',
+    'wn status --json',
     'wn status --check --max-lag 1d',
   ];
   static override readonly result =

@@ -42,11 +42,12 @@ export default class Sync extends ExchangeCommand<FollowReport> {
   static override readonly endless = 'follow';
   static override readonly idempotent = true;
   static override readonly examples = [
+    'wn sync -m "fix the intro"',
     'wn sync',
-    'wn sync usb',
     'wn sync --dry-run',
-    'wn sync --lan',
+    'wn sync usb',
     'wn sync --follow',
+    'wn sync --lan',
     'wn sync --retry 2m --tolerate 1d',
   ];
   static override readonly result =

@@ -7,7 +7,15 @@ import { join } from 'node:path';
 import { completionScript, SHELLS, type Shell } from '../../src/cli/help/completion.js';
 import type { CommandDescription } from '../../src/cli/help/describe.js';
 import { describeAll } from '../../src/main/bundle.js';
-import { commandHelp, flagLabel, fullOverview, shortOverview } from '../../src/cli/help/help.js';
+import {
+  commandHelp,
+  EVERYDAY,
+  flagLabel,
+  fullOverview,
+  shortOverview,
+  topicHelp,
+} from '../../src/cli/help/help.js';
+import { HELP_TOPICS } from '../../src/cli/helpTopics.js';
 import { groupByPurpose } from '../../src/cli/purposes.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { skip } from '../support/skip.js';
@@ -58,6 +66,8 @@ describe('commands', () => {
   });
 });
 
+const isTooWide = (line: string): boolean => line.length > 80;
+
 describe('help', () => {
   before(describeCommands);
 
@@ -73,10 +83,45 @@ describe('help', () => {
     assert.match(fullOverview(commands, '1'), /\nFILES AND HISTORY\n {2}init .*\n {2}status .*\n/);
   });
 
-  it('lists 27 everyday commands, and says how to see the others', () => {
-    const text = shortOverview(commands, '1');
-    assert.equal(commands.filter(({ id }) => text.includes(`\n  ${id}  `)).length, 27);
+  it('fits in 30 lines of 80 columns, and names no command twice', () => {
+    const text = shortOverview(commands, '10.10.10');
+    const lines = text.trimEnd().split('\n');
+    assert.ok(lines.length <= 30, `${lines.length} lines`);
+    assert.deepEqual(lines.filter(isTooWide), []);
+    const named = commands.flatMap(({ id }) =>
+      lines.filter((line) => new RegExp(`^  ${id}  |wn ${id}\\b`).test(line)).map(() => id),
+    );
+    assert.deepEqual(
+      named.filter((id) => id !== 'help').sort(),
+      Object.values(EVERYDAY).flat().sort(),
+    );
+    for (const { name } of HELP_TOPICS) assert.match(text, new RegExp(` ${name}\\s`));
     assert.match(text, /run wn help --all\.\n$/);
+  });
+
+  it('of a command begins with its examples, and leads to its topics', () => {
+    for (const command of commands.filter(({ examples }) => examples.length > 0))
+      assert.match(commandHelp(command), /^wn .*\n\nEXAMPLES\n/, command.id);
+    const helpOf = (id) => commandHelp(commands.find((command) => command.id === id)!);
+    assert.match(helpOf('sync'), /EXAMPLES\n {2}\$ wn sync -m /);
+    for (const { name, commands: ids } of HELP_TOPICS)
+      for (const id of ids) assert.ok(helpOf(id).includes(`\n  wn help ${name}  `), id);
+  });
+
+  it('has topics that fit 80 columns, and that no command or other topic hides', () => {
+    const words = HELP_TOPICS.flatMap(({ name, synonyms }) => [name, ...synonyms]);
+    const all = [...words, ...commands.map(({ id }) => id)];
+    assert.deepEqual(
+      all.filter((word, at) => all.indexOf(word) !== at),
+      [],
+    );
+    assert.deepEqual(HELP_TOPICS.map(topicHelp).join('').split('\n').filter(isTooWide), []);
+  });
+
+  it('points from a topic only to topics that exist', () => {
+    const text = HELP_TOPICS.flatMap(({ blocks }) => blocks).join('\n');
+    const names = HELP_TOPICS.map(({ name }) => name);
+    for (const word of text.match(/(?<=wn help )\w+/g)!) assert.ok(names.includes(word), word);
   });
 
   it('fits a terminal of 80 columns, but for examples and usage', () => {

@@ -75,7 +75,7 @@ const WITH_VALUES_IN_STRINGS = [
   // Help texts, and usage errors, which name the command whose help to read.
   'src/cli/help/',
   'src/cli/git/',
-  'src/cli/locate.ts',
+  'src/cli/unknownCommand.ts',
   'src/cli/usageError.ts',
   // Peers send this hint, and `awaitedConflict` reads it.
   'src/tree/hold/heldFiles.ts',

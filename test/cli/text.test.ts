@@ -88,6 +88,19 @@ describe('a guess', () => {
     assert.equal(nearestWord('xyzzy', words), undefined);
     assert.equal(nearestWord('s'.repeat(10_000), words), undefined);
   });
+
+  it('takes a swapped or dropped letter for likelier than a wrong or extra one', () => {
+    for (const [typed, meant, other] of [
+      ['staus', 'status', 'stats'],
+      ['stauts', 'status', 'stats'],
+      ['pul', 'pull', 'put'],
+      ['lgo', 'log', 'logo'],
+      ['sed', 'set', 'se'],
+    ]) {
+      assert.equal(nearestWord(typed, [meant, other]), meant);
+      assert.equal(nearestWord(typed, [other, meant]), meant);
+    }
+  });
 });
 
 describe('progress', () => {

@@ -488,16 +488,3 @@ export const GIT_FLAG_SYNONYMS: Readonly<Record<string, ReadonlyMap<string, read
     ].map((flag): [string, string[]] => [flag, []]),
   ]),
 };
-
-/** Words of other programs, and common aliases. */
-export const OTHER_WORDS: ReadonlyMap<string, string> = new Map([
-  ['cat', 'wn show PATH'],
-  ['ci', 'wn commit'],
-  ['co', 'to drop your edits: wn restore --discard PATH'],
-  ['delete', 'wn rm PATH'],
-  ['ls', 'wn list'],
-  ['move', 'wn mv FROM TO'],
-  ['remove', 'wn rm PATH'],
-  ['rename', 'wn mv FROM TO'],
-  ['st', 'wn status'],
-]);

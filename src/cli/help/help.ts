@@ -3,6 +3,7 @@ import type { ArgDescription, CommandDescription, FlagDescription } from './desc
 import { GLOBAL_FLAGS_HELP_GROUP } from '../flags.js';
 import { GIT_PAGE_INTRO, gitPageSections } from '../git/page.js';
 import { groupByPurpose } from '../purposes.js';
+import { HELP_TOPICS, type HelpTopic } from '../helpTopics.js';
 
 const WIDTH = 80;
 
@@ -57,77 +58,90 @@ export function isGlobalFlag(flag: FlagDescription): boolean {
 }
 
 export function commandHelp(command: CommandDescription): string {
+  const topics = HELP_TOPICS.filter(({ commands }) => commands.includes(command.id));
   const sections = [
     `wn ${command.id} - ${command.summary}`,
+    section('EXAMPLES', command.examples.map((example) => `  $ ${example}`).join('\n')),
+    section('STEP BY STEP', list(topics.map(({ name, summary }) => [`wn help ${name}`, summary]))),
     section('USAGE', `  ${usageLine(command)}`),
     section('DESCRIPTION', command.description && wrapParagraphs(command.description, 2)),
     section('ARGUMENTS', list(command.args.map((arg) => [argLabel(arg), argHelpText(arg)]))),
     section('FLAGS', flagList(command.flags.filter((flag) => !isGlobalFlag(flag)))),
     section('GLOBAL FLAGS', flagList(command.flags.filter(isGlobalFlag))),
     section('RESULT OF --json', command.result && wrapParagraphs(command.result, 2)),
-    section('EXAMPLES', command.examples.map((example) => `  $ ${example}`).join('\n')),
   ];
   return `${sections.filter((text) => text !== '').join('\n\n')}\n`;
 }
 
-const FIRST_STEPS: readonly (readonly [command: string, text: string])[] = [
-  ['wn init', 'Make the current folder a workspace.'],
-  ['wn commit', 'Record your changes.'],
-  ['wn clone . HOST:DIR', 'Make a copy on a server, by SSH.'],
-  ['wn sync', 'Exchange changes between the copies.'],
-  ['wn up', 'Or sync each save by itself from now on.'],
+/** The commands that `wn help` lists without `--all`, by heading. They must fit in 30 lines. */
+export const EVERYDAY: Readonly<Record<string, readonly string[]>> = {
+  'FILES AND HISTORY': ['init', 'status', 'commit', 'log', 'diff', 'undo', 'restore', 'conflicts'],
+  'OTHER MACHINES': [
+    ...['clone', 'sync', 'up', 'schedule'],
+    ...['member invite', 'member add', 'join', 'anchors add', 'doctor'],
+  ],
+};
+
+/** The names and summaries of all that `wn help` explains besides commands. */
+export const TOPIC_SUMMARIES: readonly (readonly [name: string, summary: string])[] = [
+  ...HELP_TOPICS.map(({ name, summary }) => [name, summary] as const),
+  ['git', 'See what each of Git’s commands does here'],
+  ['update', 'Install a newer version of wn'],
 ];
 
-const STEPS_WITH_ANCHORS: typeof FIRST_STEPS = [
-  ['wn anchor', 'Run a server that is always there, on each of 3 hosts.'],
-  ['wn anchors add URL', 'Let it keep the workspace, and vote on strong commits.'],
-  ['wn commit --strong', 'Commit so that only one of several racing writers wins.'],
-  ['wn schedule', 'Sync by cron.'],
-];
+function overviewHead(version: string): readonly string[] {
+  return [
+    `wn ${version} - keeps a folder of plain files in sync across machines`,
+    section('USAGE', '  wn [-C DIR] COMMAND [arguments] [flags]'),
+  ];
+}
 
-/** One way for each need. `docs/reference/ways-in.md` has the others. */
-const WAYS_IN: typeof FIRST_STEPS = [
-  ['wn member invite', 'Your next device, which runs wn join with the invitation.'],
-  ['wn pair', 'The same without a server, by four words.'],
-  ['wn member add NAME', 'A colleague, who runs wn join with the invitation.'],
-  ['wn member add NAME --ci', 'A CI system. Its jobs give the secret to --ticket.'],
-  ['wn help members', 'Change roles, remove members, and hand over.'],
-];
-
-/** The commands that `wn help` lists without `--all`. */
-export const EVERYDAY = new Set([
-  ...['init', 'status', 'commit', 'log', 'show', 'blame', 'diff', 'undo', 'restore', 'conflicts'],
-  ...['clone', 'sync', 'remote add', 'schedule', 'up', 'down', 'pair', 'member add', 'join'],
-  ...['list', 'set', 'claim', 'release', 'board', 'backup', 'anchors status', 'doctor'],
-]);
+function commandList(title: string, commands: readonly CommandDescription[]): string {
+  const rows = commands.map(({ id, summary }) => [id, summary] as const);
+  return section(title.toUpperCase(), list(rows, COMMAND_CHARS_MAX));
+}
 
 /** The text of `wn` and `wn help`. */
 export function shortOverview(commands: readonly CommandDescription[], version: string): string {
-  const everyday = commands.filter(({ id }) => EVERYDAY.has(id));
-  return `${fullOverview(everyday, version)}If you know Git, run wn help git. For all commands, run wn help --all.\n`;
+  const groups = Object.entries(EVERYDAY).map(([title, ids]) =>
+    commandList(
+      title,
+      ids.flatMap((id) => commands.filter((command) => command.id === id)),
+    ),
+  );
+  const more = [
+    'For a few lines that work, run wn help TOPIC. If you are new, take the first:',
+    `  ${TOPIC_SUMMARIES.map(([name]) => name).join(' ')}`,
+    'For a command’s examples, add --help. For all commands, run wn help --all.\n',
+  ];
+  return [...overviewHead(version), ...groups, more.join('\n')].join('\n\n');
 }
 
 /** The text of `wn help --all`. */
 export function fullOverview(commands: readonly CommandDescription[], version: string): string {
-  const groups = groupByPurpose(commands).map((group) => {
-    const rows = group.commands.map(({ id, summary }): [string, string] => [id, summary]);
-    return section(group.title.toUpperCase(), list(rows, COMMAND_CHARS_MAX));
-  });
+  const groups = groupByPurpose(commands).map((group) => commandList(group.title, group.commands));
   return [
-    `wn ${version} - keeps a folder of plain files in sync across machines`,
-    section('USAGE', '  wn [-C DIR] COMMAND [arguments] [flags]'),
-    section('FIRST STEPS', list(FIRST_STEPS)),
-    section('LET OTHERS IN', list(WAYS_IN)),
-    section('ANCHORS AND CRON', list(STEPS_WITH_ANCHORS)),
+    ...overviewHead(version),
     ...groups.filter((group) => group !== ''),
-    'For more about a command, run wn help COMMAND.\n',
+    section('TOPICS', list(TOPIC_SUMMARIES, COMMAND_CHARS_MAX)),
+    'For more, run wn help COMMAND or wn help TOPIC.\n',
   ].join('\n\n');
 }
 
 /** The text of `wn help remote`: the commands that begin with this word. */
-export function topicHelp(topic: string, commands: readonly CommandDescription[]): string {
+export function subcommandsHelp(word: string, commands: readonly CommandDescription[]): string {
   const rows = commands.map((command): [string, string] => [usageLine(command), command.summary]);
-  return `${section(`wn ${topic}`, list(rows))}\n`;
+  return `${section(`wn ${word}`, list(rows))}\n`;
+}
+
+/** The text of `wn help ci` and the like. */
+export function topicHelp({ name, summary, blocks }: HelpTopic): string {
+  const texts = blocks.map((block) =>
+    typeof block === 'string'
+      ? wrapParagraphs(block, 0)
+      : block.map((line) => `  ${line.replaceAll('\n', '\n        ')}`).join('\n'),
+  );
+  return `${[`wn help ${name} - ${summary}`, ...texts].join('\n\n')}\n`;
 }
 
 /** The text of `wn help update`. The installed package has no guides, so hints point here. */
@@ -159,68 +173,6 @@ export function gitHelp(command?: string): string {
   const intro = command === undefined ? ['Coming from Git', wrapParagraphs(GIT_PAGE_INTRO, 0)] : [];
   return `${[...intro, ...sections].join('\n\n')}\n`;
 }
-
-/** The text of `wn help members`. */
-export function membersHelp(): string {
-  const about =
-    'A member is a person, a CI system or an anchor, with a name, a role and any number of ' +
-    'devices. A membership doesn’t depend on who granted it. One person with a few devices ' +
-    'needs none of this: use wn pair.';
-  const roles = list([
-    ['reader', 'Reads everything.'],
-    ['writer', 'Also changes files, claims, and makes strong commits.'],
-    ['admin', 'Also manages readers, writers, CI systems and anchors.'],
-    ['owner', 'Also manages admins, and votes on owners and on the recovery key.'],
-  ]);
-  const steps = MEMBER_STEPS.map(([goal, ...lines]) =>
-    [`  ${goal}`, ...lines.map((line) => `    $ ${line}`)].join('\n'),
-  );
-  const votes =
-    'More than half of the owners must agree to make an owner, to remove another one, and to replace the ' +
-    'recovery key. Each runs the same command. Until enough have, it exits with 4 and names ' +
-    'those who can still vote.';
-  const sections = [
-    wrapParagraphs(about, 0),
-    section('ROLES', roles),
-    section('STEPS', steps.join('\n')),
-  ];
-  return `${[...sections, section('VOTES', wrapParagraphs(votes, 2))].join('\n\n')}\n`;
-}
-
-const MEMBER_STEPS: readonly (readonly string[])[] = [
-  ['Begin. This shows the result first, and asks.', 'wn member init'],
-  [
-    'Add a person, who runs the second line.',
-    'wn member add ben --out ../ben.invitation',
-    'wn join ben.invitation',
-  ],
-  ['Add a device of your own, on which you run the second line.', 'wn pair', 'wn join WORDS'],
-  [
-    'Add a CI system. Store the file’s line as its secret.',
-    'wn member add ci --ci --out ../ci.ticket',
-  ],
-  [
-    'Replace its secret. Store the new one before the second line.',
-    'wn member invite ci --out ../new.ticket',
-    'wn member set ci --end-old-secrets',
-  ],
-  ['Add an anchor.', 'wn anchors add ADDRESS'],
-  [
-    'Shut out a stolen device, with all that it did since the theft.',
-    'wn device revoke NAME --since TIME',
-  ],
-  ['Change a role.', 'wn member set ben --role admin'],
-  ['Remove a person with all devices.', 'wn member remove ben'],
-  [
-    'Hand over: ann, the only owner, runs both lines.',
-    'wn member set ben --role owner',
-    'wn member remove ann',
-  ],
-  [
-    'Replace the recovery key, so that the old one is worthless.',
-    'wn member recovery-key --out ../new.recovery',
-  ],
-];
 
 function section(title: string, body: string | undefined): string {
   return body === undefined || body === '' ? '' : `${title}\n${body}`;
@@ -266,6 +218,9 @@ export function isListParagraph(paragraph: string): boolean {
   return /^ /m.test(paragraph);
 }
 
+/** Any space, except in `wn help TOPIC`, which a reader must recognize as one command. */
+const LINE_BREAK = /(?<!\bwn help|\bwn(?= help))\s+/;
+
 /** Wraps paragraphs to the page's width. Keeps lists as they are. */
 export function wrapParagraphs(text: string, indent: number): string {
   const margin = ' '.repeat(indent);
@@ -273,7 +228,7 @@ export function wrapParagraphs(text: string, indent: number): string {
     .map((paragraph) =>
       isListParagraph(paragraph)
         ? paragraph.replace(/^/gm, margin)
-        : wrapWords(paragraph.split(/\s+/), WIDTH - indent).replace(/^/gm, margin),
+        : wrapWords(paragraph.split(LINE_BREAK), WIDTH - indent).replace(/^/gm, margin),
     )
     .join('\n\n');
 }

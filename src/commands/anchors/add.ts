@@ -14,7 +14,7 @@ import { grantEndText } from '../../app/results/grantEnd.js';
 import { renderAnchorAdded } from '../../cli/render/anchorsScreen.js';
 
 export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorResult> {
-  static override readonly summary = 'Let a server or a storage decide claims';
+  static override readonly summary = 'Let an anchor, a server or a storage decide strong commits';
   static override readonly purpose = 'decisions';
   static override readonly description =
     'The consensus group decides claims, strong commits and jobs. At first that is the repository ' +
@@ -60,9 +60,9 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
     timeout: timeoutFlag,
   };
   static override readonly examples = [
+    'wn anchors add wn://z6Mk…@a1.example:5000',
     'wn anchors add origin',
     'wn anchors add origin --also https://git.example/team/app.git',
-    'wn anchors add wn://z6Mk…@anchor-1.example:5000',
     'wn anchors add .',
   ];
   static override readonly reports = true;

@@ -7,10 +7,16 @@ import { describeScenarios } from '../runner/simulated.js';
 describeScenarios('screens');
 
 /** The simulated world can't run these: see `test/system/product/screens.test.ts` and `test/schedule`. */
-const RECORDED_ELSEWHERE = ['up', 'pair', 'board', 'schedule'];
+const RECORDED_ELSEWHERE = ['up', 'schedule'];
+
+/** People type these often, although the short help has no room for them. */
+const ALSO_USUAL = [
+  ...['show', 'blame', 'list', 'set', 'remote add', 'down'],
+  ...['claim', 'release', 'backup', 'anchors status'],
+];
 
 describe('recorded screens', () => {
-  it('cover each command of the short help', () => {
+  it('cover each command of the short help, and other usual ones', () => {
     const atTerminal = readdirSync(import.meta.dirname)
       .filter((name) => name.endsWith('.txt'))
       .flatMap((name) => readScript(`screens/${name}`).split(/^(?=@terminal)/m))
@@ -20,7 +26,7 @@ describe('recorded screens', () => {
       RECORDED_ELSEWHERE.includes(id) ||
       new RegExp(`^(\\w+\\$|@follow-hint) wn (-C \\S+ )?${id}\\b[^|>\\n]*$`, 'm').test(atTerminal);
     assert.deepEqual(
-      [...EVERYDAY].filter((id) => !isRecorded(id)),
+      [...Object.values(EVERYDAY).flat(), ...ALSO_USUAL].filter((id) => !isRecorded(id)),
       [],
     );
   });
