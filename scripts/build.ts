@@ -257,6 +257,7 @@ const [program, library, page, ownFiles] = await Promise.all([
   build({
     ...BUNDLE_OPTIONS,
     entryPoints: {
+      cutthread: 'src/node/cutThread.ts',
       lookthread: 'src/node/workDir/lookThread.ts',
       privatefolder: 'src/standalone/privateFolder.ts',
     },

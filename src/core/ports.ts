@@ -371,14 +371,11 @@ export interface WorkDir {
    */
   list(path: Path): readonly DirEntry[] | null;
   stat(path: Path): FileStat | null;
-  /**
-   * The content, or `bytesMax` bytes from `start` on. Null if there is no such regular file. Throws
-   * `too_large`. Use `readPieces` for a file that may be large.
-   */
+  /** Up to `bytesMax` bytes from `start` on. Null if there is no regular file. Throws `too_large`. */
   read(path: Path, bytesMax?: number, start?: number): Uint8Array | null;
   /**
-   * Yields the content in pieces, each valid until the next. The first step throws `not_found` if
-   * there is no such regular file, or `too_large`.
+   * Yields the content of a file that may be large in pieces, each valid until the next. The first
+   * step throws `not_found` if there is no such regular file, or `too_large`.
    */
   readPieces(path: Path): Iterable<Uint8Array>;
   readLink(path: Path): string | null;
@@ -391,6 +388,8 @@ export interface WorkDir {
   whyInUse(path: Path): Advice | null;
   /** The files that a program has open for writing. A call may take milliseconds, so ask for many. */
   openForWriting(paths: readonly Path[]): ReadonlySet<Path>;
+  /** True on a system where `openForWriting` finds no file. */
+  readonly hidesWriters?: boolean;
   /** Why a copy of this database would lack rows, or have half a transaction. Null for other files. */
   whyInconsistent(path: Path): Advice | null;
   /**

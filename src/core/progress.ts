@@ -8,6 +8,8 @@ export interface ProgressPort {
   show(label: string, done: number, total?: number): void;
   /** Shows how many bytes of a transfer are done. Shows nothing while they are few. */
   showBytes?(label: string, bytes: number): void;
+  /** Counts bytes of chunks that were stored, sent or received. Many of them make the work long. */
+  countChunkBytes?(bytes: number): void;
   /**
    * Shows the numbers and lets the event loop turn. Throws `interrupted` after Ctrl-C, so call it
    * only where a crash would lose nothing.

@@ -28,6 +28,7 @@ import type { LogHighWaterMarks } from './log/highWaterMarks.js';
 import { NO_PROGRESS, type ProgressPort } from '../core/progress.js';
 import { omitsFolders, OmittedFolders } from './omittedFolders.js';
 import { toHex } from '../core/bytes.js';
+import type { WindowCutter } from '../core/model/cutWindow.js';
 import type { RoomPort } from '../core/model/room.js';
 
 export interface ReplicaStatePorts extends CopyLocation {
@@ -54,7 +55,7 @@ export interface ReplicaStatePorts extends CopyLocation {
   readonly heals?: boolean;
   /** Identifies the machine's current boot. The unsynced index is only valid until the next one. */
   readonly bootId: string;
-  readonly chunks: (bytes: Uint8Array) => Iterable<readonly [number, number]>;
+  readonly cutWindow: WindowCutter;
   /**
    * Effects of the local strong log after an entry. The genesis commit identifies the founder of
    * the consensus group.
@@ -100,7 +101,7 @@ export class ReplicaState {
     this.index = new IndexQueries(this.history);
     this.fold = new Fold(this.history, ports.diamondTypes);
     this.authority = new Authority(tables, this.history, this.fold, ws);
-    this.blobs = new Blobs(ports.storage, tables, ports.chunks, suspect, ports.rng, ports.room);
+    this.blobs = new Blobs(ports.storage, tables, ports.cutWindow, suspect, ports.rng, ports.room);
     this.wanted = new MissingChunkTracker(tables, this.blobs, {
       recordOf: (node) => this.fold.node(node),
       oldVersionsUpToMs: () =>

@@ -1,13 +1,16 @@
 /** Blobs are stored from pieces. Malformed references are ignored without stopping anything. */
 import assert from 'node:assert/strict';
+import fc from 'fast-check';
 import { fromHex } from '../../src/core/bytes.js';
 import { hashHex } from '../../src/core/model/crypto.js';
 import { decodeBlobRef } from '../../src/repo/blobs/blobs.js';
 import { World } from '../simulation/world.js';
 import { CHUNK_BYTES_MAX } from '../../src/core/limits.js';
 import { chunkOf, encodeChunkList, LISTED_CHUNKS_MAX } from '../../src/repo/blobs/chunkLists.js';
-import { chunkBoundaries } from '../../src/tree/text/chunker.js';
+import { chunkBoundaries } from '../../src/core/model/chunker.js';
 import { noise } from '../support/noise.js';
+import { rounds, SEED } from '../support/seed.js';
+import { withThresholds } from '../support/thresholds.js';
 
 const bytes = Uint8Array.from(Buffer.from('no list of chunks'));
 const hash = hashHex('wn/blob/1', bytes);
@@ -36,6 +39,41 @@ describe('repo/blobs', () => {
       const ref = await replica.transact(() => replica.blobs.store(pieces, content.byteLength));
       assert.deepEqual(replica.blobs.chunksOf(ref), expected);
       assert(content.equals(replica.blobs.load(ref)!));
+    }
+  });
+
+  /** Stores `content` from pieces of `step` bytes, and compares the result with one cut of it all. */
+  async function expectStored(content: Buffer, step: number, size = content.length) {
+    const { replica } = (await World.begin(1, 1)).first;
+    function* pieces() {
+      const piece = Buffer.alloc(step);
+      for (let at = 0; at < content.length; at += step)
+        yield piece.subarray(0, content.copy(piece, 0, at));
+    }
+    const ref = await replica.transact(() => replica.blobs.store(pieces(), size));
+    const taken = content.subarray(0, size);
+    assert.deepEqual([ref.size, ref.hash], [taken.length, hashHex('wn/file/1', taken)]);
+    assert.deepEqual(
+      replica.blobs.chunksOf(ref),
+      [...chunkBoundaries(taken)].map(([from, to]) => chunkOf(taken.subarray(from, to)).hash),
+    );
+    assert(taken.equals(replica.blobs.load(ref)!));
+  }
+
+  it('are the same on both sides of the size for two threads, and of a window’s end', async () => {
+    for (const more of [-1, 0, 1]) await expectStored(noise(8 * 2 ** 20 + more, 2), 262_144);
+  });
+
+  it('are the same for any size, pieces and repeats, also if the size was wrong', async () => {
+    for (let seed = SEED; seed < SEED + rounds(60, 12); seed++) {
+      const [length, step, zeros, size] = fc.sample(
+        fc.noBias(fc.tuple(...Array.from({ length: 4 }, () => fc.integer({ min: 1, max: 1e6 })))),
+        { seed, numRuns: 1 },
+      )[0]!;
+      const part = noise(length, seed);
+      const content = Buffer.concat([part, Buffer.alloc(zeros), part]);
+      const claimed = seed % 3 === 0 ? 3 * size : content.length;
+      await withThresholds(seed, () => expectStored(content, step, claimed));
     }
   });
 

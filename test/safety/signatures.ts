@@ -98,6 +98,10 @@ export const SIGNATURES: ChecksByTest = {
     ['repo/blobs/blobs.ts', /(?<=bytes }\) => )hashHex.* === hash/],
   ],
   'tree/largeFiles: without a new time': [['tree/scan/readContent.ts', /hashHex.* === chunk.hash/]],
+  'tree/largeFiles: during the reading': [
+    ['tree/scan/readContent.ts', 'ref.hash !== item.hash', 'false'],
+    ['tree/scan/readContent.ts', 'hasSameStat(dir, item)'],
+  ],
   'repo/healing: but the lost one': [
     ['repo/upkeep/healSegments.ts', 'commit.id !== record?.id', 'false'],
   ],

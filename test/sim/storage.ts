@@ -81,8 +81,9 @@ export class SimStorage implements Storage {
   }
 
   replace(path: Path, bytes: Uint8Array | readonly Uint8Array[], lasting = true): Promise<void> {
+    // The `slice` of a Buffer would be no copy, and the caller may fill it again.
     const copy =
-      bytes instanceof Uint8Array ? bytes.slice() : Uint8Array.from(Buffer.concat(bytes));
+      bytes instanceof Uint8Array ? new Uint8Array(bytes) : Uint8Array.from(Buffer.concat(bytes));
     return this.#write([path], async () => {
       this.#disk.checkWrite(path, copy.byteLength);
       if (lasting) {

@@ -15,7 +15,7 @@ import type { DiamondTypes } from '../../src/crdt/text/diamond.js';
 import { nodeDeflate } from '../../src/node/deflate.js';
 import type { Replica, ReplicaPorts } from '../../src/repo/replica.js';
 import type { RosterEntry, StrongLogUpdate } from '../../src/repo/strong/strongLog.js';
-import { chunkBoundaries } from '../../src/tree/text/chunker.js';
+import { cutWindow } from '../../src/core/model/cutWindow.js';
 import { WorkCopy } from '../../src/tree/commit/workCopy.js';
 import { findHeldFiles } from '../../src/tree/hold/heldFiles.js';
 import type { SimClock } from '../sim/clock.js';
@@ -124,7 +124,7 @@ export class Device {
       indexFiles: this.indexFiles(),
       bootId: `boot ${this.boots}`,
       placeMark: this.placeMark,
-      chunks: chunkBoundaries,
+      cutWindow: async (window) => cutWindow(window),
       strong: (after) => Promise.resolve(this.strongAfter(after)),
     };
   }

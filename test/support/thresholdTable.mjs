@@ -58,6 +58,7 @@ export const THRESHOLDS = {
     CHUNKS_PER_TURN: [1, 2],
   },
   'repo/blobs/packWriter.ts': { PACK_BYTES_TARGET: CHUNK_BYTES },
+  'repo/blobs/sharedWindows.ts': { NEW_WINDOW_BYTES: CHUNK_BYTES },
   'repo/blobs/wanted.ts': { SMALL_FILE_CHUNKS_MAX: [1, 2], SMALL_CHUNKS_REMEMBERED_MAX: FEW },
   'repo/draft.ts': { LATER_GROUP_BYTES: BYTES, MEMORY_BYTES_MAX: BYTES },
   'repo/fold/documents.ts': {
@@ -109,10 +110,11 @@ export const THRESHOLDS = {
   'tree/paths/names.ts': { SHORT_FILTER_MAX: [0, 2] },
   'tree/query/candidates.ts': { STATUSES_CACHED_MAX: FEW },
   'tree/scan/lazilyHashedFile.ts': { KEPT_BYTES_MAX: BYTES },
-  'tree/scan/readContent.ts': { WHOLE_INLINE_BYTES_MAX: BYTES, READ_ONCE_BYTES_MIN: BYTES },
+  'tree/scan/readContent.ts': { WHOLE_INLINE_BYTES_MAX: BYTES },
   'tree/scan/recheck.ts': { FILES_PER_STEP: FEW },
   'tree/scan/scan.ts': { LOOKED_UP_PATHS_MAX: [0, 2] },
   'tree/scan/scanMemory.ts': { PENDING_PATHS_MAX: FEW, POLLED_FILES_MAX: SOME },
+  'tree/scan/showsWrites.ts': { READ_ONCE_BYTES_MIN: BYTES },
   'tree/snapshot/packedEntries.ts': { NODE_SEARCHES_MAX: [0, 2], HASH_SEARCHES_MAX: [0, 2] },
   'tree/snapshot/stagedState.ts': { PACKED_ENTRIES_MIN: SOME },
   'tree/snapshot/state.ts': {
@@ -171,6 +173,7 @@ export const THRESHOLDS = {
   'consensus/strong/authority.ts': { STEPS_CACHED_MAX: FEW, CHAINS_CACHED_MAX: FEW },
   'consensus/strong/request.ts': { SIGNATURES_CACHED_MAX: SOME },
 
+  'node/disk/durable.ts': { BACKGROUND_WRITE_BYTES_MIN: BYTES },
   'node/disk/readFile.ts': { PIECE_BYTES: [1_024, 16_384] },
   'node/disk/spool.ts': { KEPT_MEMORY_BYTES_MAX: BYTES },
   'node/index/appendOnlyTree.ts': {

@@ -1,8 +1,8 @@
-/** A commit reads a large tracked file once, unless a write during the reading could go unseen. */
+/** A commit reads a large file once, unless a write during the reading could go unseen. */
 import assert from 'node:assert/strict';
 import { chunkOf } from '../../src/repo/blobs/chunkLists.js';
 import { matchesFingerprint } from '../../src/repo/blobs/packs.js';
-import { chunkBoundaries } from '../../src/tree/text/chunker.js';
+import { chunkBoundaries } from '../../src/core/model/chunker.js';
 import { World } from '../simulation/world.js';
 import { noise } from '../support/noise.js';
 
@@ -115,6 +115,89 @@ describe('tree, with a large file', () => {
       assert.deepEqual(await commit(), ['changed while it was read; commit again']);
       assert.ok(holds(FILM));
       [dir.stat, disk.afterReading] = [stat, () => undefined];
+      assert.deepEqual(await commit(), []);
+      assert.ok(holds(later));
+    });
+  }
+});
+
+/** Saves `content` as a new file. `disk.amid` runs after the first piece of each reading. */
+async function newFilm(content = FILM) {
+  const world = await World.begin(1, 1);
+  const { files, work, replica } = world.first;
+  files.overwrite('film', content);
+  const { dir } = work;
+  const disk = { readings: 0, amid: (): void => undefined };
+  // Reads each piece when it is due, as from a real disk.
+  dir.readPieces = function* (path) {
+    disk.readings += 1;
+    for (let at = 0; at < content.length; at += 1e6) {
+      yield dir.read(path, 1e6, at)!;
+      if (at === 0) disk.amid();
+    }
+  };
+  const commit = async (): Promise<string[]> =>
+    (await work.commit({ message: null, force: true })).refused.map(({ why }) => why);
+  const ref = () => replica.view.blobOf(replica.view.entry('film')!.node)!;
+  const holds = (bytes: Buffer): boolean => bytes.equals(replica.blobs.load(ref())!);
+  return { world, files, work, dir, replica, disk, commit, ref, holds };
+}
+
+describe('tree, with a new large file', () => {
+  for (const [size, readings] of [
+    [8 * 2 ** 20 - 1, 2],
+    [8 * 2 ** 20, 1],
+  ] as const) {
+    it(`reads ${size} bytes ${readings === 1 ? 'once' : 'twice'}`, async () => {
+      const content = FILM.subarray(0, size);
+      const { world, work, disk, commit, holds } = await newFilm(content);
+      world.passTime();
+      assert.deepEqual(await commit(), []);
+      assert.deepEqual((await work.status()).changes, []);
+      assert.equal(disk.readings, readings);
+      assert.ok(holds(content));
+    });
+  }
+
+  it('gives each chunk a fingerprint', async () => {
+    const { replica, commit, ref } = await newFilm();
+    assert.deepEqual(await commit(), []);
+    for (const hash of replica.blobs.chunksOf(ref())!)
+      assert.ok(matchesFingerprint(replica.tables, hash, replica.blobs.read(hash)!));
+  });
+
+  it('asks only once whether programs have several such files open', async () => {
+    const { world, files, dir, disk, commit } = await newFilm();
+    files.overwrite('other', noise(SIZE, 2));
+    world.passTime();
+    const questions: string[] = [];
+    dir.openForWriting = (paths) => (questions.push(paths.join()), new Set(['other']));
+    assert.deepEqual(await commit(), []);
+    assert.deepEqual(
+      [questions.filter((paths) => paths !== ''), disk.readings],
+      [['film,other'], 3],
+    );
+  });
+
+  const WRITERS = ['any program', 'a program that sets the time back'];
+  /** The file's stat doesn't show their writes. */
+  const HIDDEN = ['a database', 'an open program', 'a program in this tick', 'a hidden program'];
+  for (const writer of [...WRITERS, ...HIDDEN]) {
+    it(`doesn’t commit a file that ${writer} changes during the reading`, async () => {
+      const first = writer === 'a database' ? withText(FILM, 'SQLite format 3\0', 0) : FILM;
+      const later = withText(withText(first, 'abc', 99), 'abc', SIZE - 9);
+      const { world, files, dir, replica, disk, commit, holds } = await newFilm(first);
+      if (writer !== 'a program in this tick') world.passTime();
+      if (writer === 'an open program') dir.openForWriting = (paths) => new Set(paths);
+      if (writer === 'a hidden program') Object.assign(dir, { hidesWriters: true });
+      const [stat, before] = [dir.stat.bind(dir), dir.stat('film')!];
+      const shown = HIDDEN.includes(writer) ? before : { mtimeMs: before.mtimeMs };
+      if (writer !== 'any program')
+        dir.stat = (path) => (path === 'film' ? { ...stat(path)!, ...shown } : stat(path));
+      disk.amid = () => void (disk.readings === 1 && files.overwrite('film', later));
+      assert.deepEqual(await commit(), ['changed while it was read; commit again']);
+      assert.equal(replica.view.entry('film'), null);
+      dir.stat = stat;
       assert.deepEqual(await commit(), []);
       assert.ok(holds(later));
     });

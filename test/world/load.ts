@@ -31,6 +31,7 @@ const REPLACED: Readonly<Record<string, string>> = {
   'node/disk/probes.js': 'probes.ts',
   'node/index/keyValue.js': 'keyValue.ts',
   'node/system/current.js': 'system.ts',
+  'node/threadedCutter.js': 'threadedCutter.ts',
   'jobs/node/engineProcess.js': 'engineProcess.ts',
 };
 

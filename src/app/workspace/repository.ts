@@ -46,7 +46,7 @@ import type { Replica, ReplicaPorts } from '../../repo/replica.js';
 import { checkRepositoryFormat, settingOf } from '../../repo/config/api.js';
 import { replacedRepositoryError, tryCatchUp } from '../../repo/openIndex.js';
 import { EMPTY_STRONG_LOG_UPDATE } from '../../repo/strong/api.js';
-import { chunkBoundaries } from '../../tree/text/chunker.js';
+import { cutOnThread } from '../../node/threadedCutter.js';
 import type { WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
 import { ALL_CONTENTS, WITHOUT } from '../../repo/omittedFolders.js';
 import { findHeldFiles } from '../../tree/hold/heldFiles.js';
@@ -441,7 +441,7 @@ export function createDiskPorts(
     },
     seatMarks: () => ({ folder: inodeMark(data), ledger: inodeMark(join(data, 'strong/log')) }),
     reached: openFileNameCounters(join(data, 'strong/reached')),
-    chunks: (bytes) => chunkBoundaries(bytes),
+    cutWindow: (window) => cutOnThread(window),
     strong: async (after, genesis) => {
       if ((await storage.size('strong/log')) === null) return EMPTY_STRONG_LOG_UPDATE;
       return readStrongChangesAfter(storage, after, genesis);

@@ -114,6 +114,21 @@ export function writeFully(fd: number, bytes: Uint8Array): void {
   }
 }
 
+/** A shorter write takes less time than a trip through the thread pool. */
+const BACKGROUND_WRITE_BYTES_MIN = 1024 * 1024;
+
+/** Like `writeFully` for each piece, on the thread pool. */
+async function writeInBackground(fd: number, pieces: readonly Uint8Array[]): Promise<void> {
+  let written = await new Promise<number>((resolve, reject) => {
+    fs.writev(fd, pieces, (error, count) => (error === null ? resolve(count) : reject(error)));
+  });
+  // A write stops early on a full disk, and only the next one says so.
+  for (const piece of pieces) {
+    writeFully(fd, piece.subarray(written));
+    written = Math.max(0, written - piece.byteLength);
+  }
+}
+
 /** Makes one folder; false if something of that name is there. */
 export function makeFolder(folder: string, mode = FOLDER_MODE): boolean {
   try {
@@ -172,7 +187,9 @@ async function writeTemp(
   // Opens asynchronously: creating a file can block while another file is being fsynced.
   const fd = await open(temp, 'wx', FILE_MODE);
   try {
-    for (const piece of pieces) writeFully(fd, piece);
+    const size = pieces.reduce((sum, piece) => sum + piece.byteLength, 0);
+    if (size >= BACKGROUND_WRITE_BYTES_MIN) await writeInBackground(fd, pieces);
+    else for (const piece of pieces) writeFully(fd, piece);
     if (lasting) await fsync(fd).catch(failSync);
   } catch (error) {
     fs.rmSync(temp, { force: true });

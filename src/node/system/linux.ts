@@ -32,6 +32,7 @@ export const LINUX: OperatingSystem = {
     errorNames: { 116: 'ESTALE', 117: 'EUCLEAN', 122: 'EDQUOT', 123: 'ENOMEDIUM', 126: 'ENOKEY' },
     isOpen: (path, stat) => isOpen(path, stat, isLocalDisk(dirname(path))),
     openForWriting: (folder, paths) => openForWriting(paths, isLocalDisk(folder)),
+    findsWriters: true,
     usedPathsBelow,
     isWritingDatabase,
     whyNoSocket: (path) => whyTooLongForSocket(path, 107),

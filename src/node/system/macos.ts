@@ -23,6 +23,7 @@ export const MACOS: OperatingSystem = {
     watchesTrees: true,
     isOpen,
     openForWriting: (_, paths) => openForWritingByLsof(paths),
+    findsWriters: true,
   },
   machine: {
     ...POSIX.machine,

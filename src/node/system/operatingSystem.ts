@@ -33,6 +33,8 @@ export interface FileRules {
   isOpen(path: string, stat: Stats): boolean;
   /** Those of these absolute paths below `folder` that a process is known to have open for writing. */
   openForWriting(folder: string, paths: readonly string[]): readonly string[];
+  /** False if `openForWriting` never knows of any. */
+  readonly findsWriters: boolean;
   /** The open files and current folders of visible processes below a real path. None if unknown. */
   usedPathsBelow(folder: string): readonly string[];
   /** Whether SQLite holds the exclusive lock of this file. False if the system doesn't say. */

@@ -37,6 +37,7 @@ export const POSIX: OperatingSystem = {
     replacesOpenFiles: true,
     isOpen: () => false,
     openForWriting: () => [],
+    findsWriters: false,
     usedPathsBelow: () => [],
     isWritingDatabase: () => false,
     swapsFiles: true,

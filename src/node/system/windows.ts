@@ -32,6 +32,7 @@ export const WINDOWS: OperatingSystem = {
     replacesOpenFiles: false,
     isOpen: () => false,
     openForWriting: () => [],
+    findsWriters: false,
     usedPathsBelow: () => [],
     isWritingDatabase: () => false,
     swapsFiles: false,

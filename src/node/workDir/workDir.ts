@@ -199,6 +199,8 @@ class DiskWorkDir implements WorkDir {
     return this.#inspect(path, whyInUse);
   }
 
+  readonly hidesWriters = !SYSTEM.files.findsWriters;
+
   openForWriting(paths: readonly Path[]): ReadonlySet<Path> {
     if (paths.length === 0) return new Set();
     const absolute = paths.map((path) => this.#absolute(path));

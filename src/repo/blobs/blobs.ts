@@ -7,6 +7,8 @@
  */
 import type { Canonical } from '../../core/encoding/canonical.js';
 import { fromHex } from '../../core/bytes.js';
+import { chunkBoundaries } from '../../core/model/chunker.js';
+import type { WindowCutter } from '../../core/model/cutWindow.js';
 import { hasher, hashHex } from '../../core/model/crypto.js';
 import { WnError, orNull, unlessBadSector } from '../../core/errors.js';
 import type { Path, Rng, Storage } from '../../core/ports.js';
@@ -15,6 +17,7 @@ import {
   findPackedChunk,
   FINGERPRINT_KEY_BYTES,
   fingerprintOf,
+  fingerprintWith,
   indexFingerprint,
   matchesFingerprint,
   indexedChunkFiles,
@@ -40,6 +43,7 @@ import {
 } from './chunkLists.js';
 import { PackWriter } from './packWriter.js';
 import { ChunkPins } from './pins.js';
+import { cutInSharedWindows } from './sharedWindows.js';
 import { ITEMS_PER_STEP, NO_PROGRESS, type ProgressPort } from '../../core/progress.js';
 import { DAMAGE_HINT } from '../log/records.js';
 import { checkRoom, hasRoomFor, takeRoom, type RoomPort } from '../../core/model/room.js';
@@ -67,7 +71,7 @@ export interface BlobOutline {
 }
 
 const WINDOW_BYTES = 8 * CHUNK_BYTES_MAX;
-/** A smaller content is hashed in a moment. */
+/** A smaller content is hashed in a moment, so it needs neither fingerprints nor another thread. */
 const FINGERPRINTED_BYTES_MIN = 8 * 1024 * 1024;
 /** `storeSoon` makes no list of chunks, so this must stay below `INLINE_CHUNKS_MAX` smallest chunks. */
 const SHARING_BYTES_MAX = 1024 * 1024;
@@ -115,7 +119,7 @@ export class Blobs {
   constructor(
     private readonly storage: Storage,
     private readonly tables: Tables,
-    private readonly boundaries: (bytes: Uint8Array) => Iterable<readonly [number, number]>,
+    private readonly cutWindow: WindowCutter,
     private readonly onDamage: (file: Path) => void,
     private readonly rng: Rng,
     private readonly room?: RoomPort,
@@ -140,12 +144,12 @@ export class Blobs {
     return findPackedChunk(this.tables, hash)?.length ?? this.read(hash)?.byteLength ?? 0;
   }
 
-  /** Null for a chunk that is missing or doesn't match its hash. */
-  read(hash: string): Uint8Array | null {
+  /** Null for a chunk that is missing or doesn't match its hash. The result may be part of `buffer`. */
+  read(hash: string, buffer?: Uint8Array): Uint8Array | null {
     const packed = findPackedChunk(this.tables, hash);
     const file = packed?.file ?? singleChunkPath(hash);
     const bytes = unlessBadSector(() =>
-      packed === null ? this.storage.readSync(file) : readPackRange(this.storage, packed),
+      packed === null ? this.storage.readSync(file) : readPackRange(this.storage, packed, buffer),
     );
     if (bytes !== null && hashHex('wn/blob/1', bytes) === hash) return bytes;
     if (bytes === null && this.tables.has(key.packed(hash))) {
@@ -227,7 +231,10 @@ export class Blobs {
     earlier: BlobRef | null = null,
   ): Promise<BlobRef> {
     const whole = hasher('wn/file/1');
-    const cut = this.cut(pieces, size, earlier, whole);
+    const cut =
+      earlier === null && size >= FINGERPRINTED_BYTES_MIN
+        ? this.cutInParallel(pieces, size, whole)
+        : this.cut(pieces, size, earlier, whole);
     const stored = await this.storeChunks(cut, size, progress, ({ bytes }) => bytes);
     return this.pinned({ ...stored, hash: whole.hex() });
   }
@@ -255,7 +262,7 @@ export class Blobs {
     const size = bytes.byteLength;
     if (packs === null || size > SHARING_BYTES_MAX) return this.store([bytes], size);
     const chunks: string[] = [];
-    for (const [start, end] of this.boundaries(bytes)) {
+    for (const [start, end] of chunkBoundaries(bytes)) {
       const chunk = chunkOf(bytes.subarray(start, end));
       chunks.push(chunk.hash);
       if (!packs.has(chunk.hash) && !this.holds(chunk.hash)) await packs.add(chunk);
@@ -305,7 +312,7 @@ export class Blobs {
   }
 
   private async storeChunks<Span extends ChunkSpan>(
-    spans: Iterable<Span>,
+    spans: Iterable<Span> | AsyncIterable<Span>,
     size: number,
     progress: ProgressPort,
     read: (span: Span) => Uint8Array,
@@ -316,10 +323,11 @@ export class Blobs {
     let stored = 0;
     let list: string | undefined;
     await packs.run(async () => {
-      for (const span of spans) {
+      for await (const span of spans) {
         const { hash, length, fingerprint } = span;
         if (fingerprint !== undefined) fingerprints.set(hash, fingerprint);
         stored += length;
+        progress.countChunkBytes?.(length);
         if (chunks.push(hash) % (packs.isWriting ? CHUNKS_PER_TURN : ITEMS_PER_STEP) === 0)
           await progress.step('storing', stored, size);
         if (!packs.has(hash) && !this.holds(hash)) await packs.add({ hash, bytes: read(span) });
@@ -371,6 +379,20 @@ export class Blobs {
     yield* takeUntil(0);
   }
 
+  /** Like `cut` without `earlier`. This thread hashes the whole, while another one hashes the chunks. */
+  private async *cutInParallel(
+    pieces: Iterable<Uint8Array>,
+    size: number,
+    whole: { update(bytes: Uint8Array): unknown },
+  ): AsyncGenerator<Chunk & ChunkSpan> {
+    const secret = this.rng.bytes(FINGERPRINT_KEY_BYTES);
+    const chunks = cutInSharedWindows(firstBytesOf(pieces, size), secret, this.cutWindow);
+    for await (const { hash, bytes, start, length, checksum } of chunks) {
+      whole.update(bytes);
+      yield { hash, bytes, start, length, fingerprint: fingerprintWith(secret, checksum) };
+    }
+  }
+
   /**
    * Returns a function that cuts the next chunk off a content. It first tries the chunk that came next
    * in `earlier`, because the search for a cut takes longer than a hash, and would find the same one.
@@ -392,7 +414,7 @@ export class Blobs {
         return { hash: likely, bytes, isRecognised: true };
       const tried = isPossible ? chunkOf(bytes) : null;
       if (tried !== null && tried.hash === likely) return tried;
-      const [first] = this.boundaries(rest);
+      const [first] = chunkBoundaries(rest);
       const chunk = chunkOf(rest.subarray(0, first?.[1]));
       next = (places.get(chunk.hash) ?? known.length) + 1;
       return chunk;
@@ -458,6 +480,15 @@ export class Blobs {
       if (bytes !== null) yield bytes;
       else for (const hash of hashes) yield this.read(hash);
     }
+  }
+}
+
+/** Reads on to the end, because a source may report a fault only there. */
+function* firstBytesOf(pieces: Iterable<Uint8Array>, size: number): Generator<Uint8Array> {
+  let left = size;
+  for (const piece of pieces) {
+    yield piece.subarray(0, left);
+    left = Math.max(0, left - piece.length);
   }
 }
 

@@ -1,6 +1,7 @@
 /** Gathers chunks into packs. One pack goes to disk while the caller cuts and hashes the next. */
 import { CHUNK_BYTES_MAX } from '../../core/limits.js';
 import type { Chunk } from '../history/transfer.js';
+import { copyShared } from './sharedWindows.js';
 
 /** Chunks from a peer are stored in smaller packs. */
 const PACK_BYTES_TARGET = 4 * 1024 * 1024;
@@ -8,7 +9,7 @@ const PACK_BYTES_TARGET = 4 * 1024 * 1024;
 interface Pack {
   readonly chunks: Map<string, Chunk>;
   /** Holds the bytes of the chunks. A later pack uses it again, so a large file leaves no garbage. */
-  readonly buffer: Uint8Array;
+  readonly buffer: Buffer;
   bytes: number;
 }
 
@@ -37,15 +38,17 @@ export class PackWriter<Result> {
   async add({ hash, bytes }: Chunk): Promise<void> {
     const pack = (this.filling ??= this.newPack());
     const copy = pack.buffer.subarray(pack.bytes, (pack.bytes += bytes.byteLength));
-    copy.set(bytes);
+    copyShared(bytes, copy);
     pack.chunks.set(hash, { hash, bytes: copy });
     if (pack.bytes < PACK_BYTES_TARGET) return;
-    const free = this.writing?.pack.buffer;
-    await this.endWrite();
+    const former = this.writing;
+    // Begins before the former write has ended, which by now mostly waits for its disk sync.
     this.writing = { pack, result: this.write([...pack.chunks.values()]) };
     // Node.js would end the process for a rejection that nobody awaits yet.
     this.writing.result.catch(() => undefined);
-    this.filling = this.newPack(free);
+    this.filling = null;
+    if (former !== null) this.note(await former.result);
+    this.filling = this.newPack(former?.pack.buffer);
   }
 
   /**
@@ -63,7 +66,7 @@ export class PackWriter<Result> {
     this.writing = null;
   }
 
-  private newPack(buffer?: Uint8Array): Pack {
+  private newPack(buffer?: Buffer): Pack {
     buffer ??= Buffer.allocUnsafe(Math.min(this.bytesMax, PACK_BYTES_TARGET + CHUNK_BYTES_MAX));
     return { chunks: new Map(), buffer, bytes: 0 };
   }

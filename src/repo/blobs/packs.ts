@@ -107,7 +107,11 @@ export function indexPackedChunks(tables: Tables, packed: readonly PackedChunk[]
 }
 
 export function fingerprintOf(secret: Uint8Array, bytes: Uint8Array): Uint8Array {
-  return concat([secret, secretChecksum(secret, bytes)]);
+  return fingerprintWith(secret, secretChecksum(secret, bytes));
+}
+
+export function fingerprintWith(secret: Uint8Array, checksum: Uint8Array): Uint8Array {
+  return concat([secret, checksum]);
 }
 
 export function indexFingerprint(tables: Tables, hash: string, fingerprint: Uint8Array): void {

@@ -69,6 +69,7 @@ import {
   contentOf,
   isTextWrittenWhole,
   readNewFile,
+  readOnceTest,
   type ScannedContent,
 } from '../scan/readContent.js';
 import type { ScannedItem, ScanResult } from '../scan/scan.js';
@@ -137,6 +138,7 @@ function begin(
     isSave: options.save !== undefined,
     namesTimes: replica.author.mayNameTimes && !isOneFreshEdit(found, nowMs),
     refused: [...found.refused],
+    mayReadOnce: readOnceTest(input, found.added),
     needStrong: [] as StrongNeed[],
 
     raced,

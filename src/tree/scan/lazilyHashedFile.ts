@@ -36,6 +36,10 @@ export class LazilyHashedFile {
     return (this.known ??= orNull(() => this.readHash()) ?? '');
   }
 
+  assumeHash(hash: string): void {
+    this.known ??= hash;
+  }
+
   private readHash(): string | null {
     const { dir, path, stat, budget } = this;
     const bytes =

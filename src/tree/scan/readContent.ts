@@ -5,7 +5,6 @@
 import type { Canonical } from '../../core/encoding/canonical.js';
 import { hashHex } from '../../core/model/crypto.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { isFileUnchanged } from '../../core/fileStat.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
 import { hasSqliteHeader, mayBeDatabaseSize } from '../../core/sqliteFiles.js';
 import { pathKey } from '../../crdt/registry.js';
@@ -15,12 +14,12 @@ import type { Replica } from '../../repo/replica.js';
 import { classifyContent, CLASSIFY_HEAD_BYTES } from '../text/content.js';
 import { isInOtherEncoding } from '../../core/text/encodings.js';
 import { decodeText, type EolAndBom } from '../../core/text/textForm.js';
-import { statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
-import { isDatabaseFile } from '../text/fileBytes.js';
+import type { TreeEntry } from '../snapshot/entry.js';
 import { fileHash } from '../text/renderFile.js';
 import { secretRefusal, type NewFileConsent } from './accidents.js';
 import type { ScannedItem } from './scan.js';
 import { describeLikelySecret } from './secrets.js';
+import { filesThatShowWrites, hasSameStat } from './showsWrites.js';
 import type { Schema } from '../fields/schema.js';
 import { BODY_FIELD_PATH } from '../../core/model/op.js';
 import type { SkippedPath } from '../paths/names.js';
@@ -32,8 +31,6 @@ import type { UserText } from '../../core/phrase.js';
 const WHOLE_INLINE_BYTES_MAX = 16 * 1024;
 /** A longer text is stored as a blob if the strong log sets it or has set it. */
 export const STRONG_TEXT_BYTES_MAX = 192 * 1024;
-/** For a smaller file, a second reading costs less than asking whether a program has it open. */
-const READ_ONCE_BYTES_MIN = 8 * 1024 * 1024;
 
 interface Reading {
   readonly replica: Replica;
@@ -41,6 +38,8 @@ interface Reading {
   readonly schema: Schema;
   readonly draft: OpSink;
   readonly refused: SkippedPath[];
+  /** True for a new large file whose stat would show a write during the reading. */
+  readonly mayReadOnce: (item: ScannedItem) => boolean;
 }
 
 export type ScannedContent =
@@ -128,22 +127,29 @@ export function contentOf(
 /**
  * Returns the function with which the scan of a commit reads a large tracked file. The commit then
  * reads only the new chunks again. It does so only if a write meanwhile would show in the file's stat.
- * That isn't so for a database, within the tick of the last write, or for a program that has the file
- * open and may write through `mmap`. Such files are read twice, and both hashes must agree.
  */
 export function outlineReader({ replica, dir }: Pick<Reading, 'replica' | 'dir'>) {
   return ({ node, path, stamp }: TreeEntry, stat: FileStat): BlobOutline | undefined => {
     // Cutting would be wasted on a file that is probably unchanged, such as one that `wn` just wrote.
     if (stamp?.mtimeMs === stat.mtimeMs || stamp?.ctimeMs === stat.ctimeMs) return undefined;
-    const earlier = stat.size < READ_ONCE_BYTES_MIN ? null : replica.view.blobOf(node);
-    const isRacy = statSignatureOf(stat, replica.ports.clock.wallMs()).mtimeMs < 0;
-    if (earlier === null || isRacy || isDatabaseFile(dir, path)) return undefined;
-    if (dir.openForWriting([path]).size > 0) return undefined;
+    const earlier = replica.view.blobOf(node);
+    const nowMs = replica.ports.clock.wallMs();
+    if (earlier === null || !filesThatShowWrites(dir, [{ path, stat }], nowMs).has(path))
+      return undefined;
     const outline = orNull(() => replica.blobs.outline(dir.readPieces(path), stat.size, earlier));
-    const now = orNull(() => dir.stat(path));
-    const isQuiet = isFileUnchanged(stat, now) && now?.ctimeMs === stat.ctimeMs;
-    return isQuiet && outline !== null ? outline : undefined;
+    return outline !== null && hasSameStat(dir, { path, stat }) ? outline : undefined;
   };
+}
+
+/** Returns `Reading.mayReadOnce`. It asks for all new files together, since that may start a program. */
+export function readOnceTest(
+  { replica, dir }: Pick<Reading, 'replica' | 'dir'>,
+  added: readonly ScannedItem[],
+): Reading['mayReadOnce'] {
+  let paths: ReadonlySet<string> | undefined;
+  return (item) =>
+    item.assumeHash !== undefined &&
+    (paths ??= filesThatShowWrites(dir, added, replica.ports.clock.wallMs())).has(item.path);
 }
 
 async function storeLargeFile(
@@ -153,13 +159,16 @@ async function storeLargeFile(
 ): Promise<ScannedContent | null> {
   const { dir } = reading;
   const { blobs, view, progress } = reading.replica;
-  const { path, stat, hash } = item;
+  const { path, stat } = item;
   const readChunk = (chunk: ChunkSpan): Uint8Array => {
     const bytes = dir.read(path, chunk.length, chunk.start);
     if (bytes !== null && hashHex('wn/blob/1', bytes) === chunk.hash) return bytes;
     throw new WnError('busy', `'${path}' ${CHANGED}`, { ofPath: CHANGED });
   };
-  // Checks before, too, so that a file which is still being written doesn't fill the repository.
+  const readsOnce = reading.mayReadOnce(item);
+  // Checks before, too, so that a file which is still being written doesn't fill the repository. The
+  // first of two readings gives its writer the time to show.
+  if (!readsOnce) void item.hash;
   if (hasChanged(dir, item)) return refuse(reading, item, CHANGED);
   try {
     const earlier = node === null ? null : view.blobOf(node);
@@ -172,7 +181,8 @@ async function storeLargeFile(
     const ref = await (outline === undefined
       ? blobs.store(dir.readPieces(path), stat.size, progress, earlier)
       : blobs.storeOutlined(outline, progress, readChunk));
-    if (ref.hash !== hash || hasChanged(dir, item)) return refuse(reading, item, CHANGED);
+    if (readsOnce && ref.size === stat.size && hasSameStat(dir, item)) item.assumeHash?.(ref.hash);
+    if (hasChanged(dir, item) || ref.hash !== item.hash) return refuse(reading, item, CHANGED);
     return { kind: 'whole', value: encodeBlobRef(ref), isEncoded: false };
   } catch (error) {
     return refuse(reading, item, pathFaultOrThrow(error));

@@ -51,6 +51,8 @@ export interface ScannedItem {
   readonly stat: FileStat;
   /** Tagged hash of the content; '' for folders. */
   readonly hash: string;
+  /** Set if `hash` reads the file at its first use. Saves that reading, unless it has happened. */
+  assumeHash?(hash: string): void;
   /** The chunks of a large file, if the scan has cut it. */
   readonly outline?: BlobOutline | undefined;
   /** True for a small file that the commit is to read and check (`readNewFile`). */

@@ -6,7 +6,17 @@ const isChange = (name, [first, flags]) =>
   name.startsWith('open') ? /[wa]/.test(String(flags)) : first !== 1 && first !== 2;
 
 function beforeEachChange(step) {
-  for (const call of ['open', 'write', 'writeFile', 'fsync', 'rename', 'link', 'unlink', 'rm']) {
+  for (const call of [
+    'open',
+    'write',
+    'writev',
+    'writeFile',
+    'fsync',
+    'rename',
+    'link',
+    'unlink',
+    'rm',
+  ]) {
     for (const name of [call, `${call}Sync`]) {
       const real = fs[name];
       fs[name] = Object.assign((...given) => {

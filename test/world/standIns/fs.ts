@@ -63,6 +63,15 @@ export function write(...[fd, bytes, offset, length, position, done]: Transfer):
   }
 }
 
+export function writev(fd: number, pieces: readonly Uint8Array[], done: Callback<number>): void {
+  const bytes = Buffer.concat(pieces);
+  try {
+    done(null, (writeSync as typeof fs.writeSync)(fd, bytes, 0, bytes.byteLength));
+  } catch (error) {
+    done(error);
+  }
+}
+
 export function statfsSync(path: string) {
   return { ...fs.statfsSync(path), ...currentProcess().kernel.disks.statsAt(path) };
 }

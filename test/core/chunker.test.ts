@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { CHUNK_BYTES_AVG, CHUNK_BYTES_MAX, CHUNK_BYTES_MIN } from '../../src/core/limits.js';
-import { chunkBoundaries } from '../../src/tree/text/chunker.js';
+import { chunkBoundaries } from '../../src/core/model/chunker.js';
 
 /** Noise that is the same everywhere: a linear congruential generator. */
 function noise(bytes: number, seed = 1): Uint8Array {
@@ -25,7 +25,7 @@ const contents = (bytes: Uint8Array): string[] =>
     Buffer.from(bytes.subarray(start, end)).toString('latin1'),
   );
 
-describe('tree/chunker', () => {
+describe('core/chunker', () => {
   it('cuts the same content at the same places for ever', () => {
     assert.deepEqual(ends(noise(1 << 20)), VECTOR);
   });
@@ -55,6 +55,18 @@ describe('tree/chunker', () => {
       }),
       { numRuns: 50 },
     );
+  });
+
+  it('finds a cut at each place in a word, also among the last bytes', () => {
+    const places = new Set<number>();
+    for (let seed = 1; seed <= 20; seed++) {
+      const content = noise(CHUNK_BYTES_MAX + 8, seed);
+      const [cut = 0] = ends(content);
+      places.add(cut % 4);
+      for (let more = 1; more <= 5; more++)
+        assert.deepEqual(ends(content.subarray(0, cut + more)), [cut, cut + more]);
+    }
+    assert.equal(places.size, 4);
   });
 
   it('cuts uniform content at the greatest size', () => {
