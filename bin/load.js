@@ -28,22 +28,37 @@ const USER_CACHES_MAX = 8;
 const USER_CACHE_KEPT_MS = 30 * 24 * 3_600_000;
 
 /**
- * V8's flags for a large commit, clone or join, each with its default. V8 would collect a small heap
- * again and again, while the command waits. And its optimiser would fill the second core with functions
- * that run too rarely to gain, while compression and disk syncs wait for that core. Flags differ
- * between versions, and these are measured for Node.js 20.
+ * V8's flags for an import, a clone or a large file, each with its default and the last major version
+ * of V8 that we have measured it on. V8 prints an error for a flag that it no longer has.
  */
 const LONG_WORK_FLAGS = [
-  ['--heap-growing-percent=300', '--heap-growing-percent=0'],
-  ['--interrupt-budget=200000', '--interrupt-budget=67584'],
+  // The young heap would grow to 32 or 64 MB, and keep dead buffers for as long as that takes to fill.
+  { name: 'semi-space-growth-factor', tuned: 1, usual: 2, lastV8: 14 },
+  // V8 would collect a small old heap again and again, such as after every 12 MB of chunks.
+  { name: 'heap-growing-percent', tuned: 300, usual: 0, lastV8: 14 },
+  // The optimiser would fill the second core with functions that run too rarely to gain, while
+  // compression and disk syncs wait for that core.
+  { name: 'interrupt-budget', tuned: 200_000, usual: 67_584, lastV8: 11 },
 ];
 let isTuned = false;
 
 function setTuned(value) {
-  if (value === isTuned || !process.versions.v8.startsWith('11.3.')) return;
+  if (value === isTuned) return;
   isTuned = value;
-  for (const [tuned, usual] of LONG_WORK_FLAGS)
-    require('node:v8').setFlagsFromString(value ? tuned : usual);
+  setFlags();
+}
+
+function setFlags() {
+  for (const { name, tuned, usual, lastV8 } of LONG_WORK_FLAGS) {
+    if (Number.parseInt(process.versions.v8) <= lastV8)
+      require('node:v8').setFlagsFromString(`--${name}=${isTuned ? tuned : usual}`);
+  }
+}
+
+function tuneAtLongWork() {
+  process.once('wn:long-work', () => setTuned(true));
+  // V8 sets the growth factor back to 2 when it makes the heap of a thread.
+  process.on('worker', (thread) => thread.once('online', () => isTuned && setFlags()));
 }
 
 /** A code cache fits only the flags under which it was made. */
@@ -84,7 +99,7 @@ async function withProgram(use) {
   const bundle = new Bundle(BUNDLE, path.join(DIST, CACHE_NAME));
   const userCache = bundle.hasCache ? undefined : attempt(() => userCacheFile(bundle));
   if (userCache !== undefined) bundle.openCache(userCache);
-  process.once('wn:long-work', () => setTuned(true));
+  tuneAtLongWork();
   await use(bundle.load(0));
   setTuned(false);
   if (bundle.cacheMisses > 0 && userCache !== undefined) replaceCache(userCache, bundle);

@@ -22,6 +22,7 @@ const STALE_MS = 1_000;
 const LAST_WORK_MS = 500;
 const NEW_COPY_GARBAGE_BYTES = 32_000_000;
 const IMPORT_FILES_MIN = 2_000;
+const LONG_WORK_CHUNK_BYTES = 32_000_000;
 const LONG_TRANSFER_BYTES = 200_000;
 const BAR_CHARS = 24;
 const CLEAR_LINE = '\r\u001b[2K';
@@ -36,6 +37,7 @@ export class CommandProgress implements ProgressPort {
   makesCopy = false;
   #drawnMs = -Infinity;
   #isHidden = false;
+  #chunkBytes = 0;
   /** Stopped work may have left a cache half changed, so no scan may follow it. */
   #wasStopped = false;
   /** Set while a bar is on the screen. */
@@ -56,6 +58,11 @@ export class CommandProgress implements ProgressPort {
     if (bytes >= LONG_TRANSFER_BYTES) this.#draw(() => `${label} ${sizeText(bytes)}`);
   }
 
+  countChunkBytes(bytes: number): void {
+    this.#chunkBytes += bytes;
+    if (this.stopsSynchronousWork && this.#chunkBytes >= LONG_WORK_CHUNK_BYTES) announceLongWork();
+  }
+
   #draw(line: () => string): void {
     if (this.terminal === null || this.#isHidden) return;
     const nowMs = this.clock.monotonicMs();
@@ -69,10 +76,8 @@ export class CommandProgress implements ProgressPort {
   async step(label: string, done: number, total?: number): Promise<void> {
     this.show(label, done, total);
     if (await this.isInterrupted()) throw interruptedError();
-    // `bin/load.js` then tunes V8.
     const isLong = this.stopsSynchronousWork && isImport(label, total);
-    if (isLong || (this.makesCopy && label === 'receiving'))
-      (process as NodeJS.EventEmitter).emit('wn:long-work');
+    if (isLong || (this.makesCopy && label === 'receiving')) announceLongWork();
     await trimCommandMemory(this.makesCopy ? NEW_COPY_GARBAGE_BYTES : undefined);
   }
 
@@ -121,6 +126,11 @@ export class CommandProgress implements ProgressPort {
     const { reason, hasLongGrace } = this.interruption;
     return reason !== undefined && reason !== 'EPIPE' && !hasLongGrace;
   }
+}
+
+/** `bin/load.js` then tunes V8. */
+function announceLongWork(): void {
+  (process as NodeJS.EventEmitter).emit('wn:long-work');
 }
 
 export function isImport(label: string, total = 0): boolean {

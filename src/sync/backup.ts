@@ -77,7 +77,7 @@ function everythingOf(replica: Replica): BundleSource {
   return {
     workspace: store.workspace,
     strong: store.strong,
-    readBlob: (hash) => store.readBlob(hash),
+    readBlob: (hash, buffer) => store.readBlob(hash, buffer),
     blobsSince: (have) => store.blobsSince(have),
     *since(have: readonly AdvertisedLogHead[]): Iterable<CommitRun> {
       yield* store.since(have);

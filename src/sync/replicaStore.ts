@@ -222,8 +222,10 @@ export class ReplicaStore implements SyncStore, BundleSource {
     return knownAnchors.some((url) => url.includes(showDevice(peer).replace('did:key:', '')));
   }
 
-  readBlob(hash: string): Uint8Array | null {
-    return this.replica.blobs.read(hash);
+  readBlob(hash: string, buffer?: Uint8Array): Uint8Array | null {
+    const bytes = this.replica.blobs.read(hash, buffer);
+    this.replica.progress.countChunkBytes?.(bytes?.byteLength ?? 0);
+    return bytes;
   }
 
   blobsSince(theirs: readonly AdvertisedLogHead[], strongAfter = 0): AsyncIterable<string> {
@@ -256,7 +258,9 @@ export class ReplicaStore implements SyncStore, BundleSource {
     const refused = await takeChunksAndHeal(this.replica, chunks);
     const stepsBefore = Math.floor(this.chunksReceived / CHUNKS_PER_STEP);
     this.chunksReceived += chunks.length;
-    for (const { bytes } of chunks) this.bytesReceived += bytes.byteLength;
+    const bytes = chunks.reduce((sum, chunk) => sum + chunk.bytes.byteLength, 0);
+    this.bytesReceived += bytes;
+    this.replica.progress.countChunkBytes?.(bytes);
     this.replica.progress.showBytes?.('receiving files:', this.bytesReceived);
     if (Math.floor(this.chunksReceived / CHUNKS_PER_STEP) > stepsBefore)
       await this.replica.progress.step('receiving chunks', this.chunksReceived);

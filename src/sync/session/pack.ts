@@ -5,6 +5,7 @@
 import { concat } from '../../core/bytes.js';
 import { assert, WnError } from '../../core/errors.js';
 import {
+  CHUNK_BYTES_MAX,
   SYNC_FRAME_BYTES_MAX,
   SYNC_MESSAGE_BYTES_MAX,
   SYNC_RUN_BYTES_MAX,
@@ -100,13 +101,16 @@ function* framesOf(runs: readonly CommitRun[]): Generator<PackedFrame> {
   }
 }
 
+/** Each frame is a copy. New memory for each reading would double the garbage of a transfer. */
+let chunkBuffer: Uint8Array | undefined;
+
 /** Yields a BLOB frame for each hash, in order. Missing chunks are reported as absent. */
 export function* packBlobs(
   store: Pick<SyncStoreQueries, 'readBlob'>,
   hashes: Iterable<string>,
 ): Generator<PackedFrame> {
   for (const hash of hashes) {
-    const bytes = store.readBlob(hash);
+    const bytes = store.readBlob(hash, (chunkBuffer ??= new Uint8Array(CHUNK_BYTES_MAX)));
     const frame = encodeMessage({ type: 'blob', hash, bytes });
     yield { frame, commits: 0, blobs: bytes === null ? 0 : 1, mark: blobDigestInput(hash, bytes) };
   }

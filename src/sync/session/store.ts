@@ -146,7 +146,8 @@ export interface SyncStoreQueries {
   blobsThatFit?(limit: number): readonly string[] | null;
   /** The wanted chunks for which there is no room, with a few of their files. Null if all fit. */
   declinedBlobs?(): (DeclinedChunks & { readonly paths: readonly string[] }) | null;
-  readBlob(hash: string): Uint8Array | null;
+  /** The result may be part of `buffer`. */
+  readBlob(hash: string, buffer?: Uint8Array): Uint8Array | null;
   holdsBlob(hash: string): boolean;
   /** True for a peer that gets all chunks from the other anchors, too. */
   isAnchor?(peer: DeviceId): boolean;
