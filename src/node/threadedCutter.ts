@@ -13,12 +13,18 @@ import { builtFile } from './builtFile.js';
 const THREAD_AFTER_BYTES = 12 * 1024 * 1024;
 /** The thread takes 10 MB, which a process that runs for months should give back. */
 const THREAD_IDLE_MS = 2_000;
+/**
+ * After so many bytes, the thread ends with the content, because the index needs memory for all those
+ * chunks next. Another start then costs little beside the work done.
+ */
+const THREAD_LIFE_BYTES = 256 * 1024 * 1024;
 const THREAD_YOUNG_MIB = 1;
 
 export class ThreadedCutter {
   private thread: Worker | null = null;
   private isReady = false;
-  private bytesWithoutThread = 0;
+  /** Since the last `stop`. */
+  private bytesCut = 0;
   /** The thread answers in this order. Null means that it has ended. */
   private readonly waiting: ((chunks: readonly CutChunk[] | null) => void)[] = [];
   private idleTimer: NodeJS.Timeout | undefined;
@@ -36,7 +42,13 @@ export class ThreadedCutter {
 
   async cut(window: ContentWindow): Promise<readonly CutChunk[]> {
     clearTimeout(this.idleTimer);
-    const chunks = this.isReady ? await this.ask(window) : this.startIfWorthwhile(window);
+    const before = this.bytesCut;
+    this.bytesCut += window.bytes.length;
+    // Tries only once for a stretch of work, since a system that refuses a thread would do so again.
+    if (before < THREAD_AFTER_BYTES && this.bytesCut >= THREAD_AFTER_BYTES && this.processors > 1)
+      this.thread = tryOr(null, () => this.start());
+    const chunks = this.isReady ? await this.ask(window) : null;
+    if (window.isLast && this.bytesCut >= THREAD_LIFE_BYTES) this.stop();
     clearTimeout(this.idleTimer);
     this.idleTimer = setTimeout(() => this.stop(), THREAD_IDLE_MS).unref();
     return chunks ?? cutWindow(window);
@@ -46,7 +58,7 @@ export class ThreadedCutter {
   stop(): void {
     void this.thread?.terminate();
     this.thread = null;
-    this.bytesWithoutThread = 0;
+    this.bytesCut = 0;
     this.noteEnd();
   }
 
@@ -54,15 +66,6 @@ export class ThreadedCutter {
     this.thread?.ref();
     this.thread?.postMessage(window);
     return new Promise((resolve) => this.waiting.push(resolve));
-  }
-
-  /** Tries only once for a stretch of work, since a system that refuses a thread would do so again. */
-  private startIfWorthwhile({ bytes }: ContentWindow): null {
-    const before = this.bytesWithoutThread;
-    this.bytesWithoutThread += bytes.length;
-    const isDue = before < THREAD_AFTER_BYTES && this.bytesWithoutThread >= THREAD_AFTER_BYTES;
-    if (isDue && this.processors > 1) this.thread = tryOr(null, () => this.start());
-    return null;
   }
 
   private start(): Worker {

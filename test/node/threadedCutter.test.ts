@@ -87,6 +87,16 @@ describe('node/threadedCutter', () => {
     await expectRight(1);
   });
 
+  it('ends the thread with a content once it has cut 256 MiB', async () => {
+    cutter = new ThreadedCutter(builtFile('cutthread.cjs'), 2);
+    await cutUntilThreadIsReady();
+    const window = windowOf(1);
+    await Promise.all(Array.from({ length: 256 }, () => cutter.cut(window)));
+    assert.equal(cutter.usesThread, true);
+    await expectRight(2);
+    assert.equal(cutter.usesThread, false);
+  });
+
   it('does the work itself if the thread doesn’t start', async () => {
     cutter = new ThreadedCutter(join(folder, 'missing.cjs'), 2);
     await cutMebibytes(12);

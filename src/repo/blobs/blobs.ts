@@ -325,12 +325,18 @@ export class Blobs {
     await packs.run(async () => {
       for await (const span of spans) {
         const { hash, length, fingerprint } = span;
-        if (fingerprint !== undefined) fingerprints.set(hash, fingerprint);
         stored += length;
         progress.countChunkBytes?.(length);
         if (chunks.push(hash) % (packs.isWriting ? CHUNKS_PER_TURN : ITEMS_PER_STEP) === 0)
           await progress.step('storing', stored, size);
         if (!packs.has(hash) && !this.holds(hash)) await packs.add({ hash, bytes: read(span) });
+        if (fingerprint !== undefined) fingerprints.set(hash, fingerprint);
+        // A fingerprint waits only until its chunk is in the index. Those of 2 GB would take 4 MB.
+        for (const [oldest, waiting] of fingerprints) {
+          if (packs.has(oldest)) break;
+          indexFingerprint(this.tables, oldest, waiting);
+          fingerprints.delete(oldest);
+        }
       }
       if (chunks.length <= INLINE_CHUNKS_MAX) return [];
       const listed = encodeChunkList(chunks);
