@@ -98,15 +98,26 @@ describe('pages', () => {
     assert.deepEqual(unlinked, []);
   });
 
-  it('begin with a README of at most 800 words beside its tables', () => {
-    const words = matches(read('README.md').replace(/^\|.*$/gm, ''), /\S+/g).length;
-    assert.ok(words <= 800, `the README has ${words} words`);
+  it('begin with a README of at most 700 words, without hidden steps', () => {
+    const words = matches(read('README.md'), /\S+/g).length;
+    assert.ok(words <= 700, `the README has ${words} words`);
+    assert.doesNotMatch(read('README.md'), /<!--/);
   });
 
-  it('have at most 83,350 words in the manual, as wc counts them', () => {
+  it('have a tutorial that defines at most eight terms, each before a screen shows it', () => {
+    const page = read('docs/guide/tutorial.md');
+    const terms = [...page.matchAll(/\*\*(.+?)s?\*\*/g)];
+    assert.ok(terms.length <= 8, terms.map(([, term]) => term).join(', '));
+    const screensOf = (text: string) => matches(text, /^```console\n.*?^```$/gms).join('\n');
+    for (const { 1: term = '', index } of terms)
+      assert.ok(!screensOf(page.slice(0, index)).toLowerCase().includes(term), term);
+    assert.doesNotMatch(screensOf(page), /\b(anchor|claim|delegate|entry|term|token|voter)s?\b/i);
+  });
+
+  it('have at most 83,000 words in the manual, as wc counts them', () => {
     const manual = pages.filter((page) => page.startsWith('docs/'));
     const words = manual.flatMap((page) => matches(read(page), /\S+/g)).length;
-    assert.ok(words <= 83_350, `the manual has ${words} words; cut what it says twice`);
+    assert.ok(words <= 83_000, `the manual has ${words} words; cut what it says twice`);
   });
 
   it('have the version of the package in the changelog and the deploy files', () => {

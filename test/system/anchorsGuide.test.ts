@@ -25,11 +25,16 @@ const SYNC_WAIT_MS = 120_000;
 
 /** A comment says where a line is typed. It holds for the rest of its block, or until the next one. */
 const PLACES: readonly (readonly [RegExp, (line: string) => Command[]])[] = [
-  [/on your next device/, (line) => [line, 'cd ~/notes'].map((each) => at('lap', each))],
+  [/on the laptop/, (line) => [at('lap', line)]],
+  [/on the first device|copy this file|cron syncs/, (line) => [at('desk', line)]],
+  [/on the web server/, (line) => [at('web', line)]],
   [/on each host/, (line) => ANCHORS.map((name) => at(name, line.replace('a1', name)))],
   [/each printed address/, (line) => ANCHORS.map((name) => at('desk', line.replace('a1', name)))],
   [/then on your other devices/, (line) => DEVICES.map((name) => at(name, line))],
-  [/store the printed secret/, (line) => [at('desk', `${line} > ~/ticket`)]],
+  [
+    /store the printed secret/,
+    (line) => [at('desk', line.includes('member') ? `${line} > ~/ticket` : line)],
+  ],
   [/in the job/, (line) => [at('ci', line)]],
 ];
 
@@ -42,17 +47,14 @@ const patiently = (line: string): string =>
 
 const at = (host: string, line: string): Command => ({ host, line });
 
-/**
- * Leaves out `npm`, which needs a registry: the hosts have this checkout's `wn`. The session at the
- * top belongs to `product/sessions.test.ts`.
- */
+/** Leaves out `npm`, which needs a registry: the hosts have this checkout's `wn`. */
 function readmeCommands(): Command[] {
   return [...README.matchAll(/^```sh\n(.*?)^```$/gms)].flatMap(([, block]) => {
     let place = (line: string): Command[] => [at('desk', line)];
     return block!.split('\n').flatMap((text) => {
       const [line = '', comment = ''] = text.split(/ +# /);
       place = PLACES.find(([words]) => words.test(comment))?.[1] ?? place;
-      return line === '' || line.startsWith('npm ') ? [] : place(line);
+      return /^($|#|npm )/.test(line) ? [] : place(line);
     });
   });
 }
@@ -71,7 +73,7 @@ describe('the README, and the guide to SSH, anchors, cron and CI', function () {
     const why = whyNoHosts();
     if (why !== null) skip(this, why);
     [top, network] = [scratch(), new Network()];
-    hosts = createHosts(network, top, [...DEVICES, 'server', 'ci', ...ANCHORS]);
+    hosts = createHosts(network, top, [...DEVICES, 'server', 'ci', 'web', ...ANCHORS]);
     operator = new Operator(hosts);
     fs.cpSync(join(ROOT, 'docs'), fileAt('desk', 'notes'), { recursive: true });
     await hosts.get('server')!.startSshd();
@@ -113,20 +115,25 @@ describe('the README, and the guide to SSH, anchors, cron and CI', function () {
   const untilDevicesShow = (file: string, text: string): Promise<void> =>
     untilSynced(() => DEVICES.filter((name) => textAt(name, `notes/${file}`) !== text));
 
-  it('runs the README in its own order, so with wn up on', async () => {
+  it('runs the README in its own order', async () => {
     for (const { host, line } of readmeCommands()) {
-      const WN_TICKET = textAt('desk', 'ticket') ?? '';
-      // A person is slower than the autosave, which takes the file before the strong commit does.
-      if (line.includes('commit --strong'))
+      // The user may have tried `wn up`, which takes the file before the strong commit does.
+      if (line.includes('commit --strong')) {
+        await operator.type(host, 'wn up');
         await untilSynced(() => (textAt('server', 'notes/counters.md') ? [] : ['the autosave']));
-      const isAsked = line.startsWith('wn member invite');
-      const typed = isAsked
-        ? `echo y | script -qec '${line}' /dev/null; cp ~/lap.invitation '${fileAt('lap', '')}'`
-        : patiently(line);
+      }
+      const [, file, receiver] = /~\/((\w+)\.invitation)/.exec(line) ?? [];
+      const typed =
+        receiver === undefined
+          ? patiently(line)
+          : `echo y | script -qec '${line}' /dev/null; cp ~/${file} '${fileAt(receiver, '')}'`;
+      const WN_TICKET = textAt('desk', 'ticket') ?? '';
       const printed = await operator.type(host, typed, host === 'ci' ? { WN_TICKET } : {});
       assert.doesNotMatch(printed, /nothing to commit/, line);
+      if (line.includes('cat party.md')) assert.match(printed, /^We meet at six. Bring lamps.$/m);
     }
     const drawn = '---\nbuild: 1\n---\n';
+    assert.equal(textAt('web', 'site/counters.md'), drawn, 'the job hasn’t waited');
     await untilSynced(() =>
       ['desk', 'server'].filter((name) => textAt(name, 'notes/counters.md') !== drawn),
     );

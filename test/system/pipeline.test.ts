@@ -18,6 +18,7 @@ import { guideCommands } from './support/operator.js';
 const SETTINGS_PAGE = guidePage('settings.md');
 const DEPLOY_SCRIPT = blockWith(CI_PAGE, 'fields.deployed') + blockWith(CI_PAGE, 'live staging');
 const SERVERS = ['web1', 'web2'];
+const CANARY = 'web0';
 /** With five, two jobs that go on to release wait for the lock together. */
 const JOBS_PER_ROUND = rounds(6, 5);
 
@@ -121,6 +122,12 @@ describe('a pipeline that releases to servers', function () {
     assert.equal(status, 0, `build ${job.build}\n${stdout}${stderr}`);
     if (stdout.includes(`is newer than ${job.build}`)) return 'skipped';
     assert.equal(job.tested, `${job.sha}\n`);
+    // The job has waited for the servers.
+    for (const server of [...SERVERS, CANARY])
+      assert.ok(
+        served(server).some(({ build }) => build === job.build),
+        `${server} lacks build ${job.build}`,
+      );
     released.push(job.build);
     return 'released';
   }
@@ -213,14 +220,15 @@ describe('a pipeline that releases to servers', function () {
       [/wn init .* && /, ''],
       [/ --via \S+/, ''],
     );
-    await run('desk', `${forServers}\nwn sync`);
+    await run('desk', `${forServers}\nwn tag canary\nwn sync`);
     const onServer = adapted(
       settingsLines('hooks.arrived'),
       [/ (?=\/etc\/nginx|\/srv)/g, ' $HOME'],
       [/^wn schedule .*/m, ''],
     );
-    for (const server of SERVERS) {
-      await run(server, `mkdir -p srv etc/nginx/conf.d; cp ../desk/ticket .\n${onServer}`);
+    for (const server of [...SERVERS, CANARY]) {
+      const lines = server === CANARY ? adapted(onServer, [/tag=live/, 'tag=canary']) : onServer;
+      await run(server, `mkdir -p srv etc/nginx/conf.d; cp ../desk/ticket .\n${lines}`);
       const up = 'cd site; exec wn up --foreground --listen 127.0.0.1:0';
       run(server, up).catch((error: unknown) => void (serverFault = error));
     }
@@ -239,7 +247,7 @@ describe('a pipeline that releases to servers', function () {
   });
 
   it('goes back by one release with only a ticket', () =>
-    rollsBackByOne(() => runAsJob(blockWith(CI_PAGE, 'live@{1}'))));
+    rollsBackByOne(() => runAsJob(blockWith(CI_PAGE, '--get rollback'))));
 
   it('has given no number twice', () => {
     assert.equal(new Set(jobs.map(({ build }) => build)).size, played.length * JOBS_PER_ROUND);

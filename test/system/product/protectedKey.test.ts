@@ -57,13 +57,16 @@ describe('a protected key', function () {
 
   it('runs the README’s first screen, and a schedule', async () => {
     const [desk, lap] = [await protectedDevice('desk'), await protectedDevice('lap')];
-    const screen = /^cd ~\/notes\n([^`]*)```/m.exec(
+    const screen = /^cd ~\/notes.*\n([^`]*)```/m.exec(
       fs.readFileSync(join(ROOT, 'README.md'), 'utf8'),
     )![1]!;
     const isAtServer = (name: string): boolean => fs.existsSync(join(top, 'server/notes', name));
     desk.write('a.md', 'one\n');
     try {
-      for (const line of screen.split('\n').filter(Boolean)) {
+      for (const line of [
+        ...screen.split('\n').filter((each) => each.startsWith('wn ')),
+        'wn up',
+      ]) {
         const typed = line
           .replace(/\s+#.*/, '')
           .replace('server:', 'localhost:')
@@ -75,7 +78,7 @@ describe('a protected key', function () {
           await desk.json(['member', 'init', '--yes']);
           await desk.json(['anchors', 'add', 'origin']);
         }
-        const device = line.includes('next device') ? lap.in(join(top, 'lap')) : desk;
+        const device = line.includes('on the laptop') ? lap.in(join(top, 'lap')) : desk;
         await device.json(words[0] === 'up' ? [...words, '--listen', '127.0.0.1:0'] : words);
       }
       assert.equal(fs.readFileSync(join(lap.root, 'a.md'), 'utf8'), 'one\n');
