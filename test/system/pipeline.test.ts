@@ -1,5 +1,5 @@
 /**
- * Runs the recipes of `docs/guide/ci.md` and `docs/guide/settings.md` together: jobs release through
+ * Runs the recipes of `docs/guide/ci.md` and `docs/guide/deploying.md` together: jobs release through
  * three anchors to two servers. Each test goes on from the state that the previous one left.
  */
 import assert from 'node:assert/strict';
@@ -15,7 +15,7 @@ import { CiJob, WAIT_MS, WN_LAUNCHER, type CiSystem } from './support/ciJob.js';
 import { blockWith, CI_PAGE, guidePage } from './support/ciRecipes.js';
 import { guideCommands } from './support/operator.js';
 
-const SETTINGS_PAGE = guidePage('settings.md');
+const SETTINGS_PAGE = guidePage('deploying.md');
 const DEPLOY_SCRIPT = blockWith(CI_PAGE, 'fields.deployed') + blockWith(CI_PAGE, 'live staging');
 const SERVERS = ['web1', 'web2'];
 const CANARY = 'web0';

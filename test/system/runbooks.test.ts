@@ -1,5 +1,5 @@
 /**
- * Causes each accident of `docs/guide/backup.md` and of the table of events in `deploy.md`, and types
+ * Causes each accident of `docs/guide/backup.md` and of the table of events in `services.md`, and types
  * the page's repair. A CI job draws a number before and after. Each test goes on from the state that
  * the previous one left.
  */
@@ -32,7 +32,7 @@ const SECTIONS = new Map(
 
 /** What the table of events says to do, by event. */
 const EVENTS = new Map(
-  [.../^\| event .*?\n\n/ms.exec(page('deploy.md'))![0].matchAll(/^\| (.*?) +\| (.*?) +\|$/gm)]
+  [.../^\| event .*?\n\n/ms.exec(page('services.md'))![0].matchAll(/^\| (.*?) +\| (.*?) +\|$/gm)]
     .slice(2)
     .map(([, event, repair]) => [event!, repair!]),
 );
@@ -83,7 +83,7 @@ describe('the runbooks', function () {
 
   /** Types the event's commands on the desk, then those of the last section that it links to. */
   async function repair(event: string, values: Record<string, string> = {}, anchors = ['a1']) {
-    const text = EVENTS.get(event) ?? assert.fail(`deploy.md has no event "${event}"`);
+    const text = EVENTS.get(event) ?? assert.fail(`services.md has no event "${event}"`);
     untriedEvents.delete(event);
     for (const line of inlineCommands(text))
       await type(line.startsWith('wn remote') ? 'lap' : 'desk', line, values);

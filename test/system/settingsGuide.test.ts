@@ -1,5 +1,5 @@
 /**
- * Types the recipes of `docs/guide/settings.md` on hosts with cron, sshd and Debian's nginx. Each
+ * Types the recipes of `docs/guide/deploying.md` on hosts with cron, sshd and Debian's nginx. Each
  * test goes on from the state that the previous one left.
  */
 import assert from 'node:assert/strict';
@@ -14,7 +14,7 @@ import { Network } from './support/namespaces.js';
 import { guideCommands, Operator } from './support/operator.js';
 import { isRefused, isTagged, siteFiles, WebServer, whyNoNginx } from './support/webServer.js';
 
-const GUIDE = fs.readFileSync(join(ROOT, 'docs/guide/settings.md'), 'utf8');
+const GUIDE = fs.readFileSync(join(ROOT, 'docs/guide/deploying.md'), 'utf8');
 const SERVERS = ['web1', 'web2', 'web3'];
 /** Every ten changes have a refused one, one without a tag, and one that all servers must serve. */
 const CHANGES = rounds(50, 20);

@@ -31,6 +31,6 @@ describe('deploy/prometheus/alerts.yaml', () => {
 
   it('has a unit test and a row in the guide for each alert', () => {
     assert.deepEqual(alertsIn('alerts.test.yaml'), alertsIn('alerts.yaml'));
-    assert.deepEqual(alertsIn('../../docs/guide/deploy.md'), alertsIn('alerts.yaml'));
+    assert.deepEqual(alertsIn('../../docs/guide/services.md'), alertsIn('alerts.yaml'));
   });
 });

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs as root in the machine of systemd.ts, once for each STAGE. It follows docs/guide/deploy.md.
+# Runs as root in the machine of systemd.ts, once for each STAGE. It follows docs/guide/services.md.
 # The system's units run the standalone file. Ann has wn up, and Ben a schedule, from the package.
 export PATH=/usr/local/bin:/usr/sbin:/usr/bin
 UNITS=/etc/systemd/system
