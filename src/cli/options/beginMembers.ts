@@ -113,7 +113,7 @@ export function renderMemberPlan(
   if (persons.filter(({ kind, devices }) => kind === 'person' && devices.length === 1).length > 1) {
     const flag = '--person NAME=DEVICE,DEVICE';
     const [how, what] = isOffer
-      ? ['answer no, and run:', `wn member init ${flag}`]
+      ? ['answer no, and run:', 'wn member init --person NAME=DEVICE,DEVICE']
       : ['say so with', flag];
     if (isPlain)
       out.nextStep(
