@@ -121,7 +121,8 @@ describe('the guide to settings on servers', function () {
     for (const web of servers) {
       await web.stop();
       web.assertOnlyWholeStates();
-      await operator.type(web.host.name, 'wn sync && wn status --check');
+      // The stop may have killed a scheduled run, which fails the check until the next one.
+      await operator.type(web.host.name, 'wn schedule run && wn status --check');
       await web.host.run('diff -r -x .wn site /srv/live');
     }
     const log = await operator.type('desk', 'wn status --check && wn log --json --limit 200');
