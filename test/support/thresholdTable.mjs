@@ -207,6 +207,8 @@ export const KEPT_REAL = {
     'repo/startingPoint/pieces.ts': 'PLAIN_PIECE_BYTES_MAX',
     'sync/chunkFlow.ts': 'WINDOW_BYTES_MIN PIECES_PER_WINDOW',
     'sync/lan/neighbours.ts': 'ADDRESSES_PER_ANNOUNCEMENT_MAX',
+    'sync/reports/store.ts': 'PLACES_PER_DEVICE_MAX',
+    'sync/session/frames.ts': 'REPORTS_PER_MESSAGE_MAX',
     'sync/storage/startingPoints.ts': 'PIECES_PER_SEGMENT',
   },
   'changes what a command keeps or shows': {
