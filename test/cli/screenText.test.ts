@@ -23,6 +23,8 @@ describe('text for a terminal', () => {
   it('keeps a command that is wider than the window, but not a sentence about wn', () => {
     const command = 'wn remote add backup server:a/long/path --name usb';
     assert.deepEqual(wrapped(`add it: ${command}`), ['add it:', `  ${command}`]);
+    const nested = 'ssh host sh -s $(cat a/key.pub) < a/install.sh';
+    assert.deepEqual(wrapped(`add it: ${nested}`), ['add it:', `  ${nested}`]);
     assert.deepEqual(wrapped('there is no wn repository in this folder')[1], '  this folder');
     assert.deepEqual(wrapped('wn has no branches that anybody could check out'), [
       'wn has no branches that',

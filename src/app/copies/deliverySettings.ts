@@ -8,14 +8,18 @@ import { pathInside } from '../../node/disk/nativePaths.js';
 import { PublishedLink } from '../../node/disk/publishedLink.js';
 import { SYSTEM } from '../../node/system/current.js';
 import { markFollowing, type SettingName, type SettingValue } from '../../repo/config/api.js';
+import { isRunner } from '../../repo/introduction.js';
 import { distrustMarkOf } from '../../repo/trustedCommands.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import { fetchTaggedBlobs } from '../remotes/oldVersions.js';
 import { unwrittenText } from '../results/committed.js';
-import type { Context } from '../workspace/context.js';
+import { notice, type Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { reportStoreOf } from '../../sync/reports/store.js';
 import { ownDelivery, tryAnnounce } from '../delivery/ownReport.js';
+
+const RUNNER_IS_NO_SERVER =
+  'warning: this copy joined with --as, like a CI job, so no release waits for it or hears of its failures; on a server, join again without --as';
 
 /** What is left undone after the settings have changed. */
 export interface Delivery {
@@ -104,6 +108,8 @@ export async function deliverNow(context: Context, repository: Repository): Prom
   const { unwritten } = await repository.work.updateFiles();
   const failure = await repository.arrivals.settle().catch(rethrowIfBug);
   await tryAnnounce(context, repository);
+  if (isRunner(repository.replica) && repository.own.followed.name !== null)
+    await notice(context, RUNNER_IS_NO_SERVER);
   // The report remembers the releases that this copy took, also before its next sync.
   await ownDelivery(repository);
   await reportStoreOf(repository.replica).saved();

@@ -2,9 +2,11 @@
  * Runs `wn doctor`: takes the list of findings, and adds what only a probe can show. No check commits
  * or syncs, and one that fails stops no other.
  */
+import { existsSync } from 'node:fs';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
 import { mapConcurrent } from '../../core/pool.js';
+import { isRefusedLogin } from '../../core/retry.js';
 import { SharedReplica } from '../../sync/shared.js';
 import type { Diagnosis } from '../findings/diagnosis.js';
 import { repairOf, type CopyFinding } from '../findings/finding.js';
@@ -15,6 +17,8 @@ import { leastDistanceText } from '../remotes/lag.js';
 import { throughUpLinks } from '../remotes/linked.js';
 import { remoteNamesOf, type RemoteNames } from '../remotes/remoteNames.js';
 import { remoteStatuses } from '../remotes/remotes.js';
+import { readSchedules } from '../schedule/schedule.js';
+import { ownKeysOf } from '../schedule/variables.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import { watchLedger } from '../workspace/ledgerCheck.js';
@@ -51,14 +55,14 @@ export interface DoctorOptions {
 }
 
 export async function runChecks(
-  context: Context,
+  given: Context,
   here: Repository,
   { timeoutMs, isForScreen, showEndAs }: DoctorOptions,
 ): Promise<DoctorResult & { readonly diagnosis: Diagnosis | null }> {
-  await checkBeforeSync(context, here, { isForced: true });
-  await watchLedger(new SharedReplica(here.replica, context.clock)).catch(rethrowIfBug);
+  await checkBeforeSync(given, here, { isForced: true });
+  await watchLedger(new SharedReplica(here.replica, given.clock)).catch(rethrowIfBug);
   const listed = await listFindings(here, { showDistance: leastDistanceText }).catch(rethrowIfBug);
-  const probes = await probeRemotes(context, here, timeoutMs);
+  const { context, probes } = await probeWithAnyLogin(given, here, timeoutMs);
   const diagnosis = await diagnoseByProbes(here, probes);
   const isCutOff = diagnosis?.cause === 'offline' && probes.every(({ error }) => error !== null);
   const asksVoters = !isForScreen || !(isCutOff || diagnosis?.cause === 'access');
@@ -117,6 +121,22 @@ function combine(probed: readonly Finding[], listed: readonly CopyFinding[]): re
   const isOverruled = ({ level, subject }: Finding): boolean =>
     level === 'ok' && added.some((each) => subject === undefined || each.subject === subject);
   return [...probed.filter((each) => !isOverruled(each)), ...added.map(fromList)];
+}
+
+/** Under cron, nobody can type a passphrase, and only the schedule's own keys may get in. */
+async function probeWithAnyLogin(
+  given: Context,
+  here: Repository,
+  timeoutMs: number,
+): Promise<{ readonly context: Context; readonly probes: readonly RemoteProbe[] }> {
+  const probes = await probeRemotes(given, here, timeoutMs);
+  const isRefused = probes.some(({ error }) => error !== null && isRefusedLogin(error));
+  const [schedule] = isRefused && !given.interactive ? readSchedules(given, here.location) : [];
+  const ownKeys = schedule?.variables && ownKeysOf(schedule.variables.file);
+  if (!ownKeys || ![ownKeys.general, ownKeys.folder].some((path) => existsSync(path)))
+    return { context: given, probes };
+  const context = { ...given, sshLogin: { ownKeys } };
+  return { context, probes: await probeRemotes(context, here, timeoutMs) };
 }
 
 async function probeRemotes(

@@ -38,6 +38,7 @@ import {
   sshKeyFile,
   storeVariablesFor,
   variablesFile,
+  ownKeysOf,
   removeUnusedKeys,
 } from './variables.js';
 import { WINDOWS_SCHEDULER } from './windowsTask.js';
@@ -108,9 +109,10 @@ export function listSchedules(context: Context): ScheduleListResult {
 
 export async function removeSchedules(context: Context): Promise<ScheduleListResult> {
   const { location, ids } = schedulesHere(context);
+  const hadKeys = ids.some((id) => existsSync(ownKeysOf(variablesFile(context.env, id)).folder));
   const removed = removeWhole(context.env, ids);
   if (location !== null) await forgetLastRun(context, location);
-  const notes = notesOnRemoval(removed);
+  const notes = [...notesOnRemoval(removed), ...(hadKeys ? [KEY_LINE_STAYS] : [])];
   return { ...list(context, location, ids), removed: removed.length, notes };
 }
 
@@ -124,6 +126,9 @@ export function removeScheduleOf(
   if (removed.length === 0) return [];
   return ['removed the schedule of this workspace', ...notesOnRemoval(removed)];
 }
+
+const KEY_LINE_STAYS =
+  'the schedule’s own key is deleted; its line in ~/.ssh/authorized_keys at the server ends with wn-sync-only, and can go';
 
 function notesOnRemoval(removed: readonly RemovedEntry[]): readonly string[] {
   const lines = removed.flatMap(({ edited = [] }) => edited);

@@ -4,6 +4,7 @@ import { EXIT, WnError, joinHints, messageAndHint } from '../../core/errors.js';
 import { isRetryable } from '../../core/retry.js';
 import { joinTexts, say, type UserText } from '../../core/phrase.js';
 import type { Remote } from '../../repo/config/api.js';
+import { chunkPlanOf } from '../../repo/upkeep/api.js';
 import { claimedAndChangedSince } from '../../tree/commit/claimedFiles.js';
 import { NOTICES } from '../findings/noticeTable.js';
 import { storeUntold } from '../workspace/untoldFile.js';
@@ -157,16 +158,18 @@ function leftBehindText({ waiting }: SyncResult, { mode }: SynchroniseOptions): 
 
 /** True while all gaps may close by themselves, and have lasted for less than `tolerateMs`. */
 async function areGapsTolerated(
-  { replica: { ports } }: Repository,
+  { replica }: Repository,
   { mode, tolerateMs = 0 }: SynchroniseOptions,
   { exchanged: { gaps = [], ends } }: SyncExchange,
 ): Promise<boolean> {
+  const { ports } = replica;
   // Only a sync that has looked everywhere can tell that the gaps have closed.
   const isSure = mode !== 'push' && ends.every(({ error, coveredBy }) => !error || coveredBy);
   if (gaps.length === 0 && !isSure) return false;
   const sinceMs = await noteGapsSince(ports, gaps.length > 0);
   const isRecent = sinceMs !== null && Math.abs(ports.clock.wallMs() - sinceMs) < tolerateMs;
-  return isRecent && gaps.every(mayCloseByItself);
+  // Content that doesn't fit on this disk won't arrive by itself.
+  return isRecent && gaps.every(mayCloseByItself) && chunkPlanOf(replica) === null;
 }
 
 /** The error of a sync whose commit was held back. It carries the outcome of the exchange. */

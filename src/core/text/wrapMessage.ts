@@ -45,7 +45,7 @@ function* unbreakablePieces(text: string, width: number): Generator<string> {
   for (let start = 0; start < words.length;) {
     let end = start + 1;
     if (PROGRAM.test(bare[start]!) && !BEFORE_NOUN.test(bare[start - 1] ?? '')) {
-      while (end < words.length && !CLAUSE_END.test(bare[end - 1]!)) end += 1;
+      while (end < words.length && !endsClause(bare.slice(start, end))) end += 1;
       // The clause may be a sentence that only begins with a command.
       const isTooWide = visibleWidth(bare.slice(start, end).join('').trimEnd()) > width;
       const last = bare.slice(start, end).findLastIndex((word) => !PLAIN_WORD.test(word));
@@ -54,4 +54,9 @@ function* unbreakablePieces(text: string, width: number): Generator<string> {
     yield words.slice(start, end).join('');
     start = end;
   }
+}
+
+/** The parenthesis of a `$(…)` belongs to the command. */
+function endsClause(words: readonly string[]): boolean {
+  return CLAUSE_END.test(words.join('').replace(/\$\([^)]*\)/g, 'word'));
 }

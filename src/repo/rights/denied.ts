@@ -120,7 +120,7 @@ function howCiSystemGetsRight({ name, removedMs }: RosterMember, change: string)
     removedMs === null
       ? `an admin can change what ${name} may do (${change}), and make a new secret (${elsewhere(wn('member invite', [name]))})`
       : `${name} was removed; ask an admin for a new secret (wn member add NAME --ci)`;
-  return `${how}; make a new copy with it: wn join FILE DIR --as NAME`;
+  return `${how}; then make a new copy, in a CI job: wn join FILE DIR --as NAME; on a server: wn join FILE DIR`;
 }
 
 function askForInvitation(command: UserText): UserText {

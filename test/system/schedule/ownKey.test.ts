@@ -74,6 +74,8 @@ describe('the key of an unattended login', function () {
     await logOut();
     await desk.run('echo Milk. > notes/todo.md');
     await eventually('cron has synced', () => isAtServer('notes/todo.md'), 200_000);
+    const checked = await desk.attempt('cd notes; wn doctor --quiet');
+    assert.deepEqual([checked.exit, checked.stdout], [0, ''], checked.stderr);
 
     // The run has left its login open, and the user's own commands must not end up in it.
     assert.match((await typed('ssh server id')).screen, /uid=0/);

@@ -235,6 +235,18 @@ describe('a wait for the servers', () => {
       );
     }));
 
+  it('warns a server that joins as a runner, since nobody will wait for it', () =>
+    inWorld(async (world) => {
+      const { desk } = await startSite(world, 1);
+      const ticket = join(world.root, 'web.ticket');
+      await desk.ok('invite', '--act', 'read', '--out', ticket);
+      await desk.ok('sync');
+      const follows = ['--config', 'receive.tag=live'];
+      const joining = world.machine('web').start('join', ticket, '.', '--as', 'web', ...follows);
+      await joining.wait();
+      assert.match(joining.output, /no release waits for it/);
+    }));
+
   it('hears of a disk that is too full for the move itself', () =>
     inWorld(async (world) => {
       const { addServer, commit, startJob } = await startSite(world, 1);
