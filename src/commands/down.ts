@@ -1,6 +1,7 @@
 /** `wn down`: takes a workspace out of the background process. */
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import { takeDown, type DownResult } from '../app/up/start.js';
+import { asTyped, wn } from '../core/hints/commandLine.js';
 
 export default class Down extends WnCommand<typeof Down, DownResult> {
   static override readonly summary = 'Stop syncing this folder in the background';
@@ -38,6 +39,8 @@ export default class Down extends WnCommand<typeof Down, DownResult> {
     for (const path of paths)
       out.prose`${out.style.folder(path)} no longer syncs in the background`;
     if (left.length > 0) out.prose`still up: ${left.map(out.style.folder).join(', ')}`;
-    if (out.style.isPlain && paths.length > 0) out.nextStep('To start again', 'wn up');
+    const isHere = this.args.dir === undefined && !this.flags.all;
+    for (const path of out.style.isPlain ? paths : [])
+      out.nextStep('To start again', wn('up', { C: isHere ? undefined : asTyped(path) }));
   }
 }

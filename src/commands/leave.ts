@@ -13,6 +13,7 @@ import { takeDownAfterLeaving } from '../app/up/afterLeaving.js';
 import { DRY_RUN_TEXT } from '../cli/render/revoked.js';
 import { renderNotices } from '../cli/render/notices.js';
 import { renderSync } from '../cli/render/sync.js';
+import { wn } from '../core/hints/commandLine.js';
 
 export default class Leave extends WnCommand<typeof Leave, LeaveResult> {
   static override readonly summary = 'Leave the workspace';
@@ -74,6 +75,6 @@ function renderScreen(result: LeaveResult, out: TextOutput): void {
   const untold = remotes.filter(({ ok, coveredBy }) => !ok && coveredBy === undefined);
   for (const { name, error } of untold)
     out.prose`${name} doesn’t know yet: ${error?.message ?? 'failed'}`;
-  if (untold.length > 0) out.nextStep('To try again', 'wn leave');
+  if (untold.length > 0) out.nextStep('To try again', wn('leave'));
   else out.nextStep('To come back', 'wn join TICKET');
 }

@@ -54,7 +54,7 @@ export default class RequestCommand extends WnCommand<typeof RequestCommand, Req
     }
     if (promotion !== undefined) {
       out.nextStep('For more rights, ask an admin to run', promotion);
-      return out.nextStep('Afterwards, run here', 'wn sync');
+      return out.nextStep('Afterwards, run here', wn('sync'));
     }
     if (renewal !== undefined)
       out.line('Your access has ended. Your files and edits are safe here.');
@@ -63,6 +63,6 @@ export default class RequestCommand extends WnCommand<typeof RequestCommand, Req
       renewal ?? elsewhere(wn('cap grant', [request])),
     );
     if (renewal === undefined) out.line('That command prints what to run here next.');
-    else out.nextStep('Afterwards, run here', 'wn sync');
+    else out.nextStep('Afterwards, run here', wn('sync'));
   }
 }

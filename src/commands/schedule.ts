@@ -215,7 +215,10 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
       if (log !== null) out.prose`It writes failures to ${style.folder(log)}.`;
     }
     if (this.#isAlone)
-      out.nextStep('It has no remote to sync with. To add one', 'wn remote add NAME ADDRESS');
+      out.nextStep(
+        'It has no remote to sync with. To add one',
+        wn('remote add', ['NAME', 'ADDRESS']),
+      );
     if (notKept.length > 0) {
       out.prose`It doesn’t keep ${notKept.join(', ')}, because these keys expire. For a bucket, set AWS_PROFILE and run wn schedule again.`;
     }
@@ -229,7 +232,7 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
     } else if (removed > 0) out.line('Removed the schedule. Your files stay as they are.');
     else {
       out.line('This workspace has no schedule.');
-      out.nextStep('To make one', 'wn schedule --every 15m --commit');
+      out.nextStep('To make one', wn('schedule', { every: '15m', commit: true }));
     }
   }
 }

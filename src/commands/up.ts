@@ -6,6 +6,7 @@ import { runUpProcess, runUpService } from '../app/up/process.js';
 import { UpRegistry, type OpeningResult } from '../app/up/registry.js';
 import { bringUp, findOrOfferWorkspace, upText, type UpResult } from '../app/up/start.js';
 import { findRepositoryOrNull } from '../app/workspace/location.js';
+import { wn } from '../core/hints/commandLine.js';
 
 export default class Up extends WnCommand<typeof Up, UpResult> {
   static override readonly summary = 'Keep this folder in sync, in the background';
@@ -86,6 +87,6 @@ export default class Up extends WnCommand<typeof Up, UpResult> {
     out.prose`${upText(result)}${isPlain ? '' : ' To add a device: wn pair'}`;
     if (result.address !== undefined) out.line`listening: ${result.address}`;
     for (const note of result.notes) out.prose`${note}`;
-    if (isPlain) out.nextStep('To add a device', 'wn pair');
+    if (isPlain) out.nextStep('To add a device', wn('pair'));
   }
 }

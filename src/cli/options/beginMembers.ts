@@ -23,6 +23,7 @@ import { ownNameOf } from '../../app/results/memberNames.js';
 import { allCaps, holdersOf } from '../../app/rights/chains.js';
 import { foldedName } from '../../caps/roster/records.js';
 import { rightInProse } from '../render/memberWords.js';
+import { wn } from '../../core/hints/commandLine.js';
 
 const OTHERS_LISTED_MAX = 5;
 
@@ -56,7 +57,7 @@ export async function offerToBeginMembers(
     if (remote !== null)
       out.prose`New devices join through ${remote}, so it will make the workspace’s decisions in place of this device.`;
     if (out.style.isPlain)
-      out.nextStep('For another name, answer no, and run', 'wn member init --name NAME');
+      out.nextStep('For another name, answer no, and run', wn('member init', { name: 'NAME' }));
     await context.stderr.write(out.content());
     const question = { text: 'Begin with these members', flag: 'wn member init' };
     if (await context.prompter.confirm({ ...context, interactive: true }, question)) return true;

@@ -16,6 +16,7 @@ import type { TextOutput } from '../output.js';
 import { addressText } from './addresses.js';
 import type { AddAnchorResult, RemoveAnchorResult } from '../../app/anchors/addAndRemove.js';
 import type { RemoteNames } from '../../app/remotes/remoteNames.js';
+import { wn } from '../../core/hints/commandLine.js';
 
 /** An anchor goes by the name of its remote, as in the output of `wn sync`. */
 export function renderAnchorsScreen(
@@ -75,10 +76,10 @@ function renderLoneCopy(
   const copy = remote ?? `the device ${deviceNameOrShortKey(device, name)}`;
   if (state === 'leader') {
     out.prose`Strong commits work. They are decided by ${copy} alone.`;
-    return out.nextStep('To add an anchor', 'wn anchors add ADDRESS');
+    return out.nextStep('To add an anchor', wn('anchors add', ['ADDRESS']));
   }
   out.prose`Strong commits don’t work now. Only ${copy} decides them, and it doesn’t answer.`;
-  out.nextStep('To see why', 'wn doctor');
+  out.nextStep('To see why', wn('doctor'));
 }
 
 /** `hasVotedHere` is true if this copy was a voter before. */
@@ -119,7 +120,7 @@ function renderSpareAnchors(voters: number, out: TextOutput): void {
   if (spare > 0)
     return out.prose`Any ${spare === 1 ? 'one' : spare} of the ${voters} anchors may fail.`;
   const more = voters === 1 ? 'two' : 'one';
-  out.nextStep(`Add ${more} more, and any one may fail`, 'wn anchors add ADDRESS');
+  out.nextStep(`Add ${more} more, and any one may fail`, wn('anchors add', ['ADDRESS']));
 }
 
 function stateText({ state, role, lacks, storage, ssh }: MemberStatusResult): string {

@@ -6,6 +6,7 @@ import { namesInProse } from '../../app/results/inWords.js';
 import { groupBy } from '../../core/collections.js';
 import type { TextOutput } from '../output.js';
 import { renderFindingTable } from './findings.js';
+import { wn } from '../../core/hints/commandLine.js';
 
 type Findings = DoctorResult['findings'];
 
@@ -38,7 +39,7 @@ export function renderDoctorScreen(
   if (!isQuiet && warm !== undefined) out.prose`Note: ${warm.message}`;
   if (diagnosis?.repair) out.nextStep(diagnosis.repair.purpose, diagnosis.repair.command);
   if (diagnosis?.cause === 'offline')
-    out.nextStep('If your network works, see what each remote says', 'wn doctor --all');
+    out.nextStep('If your network works, see what each remote says', wn('doctor', { all: true }));
 }
 
 /** All that the diagnosis explains counts as one finding, of the worst level among them. */

@@ -49,7 +49,7 @@ export function renderDryRun(result: DryRunResult, command: string, out: TextOut
   if (all.some(({ changes }) => changes === undefined))
     out.nextStep('To read the changes', `${command} --dry-run -p`);
   if (commits && uncommitted.length > 0)
-    out.nextStep('To read your uncommitted changes', 'wn diff');
+    out.nextStep('To read your uncommitted changes', wn('diff'));
   renderPurgeSteps(historyOnly, out);
 }
 

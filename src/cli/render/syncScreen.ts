@@ -114,7 +114,7 @@ function renderNextSteps(
   const inTheWay = new Set(result.waiting);
   for (const path of unlisted(result)) inTheWay.delete(path);
   if (inTheWay.size > 0 && mode !== 'push')
-    out.nextStep('To merge your edits with what has arrived', 'wn commit');
+    out.nextStep('To merge your edits with what has arrived', wn('commit'));
   if (mode === 'pull') return;
   const { ready = [], blocked = [] } = result.uncommitted ?? {};
   if (ready.length > 0) {

@@ -99,8 +99,8 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
     if (isDryRun)
       return out.prose`This device would decide strong commits alone. ${NOTHING_CHANGED}`;
     out.prose('Strong commits work again. This device decides them alone.');
-    out.nextStep('To add each anchor again', 'wn anchors add ADDRESS');
-    out.nextStep('To tell the other devices', 'wn sync');
+    out.nextStep('To add each anchor again', wn('anchors add', ['ADDRESS']));
+    out.nextStep('To tell the other devices', wn('sync'));
   }
 
   private renderCounters({ counters = [], dryRun }: GroupRecoveryResult, out: TextOutput): void {

@@ -143,10 +143,14 @@ export default class AnchorsVoid extends WnCommand<typeof AnchorsVoid, VoidResul
       else out.prose`${seen}, but has no proof, so draws go on; if you believe it: ${set}`;
     }
     if (decisions.some(({ state }) => state === 'open'))
-      out.nextStep('To commit one again', 'wn anchors void ID --recommit');
-    if (decisions.length > 0) out.nextStep('When you are done', 'wn anchors void --dismiss');
+      out.nextStep('To commit one again', wn('anchors void', ['ID'], { recommit: true }));
+    if (decisions.length > 0)
+      out.nextStep('When you are done', wn('anchors void', { dismiss: true }));
     else if (elsewhere.length > 0)
-      out.nextStep('For an anchor or a lost device', 'wn anchors void --dismiss --force');
+      out.nextStep(
+        'For an anchor or a lost device',
+        wn('anchors void', { dismiss: true, force: true }),
+      );
     else out.line('no void decisions');
   }
 }

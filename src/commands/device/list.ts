@@ -9,6 +9,7 @@ import { type Page } from '../../app/results/paging.js';
 import { renderNextPageHint, screenPage, screenPageFlags } from '../../cli/render/pages.js';
 import { anchorNamesOf } from '../../app/rights/anchorNames.js';
 import type { RemoteNames } from '../../app/remotes/remoteNames.js';
+import { wn } from '../../core/hints/commandLine.js';
 
 export default class DeviceList extends WnCommand<typeof DeviceList, Page<DeviceResult>> {
   static override readonly summary = 'List devices and their rights';
@@ -96,7 +97,8 @@ function renderPlainRows(
   const names = new Set(
     devices.flatMap(({ name, count }) => (count === undefined ? (name ?? []) : [])),
   );
-  if (names.size < devices.length) out.nextStep('To see the ids', 'wn device list --verbose');
+  if (names.size < devices.length)
+    out.nextStep('To see the ids', wn('device list', { verbose: true }));
 }
 
 function rightsText(

@@ -9,6 +9,7 @@ import { decisionFlags, decisionOptionsOf } from '../../cli/options/memberFlags.
 import { styleFor, TextOutput as Text } from '../../cli/output.js';
 import { namesInProse } from '../../app/results/inWords.js';
 import { renderDryRun } from '../../cli/render/members.js';
+import { wn } from '../../core/hints/commandLine.js';
 
 export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverResult> {
   static override readonly summary = 'Begin the list of members';
@@ -85,7 +86,7 @@ export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverRes
     else if (out.style.isPlain) {
       out.prose`Added ${namesInProse(result.members.map(({ name }) => name))} to the members.`;
       if (result.next === undefined)
-        out.nextStep('To add a colleague', 'wn member add NAME --out FILE');
+        out.nextStep('To add a colleague', wn('member add', ['NAME'], { out: 'FILE' }));
     } else if (this.#wasShown || this.flags.yes)
       out.prose`moved ${countWithNoun(result.members.length, 'member')} over; for the next steps: wn help members`;
   }

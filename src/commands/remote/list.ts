@@ -5,6 +5,7 @@ import { openRepositoryToHeal } from '../../app/workspace/repository.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import type { Style } from '../../cli/output.js';
 import { addressText } from '../../cli/render/addresses.js';
+import { wn } from '../../core/hints/commandLine.js';
 
 interface RemoteListResult {
   readonly items: readonly RemoteStatus[];
@@ -32,7 +33,10 @@ export default class RemoteList extends WnCommand<typeof RemoteList, RemoteListR
     if (this.flags.names) return out.table(items.map(({ name }) => [name]));
     const { style } = out;
     if (style.isPlain && items.length === 0)
-      return out.nextStep('There are no remotes. To add one', 'wn remote add NAME ADDRESS');
+      return out.nextStep(
+        'There are no remotes. To add one',
+        wn('remote add', ['NAME', 'ADDRESS']),
+      );
     if (style.isPlain) {
       return out.fittedTable(
         items.map((each) => [
