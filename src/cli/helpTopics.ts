@@ -205,7 +205,7 @@ const SERVERS: HelpTopic = {
       'desk$ wn tag --force live --wait 5m',
     ],
     'To see what each server has, and to go back by one release:',
-    ['desk$ wn tag --show live', "desk$ wn tag --force live 'live@{1}' --wait 5m"],
+    ['desk$ wn sync', 'desk$ wn tag --show live', "desk$ wn tag --force live 'live@{1}' --wait 5m"],
   ],
 };
 

@@ -147,6 +147,18 @@ export function rolloutNow(
   return { servers, unreported, rollback };
 }
 
+/** True if a server reports on a move that hasn't arrived here. Reports travel apart from commits. */
+export function hasUnknownMove(
+  replica: Replica,
+  reports: readonly HeldReport[],
+  name: string,
+): boolean {
+  const reported = serversOfTag(replica, reports, name).flatMap(({ held }) =>
+    held?.report.tag === name ? (held.report.move?.commit ?? []) : [],
+  );
+  return [...new Set(reported)].some((commit) => !hasMove(replica, name, showId(commit)));
+}
+
 function statusOf(outcome: DeliveryOutcome | null, isSilent: boolean): ServerResult['status'] {
   if (outcome === 'taken') return 'delivered';
   if (outcome !== null && isFailure(outcome)) return 'failed';

@@ -1,11 +1,18 @@
 /** Waits in a copy until the servers have answered a move of a tag, by syncing again and again. */
 import { rethrowIfBug, WnError } from '../../core/errors.js';
-import type { UserText } from '../../core/phrase.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { sleep } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/api.js';
 import { reportStoreOf } from '../../sync/reports/store.js';
 import { ownDelivery } from '../delivery/ownReport.js';
-import { rolloutNow, rolloutOf, serversOfTag, type Rollout } from '../delivery/rollout.js';
+import {
+  hasUnknownMove,
+  rolloutNow,
+  rolloutOf,
+  serversOfTag,
+  type Rollout,
+} from '../delivery/rollout.js';
 import {
   BEHIND_EARLIER_VERSION,
   showProgress,
@@ -119,5 +126,11 @@ export async function serversNow(
     if (isFresh instanceof WnError || (!isFresh && replica.config.remotes.length > 0))
       await notice(context, 'no remote has sent reports, so these may be out of date');
   }
-  return rolloutNow(replica, await store.all(), name);
+  const reports = await store.all();
+  if (hasUnknownMove(replica, reports, name))
+    await notice(
+      context,
+      say`servers have a move of ${name} that this copy lacks; to get it: ${wn('sync')}`,
+    );
+  return rolloutNow(replica, reports, name);
 }

@@ -235,6 +235,21 @@ describe('a wait for the servers', () => {
       );
     }));
 
+  it('says if the servers have a move that this copy lacks', () =>
+    inWorld(async (world) => {
+      const { desk, addServer, commit, job } = await startSite(world, 1);
+      const web = await addServer('web');
+      await commit('v2');
+      await job('--force', 'live');
+      await web.ok('sync');
+      for (const lacksMove of [true, false]) {
+        const shown = desk.start('tag', '--show', 'live');
+        await shown.wait();
+        assert.equal(shown.output.includes('that this copy lacks'), lacksMove, shown.output);
+        await desk.ok('sync');
+      }
+    }));
+
   it('warns a server that joins as a runner, since nobody will wait for it', () =>
     inWorld(async (world) => {
       const { desk } = await startSite(world, 1);
