@@ -2,6 +2,7 @@
 import { nextStepOf, adviceOf } from '../../core/errors.js';
 import { named, say, type UserText } from '../../core/phrase.js';
 import { wn } from '../../core/hints/commandLine.js';
+import { chunkPlanOf } from '../../repo/upkeep/api.js';
 import { strongChangesAmong } from '../../tree/conflicts/strongChanges.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
 import { isBelowAnyFolder, matchesPathFilter, type SkippedPath } from '../../tree/paths/names.js';
@@ -219,13 +220,16 @@ function unwrittenFindings(repository: Repository, files: FilesStatus): readonly
     ),
   );
   const reasons = new Map(disputed.map((each) => [each.path, each]));
+  let isFull: boolean | undefined;
   const unwritten = (path: string): CopyFinding => {
     const reason = reasons.get(path);
     if (reason !== undefined)
       return pathFinding('unwritten', reason, 'wn conflicts', ' can’t be updated yet: ');
     if (lacking.has(path)) {
       const message = say`${named(path)}: its newest content is not here yet`;
-      const repair = 'run wn sync with a copy that has it';
+      const repair = (isFull ??= chunkPlanOf(repository.replica) !== null)
+        ? say`this disk is too full; free some space, then run: ${wn('sync')}`
+        : 'run wn sync with a copy that has it';
       return finding('missing_content', { subject: path, message, repair });
     }
     const message = say`${named(path)}: received changes are not in the file yet`;

@@ -49,6 +49,7 @@ describe('a copy with too little room', () => {
       ann.write('short.mp4', noise('short.mp4', 2 * MB));
       await ann.ok('commit', '-m', 'videos');
       assert.match(await outputOf(ben, 3, 'sync'), /this disk is too full for long\.mp4/);
+      assert.match(await ben.text('status'), /long\.mp4.*this disk is too full/);
       assert.equal((await ben.run('sync', '--tolerate', '1d')).exit, 3);
       assert.ok(hasNoise(ben, 'short.mp4', 2 * MB) && disk.freeBytes > 17 * MB);
       await followPurgeHint(ann, await outputOf(ann, 3, 'push'));
