@@ -1,11 +1,11 @@
 /** The uncommitted changes that only the group can take, each with the user's next step. */
+import { orNull } from '../../core/errors.js';
 import { changesNeedingStrong } from '../commit/boundFiles.js';
 import type { WorkCopyWithoutCommit } from '../commit/edit.js';
 import type { SkippedPath } from '../paths/names.js';
 import { leftOutAsDisputed, withDisputeHints } from './disputeHints.js';
 import { listDisputes, type RaceDispute } from './disputes.js';
 import type { UncommittedChange } from '../scan/uncommitted.js';
-import { statOf } from '../write/onDisk.js';
 
 export interface StrongChanges {
   readonly needStrong: readonly SkippedPath[];
@@ -35,8 +35,9 @@ export async function leftOutAfterExchange(
   disputes: readonly RaceDispute[],
 ): Promise<readonly SkippedPath[]> {
   const state = await work.treeState();
+  // A path that can't be read, as on a disk that is away, keeps its reason.
   const isThere = ({ path }: SkippedPath): boolean =>
-    state.entries.has(path) || statOf(work.dir, path) !== null;
+    state.entries.has(path) || orNull(() => work.dir.stat(path) === null) !== true;
   if (refused.every(isThere)) return withDisputeHints(work.replica, refused, disputes);
   const { needStrong } = await strongChangesAmong(work, (await work.status()).changes);
   if (needStrong.length === 0) return refused;
