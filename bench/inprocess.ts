@@ -30,7 +30,7 @@ import { openDiskStorage } from '../src/node/disk/storage.js';
 import { createWorkspace } from '../src/repo/create.js';
 import type { Replica } from '../src/repo/replica.js';
 import { EMPTY_STRONG_LOG_UPDATE } from '../src/repo/strong/strongLog.js';
-import { chunkBoundaries } from '../src/tree/text/chunker.js';
+import { cutOnThread } from '../src/node/threadedCutter.js';
 import { registerWriteOp } from '../src/tree/fields/fieldOps.js';
 import { textOps } from '../src/tree/text/textOps.js';
 import { median, row, type Row, type Sample } from './measure.js';
@@ -54,7 +54,7 @@ async function replicaIn(folder: string, signer: Signer): Promise<Replica> {
     },
     bootId: bootId(),
     placeMark: placeMark(data),
-    chunks: chunkBoundaries,
+    cutWindow: cutOnThread,
     strong: () => Promise.resolve(EMPTY_STRONG_LOG_UPDATE),
   };
   return createWorkspace(ports, signer, birth);

@@ -376,15 +376,26 @@ describe('a copy that moves a tag to where a tag has been', () => {
 describe('the guide’s recipe for a release', () => {
   const page = readFileSync(join(ROOT, 'docs/guide/ci.md'), 'utf8');
   const section = /^## Release and roll back$.*?^## /ms.exec(page)?.[0] ?? '';
-  const lines = section.replaceAll('$BUILD', '7').match(/^wn .*(?= --ticket)/gm) ?? [];
+  const lines = section.replaceAll('$BUILD', '7').match(/(?<=^|=\$\()wn .*(?= --ticket)/gm) ?? [];
   const commands = lines.map((line) =>
     (line.match(/"[^"]*"|\S+/g) ?? []).slice(1).map((word) => word.replace(/["']/g, '')),
   );
 
-  it('releases what it has read, and goes back by one release', () =>
+  it('releases what it has read, stops at the canary, and goes back to what the servers took', () =>
     inWorld(async (world) => {
-      const { desk, ok } = await onRoute(world, 'anchors');
-      const [stage, read, publish, rollBack] = commands;
+      const { desk, ok, run } = await onRoute(world, 'anchors');
+      const [stage, read, tryOut, publish, findGood, rollBack] = commands;
+      const ticket = join(world.root, 'servers.ticket');
+      await desk.ok('invite', '--act', 'read', '--out', ticket);
+      for (const tag of ['canary', 'live']) {
+        await desk.ok('tag', tag);
+        await desk.ok('sync');
+        const settings = [`receive.tag=${tag}`, 'hooks.arrived=test ! -e typo.html'];
+        const server = world.machine(tag);
+        await server.ok('join', ticket, '.', ...settings.flatMap((each) => ['--config', each]));
+        server.start('sync', '--follow');
+      }
+      const served = () => world.machine('live').read('builds/7.txt');
       for (const text of ['one\n', 'two\n', 'three\n']) {
         desk.write('builds/7.txt', text);
         await desk.ok('sync', '-m', 'edit');
@@ -392,11 +403,17 @@ describe('the guide’s recipe for a release', () => {
         assert.equal((await ok(...read!)).text, text);
         desk.write('builds/7.txt', 'not tested\n');
         await desk.ok('sync', '-m', 'edit');
+        await ok(...tryOut!);
         await ok(...publish!);
+        assert.equal(served(), text);
       }
-      await ok(...rollBack!);
-      await desk.ok('sync');
-      assert.equal(await desk.text('show', 'live:builds/7.txt'), 'two\n');
+      desk.write('typo.html', '');
+      await desk.ok('sync', '-m', 'typo');
+      await ok(...stage!);
+      assert.equal((await run(...tryOut!)).exit, 3);
+      const good = (await ok(...findGood!)).text.trim();
+      await ok(...rollBack!.map((word) => word.replace('$good', good)));
+      assert.equal(served(), 'two\n');
     }));
 });
 
