@@ -220,14 +220,14 @@ function unwrittenFindings(repository: Repository, files: FilesStatus): readonly
     ),
   );
   const reasons = new Map(disputed.map((each) => [each.path, each]));
-  let isFull: boolean | undefined;
+  const isFull = lacking.size > 0 && chunkPlanOf(repository.replica) !== null;
   const unwritten = (path: string): CopyFinding => {
     const reason = reasons.get(path);
     if (reason !== undefined)
       return pathFinding('unwritten', reason, 'wn conflicts', ' can’t be updated yet: ');
     if (lacking.has(path)) {
       const message = say`${named(path)}: its newest content is not here yet`;
-      const repair = (isFull ??= chunkPlanOf(repository.replica) !== null)
+      const repair = isFull
         ? say`this disk is too full; free some space, then run: ${wn('sync')}`
         : 'run wn sync with a copy that has it';
       return finding('missing_content', { subject: path, message, repair });
