@@ -1,7 +1,7 @@
 /** `wn up` in the lab: the time from a save to the other disk, and the cost of idling. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, readFileSync, watch, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, watch, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Device } from '../test/support/device.js';
@@ -26,6 +26,7 @@ import {
   type SyncthingBuild,
 } from './syncthing.js';
 import { keep } from './trees.js';
+import { copyFolder } from '../test/conform/tempdir.js';
 
 export const EARLIER_NEEDS = [whyNoLab, whyNoEarlierProgram];
 export const SYNCTHING_NEEDS = [whyNoLab, program('syncthing', 'syncthing')];
@@ -160,7 +161,7 @@ const syncthing =
     await keep(folder, async () => {
       for (const [desk, lap] of roots) {
         fill(desk!, SETTINGS[name].files);
-        cpSync(desk!, lap!, { recursive: true, preserveTimestamps: true });
+        copyFolder(desk!, lap!, { preserveTimestamps: true });
       }
       const first = { servers: startSyncthing(STEADY_DELAY_S, devices), roots };
       await whileRunning(first, name, () => Promise.resolve());

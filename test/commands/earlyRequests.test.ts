@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { cpSync } from 'node:fs';
 import { EarlyRequestGate } from '../../src/app/group/earlyRequests.js';
 import { newNonce, signProposal } from '../../src/app/group/requests/requests.js';
 import { openLedger } from '../../src/app/workspace/ledger.js';
@@ -9,11 +8,12 @@ import { nodeClock } from '../../src/node/clock.js';
 import { SharedReplica } from '../../src/sync/shared.js';
 import { memoryContext } from '../cli/memory.js';
 import { workspaceOfOne } from './machine.js';
+import { copyFolder } from '../conform/tempdir.js';
 
 describe('a request that is sent beside its commits', () => {
   it('is passed on only by a copy that has them', async () => {
     const { desk, dispose } = await workspaceOfOne({ 'a.md': 'One.\n' });
-    cpSync(desk.folder, `${desk.folder}-behind`, { recursive: true });
+    copyFolder(desk.folder, `${desk.folder}-behind`);
     await desk.ok('set', 'a.md', 'n=1');
     const open = (cwd: string) =>
       openCurrentRepository(memoryContext({ cwd, env: { WN_HOME: desk.home }, clock: nodeClock }));

@@ -1,8 +1,8 @@
 /** Commits under a claim: they work while it holds, and fail once it is over. */
 import assert from 'node:assert/strict';
-import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { Machine, workspaceOfOne } from './machine.js';
+import { copyFolder } from '../conform/tempdir.js';
 
 const TASK = '---\nstatus: todo\n---\nBody.\n';
 
@@ -88,10 +88,10 @@ describe('the token of a claim', function () {
   it('is never given again, also after a backup was copied over the only voter', async () => {
     const [data, saved] = [join(desk.folder, '.wn'), join(desk.root, 'saved')];
     await claim('a.md');
-    cpSync(data, saved, { recursive: true, preserveTimestamps: true });
+    copyFolder(data, saved, { preserveTimestamps: true });
     const lost = await claim('b.md');
     // Into the same files, so that their inodes stay.
-    cpSync(saved, data, { recursive: true, preserveTimestamps: true });
+    copyFolder(saved, data, { preserveTimestamps: true });
     assert.ok((await claim('b.md')) > lost);
     const { failure } = await desk.run('set', 'b.md', 'by=late', '--token', String(lost));
     assert.equal(failure?.code, 'fenced');

@@ -1,9 +1,10 @@
 /** Devices that may only read are known from the day they join, and can be shut out. */
 import assert from 'node:assert/strict';
-import { cpSync, renameSync, rmSync } from 'node:fs';
+import { renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expectFollowed } from './followHints.js';
 import { Machine, workspaceOfOne, type Json } from './machine.js';
+import { copyFolder } from '../conform/tempdir.js';
 
 describe('a device that may only read', function () {
   let desk: Machine;
@@ -93,10 +94,10 @@ describe('a device that may only read', function () {
   /** Joins like a changed program, or one from before devices announced that they had joined. */
   async function joinUnseen(): Promise<void> {
     const before = join(desk.root, 'before');
-    cpSync(desk.folder, before, { recursive: true });
+    copyFolder(desk.folder, before);
     await reader.ok('join', ticket, reader.folder);
     rmSync(desk.folder, { recursive: true });
-    cpSync(before, desk.folder, { recursive: true });
+    copyFolder(before, desk.folder);
     const { device } = JSON.parse(reader.read('.wn/config'));
     for (const own of [`logs/${device}`, 'place', 'index', 'remotes']) reader.remove(`.wn/${own}`);
     assert.deepEqual(await listed(), []);

@@ -1,6 +1,6 @@
 /** Another ledger replaces the one here whole or not at all, even if that is interrupted. */
 import assert from 'node:assert/strict';
-import { cpSync, mkdirSync, renameSync } from 'node:fs';
+import { mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { createDiskPorts } from '../../src/app/workspace/repository.js';
 import { realWorld } from '../../src/node/world/world.js';
@@ -8,7 +8,7 @@ import { recordsForSync, takeFromSync } from '../../src/app/workspace/ledgerSync
 import type { KeyValue, Storage } from '../../src/core/ports.js';
 import { compareSuccessions } from '../../src/core/model/successions.js';
 import type { Replica, ReplicaPorts } from '../../src/repo/replica.js';
-import { removeFolder, tempFolder } from '../conform/tempdir.js';
+import { copyFolder, removeFolder, tempFolder } from '../conform/tempdir.js';
 import { Machine } from './machine.js';
 import { openReplica } from '../../src/repo/openReplica.js';
 
@@ -83,7 +83,7 @@ describe('a recovery that takes entries away', function () {
     for (let writes = 0; writes <= steps; writes++) {
       for (const isKilled of [true, false]) {
         const folder = join(root, `${writes}-${String(isKilled)}`);
-        cpSync(behind, folder, { recursive: true });
+        copyFolder(behind, folder);
         const room = new Room(writes);
         let replica = await openReplica(room.in(portsAt(folder)));
         const before = replica.view.hash();

@@ -11,6 +11,7 @@ import {
   withoutContent,
 } from '../support/alteredBundle.js';
 import { Machine, workspaceOfTwo, type Answer, type Workspace } from './machine.js';
+import { copyFolder } from '../conform/tempdir.js';
 
 type Change = (commit: Commit) => Commit;
 
@@ -151,7 +152,7 @@ describe('commits that lost content or were changed on the way', () => {
     /** Takes the commits as the earlier version did: into the logs, and then into the files. */
     async function storeStripped(): Promise<void> {
       const tree = join(lap.folder, '.wn/tree');
-      fs.cpSync(tree, file, { recursive: true });
+      copyFolder(tree, file);
       await lap.ok('pull');
       changeLogs(lap, strip);
       fs.rmSync(tree, { recursive: true });

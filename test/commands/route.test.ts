@@ -1,6 +1,5 @@
 /** The places where one decider of the route hands a call to the next. */
 import assert from 'node:assert/strict';
-import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { routeOf } from '../../src/app/group/route.js';
 import { findRepository } from '../../src/app/workspace/location.js';
@@ -10,9 +9,9 @@ import { memoryContext } from '../cli/memory.js';
 import { inWorld } from '../world/load.js';
 import type { SimMachine, SimWorld } from '../world/world.js';
 import { workspaceOfOne } from './machine.js';
+import { copyFolder } from '../conform/tempdir.js';
 
-const copy = (from: string, to: string): void =>
-  cpSync(from, to, { recursive: true, preserveTimestamps: true });
+const copy = (from: string, to: string): void => copyFolder(from, to, { preserveTimestamps: true });
 
 /** Ann is the only voter. Ben reaches the group through her folder. */
 async function annAndBen(world: SimWorld): Promise<readonly [SimMachine, SimMachine]> {

@@ -1,9 +1,9 @@
 /** An old backup that was copied over a repository, into the same files, forks no history. */
 import assert from 'node:assert/strict';
-import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { Machine, workspaceOfOne } from './machine.js';
 import { sharedClock } from './clock.js';
+import { copyFolder } from '../conform/tempdir.js';
 
 describe('a repository that was set back in place', function () {
   let desk: Machine;
@@ -19,7 +19,7 @@ describe('a repository that was set back in place', function () {
   afterEach(() => dispose());
 
   const copy = (from: string, to: string): void =>
-    cpSync(from, to, { recursive: true, preserveTimestamps: true });
+    copyFolder(from, to, { preserveTimestamps: true });
   const save = (name = 'saved'): void => copy(join(desk.folder, '.wn'), join(desk.root, name));
   const setBack = (name = 'saved'): void => copy(join(desk.root, name), join(desk.folder, '.wn'));
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { Machine, workspaceOfOne, type Workspace } from './machine.js';
+import { copyFolder } from '../conform/tempdir.js';
 
 const PARTY = '# Party\n\n- Ann brings cake\n';
 
@@ -65,7 +66,7 @@ describe('a folder as storage', () => {
   it('comes through a carrier that brings files late, in any order and in parts', async () => {
     await desk.ok('invite', '--out', ticket);
     const far = join(desk.root, 'far');
-    fs.cpSync(drive, far, { recursive: true });
+    copyFolder(drive, far);
     const lap = new Machine(desk.root, 'lap');
     await lap.ok('join', ticket, lap.folder, '--via', `file:${far}`);
     for (const text of ['one\n', 'two\n', 'three\n']) {
@@ -87,7 +88,7 @@ describe('a folder as storage', () => {
     }
     assert.equal(lap.read('a.md'), 'three\n');
     assert.equal((await sync(lap)).note, undefined);
-    fs.cpSync(far, drive, { recursive: true });
+    copyFolder(far, drive);
     assert.equal((await sync(desk)).note, undefined);
   });
 
@@ -209,13 +210,13 @@ describe('a folder as storage', () => {
     }
     await sync(lap);
     const before = fs.mkdtempSync(join(desk.root, 'before-'));
-    fs.cpSync(drive, before, { recursive: true });
+    copyFolder(drive, before);
     const segments = files().filter((path) => !path.endsWith('keys'));
     const [first = '', second = ''] = segments;
 
     fs.rmSync(join(drive, first));
     assert.match((await sync(lap)).note ?? '', /^healed origin: stored the data of 1 /);
-    fs.cpSync(before, drive, { recursive: true });
+    copyFolder(before, drive);
 
     const known = files();
     desk.write('a.md', 'four\n');

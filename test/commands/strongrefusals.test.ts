@@ -1,10 +1,11 @@
 /** Requests that the group refuses, and the answers to them. */
 import assert from 'node:assert/strict';
-import { cpSync, renameSync } from 'node:fs';
+import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { sharedClock } from './clock.js';
 import { Machine, workspaceOfOne, type Answer } from './machine.js';
 import { deafen, unheard } from './unheard.js';
+import { copyFolder } from '../conform/tempdir.js';
 
 const HOUR_MS = 3_600_000;
 const TASK = '---\nstatus: todo\n---\nBody.\n';
@@ -154,7 +155,7 @@ describe('what a group refuses', function () {
 
   it('a copy of the repository that decides is told so, and asks the original', async () => {
     const copy = new Machine(desk.root, 'copy');
-    cpSync(desk.folder, copy.folder, { recursive: true });
+    copyFolder(desk.folder, copy.folder);
     const inCopy = (...line: string[]): Promise<Answer> => desk.run('-C', copy.folder, ...line);
     const said = await refused(13, 'no_quorum', inCopy('claim', 'a.md', '--timeout', '1s'));
     assert.match(

@@ -21,6 +21,7 @@ import { Seeded } from '../sim/random.js';
 import { needs } from '../support/needs.js';
 import { rounds, SEED } from '../support/seed.js';
 import { skip } from '../support/skip.js';
+import { copyFolder } from '../conform/tempdir.js';
 
 const FILES = Object.fromEntries(
   ['a', 'a/in', 'a/in/deep', 'b', 'c'].flatMap((folder) =>
@@ -305,7 +306,7 @@ describe('the scans of a warm process', () => {
     );
     for (let count = 0; count < 9_000; count++) for (const fd of files) fs.writeSync(fd, 'F', 0);
     for (const fd of files) fs.closeSync(fd);
-    fs.cpSync(join(desk.folder, 'b'), join(desk.root, 'b'), { recursive: true });
+    copyFolder(join(desk.folder, 'b'), join(desk.root, 'b'));
     desk.remove('b');
     fs.renameSync(join(desk.root, 'b'), join(desk.folder, 'b'));
     desk.write('c/f0.txt', 'lost\n');

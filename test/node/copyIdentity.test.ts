@@ -14,7 +14,7 @@ import { SYSTEM } from '../../src/node/system/current.js';
 import { bootTimeMs } from '../../src/node/system/oncePerBoot.js';
 import { removableDiskSequence } from '../../src/node/system/linux.js';
 import { throws } from '../conform/expect.js';
-import { removeFolder, tempFolder } from '../conform/tempdir.js';
+import { copyFolder, removeFolder, tempFolder } from '../conform/tempdir.js';
 import { needs } from '../support/needs.js';
 import { skip } from '../support/skip.js';
 
@@ -62,7 +62,7 @@ describe('place of a repository', () => {
 
   it('is another for a copy, and for a folder restored under the same name', () => {
     const mark = placeMark(root);
-    fs.cpSync(root, `${folder}/copy`, { recursive: true, preserveTimestamps: true });
+    copyFolder(root, `${folder}/copy`, { preserveTimestamps: true });
     assert.notEqual(placeMark(`${folder}/copy`), mark);
     fs.renameSync(root, `${folder}/away`);
     fs.renameSync(`${folder}/copy`, root);

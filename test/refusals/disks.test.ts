@@ -12,6 +12,7 @@ import { needs } from '../support/needs.js';
 import { applyOnlyWriterSetting } from '../../src/node/deviceSettings.js';
 import { declareOnlyWriter } from '../../src/node/disk/networkDrives.js';
 import { SYSTEM } from '../../src/node/system/current.js';
+import { copyFolder } from '../conform/tempdir.js';
 
 const mentions = (path: unknown, part: string): boolean =>
   String(path).replaceAll('\\', '/').includes(part);
@@ -99,7 +100,7 @@ const READ_ONLY: readonly Row[] = [
     'read_only',
     /copy the whole folder to a disk that takes writes and work there/,
     ({ folder, root }) => {
-      fs.cpSync(folder, join(root, 'copied'), { recursive: true });
+      copyFolder(folder, join(root, 'copied'));
       return '-C ../copied set a.md k=1';
     },
   ],

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { openDiskStorage } from '../../src/node/disk/storage.js';
 import { workspaceOfTwo, type Machine } from '../commands/machine.js';
 import { needs } from '../support/needs.js';
+import { copyFolder } from '../conform/tempdir.js';
 
 describe('a monitor of scheduled runs', () => {
   let desk: Machine;
@@ -76,7 +77,7 @@ describe('a monitor of scheduled runs', () => {
   });
 
   it('isn’t called from a copy of the folder, whose run says so', async () => {
-    fs.cpSync(lap.folder, file('copied'), { recursive: true });
+    copyFolder(lap.folder, file('copied'));
     fs.chmodSync(file('copied/.wn'), 0o700);
     const { pings, mail } = await cron(file('copied'));
     assert.equal(pings, '');

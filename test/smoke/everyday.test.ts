@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { Device, discard, PRODUCT_TEST_MS, scratch, twoDevices } from '../support/device.js';
 import { has } from '../support/needs.js';
+import { copyFolder } from '../conform/tempdir.js';
 
 interface Changed {
   readonly path: string;
@@ -136,7 +137,7 @@ describe('everyday work', function () {
 
   it('lets a copied repository and its original both go on', async () => {
     const copy = new Device(join(folder, 'copy'), 'a');
-    fs.cpSync(a.root, copy.root, { recursive: true, verbatimSymlinks: true });
+    copyFolder(a.root, copy.root, { verbatimSymlinks: true });
     a.write('original.md', 'original\n');
     copy.write('copy.md', 'copy\n');
     await a.json(['commit']);

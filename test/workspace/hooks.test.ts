@@ -9,6 +9,7 @@ import { Machine, workspaceOfTwo, type Json } from '../commands/machine.js';
 import { DOORS } from '../doors/doors.js';
 import { eventually } from '../support/anchor.js';
 import { needs } from '../support/needs.js';
+import { copyFolder } from '../conform/tempdir.js';
 
 const TASK = 'tasks/task-1.md';
 const FILES = {
@@ -256,7 +257,7 @@ describe('hooks', function () {
     await desk.ok('clone', '.', clone.folder);
     await desk.ok('backup', out('backup'));
     await restored.ok('restore-backup', out('backup'), restored.folder);
-    fs.cpSync(desk.folder, copied.folder, { recursive: true });
+    copyFolder(desk.folder, copied.folder);
     fs.chmodSync(join(copied.folder, '.wn'), 0o700);
     await lap.ok('new', 'other.md');
     for (const machine of [clone, restored, copied]) {

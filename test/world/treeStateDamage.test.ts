@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { inWorld } from './load.js';
 import type { SimMachine, SimWorld } from './world.js';
+import { copyFolder } from '../conform/tempdir.js';
 
 const append = (machine: SimMachine, path: string, line: string): void =>
   machine.write(path, `${machine.read(path)}${line}\n`);
@@ -26,8 +27,7 @@ async function setUp(world: SimWorld) {
   await ann.ok('invite', '--via', ann.folder, '--out', ticket);
   await ben.ok('join', ticket, '.');
   await ben.ok('gc');
-  for (const name of BACKED_UP)
-    fs.cpSync(join(treeOf(ben), name), join(older, name), { recursive: true });
+  for (const name of BACKED_UP) copyFolder(join(treeOf(ben), name), join(older, name));
   append(ann, 'log.md', 'Paid Ann.');
   ann.write('new/new.md', 'First line of a new file.\n');
   ann.write('photo.bin', Uint8Array.of(0, 2));
@@ -53,7 +53,7 @@ function change(file: string, how: (bytes: Buffer, middle: number) => unknown): 
 function putBack(tree: string, older: string, names = ['.']): void {
   for (const name of names) {
     fs.rmSync(join(tree, name), { recursive: true });
-    fs.cpSync(join(older, name), join(tree, name), { recursive: true });
+    copyFolder(join(older, name), join(tree, name));
   }
 }
 

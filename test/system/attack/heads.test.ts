@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { allow, AnchorProcess } from '../../support/anchor.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
+import { copyFolder } from '../../conform/tempdir.js';
 
 describe('an anchor whose heads went back', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -32,7 +33,7 @@ describe('an anchor whose heads went back', function () {
     await desk.json(['remote', 'add', 'origin', address]);
     await desk.json(['sync']);
     await anchor.stop('SIGTERM');
-    fs.cpSync(root, `${root}-before`, { recursive: true, preserveTimestamps: true });
+    copyFolder(root, `${root}-before`, { preserveTimestamps: true });
 
     const listen = `127.0.0.1:${anchor.port}`;
     anchor = await AnchorProcess.start(root, { listen });

@@ -1,8 +1,9 @@
 /** A machine that was cloned with its disk, and its clone, work at the same time. */
 import assert from 'node:assert/strict';
-import { cpSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { copyFolder } from '../../conform/tempdir.js';
 
 const IMITATED = join(import.meta.dirname, '../support/clone.cjs');
 
@@ -21,7 +22,7 @@ describe('a cloned machine', function () {
     await desk.json(['init']);
     await desk.json(['commit']);
     await desk.json(['set', 'a.md', 'k=1', '--strong']);
-    cpSync(first, second, { recursive: true, preserveTimestamps: true });
+    copyFolder(first, second, { preserveTimestamps: true });
     const clone = new Device(join(second, 'desk'), 'desk', second, env);
     const tokens = [];
     for (const device of [desk, clone]) {

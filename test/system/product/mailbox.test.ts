@@ -8,6 +8,7 @@ import { eventually } from '../../support/anchor.js';
 import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { ConnectingDevice } from '../../support/inProcessDevice.js';
 import { portOf, serveThrough, startRelay, type Daemon } from './relayed.js';
+import { copyFolder } from '../../conform/tempdir.js';
 
 describe('the mailbox at a relay', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -113,14 +114,14 @@ describe('the mailbox at a relay', function () {
   it('repairs a device that was rolled back, although the two are never there together', async () => {
     await desk.json(['remote', 'add', 'lap', await addressOf(lap)]);
     const parts = [lap.root, lap.home];
-    for (const part of parts) fs.cpSync(part, `${part}.image`, { recursive: true });
+    for (const part of parts) copyFolder(part, `${part}.image`);
     await sync('week.md');
     await served.stop('SIGTERM');
     for (const part of parts) {
       // The folders stay, so that the copy keeps its place mark.
       for (const name of fs.readdirSync(part, { recursive: true, encoding: 'utf8' }))
         if (fs.statSync(join(part, name)).isFile()) fs.rmSync(join(part, name));
-      fs.cpSync(`${part}.image`, part, { recursive: true });
+      copyFolder(`${part}.image`, part);
     }
     await sync('today.md');
     await sync('later.md');

@@ -9,6 +9,7 @@ import { freePort } from '../support/freePort.js';
 import { keygen, served, Sshd, whyNoSshd } from '../support/sshd.js';
 import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { ConnectingDevice, InProcessDevice } from '../../support/inProcessDevice.js';
+import { copyFolder } from '../../conform/tempdir.js';
 
 describe('sync over ssh', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -327,7 +328,7 @@ describe('addresses that would pass for options', function () {
       assert.ok(fs.existsSync(trapped), 'set here, it counts');
       fs.rmSync(trapped);
       const copy = new ConnectingDevice(join(folder, 'copy'), 'a');
-      fs.cpSync(device.root, copy.root, { recursive: true });
+      copyFolder(device.root, copy.root);
       const ssh = { WN_SSH_COMMAND: '' };
       await copy.with(ssh).json(['sync'], 15);
       assert.equal(fs.existsSync(trapped), false, 'brought along, it counts nothing');

@@ -5,13 +5,14 @@
 import assert from 'node:assert/strict';
 import type { ChildProcess, ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Seeded } from '../../sim/random.js';
 import { Device, discard, scratch } from '../../support/device.js';
 import { finished, startWn, type Finished } from '../../support/program.js';
+import { copyFolder } from '../../conform/tempdir.js';
 
 const LISTEN = '--listen 127.0.0.1:0';
 /** Enough for the steps that only long work takes. */
@@ -112,7 +113,7 @@ class Site {
     discard(join(this.#top, 'new'));
     if (on === 'uncommitted') {
       discard(device.root);
-      cpSync(join(this.#device('big').root, 'notes'), device.root, { recursive: true });
+      copyFolder(join(this.#device('big').root, 'notes'), device.root);
       await device.json(['init']);
     }
     const options = { cwd: device.root, env: { WN_HOME: device.home }, isAlone: true };

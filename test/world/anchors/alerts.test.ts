@@ -6,6 +6,7 @@ import { ROOT } from '../../support/program.js';
 import { countOn, threeAnchors } from '../group/counting.js';
 import { inWorld } from '../load.js';
 import type { SimMachine } from '../world.js';
+import { copyFolder } from '../../conform/tempdir.js';
 
 const RULES = fs.readFileSync(join(ROOT, 'deploy/prometheus/alerts.yaml'), 'utf8');
 const KINDS = [...RULES.matchAll(/kind="(\w+)"/g)].map(([, kind]) => kind!);
@@ -28,7 +29,7 @@ async function checkAt(machine: SimMachine): Promise<readonly string[]> {
 
 function moveToNewDisk({ folder }: SimMachine): void {
   fs.renameSync(join(folder, 'root'), join(folder, 'old'));
-  fs.cpSync(join(folder, 'old'), join(folder, 'root'), { recursive: true });
+  copyFolder(join(folder, 'old'), join(folder, 'root'));
 }
 
 describe('alerts', () => {

@@ -1,10 +1,10 @@
 /** Changes of the voting anchors. If one is impossible, the error names a way that works. */
 import assert from 'node:assert/strict';
-import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Json } from '../../commands/machine.js';
 import { inWorld } from '../load.js';
 import type { SimMachine, SimWorld } from '../world.js';
+import { copyFolder } from '../../conform/tempdir.js';
 
 type Anchor = Awaited<ReturnType<SimMachine['serveAnchor']>>;
 
@@ -83,7 +83,7 @@ describe('changes of the anchors that vote', () => {
       const { machine } = anchors[2]!.command;
       await anchors[2]!.stop();
       const copy = join(machine.folder, 'copy');
-      cpSync(join(machine.folder, 'root'), copy, { recursive: true });
+      copyFolder(join(machine.folder, 'root'), copy);
       const again = await machine.serve('anchor', '--root', copy, '--listen', 'a2:5000');
       const warnings = () => again.command.output.match(/"cannot_vote".*wn anchors status/g) ?? [];
       await world.until(() => warnings().length > 0);

@@ -1,9 +1,10 @@
 /** Images of whole devices. Unlike a copied folder, they leave no trace by which `wn` could notice. */
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SimMachine } from '../world.js';
+import { copyFolder } from '../../conform/tempdir.js';
 
-const COPY = { recursive: true, preserveTimestamps: true };
+const COPY = { preserveTimestamps: true };
 
 export class DeviceImage {
   readonly #root: string;
@@ -14,8 +15,8 @@ export class DeviceImage {
     this.#root = mkdtempSync(join(world.root, 'image-'));
     const data = join(folder, '.wn');
     this.#original = world.kernel.clones.get(data) ?? data;
-    cpSync(folder, join(this.#root, 'folder'), COPY);
-    cpSync(home, join(this.#root, 'home'), COPY);
+    copyFolder(folder, join(this.#root, 'folder'), COPY);
+    copyFolder(home, join(this.#root, 'home'), COPY);
   }
 
   /** Rolls the original machine back, or makes another machine its clone. */
@@ -26,8 +27,8 @@ export class DeviceImage {
       for (const name of readdirSync(parent))
         if (name !== '.wn') rmSync(join(parent, name), { recursive: true });
     }
-    cpSync(join(this.#root, 'folder'), folder, COPY);
-    cpSync(join(this.#root, 'home'), home, COPY);
+    copyFolder(join(this.#root, 'folder'), folder, COPY);
+    copyFolder(join(this.#root, 'home'), home, COPY);
     world.kernel.clones.set(data, this.#original);
   }
 }

@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { inWorld } from '../load.js';
 import type { SimMachine, SimWorld } from '../world.js';
+import { copyFolder } from '../../conform/tempdir.js';
 
 const AT = 'media/scans';
 
@@ -130,7 +131,7 @@ describe('a disk that is away', () => {
     inWorld(async (world) => {
       const { desk, unmount } = await start(world);
       unmount();
-      fs.cpSync(join(world.root, 'disk'), join(world.root, 'copy'), { recursive: true });
+      copyFolder(join(world.root, 'disk'), join(world.root, 'copy'));
       const unmountCopy = mount(desk, 'copy');
       assert.equal((await desk.ok('commit')).commit, null);
       unmountCopy();
@@ -202,8 +203,8 @@ describe('a disk that is there', () => {
       assert.deepEqual(lap.files(), desk.files());
 
       const copy = world.machine('copy');
-      fs.cpSync(desk.folder, copy.folder, { recursive: true });
-      fs.cpSync(desk.home, copy.home, { recursive: true });
+      copyFolder(desk.folder, copy.folder);
+      copyFolder(desk.home, copy.home);
       if (fs.statSync(copy.folder).birthtimeMs > 0)
         assert.deepEqual((await copy.ok('status')).refused, []);
     }));

@@ -1,10 +1,11 @@
 /** An anchor that starts from a snapshot hands out no number again. */
 import assert from 'node:assert/strict';
-import { cpSync, renameSync } from 'node:fs';
+import { renameSync } from 'node:fs';
 import { ALL_ROUNDS } from '../../support/seed.js';
 import { inWorld } from '../load.js';
 import type { SimMachine } from '../world.js';
 import { countOn, snapshot, threeAnchors } from './counting.js';
+import { copyFolder } from '../../conform/tempdir.js';
 
 const markRestored = (anchor: SimMachine) => anchor.ok('anchor', 'restored', '--root', 'root');
 
@@ -117,7 +118,7 @@ describe('an anchor from a snapshot', () => {
       await command.kill();
       assert.deepEqual((await markRestored(a1)).mustRejoin, []);
       renameSync(`${a1.folder}/root`, `${a1.folder}/backup`);
-      cpSync(`${a1.folder}/backup`, `${a1.folder}/root`, { recursive: true });
+      copyFolder(`${a1.folder}/backup`, `${a1.folder}/root`);
       const said = await a1.text('anchor', 'restored', '--root', 'root');
       assert.match(said, /has lost its vote/);
       assert.doesNotMatch(said, /votes only after/);

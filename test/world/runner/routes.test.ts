@@ -1,6 +1,6 @@
 /** A job's answer is true on each route: at anchors, from a summary, and in a temporary copy. */
 import assert from 'node:assert/strict';
-import { cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Json } from '../../commands/machine.js';
 import { ROOT } from '../../support/program.js';
@@ -8,6 +8,7 @@ import { ALL_ROUNDS } from '../../support/seed.js';
 import { inWorld } from '../load.js';
 import type { SimWorld } from '../world.js';
 import { setUp } from './places.js';
+import { copyFolder } from '../../conform/tempdir.js';
 
 const RIGHTS = ['--act', 'write,strong,execute'];
 const ROUTES = ['anchors', 'summary', 'temporary copy'] as const;
@@ -310,7 +311,7 @@ describe('an anchor that was moved to another disk, and so can’t vote', () => 
       const [moved, second] = anchors.map(({ command }) => command.machine);
       const [root, old] = [join(moved!.folder, 'root'), join(moved!.folder, 'old')];
       renameSync(root, old);
-      cpSync(old, root, { recursive: true });
+      copyFolder(old, root);
       await moved!.serveAnchor();
       const { failure } = await run('new', 'builds/1.txt', '--timeout', '1s');
       assert.equal(failure?.code, 'unknown_outcome');
