@@ -45,7 +45,7 @@ function* unbreakablePieces(text: string, width: number): Generator<string> {
   for (let start = 0; start < words.length;) {
     let end = start + 1;
     if (PROGRAM.test(bare[start]!) && !BEFORE_NOUN.test(bare[start - 1] ?? '')) {
-      while (end < words.length && !endsClause(bare.slice(start, end))) end += 1;
+      end = clauseEnd(bare, start);
       // The clause may be a sentence that only begins with a command.
       const isTooWide = visibleWidth(bare.slice(start, end).join('').trimEnd()) > width;
       const last = bare.slice(start, end).findLastIndex((word) => !PLAIN_WORD.test(word));
@@ -56,7 +56,13 @@ function* unbreakablePieces(text: string, width: number): Generator<string> {
   }
 }
 
-/** The parenthesis of a `$(…)` belongs to the command. */
-function endsClause(words: readonly string[]): boolean {
-  return CLAUSE_END.test(words.join('').replace(/\$\([^)]*\)/g, 'word'));
+/** The index after the clause's last word. The parenthesis of a `$(…)` belongs to the command. */
+function clauseEnd(words: readonly string[], start: number): number {
+  let isInside = false;
+  for (let at = start; at < words.length; at++) {
+    const word: string = `${isInside ? '$(' : ''}${words[at]!}`.replace(/\$\([^)]*\)/g, 'word');
+    if (CLAUSE_END.test(word)) return at + 1;
+    isInside = word.includes('$(');
+  }
+  return words.length;
 }
