@@ -18,6 +18,7 @@ import {
   performOn,
   replay,
   SCHEMA,
+  type ModelFile,
   type Step,
 } from './undoModel.js';
 import { varyThresholds } from '../support/thresholds.js';
@@ -34,6 +35,7 @@ class Office {
   readonly damage: CommitRef[] = [];
   isInPeriod = false;
   private words = 0;
+  private readonly conflictedCode = new Set<string>();
 
   constructor(readonly world: World) {}
 
@@ -59,9 +61,7 @@ class Office {
         const ending = random.pick(['md', 'js', 'bin']);
         await this.commit(author, seen, [createStep(this.word(), ending, random.pick(['a', 'e']))]);
       } else if (random.chance(0.2)) {
-        const [file, kind] = [random.pick(files), random.pick(CONCURRENT_KINDS)];
-        for (const device of [author, random.pick(devices.filter((other) => other !== author))])
-          await this.commit(device, seen, [editStep(random, file, kind, this.word())]);
+        await this.editAtOnce(author, seen, random.pick(files), random.pick(CONCURRENT_KINDS));
       } else {
         const edited = [...new Set([random.pick(files), random.pick(files)])];
         const steps = edited.map((file) => editStep(random, file, random.pick(KINDS), this.word()));
@@ -70,6 +70,20 @@ class Office {
       await this.sync();
     }
     this.assertAllShow(this.steps, 'before the undo');
+  }
+
+  /**
+   * Code with a conflict shows one author's whole version. The model doesn't know which changes then
+   * wait, so such a file gets no further concurrent edits of its lines.
+   */
+  private async editAtOnce(author: Device, seen: readonly Step[], file: ModelFile, wanted: string) {
+    const { random, devices } = this.world;
+    const kind = this.conflictedCode.has(file.name) ? 'move' : wanted;
+    for (const device of [author, random.pick(devices.filter((other) => other !== author))])
+      await this.commit(device, seen, [editStep(random, file, kind, this.word())]);
+    const { words } = replay(this.steps).get(file.name)!;
+    const changed = words.filter((word, at) => word !== file.words[at]);
+    if (file.name.endsWith('.js') && changed.length === 1) this.conflictedCode.add(file.name);
   }
 
   private word(): string {
