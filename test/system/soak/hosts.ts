@@ -9,6 +9,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Device, discard, scratch } from '../../support/device.js';
 import { Sshd } from '../support/sshd.js';
+import { copyNode } from './copyNode.js';
 
 const run = (line: string, cwd: string): unknown =>
   execFileSync('bash', ['-ec', line], { cwd, stdio: 'ignore' });
@@ -76,7 +77,7 @@ async function onFuse(top: string, line: string): Promise<void> {
     deskIn(desk.root, top);
     if (line === MOUNTS.sshfs) {
       const refusal = await desk.refuses(['init', '--no-recovery-key'], 11, 'busy');
-      await desk.json(/wn (config \S+ \S+)/.exec(refusal)![1]!.split(' '));
+      await desk.json(/wn -C \S+ (config \S+ \S+)/.exec(refusal)![1]!.split(' '));
     }
     await work(desk, join(top, 'peer'));
   });
@@ -116,7 +117,7 @@ async function withoutAccount(top: string): Promise<void> {
   const sshd = await Sshd.start(join(top, 'sshd'), ['Subsystem sftp internal-sftp']);
   const desk = deskIn(join(top, 'notes'), top);
   // The real Node.js may be in a folder that only root can enter.
-  fs.copyFileSync(process.execPath, join(top, 'node'));
+  copyNode(join(top, 'node'));
   fs.mkdirSync(join(top, 'home/.ssh'), { recursive: true });
   fs.copyFileSync(join(sshd.folder, 'user'), join(top, 'home/.ssh/id_ed25519'));
   fs.writeFileSync(join(top, 'home/.ssh/known_hosts'), sshd.knownHost);
@@ -128,7 +129,7 @@ async function withoutAccount(top: string): Promise<void> {
       ...[
         'sh',
         '-c',
-        `shift; exec env -i PATH=/usr/bin:/bin TMPDIR=$0/tmp ${variables} $0/node "$@"`,
+        `shift; exec env -i PATH=/usr/bin:/bin TMPDIR=$0/tmp ${variables} $0/node/bin/node "$@"`,
       ],
       top,
     ]);

@@ -8,6 +8,7 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { eventually } from '../../../support/anchor.js';
+import { copyNode } from '../copyNode.js';
 import { runEveryKindOfJob } from './everyKind.js';
 import { DEPLOY, withSite, type Site } from './site.js';
 
@@ -42,7 +43,7 @@ export function runNixPackage(): Promise<string> {
     };
     const nix = async (...words: string[]): Promise<string> =>
       (await site.run(words, env)).stdout.trim();
-    const nodejs = await nix('nix-store', '--add', copyNode(at('nodejs')));
+    const nodejs = await nix('nix-store', '--add', copyNodeWithNpm(at('nodejs')));
     const wn = `import ${join(DEPLOY, 'nix')} { nodejs = builtins.storePath "${nodejs}"; }`;
 
     const list = `map (each: { inherit (each) name package outputHash; }) (builtins.attrValues (${wn}).tarballs)`;
@@ -67,9 +68,9 @@ export function runNixPackage(): Promise<string> {
 }
 
 /** Lays Node.js and npm out as nixpkgs does. */
-function copyNode(folder: string): string {
+function copyNodeWithNpm(folder: string): string {
   const npm = fs.realpathSync(join(dirname(process.execPath), 'npm'));
-  fs.cpSync(process.execPath, join(folder, 'bin/node'));
+  copyNode(folder);
   const options = { recursive: true, dereference: true };
   fs.cpSync(join(npm, '../..'), join(folder, 'lib/node_modules/npm'), options);
   fs.symlinkSync('../lib/node_modules/npm/bin/npm-cli.js', join(folder, 'bin/npm'));

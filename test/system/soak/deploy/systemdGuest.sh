@@ -185,7 +185,7 @@ nfs_needs_setting() {
   printf -- '---\ncount: 0\n---\n' | as ben tee /mnt/nas/counter.md
   printed=$(nas init --no-recovery-key 2>&1) || true
   echo "$printed"
-  grep 'wn config disk.onlyWriter /mnt/nas' <<<"$printed"
+  grep 'wn -C /mnt/nas config disk.onlyWriter /mnt/nas' <<<"$printed"
   nas config disk.onlyWriter /mnt/nas
   nas init --no-recovery-key
   nas commit -m import
