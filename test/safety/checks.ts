@@ -28,13 +28,17 @@ export const SAFETY_CHECKS: readonly SafetyCheck[] = [SIGNATURES, RIGHTS, MAJORI
     rows.map(([file, pattern, replacement = 'true']) => ({ test, file, pattern, replacement })),
   );
 
+export function testFileOf({ test }: SafetyCheck): string {
+  return join(ROOT, `test/${test.split(': ')[0]}.test.ts`);
+}
+
 /** Returns a line that names the test that has failed. Throws if none has. */
 export function findRemovedCheck(check: SafetyCheck): string {
   const [file, title = ''] = check.test.split(': ');
   const mocha = ['node_modules/mocha/bin/mocha.js', '--bail', '--exit', '--reporter', 'tap'];
   const { stdout, stderr } = spawnSync(
     process.execPath,
-    [...mocha, '--grep', title, `test/${file}.test.ts`],
+    [...mocha, '--grep', title, testFileOf(check)],
     {
       cwd: ROOT,
       env: { ...process.env, PLANTED: JSON.stringify(sourceWithFault(check)) },

@@ -163,7 +163,7 @@ export const OPERATOR_FAULTS: Readonly<Record<string, KnownFault>> = {
     ...operated(3, 'replaceAnchor'),
   },
   'a join that tries only the ticket’s first address': {
-    file: 'app/copies/adopt.ts',
+    file: 'app/copies/ticketSources.ts',
     pattern: 'withLearnedRemotes([origin], urls)',
     replacement: '[origin]',
     symptom: /stuck at wn join/,
