@@ -12,7 +12,13 @@ export const RELEASE_BEFORE_PURGE = '5343d63f';
  * Programs that were written for these releases must work with today's. The newest is first. Each
  * name is a tag or a commit.
  */
-export const PROMISED_RELEASES = ['00e43719', 'bd48f2e7', 'e164762a', 'd830cb9f'] as const;
+export const PROMISED_RELEASES = [
+  '86cd6438',
+  '00e43719',
+  'bd48f2e7',
+  'e164762a',
+  'd830cb9f',
+] as const;
 /** All releases, the newest first. `test/abi` has a repository of each. */
 export const RELEASES = [...PROMISED_RELEASES, RELEASE_BEFORE_PURGE, FIRST_RELEASE];
 

@@ -13,6 +13,10 @@ const STORED_DATA =
 /** The text of `wn log` doesn't show the count of operations, so the command counts them only for JSON. */
 const UNCOUNTED_OPS = /^json\.result\.items\.\d+\.ops: \d+ → nothing$/;
 
+/** A sync collects these files for its screen, and never with `--json`. */
+const SCREEN_ONLY = /^json\.result\.changed\./;
+const SYNCS = /^(sync|pull|push)$/;
+
 /** Longer values are shown by their beginning and a hash. */
 const VALUE_CHARS_MAX = 90;
 
@@ -55,9 +59,11 @@ function compareCommands(old: StepRecord, fresh: StepRecord): string[] {
   const found = old.commands.flatMap((command, at) => {
     const name = command.argv.find((word) => /^[a-z][\w-]*$/.test(word)) ?? '';
     const which = old.commands.length > 1 ? `command ${at + 1}, wn ${name}: ` : '';
-    const isLogText = name === 'log' && !command.argv.some((word) => /^--(json|get)\b/.test(word));
+    const isText = !command.argv.some((word) => /^--(json|get)\b/.test(word));
+    const isInternal = (what: string): boolean =>
+      name === 'log' ? UNCOUNTED_OPS.test(what) : SYNCS.test(name) && SCREEN_ONLY.test(what);
     return compareCommand(command, fresh.commands[at])
-      .filter((what) => !(isLogText && UNCOUNTED_OPS.test(what)))
+      .filter((what) => !(isText && isInternal(what)))
       .map((what) => which + what);
   });
   return [
@@ -140,7 +146,7 @@ function show(value: unknown): string {
  * receipts, and the hashes in the names of lost decisions and in the comments of `WN-CONFLICTS.md`.
  */
 function hide(text: string): string {
-  if (/^wn .*\n\nUSAGE\n/.test(text)) return '[HELP]';
+  if (/^wn .*\n\n(USAGE|EXAMPLES)\n/.test(text)) return '[HELP]';
   if (text.startsWith('wn-recovery-key-1\n')) return '[RECOVERY KEY]';
   // Redirected output, which is compared as the command's JSON.
   if (text.startsWith('{"ok":')) return '[JSON]';
