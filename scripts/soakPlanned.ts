@@ -1,50 +1,63 @@
 /**
- * `npm run soak:planned -- SET` runs a set of `soakPlan.ts`, two soaks at a time, and prints each
- * one's output when it ends. With `--list`, it only prints the set as JSON.
+ * `npm run soak:planned -- SET` runs a set of `soakPlan.ts`. It prints each soak's output when that
+ * soak ends, and finally one line for each. With `--list`, it only prints the set as JSON.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { constants, setPriority } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { SOAK_PLAN, type PlannedSoak } from './soakPlan.js';
 
 const ROOT = join(import.meta.dirname, '..');
-const AT_ONCE = 2;
+/** A short form that hangs must not hold up the rest of its set. */
+const SHORT_MS_MAX = 30 * 60_000;
 
-/** Returns whether the soak has passed. */
-async function run({ soak, n, seed = 1 }: PlannedSoak): Promise<boolean> {
+interface SoakResult {
+  readonly soak: string;
+  readonly hasPassed: boolean;
+  readonly seconds: number;
+}
+
+async function run({ soak, short, n, seed = 1, isPatient }: PlannedSoak): Promise<SoakResult> {
   console.log(`${soak}: started`);
+  const startedMs = performance.now();
   const args = [
-    'scripts/soak.ts',
-    soak,
-    `--seed=${seed}`,
+    ...['scripts/soak.ts', soak, `--seed=${seed}`],
+    ...(short === true ? ['--short'] : []),
     ...(n === undefined ? [] : [`--n=${n}`]),
   ];
-  // The loader of the tests, under which the product's code runs faster than under tsx.
-  const child = spawn(process.execPath, ['--import', './test/support/typescript.mjs', ...args], {
+  const child = spawn(process.execPath, [...process.execArgv, ...args], {
     cwd: ROOT,
     // Without keys, wn asks the AWS command line, which would try a cloud's metadata address.
     env: { ...process.env, AWS_EC2_METADATA_DISABLED: 'true' },
     stdio: ['ignore', 'pipe', 'pipe'],
+    timeout: short === true ? SHORT_MS_MAX : undefined,
   });
+  if (isPatient === true) setPriority(child.pid!, constants.priority.PRIORITY_LOW);
   const output: Buffer[] = [];
   for (const stream of [child.stdout, child.stderr])
     stream.on('data', (chunk: Buffer) => output.push(chunk));
   await once(child, 'close');
   process.stdout.write(Buffer.concat(output));
-  return child.exitCode === 0;
+  const seconds = Math.round((performance.now() - startedMs) / 1000);
+  return { soak, hasPassed: child.exitCode === 0, seconds };
 }
 
-/** Returns the names of the soaks that have failed. */
-async function runAll(soaks: readonly PlannedSoak[]): Promise<string[]> {
-  const waiting = [...soaks];
-  const failed: string[] = [];
-  const work = async (): Promise<void> => {
-    for (let next = waiting.shift(); next !== undefined; next = waiting.shift())
-      if (!(await run(next))) failed.push(next.soak);
+/**
+ * Soaks in real time have limits on time, so they run one after the other. The patient ones run beside
+ * them at the lowest priority, and at the end two at a time.
+ */
+async function runAll(soaks: readonly PlannedSoak[]): Promise<SoakResult[]> {
+  const patient = soaks.filter(({ isPatient }) => isPatient === true);
+  const inRealTime = soaks.filter(({ isPatient }) => isPatient !== true);
+  const results: SoakResult[] = [];
+  const drain = async (queue: PlannedSoak[]): Promise<void> => {
+    for (let next = queue.shift(); next !== undefined; next = queue.shift())
+      results.push(await run(next));
   };
-  await Promise.all(Array.from({ length: AT_ONCE }, work));
-  return failed;
+  await Promise.all([drain(patient), drain(inRealTime).then(() => drain(patient))]);
+  return results;
 }
 
 const { positionals, values } = parseArgs({
@@ -58,7 +71,8 @@ if (soaks === undefined) {
 } else if (values.list === true) {
   console.log(JSON.stringify(soaks));
 } else {
-  const failed = await runAll(soaks);
-  if (failed.length > 0) console.log(`failed soaks: ${failed.join(', ')}`);
-  process.exitCode = failed.length === 0 ? 0 : 1;
+  const results = await runAll(soaks);
+  for (const { soak, hasPassed, seconds } of results)
+    console.log(`${hasPassed ? 'passed' : 'FAILED'} ${`${seconds}`.padStart(5)} s  ${soak}`);
+  process.exitCode = results.every(({ hasPassed }) => hasPassed) ? 0 : 1;
 }

@@ -1,4 +1,4 @@
-# The long checks. `scripts/soakPlan.ts` lists the soaks, and each gets a job.
+# The long checks. `scripts/soaks` lists the soaks, and each gets a job.
 name: Weekly
 
 on:
@@ -21,7 +21,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: '20'
+          node-version: '24'
           cache: npm
       - run: npm ci
       - id: list
@@ -37,7 +37,7 @@ jobs:
     runs-on: ubuntu-latest
     # The soaks need root, Debian's programs, and network namespaces of their own.
     container:
-      image: node:20-bookworm
+      image: node:24-bookworm
       options: --privileged --init
     timeout-minutes: 360
     steps:
@@ -58,13 +58,11 @@ jobs:
           path: outside
       - env:
           SOAK: ${{ matrix.soak }}
-          RUNS: ${{ matrix.n }}
-          FIRST: ${{ matrix.seed || 1 }}
           AWS_EC2_METADATA_DISABLED: 'true'
         run: |
           export WASI_TESTSUITE="$PWD/outside"
           export KEDA_CRD="$PWD/outside/config/crd/bases/keda.sh_scaledobjects.yaml"
-          npm run soak -- "$SOAK" --seed "$FIRST" ${RUNS:+--n "$RUNS"}
+          npm run soak -- "$SOAK"
 
   # The simulation of consensus groups, and the check that no cost grows faster than its work.
   script:
@@ -80,7 +78,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: '20'
+          node-version: '24'
           cache: npm
       - run: npm ci
       - run: npm run ${{ matrix.script }}

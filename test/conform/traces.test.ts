@@ -1,7 +1,7 @@
 /**
  * Replays editing sessions with real repositories and compares the final text. `npm run soak -- seeds`
  * adds the recorded ones, which `test/crdt/text` always replays without repositories. Of sessions with
- * several authors, only the beginning is replayed; `npm run soak -- traces` replays them completely.
+ * several authors, only the beginning is replayed.
  */
 import assert from 'node:assert/strict';
 import { TextDocument } from '../../src/crdt/text/document.js';

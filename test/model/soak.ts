@@ -14,15 +14,20 @@ async function withSpin<T>(work: (spin: Spin) => T): Promise<Awaited<T>> {
   }
 }
 
-/** Stores a hash of each state instead of the state, which would take many gigabytes. */
-export function searchDeeper(): Promise<string> {
+function search(flag: string, hashBits: number): Promise<string> {
   return withSpin((spin) => {
-    spin.compile(CHANGES_IN_TESTS + 1, ['-O2', '-DHC4']);
-    const { broken, steps, states } = spin.search(undefined, 26);
+    spin.compile(CHANGES_IN_TESTS + 1, ['-O2', flag]);
+    const { broken, steps, states } = spin.search(undefined, hashBits);
     assert.equal(broken, null, `property ${broken} fails:\n${formatTrace(spin.play(steps).steps)}`);
     return `all properties hold in ${states} states`;
   });
 }
+
+/** Stores a hash of each state instead of the state, which would take many gigabytes. */
+export const searchDeeper = (): Promise<string> => search('-DHC4', 26);
+
+/** Marks each state in a small table of bits. As that fills, the search skips more and more states. */
+export const searchPartly = (): Promise<string> => search('-DBITSTATE', 22);
 
 export function replayRandomHistory(seed: number): Promise<void> {
   return withSpin((spin) => replayTrace(formatTrace(randomHistory(spin, seed))));

@@ -2,27 +2,36 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SOAK_PLAN } from '../../scripts/soakPlan.js';
+import { allSoaks } from '../../scripts/soaks/all.js';
+import { eachOf } from '../../scripts/soaks/soak.js';
 import { ROOT } from '../support/program.js';
 
-const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
-
 describe('the plan of the soaks', () => {
-  it('starts each soak, and names no other', () => {
-    // From its text, because the script would load every simulation.
-    const table = /^const SOAKS.*?^};/ms.exec(read('scripts/soak.ts'))![0];
-    const soaks = table.match(/(?<=^ {2}'?)[\w-]+/gm)!;
-    const planned = Object.values(SOAK_PLAN).flatMap((set) => set.map(({ soak }) => soak));
-    assert.deepEqual([...new Set(planned)].sort(), soaks.sort());
+  it('has a short form of each soak, with at most fifteen runs', () => {
+    const short = allSoaks(true);
+    assert.deepEqual([...short.keys()], [...allSoaks(false).keys()]);
+    for (const [name, { n }] of short) assert.ok(n >= 1 && n <= 15, `${name} has ${n} runs`);
+  });
+
+  it('spreads the short form of a list over all of it', async () => {
+    const itemsOf = ({ n, run }) =>
+      Promise.all(Array.from({ length: n }, (_, at) => run(at + 1, 0)));
+    const form = (size) => eachOf([...'abcdef'], size, 3, async (item) => item);
+    assert.deepEqual(await itemsOf(form((whole) => whole)), [...'abcdef']);
+    assert.deepEqual(await itemsOf(form((_, short) => short)), [...'ace']);
   });
 
   it('has a caller for each set', () => {
     const callers = {
       ci: '.ci/run',
       release: 'scripts/release.ts',
+      short: 'docs/design/releasing.md',
       weekly: '.github/workflows/weekly.yml',
     };
     assert.deepEqual(Object.keys(SOAK_PLAN), Object.keys(callers));
-    for (const [set, path] of Object.entries(callers))
-      assert.match(read(path), new RegExp(`soak:planned\\W+${set}\\b`), path);
+    for (const [set, path] of Object.entries(callers)) {
+      const text = readFileSync(join(ROOT, path), 'utf8');
+      assert.match(text, new RegExp(`soak:planned\\W+${set}\\b`), path);
+    }
   });
 });

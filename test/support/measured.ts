@@ -4,17 +4,20 @@
  */
 import assert from 'node:assert/strict';
 
+/** A soak sets the variable only after this file has loaded. */
+const isAlone = (): boolean => process.env['MEASURED'] === '1';
+
 /** A test whose size only serves its limit on time can use a smaller one otherwise. */
-export const IS_ALONE = process.env['MEASURED'] === '1';
+export const IS_ALONE = isAlone();
 /** On a busy machine, garbage waits longer for its collection. */
 const BUSY_MEMORY_FACTOR = 1.5;
 
 export function assertMeasured(isWithinLimit: boolean, figures: string): void {
-  if (IS_ALONE) assert.ok(isWithinLimit, figures);
+  if (isAlone()) assert.ok(isWithinLimit, figures);
 }
 
 /** Always checks. Beside other tests, the limit is more generous. */
 export function assertMemoryBelow(used: number, limit: number, figures = `${used}`): void {
-  const allowed = IS_ALONE ? limit : limit * BUSY_MEMORY_FACTOR;
+  const allowed = isAlone() ? limit : limit * BUSY_MEMORY_FACTOR;
   assert.ok(used < allowed, `more memory than ${allowed}: ${figures}`);
 }

@@ -1,5 +1,5 @@
-/** Devices whose only common point is a relay; the long form is `npm run soak -- behindrelay`. */
-import { runBehindRelay } from '../soak/behindrelay.js';
+/** Devices whose only common point is a relay. */
+import { runBehindRelay } from '../support/behindRelay.js';
 import { whyNoNamespaces } from '../support/namespaces.js';
 import { skip } from '../../support/skip.js';
 
@@ -11,6 +11,6 @@ describe('three nodes that reach nothing but a relay', function () {
   });
 
   it('have every commit of each after the last push', async () => {
-    console.log(`      ${(await runBehindRelay(3, { rounds: 3 })).text}`);
+    console.log(`      ${await runBehindRelay(3, 3)}`);
   });
 });

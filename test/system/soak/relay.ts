@@ -66,7 +66,7 @@ export async function runTenRelayed(pace: Pace): Promise<string> {
 }
 
 /** Runs several rounds on one setup. Returns the number of kills that hit a running process. */
-export async function runRelayKills(seed: number, rounds = ROUNDS): Promise<string> {
+export async function runRelayKills(seed: number): Promise<string> {
   const random = new Seeded(seed);
   const moments = new Moments();
   const ground = new Ground();
@@ -76,7 +76,7 @@ export async function runRelayKills(seed: number, rounds = ROUNDS): Promise<stri
   try {
     await lap.in(ground.folder).json(['join', ground.ticket, lap.root]);
     let acknowledged = await held(ground.desk);
-    for (let round = 0; round < rounds; round++) {
+    for (let round = 0; round < ROUNDS; round++) {
       lap.write(`${round}.bin`, random.bytes(random.int(1, FILE_BYTES_MAX)));
       await lap.json(['commit', '--force']);
       const child = startWn(['--json', '-C', lap.root, 'sync'], { env: { WN_HOME: lap.home } });
@@ -95,7 +95,7 @@ export async function runRelayKills(seed: number, rounds = ROUNDS): Promise<stri
       acknowledged = await held(ground.desk);
       assert.equal(acknowledged, await held(lap), `round ${round}: both hold the same`);
     }
-    return `${hits} of ${rounds} kills hit a sync that ran`;
+    return `${hits} of ${ROUNDS} kills hit a sync that ran`;
   } finally {
     await ground.leave();
   }

@@ -1,6 +1,7 @@
 /**
  * `npm run soak -- routers`: for each pair of routers, two devices pair by words and exchange saves.
- * Then something goes wrong, and the saves must still arrive. The system tier runs the quick rows.
+ * Then something goes wrong, and the saves must still arrive. The system tier runs the quick rows,
+ * and the soak the slow ones.
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -38,8 +39,7 @@ export const QUICK_ROWS = {
   },
 } as const satisfies Record<string, RouterRow>;
 
-export const ALL_ROWS: Readonly<Record<string, RouterRow>> = {
-  ...QUICK_ROWS,
+export const SLOW_ROWS: Readonly<Record<string, RouterRow>> = {
   'one home': { routers: ['usual', 'usual'], isOneHome: true, way: 'lan' },
   'a public host and a usual router': { routers: ['open', 'usual'], way: 'dht' },
   'a public host and random ports': { routers: ['random', 'open'], way: 'dht' },
@@ -112,8 +112,3 @@ export async function runRouterRow({ way, trouble, ...options }: RouterRow): Pro
 }
 
 /** Runs the row with this number, from 1. */
-export async function runRouters(number: number): Promise<void> {
-  const rows = Object.entries(ALL_ROWS);
-  const [name, row] = rows[(number - 1) % rows.length]!;
-  console.log(`${name}: ${await runRouterRow(row)}`);
-}

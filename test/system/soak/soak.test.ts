@@ -1,23 +1,19 @@
 /**
- * Short form of `npm run soak -- kill` and `damage`. The seeds in the test names repeat the
- * actions, but not the exact moments at which processes die.
+ * A few runs of the soaks `kill`, `claims`, `damage` and `strongprocs`. The seeds in the test names
+ * repeat the actions, but not the exact moments at which processes die.
  */
 import { whyNoNamespaces } from '../support/namespaces.js';
 import { skip } from '../../support/skip.js';
 import { runClaims } from './claims.js';
 import { runDamageShare } from './damage.js';
-import { runJobs } from './jobs.js';
 import { runKills } from './kill.js';
-import { runRelayKills, runTenRelayed } from './relay.js';
-import { runScriptKills } from './scripts.js';
 import { runStrongProcs } from './strongprocs.js';
-import { ALL_ROUNDS, firstSeeds, rounds, SEED } from '../../support/seed.js';
+import { firstSeeds, rounds, SEED } from '../../support/seed.js';
 
 /** With the usual seed, the first four kill a commit, a pull and a sync. */
 const KILLS = rounds(10);
 /** An even seed has three anchors as group, an odd one a single repository. */
 const CLAIMS = rounds(2);
-const RELAY_KILLS = 2;
 /** Share of all bytes and lengths to try. */
 const SHARE = 0.005;
 
@@ -57,34 +53,5 @@ describe('soak', function () {
     } finally {
       await run.end();
     }
-  });
-
-  // `../product` has a fixed case of each: `scripts`, `jobs`, `relay-mail` and `mailbox`.
-  if (!ALL_ROUNDS) return;
-
-  it(`a script goes on where its workers are killed (seed ${SEED})`, async () => {
-    const run = runScriptKills();
-    try {
-      await run(SEED);
-    } finally {
-      await run.end();
-    }
-  });
-
-  it(`jobs end once while a worker is killed (seed ${SEED})`, async () => {
-    const run = runJobs({ seconds: 5, perSecond: 5 });
-    try {
-      await run(SEED);
-    } finally {
-      await run.end();
-    }
-  });
-
-  it(`a relay and its devices killed at a random moment lose nothing (seed ${SEED})`, async () => {
-    await runRelayKills(SEED, RELAY_KILLS);
-  });
-
-  it('nodes that follow through a relay keep in step', async () => {
-    await runTenRelayed({ seconds: 2, nodes: 3, perSecond: 2 });
   });
 });

@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { eventually } from '../../../support/anchor.js';
 import { DEPLOY, withSite, type Site } from './site.js';
 
-const JOBS = 100;
 const WORKERS = 3;
 const WAIT_MS = 600_000;
 
@@ -19,7 +18,7 @@ const PROGRAMS = {
   curl: 'curl',
 };
 
-export function runOnSlurm(): Promise<string> {
+export function runOnSlurm(jobCount: number): Promise<string> {
   return withSite(PROGRAMS, async (site) => {
     const env = {
       SLURM_CONF: await startCluster(site),
@@ -36,7 +35,7 @@ export function runOnSlurm(): Promise<string> {
 
     await scale();
     assert.deepEqual(await workers(), [], 'no jobs, no workers');
-    await site.submit(JOBS, ['--', 'sh', '-c', 'sleep 1; echo $SLURM_JOB_ID']);
+    await site.submit(jobCount, ['--', 'sh', '-c', 'sleep 1; echo $SLURM_JOB_ID']);
     const startedMs = performance.now();
     await eventually('workers', async () => (await scale(), (await workers()).length > 0));
     await scale();
@@ -45,7 +44,7 @@ export function runOnSlurm(): Promise<string> {
     const seconds = (performance.now() - startedMs) / 1_000;
     const jobs = await site.jobs();
     const done = jobs.filter(({ file, printed }) => /^state: succeeded$/m.test(file) && printed);
-    assert.equal(done.length, JOBS);
+    assert.equal(done.length, jobCount);
     await scale();
     assert.deepEqual(await workers(), [], 'no jobs any more');
 
@@ -66,7 +65,7 @@ export function runOnSlurm(): Promise<string> {
     assert.deepEqual(ends, Array<string>(WORKERS + 1).fill('COMPLETED'));
     assert.deepEqual(fs.readdirSync(env.TMPDIR), [], 'workers leave no copies behind');
     const used = new Set(done.map(({ printed }) => printed)).size;
-    return `${used} workers finished ${JOBS} jobs and left in ${seconds.toFixed(0)} s; a stopped worker finished its job`;
+    return `${used} workers finished ${jobCount} jobs and left in ${seconds.toFixed(0)} s; a stopped worker finished its job`;
   });
 }
 

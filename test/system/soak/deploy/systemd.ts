@@ -1,5 +1,5 @@
 /**
- * Boots Debian with its systemd twice in qemu's emulation. The machine has no network device, and
+ * Boots Debian with its systemd in qemu's emulation. The machine has no network device, and
  * runs the checks of `systemdGuest.sh`. `VM_BASE` may name a folder that keeps Debian's files for
  * the next run.
  */
@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { discard, scratch } from '../../../support/device.js';
 import { ROOT } from '../../../support/program.js';
+import { copyNode } from '../copyNode.js';
 import { DEPLOY, missingPrograms } from './site.js';
 
 const PROGRAMS = {
@@ -36,7 +37,10 @@ PassEnvironment=STAGE
 ExecStart=/bin/sh -c 'bash /opt/checks.sh 2>&1 | cat >/dev/ttyS1'
 `;
 
-export async function runUnderSystemd(): Promise<string> {
+/** Boots once for each of the `stages`. */
+export async function runUnderSystemd(
+  stages: readonly ('install' | 'rebooted')[],
+): Promise<string> {
   const why = missingPrograms(PROGRAMS);
   if (process.getuid?.() !== 0) why.push('only root can build the machine’s disk');
   if (process.arch !== 'x64') why.push('the machine runs this Node.js, which must be for x86-64');
@@ -48,10 +52,10 @@ export async function runUnderSystemd(): Promise<string> {
     if (!fs.existsSync(kernel)) installDebian(base);
     const disk = buildDisk(join(base, 'root'), folder);
     const lines: string[] = [];
-    for (const stage of ['install', 'rebooted']) lines.push(...(await boot(kernel, disk, stage)));
+    for (const stage of stages) lines.push(...(await boot(kernel, disk, stage)));
     const failed = lines.filter((line) => line.startsWith('not ok '));
     assert.ok(failed.length === 0, failed.join('\n'));
-    return `${lines.filter((line) => line.startsWith('ok ')).length} checks passed in two boots`;
+    return `${lines.filter((line) => line.startsWith('ok ')).length} checks passed`;
   } finally {
     discard(folder);
   }
@@ -84,8 +88,8 @@ function installDebian(base: string): void {
 function buildDisk(debian: string, folder: string): string {
   const root = join(folder, 'root');
   run(folder, 'cp', '--archive', debian, root);
+  copyNode(join(root, 'usr'));
   const copies = {
-    'usr/bin/node': process.execPath,
     'usr/local/bin/wn': join(ROOT, 'dist/standalone/wn.cjs'),
     'opt/wn/package.json': join(ROOT, 'package.json'),
     'opt/wn/bin': join(ROOT, 'bin'),

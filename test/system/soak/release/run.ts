@@ -48,7 +48,7 @@ export const lastRelease = () =>
     ...sharing(LAST),
   ]);
 
-/** For CI, which may have a shallow clone. */
+/** CI runs this, too, and may have a shallow clone. */
 export const lastReleaseBriefly = () =>
   soakOf([
     async (built) =>
@@ -64,6 +64,12 @@ export const olderReleases = () =>
       (built) => runLibraryTests(built(commit)),
     ]),
     ...[OLDER[0], RELEASE_BEFORE_PURGE].flatMap(sharing),
+  ]);
+
+export const olderReleasesBriefly = () =>
+  soakOf([
+    (built) => compareScenarios(built(OLDER[0]), MAIN_SCENARIOS),
+    ...sharing(OLDER[0]).slice(0, 1),
   ]);
 
 function soakOf(checks: readonly Check[]) {

@@ -1,6 +1,6 @@
 /**
- * Load test for devices in separate networks that can only reach a relay. The devices commit and
- * push to each other for a while. Then every commit must reach every device. Reports the time that
+ * Devices in separate networks, which can only reach a relay, commit and push to each other.
+ * Then every commit must reach every device. Reports the time that
  * this takes after the last push.
  */
 import assert from 'node:assert/strict';
@@ -10,7 +10,7 @@ import { spawnSync } from 'node:child_process';
 import { Device, discard, scratch } from '../../support/device.js';
 import { daemon, type Daemon } from '../product/relayed.js';
 import { eventually } from '../../support/anchor.js';
-import { Network, type Node } from '../support/namespaces.js';
+import { Network, type Node } from './namespaces.js';
 
 const PORT = 5_100;
 const ARRIVE_MS = 60_000;
@@ -24,42 +24,26 @@ interface Member {
 /** Characters of each server's log to print after a failure. */
 const LOG_CHARS = 2_000;
 
-export interface Figures {
-  readonly commits: number;
-  /** Time from the end of the last push until every file was on every node. */
-  readonly arrivedMs: number;
-  readonly pushP50Ms: number;
-  readonly text: string;
-}
-
-/** Commits on `count` nodes in parallel, for a number of rounds or seconds. */
-export async function runBehindRelay(
-  count: number,
-  until: { readonly rounds: number } | { readonly seconds: number },
-): Promise<Figures> {
+/** Commits on `count` nodes in parallel. Returns the figures. */
+export async function runBehindRelay(count: number, rounds: number): Promise<string> {
   const folder = scratch();
   const network = new Network();
   const daemons: Daemon[] = [];
   try {
     const members = await gather(network, folder, count, daemons);
     assertApart(members);
-    const startedMs = performance.now();
-    const more = (round: number): boolean =>
-      'rounds' in until
-        ? round < until.rounds
-        : performance.now() - startedMs < 1_000 * until.seconds;
     const written: string[] = [];
     const pushesMs: number[] = [];
-    await Promise.all(members.map((member) => work(member, members, more, written, pushesMs)));
+    await Promise.all(members.map((member) => work(member, members, rounds, written, pushesMs)));
     const lastMs = performance.now();
     await eventually('every commit on every node', () => allStand(members, written), ARRIVE_MS);
     const arrivedMs = performance.now() - lastMs;
     await assertSame(members, written.length);
     const pushP50Ms = pushesMs.sort((a, b) => a - b)[pushesMs.length >> 1] ?? 0;
-    const text =
+    return (
       `${count} nodes, ${written.length} commits: all on all ${arrivedMs.toFixed(0)} ms after the ` +
-      `last push; commit and push to all took ${pushP50Ms.toFixed(0)} ms (median)`;
-    return { commits: written.length, arrivedMs, pushP50Ms, text };
+      `last push; commit and push to all took ${pushP50Ms.toFixed(0)} ms (median)`
+    );
   } catch (error) {
     // Servers report their errors only in their own logs.
     for (const { log } of daemons) console.error(log().slice(-LOG_CHARS));
@@ -141,11 +125,11 @@ const member = (node: Node, members: readonly Member[]): Member | undefined =>
 async function work(
   { device, node }: Member,
   members: readonly Member[],
-  more: (round: number) => boolean,
+  rounds: number,
   written: string[],
   pushesMs: number[],
 ): Promise<void> {
-  for (let round = 0; more(round); round++) {
+  for (let round = 0; round < rounds; round++) {
     const file = `${node.name}-${round}.md`;
     device.write(file, `${file}\n`);
     written.push(file);

@@ -1,0 +1,13 @@
+/** All soaks by their names. A soak's short form takes about a minute or less. */
+import { plantedBugSoaks } from './plantedBugs.js';
+import { processSoaks } from './processes.js';
+import { simulationSoaks } from './simulations.js';
+import type { Size, Soak } from './soak.js';
+import { suiteSoaks } from './suites.js';
+import { systemSoaks } from './systems.js';
+
+export function allSoaks(isShort: boolean): ReadonlyMap<string, Soak> {
+  const size: Size = (whole, short) => (isShort ? short : whole);
+  const lists = [systemSoaks, suiteSoaks, processSoaks, simulationSoaks, plantedBugSoaks];
+  return new Map(lists.flatMap((soaksOf) => Object.entries(soaksOf(size))));
+}

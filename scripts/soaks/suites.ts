@@ -1,0 +1,78 @@
+/** Soaks that run the tests in another way, or those of earlier releases. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { discard, scratch } from '../../test/support/device.js';
+import { buildRelease, FIRST_RELEASE, RELEASE_BEFORE_PURGE } from '../../test/support/release.js';
+import {
+  lastRelease,
+  lastReleaseBriefly,
+  olderReleases,
+  olderReleasesBriefly,
+} from '../../test/system/soak/release/run.js';
+import { purgeBetweenFolders, purgeEverywhere } from '../../test/system/support/purgeEverywhere.js';
+import type { Size, Soak } from './soak.js';
+
+/** Runs `scripts/test.mjs` with more variables, and throws if a test fails. */
+async function runTests(args: readonly string[], env: Record<string, string>): Promise<void> {
+  const options = { env: { ...process.env, ...env }, stdio: 'inherit' } as const;
+  const { status } = spawnSync(process.execPath, ['scripts/test.mjs', ...args], options);
+  if (status !== 0) throw new Error('a test failed');
+}
+
+function measuredTests(): string[] {
+  const search = ['grep', '-l', 'support/measured', '--', 'test/*.test.ts'];
+  return execFileSync('git', search, { encoding: 'utf8' }).trimEnd().split('\n');
+}
+
+export function suiteSoaks(size: Size): Record<string, Soak> {
+  /** In the short form, the seed chooses one of each `count` files. */
+  const sample = (count: number, seed: number): readonly string[] =>
+    size([], [`--sample=${count}`, `--sample-seed=${seed}`]);
+  return {
+    seeds: {
+      what: 'runs of the fast and the long tier, each with another seed for all property tests and simulations',
+      n: size(3, 1),
+      run: async (seed) => {
+        const env = { SEED: `${seed}`, ALL_ROUNDS: '1', MEASURED: '' };
+        for (const tier of [[], ['--long']]) await runTests([...tier, ...sample(25, seed)], env);
+      },
+    },
+    system: {
+      what: 'runs of the system tier with all rounds, scenarios and smoke tests',
+      n: 1,
+      run: (seed) => runTests(['--system', ...sample(25, seed)], { ALL_ROUNDS: '1', MEASURED: '' }),
+    },
+    processes: {
+      what: 'runs of the system tier in which every command is a process of the built wn',
+      n: 1,
+      // With another seed, since `system` has just run the files of this one.
+      run: (seed) =>
+        runTests(['--system', ...sample(25, seed + 1)], { PROCESSES: '1', MEASURED: '' }),
+    },
+    measured: {
+      what: 'runs of the tests that have limits on time or memory, one file at a time',
+      n: 1,
+      run: (seed) =>
+        runTests(['--jobs', '1', ...measuredTests(), ...sample(6, seed)], { ALL_ROUNDS: '1' }),
+    },
+    release: {
+      what: 'checks against the last release: scenarios, a planted exit code, library tests, shared workspaces',
+      ...size(lastRelease, lastReleaseBriefly)(),
+    },
+    'older-releases': {
+      what: 'checks against the releases before the last: scenarios, library tests, shared workspaces',
+      ...size(olderReleases, olderReleasesBriefly)(),
+    },
+    'purge-release': {
+      what: 'purges of histories that two earlier releases wrote, which then ask for an update',
+      n: size(2, 1),
+      run: async (number) => {
+        const folder = scratch();
+        const [purge, release] =
+          number % 2 === 1
+            ? [purgeEverywhere, RELEASE_BEFORE_PURGE]
+            : [purgeBetweenFolders, FIRST_RELEASE];
+        await purge(buildRelease(release, folder)).finally(() => discard(folder));
+      },
+    },
+  };
+}
