@@ -1,7 +1,7 @@
 # wn for servers: `wn anchor` by default, `wn relay` and all else by its arguments.
 # Data is in the one volume, /data; the rest of the file system may be read-only.
 
-FROM node:22-bookworm-slim AS build
+FROM node:24-bookworm-slim AS build
 WORKDIR /src
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts
@@ -9,7 +9,7 @@ COPY . .
 # Built with the Node.js that it will run on: V8's code cache is good for no other.
 RUN npm run build
 
-FROM node:22-bookworm-slim
+FROM node:24-bookworm-slim
 # ssh refuses to run for a user id without an account: libnss-unknown invents one for any --user.
 # tini removes ended processes that ssh and jobs leave behind, which Node.js as process 1 wouldn't.
 RUN apt-get update \

@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { whyNoSshd } from '../test/system/support/sshd.js';
 import { largeWorkspaceRows, smallStatusRows, syncRows } from './everyday.js';
+import { firstJobRows } from './firstJob.js';
 import { realImportRows, taskImportRows } from './manyFiles.js';
 import { measureSection, needing } from './results.js';
 import { REAL_FILES } from './trees.js';
@@ -22,6 +23,7 @@ const METHOD = [
 
 await measureSection('bench:readme', METHOD, {
   sync: needing([whyNoSshd], (folder) => syncRows(folder, 5_000)),
+  job: firstJobRows,
   small: (folder) => smallStatusRows(folder, 5_000),
   large: () => largeWorkspaceRows(join(tmpdir(), 'wn-bench-readme'), 100_000),
   source: (folder) => realImportRows(folder, REAL_FILES),

@@ -4,7 +4,7 @@
  * module's first use together with its V8 code cache. So a command pays only for the modules that it
  * calls. A part may also hold other modules that are needed next (`scripts/writeProgram.ts`).
  *
- * The build's cache fits only the build's version of Node.js, without flags for V8. Otherwise,
+ * The build's cache fits only a Node.js with the build's engine, without flags for V8. Otherwise,
  * commands fill a cache of the user's own. This file is CommonJS (see package.json beside it), because
  * Node's loader for ES modules takes ten milliseconds by itself.
  */
@@ -16,7 +16,8 @@ const DIST = path.join(__dirname, '..', 'dist');
 const BUNDLE = path.join(DIST, 'wn.cjs');
 /** Lets a warm process run the command, so that the program needn't be loaded (`src/client`). */
 const CLIENT = path.join(DIST, 'client.cjs');
-const CACHE_NAME = `wn-${process.versions.v8}-${process.arch}.cache`;
+/** Without Node's count of its patches to V8, which grows in versions that can share a cache. */
+const CACHE_NAME = `wn-${process.versions.v8.split('-')[0]}-${process.arch}.cache`;
 const NOT_BUILT =
   'wn: this copy was never built, so install a release’s tag, or the file that this makes in a checkout: npm pack --ignore-scripts=false\n';
 /** Hex digits of an offset in a packed file. */

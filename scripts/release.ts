@@ -9,12 +9,14 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { buildImage } from './release/image.js';
 import { copyPackage, writeDownloads } from './release/packages.js';
-import { versionOf, whyNotReady } from './release/ready.js';
+import { checkNode, versionOf, whyNotReady } from './release/ready.js';
 import { commitPackage, makeTag } from './release/tag.js';
 
 const ROOT = join(import.meta.dirname, '..');
 const OUT = join(ROOT, 'release');
 const version = versionOf(ROOT);
+/** Distributions link Node.js with their own libraries. Its snapshot then differs, and so does the cache. */
+const IS_OWN_BUILD_OF_NODE = process.config.variables.node_shared_openssl;
 
 function step(title: string): void {
   console.log(`\n== ${title} (${process.uptime().toFixed(0)} s)`);
@@ -33,7 +35,7 @@ function release(work: string): void {
   // Files of an earlier run must not pass for the result of this one.
   rmSync(OUT, { recursive: true, force: true });
   step(`version ${version} and its changelog`);
-  const reasons = whyNotReady(ROOT);
+  const reasons = [...checkNode(process.versions.node), ...whyNotReady(ROOT)];
   if (reasons.length > 0) throw new Error(reasons.join('\n'));
   run('npm', 'run', '-s', 'gen:check');
 
@@ -46,6 +48,9 @@ function release(work: string): void {
   step('repositories of all releases');
   run('npm', 'test', '-s', '--', 'test/abi/abi.test.ts');
 
+  step('installations');
+  run('env', 'ALL_ROUNDS=1', 'bash', '.ci/install');
+
   step('soaks');
   run('npm', 'run', '-s', 'soak:planned', '--', 'release');
 
@@ -57,6 +62,10 @@ function release(work: string): void {
   console.log(`${sums}${makeTag(ROOT, commit, version, key)}`);
   const signed = key === undefined ? 'unsigned, for lack of --key' : 'with signed checksums';
   console.log(`release/ has version ${version}, ${signed}. Nothing was published.`);
+  if (IS_OWN_BUILD_OF_NODE)
+    console.log(
+      "This Node.js isn't nodejs.org's build, so the code cache won't fit CI runners. To publish, delete the tag, and release with that build.",
+    );
 }
 
 const work = mkdtempSync(join(tmpdir(), 'wn-release-'));

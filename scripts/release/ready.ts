@@ -13,6 +13,17 @@ const VERSION_IN = {
 /** The tag in a line that installs `wn`. */
 const TAG_IN_PAGES = '(GIT-URL#|OWNER/wn@)v[0-9.]*[0-9]';
 
+/** The package's code cache fits only the Node.js that builds it. The recipes and the image use this one. */
+export const RELEASE_NODE = 24;
+
+/** `version` is that of the running Node.js. Returns a sentence if it can't build a release. */
+export function checkNode(version: string): string[] {
+  if (Number.parseInt(version) === RELEASE_NODE) return [];
+  return [
+    `releases are built with Node.js ${RELEASE_NODE}, but this is ${version}; put nodejs.org's newest ${RELEASE_NODE} first on the PATH`,
+  ];
+}
+
 export function versionOf(root: string): string {
   return (JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string })
     .version;

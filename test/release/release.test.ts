@@ -4,9 +4,10 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { buildImage } from '../../scripts/release/image.js';
-import { whyNotReady } from '../../scripts/release/ready.js';
+import { checkNode, RELEASE_NODE, whyNotReady } from '../../scripts/release/ready.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { needs } from '../support/needs.js';
+import { ROOT } from '../support/program.js';
 import { skip, whyNo } from '../support/skip.js';
 
 describe('a release', () => {
@@ -18,6 +19,16 @@ describe('a release', () => {
     fs.mkdirSync(dirname(join(root, path)), { recursive: true });
     fs.writeFileSync(join(root, path), text, { mode: 0o755 });
   }
+
+  it('is built with the Node.js of the recipes and the image', () => {
+    assert.deepEqual(checkNode(`${RELEASE_NODE}.1.0`), []);
+    for (const other of ['20.20.2', '26.0.0']) assert.match(checkNode(other)[0], /but this is/);
+    for (const path of ['Dockerfile', 'docs/guide/ci.md']) {
+      const text = fs.readFileSync(join(ROOT, path), 'utf8');
+      const named = text.match(/(?<=\bnode(:|-version: ))\d+/g);
+      assert.deepEqual(new Set(named), new Set([`${RELEASE_NODE}`]), path);
+    }
+  });
 
   describe('begins only', () => {
     const git = (...args: string[]) =>

@@ -25,5 +25,5 @@ runs:
         debian_packages $DEBIAN
         conda_packages $CONDA
         echo "$tools/bin" >> "$GITHUB_PATH"
-        echo "NEWEST_NODE=$NEWEST_NODE" >> "$GITHUB_ENV"
+        echo "OTHER_NODES=$OTHER_NODES" >> "$GITHUB_ENV"
         node scripts/setup.mjs

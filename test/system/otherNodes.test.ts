@@ -1,4 +1,4 @@
-/** The built program and the simulated world on the newest Node.js, whose executable `NEWEST_NODE` names. */
+/** The built program and the simulated world on the executables of Node.js that `OTHER_NODES` lists. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -10,13 +10,13 @@ import { environment, finished, ROOT } from '../support/program.js';
 import { ALL_ROUNDS, sample } from '../support/seed.js';
 import { skip, whyNo } from '../support/skip.js';
 
-const NODE = process.env['NEWEST_NODE'] ?? '';
+const NODES = (process.env['OTHER_NODES'] ?? '').split(',');
 /** These depend most on Node.js: signals, the loader, the addons, WebAssembly and both kinds of modules. */
 const USUAL_TESTS = '@(ctrlC|library|standalone)';
 /** The simulated world must know when Node's thread pool is idle. Storages in a folder use it most. */
 const SIMULATED_TESTS = ['test/scenarios/remotes/remotes.test.ts', 'test/mainJob.test.ts'];
 
-describe('the newest Node.js', function () {
+function testNode(this: Mocha.Suite, node: string): void {
   this.timeout(900_000);
   let home = '';
   const warningsFile = (): string => join(home, 'warnings');
@@ -25,18 +25,19 @@ describe('the newest Node.js', function () {
 
   /** Every process that it starts adds its warnings to one file, since tests capture stderr. */
   const start = (...args: string[]) =>
-    spawn(NODE, args, {
+    spawn(node, args, {
       cwd: ROOT,
       env: environment({
         HOME: home,
-        PATH: `${dirname(NODE)}${delimiter}${process.env['PATH']}`,
+        PATH: `${dirname(node)}${delimiter}${process.env['PATH']}`,
         NODE_OPTIONS: `--redirect-warnings=${JSON.stringify(warningsFile())}`,
       }),
     });
 
   before(function () {
-    if (NODE === '') skip(this, 'set NEWEST_NODE to the executable of the newest Node.js');
-    const why = whyNo(NODE, '--version', 'nodejs from conda-forge');
+    if (node === '')
+      skip(this, 'set OTHER_NODES to executables of other versions, separated by commas');
+    const why = whyNo(node, '--version', 'nodejs from conda-forge');
     if (why !== null) skip(this, why);
     home = tempFolder();
   });
@@ -73,4 +74,10 @@ describe('the newest Node.js', function () {
     assert.match(stdout, /"ready":true/, stderr);
     assert.equal(warnings() + stderr.replace(/^\{.*\}\n/gm, ''), '');
   });
-});
+}
+
+for (const node of NODES) {
+  describe(`another Node.js ${node}`, function () {
+    testNode.call(this, node);
+  });
+}
