@@ -2,9 +2,11 @@
  * `npm test` prepares the clone and runs mocha. It ends with the slowest files, each skipped test
  * with its reason, and a line with the counts.
  *
- *   --long      runs the long tier instead of the fast one; `tiers.mjs` lists their files
- *               with --simulated or --unsimulated, only that part of the long tier
+ *   --long      runs the long tier instead of the fast one; `tiers.mjs` says which files each has
+ *               with --scenarios, --simulated or --unsimulated, only those parts of the long tier
  *   --system    runs `test/system` instead
+ *   --sample=N  runs one of each N files, which --sample-seed=TEXT chooses
+ *   --patient   lifts the time-outs, for simulated tests that only get idle time
  *   --no-skips  counts a skipped test as failed, unless it only lacks reference data
  *   --times     lists the time of every file
  *
@@ -26,8 +28,9 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+import { updateCpuSeconds } from './cpuSeconds.mjs';
 import { setUp } from './setup.mjs';
-import { TIERS } from './tiers.mjs';
+import { filesOf, longestFirst, sampleOf, testFilesIn, TIERS } from './tiers.mjs';
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
 const FILES_SHOWN = 10;
@@ -52,15 +55,6 @@ const V8_FLAGS = [
 
 /** The same text as in `test/support/skip.ts`. */
 const NO_REFERENCE_DATA = 'no reference data beside this checkout';
-
-/** Adds the files of `tier`, unless the arguments name files or folders. */
-function withFiles(args, { files, except = [] }) {
-  // Selects only the test files of a folder, because mocha would also run the other files there.
-  const isFolder = (arg) => statSync(arg, { throwIfNoEntry: false })?.isDirectory() === true;
-  const given = args.map((arg) => (isFolder(arg) ? `${arg}/**/*.test.ts` : arg));
-  if (given.some((arg) => arg.endsWith('.ts'))) return given;
-  return [...given, ...files, ...except.map((pattern) => `--ignore=${pattern}`)];
-}
 
 /**
  * The folder for temporary files: one in memory if the machine has it and `TMPDIR` is unset. Every
@@ -118,11 +112,29 @@ function takeFlag(name) {
   return args.includes(name) && args.splice(args.indexOf(name), 1).length > 0;
 }
 
-const named = ['simulated', 'unsimulated', 'long', 'system'].filter((name) =>
-  takeFlag(`--${name}`),
-);
-const tier = TIERS[named[0] ?? 'fast'];
-if (tier.isPatient) args.push('--require', join(ROOT, 'test/support/patient.cjs'));
+/** Removes `--name=VALUE` from `args`, and returns the value. */
+function takeValue(name) {
+  const arg = args.find((each) => each.startsWith(`${name}=`));
+  return arg !== undefined && takeFlag(arg) ? arg.slice(name.length + 1) : undefined;
+}
+
+/** Removes the files and folders from `args`. Returns their test files, or else those of `parts`. */
+function takeFiles(parts) {
+  const isFolder = (arg) => statSync(arg, { throwIfNoEntry: false })?.isDirectory() === true;
+  const isPath = (arg, at) =>
+    arg.endsWith('.ts') || (isFolder(arg) && !/^(-g|-f|--f?grep)$/.test(args[at - 1] ?? ''));
+  const paths = args.filter(isPath);
+  paths.forEach(takeFlag);
+  if (paths.length === 0) return filesOf(parts);
+  return paths.flatMap((path) => (isFolder(path) ? testFilesIn(path) : path));
+}
+
+const tier = TIERS[['long', 'system'].filter((name) => takeFlag(`--${name}`))[0] ?? 'fast'];
+const parts = tier.parts.filter((name) => takeFlag(`--${name}`));
+const [sample, seed = '1'] = [takeValue('--sample'), takeValue('--sample-seed')];
+const named = takeFiles(parts.length > 0 ? parts : tier.parts);
+const files = sample === undefined ? longestFirst(named) : sampleOf(named, Number(sample), seed);
+if (takeFlag('--patient')) args.push('--require', join(ROOT, 'test/support/patient.cjs'));
 const workers = Math.min(availableParallelism() + tier.moreWorkers, WORKERS_MAX);
 if (!args.includes('--jobs')) args.push('--jobs', `${workers}`);
 const options = {
@@ -140,7 +152,13 @@ const env = { ...process.env, TMPDIR: folder, TEMP: folder, NODE_EXTRA_CA_CERTS:
 // Without keys, wn asks the AWS command line, which would try a cloud's metadata address.
 env.AWS_EC2_METADATA_DISABLED = 'true';
 const tally = join(folder, 'tally');
-const status = runMocha(withFiles(args, tier), tally, env);
+const updatesTimes = process.env.UPDATE_TIMES === '1';
+if (updatesTimes) {
+  env.CPU_SECONDS_FILE = join(folder, 'cpu');
+  args.push('--require', join(ROOT, 'test/support/recordCpu.cjs'));
+}
+const status = runMocha([...args, ...files], tally, env);
+if (updatesTimes) updateCpuSeconds(env.CPU_SECONDS_FILE);
 // Mocha writes no results if it can't start.
 const failed = existsSync(tally)
   ? printSummary(JSON.parse(readFileSync(tally, 'utf8')), options)

@@ -10,7 +10,7 @@ import { Placeholders } from '../scenarios/runner/script.js';
 import { discard, scratch } from '../support/device.js';
 import { lockKey } from '../support/lockKey.js';
 import { ROOT } from '../support/program.js';
-import { ALL_ROUNDS, sample } from '../support/seed.js';
+import { ALL_ROUNDS } from '../support/seed.js';
 import { skip } from '../support/skip.js';
 import { createHosts, whyNoHosts, type Host } from './support/hosts.js';
 import { protectSshKey, requireJumpHost, requirePassword } from './support/loginSetups.js';
@@ -34,8 +34,6 @@ const VARYING =
   /just now|\d+ ?(s|m|min|seconds?|minutes?) ago|\b\d\d:\d\d\b| +[\d.]+.B\/s|\b[\da-f]{16}\b|(?<=by cron: )\S+/g;
 /** Under the other conditions, most commands are handed back for a login. */
 const USUALLY_WARM = 'a colleague who commits between any two steps';
-/** The jump host has a password, too. `logins.test.ts` and `product/terminalOwner.test.ts` try the others. */
-const SOAK_ONLY = ['a password', 'a protected device key', 'output in a pipe'];
 /** Commands that lose work or a remote, and talk of what only follows from the cause. */
 const BAD_ADVICE =
   /remote remove|anchors (remove|recover)|wn (restore|undo|leave|purge)|\brm |quorum|voter/;
@@ -262,10 +260,7 @@ describe('the tutorial at a terminal', function () {
     }
   }
 
-  for (const [name, condition] of sample(
-    Object.entries(CONDITIONS),
-    ([each]) => !SOAK_ONLY.includes(each),
-  )) {
+  for (const [name, condition] of Object.entries(CONDITIONS)) {
     const isWarmToo = ALL_ROUNDS || name === USUALLY_WARM;
     it(`works with ${name}${isWarmToo ? ', cold and warm' : ''}`, async () => {
       const cold = await screensUnder(condition);
