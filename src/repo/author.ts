@@ -463,18 +463,35 @@ export class CommitAuthor {
 
   /** Ensures that this copy has a log that no other copy writes. */
   async ownLog(): Promise<void> {
-    const { ports, knownDamage } = this.replica;
+    const { history, knownDamage } = this.replica;
     knownDamage.refuseCutHistory();
     await this.reloadPlace();
+    if (!this.awaitsSignature) await this.leaveSharedLog();
+    // Also if the file is there. A killed process may not have synced it, and a power cut would take it.
+    if (history.log(this.writingLog()) === null) await this.keepPlace();
+    this.beginOwnLog();
+    this.intake.refuseIfEntriesLost(this.writingLog());
+  }
+
+  /**
+   * True if a crash has kept only the first commits of a write. Nobody accepts them, or a log that
+   * continues them, until a later commit in their own log is signed. That may cause a fork, which a
+   * sync repairs.
+   */
+  private get awaitsSignature(): boolean {
+    const { log, replica } = this;
+    const seq = log === null ? undefined : replica.history.log(log)?.stored.seq;
+    return seq !== undefined && replica.history.record({ log: log!, seq })?.signed === false;
+  }
+
+  private async leaveSharedLog(): Promise<void> {
+    const { ports } = this.replica;
     if (this.place?.mark !== ports.placeMark) {
       this.place = { epoch: toHex(ports.rng.bytes(8)), mark: ports.placeMark };
-      await this.keepPlace();
     } else if (this.place.left === true || this.wasRolledBack(this.place)) {
       await this.startNewLog();
       await this.keepPlace();
     }
-    this.beginOwnLog();
-    this.intake.refuseIfEntriesLost(this.writingLog());
   }
 
   /** Stops writing to this copy's log if it is one of these, which a clone may continue. */

@@ -126,7 +126,7 @@ async function syncEndured(world: World, near: Person, far: Person): Promise<str
     await device.work.updateFiles();
     return 'done' as const;
   };
-  const ends: End[] = [];
+  let ended = 0;
   const both = [
     [near, side(near, line.a, 'sync')],
     [far, side(far, line.b, 'answer')],
@@ -135,12 +135,13 @@ async function syncEndured(world: World, near: Person, far: Person): Promise<str
     both.map(async ([person, work]) => {
       const mayDie = person === mortal;
       const end = await (mayDie ? Promise.race([work.catch(deadOrThrow), death]) : work);
-      ends.push(end);
+      ended += 1;
       return [`${person.device.name} ${end}`, ...(await after(world, person, end))].join('; ');
     }),
   );
-  await clock.runUntil(() => ends.length === both.length);
-  return `${near.device.name} and ${far.device.name} sync: ${(await all).join('; ')}`;
+  // Both at once, so that a failed side fails this seed instead of the whole process.
+  const [stories] = await Promise.all([all, clock.runUntil(() => ended === both.length)]);
+  return `${near.device.name} and ${far.device.name} sync: ${stories.join('; ')}`;
 }
 
 /** Resolves with the kind of death when the process of these devices has died. */
