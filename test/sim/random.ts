@@ -76,10 +76,15 @@ export class Seeded {
 }
 
 export class SimRng implements Rng {
-  readonly #random: Seeded;
+  #random: Seeded;
 
   constructor(seed: number | Seeded) {
     this.#random = typeof seed === 'number' ? new Seeded(seed) : seed;
+  }
+
+  /** Makes the next bytes independent of how many were drawn so far. */
+  restart(seed: number): void {
+    this.#random = new Seeded(seed);
   }
 
   bytes(n: number): Uint8Array {

@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import { parseRights } from '../../src/caps/acts.js';
 import type { Ticket } from '../../src/caps/ticket.js';
 import { listConflicts } from '../../src/tree/conflicts/conflicts.js';
+import type { SimRng } from '../sim/random.js';
 import { checkFromScratch, dump, treeOf } from './agreement.js';
 import type { Device } from './device.js';
 import { foldedIn, PastOracle } from './pastOracle.js';
@@ -57,6 +58,7 @@ class Team {
   private readonly oracle = new PastOracle();
   private readonly revoked = new Set<Device>();
   private active: Device[] = [];
+  private changes = 0;
 
   private constructor(
     private readonly world: World,
@@ -83,10 +85,19 @@ class Team {
     return first;
   }
 
+  /**
+   * Call it before each commit. Each write of the index draws random bytes, and the run with fewer deps
+   * may write it less often. Both runs must still give their logs and worknodes the same ids.
+   */
+  private alignChance({ ports }: Device): void {
+    (ports.rng as SimRng).restart(this.world.seed * 1_000 + (this.changes += 1));
+  }
+
   /** The first run makes a commit too, so that both runs draw the same random numbers. */
   private async upgrade(): Promise<void> {
     const { work, replica } = this.world.first;
     const version = this.namesFew ? 4 : 3;
+    this.alignChance(this.world.first);
     await work.change(null, (draft) => draft.add({ op: 'format', version }));
     if (this.namesFew) this.oracle.upgrade = replica.history.log(replica.author.log!)!.stored.id;
   }
@@ -103,6 +114,7 @@ class Team {
     if (this.active.length > ACTIVE_MAX) await this.sync(this.active.shift()!, first);
     const device = random.chance(0.4) ? this.active.at(-1)! : random.pick(this.active);
     changeFiles(world, device, step);
+    this.alignChance(device);
     await device.work.commit({ message: null });
     const kind = random.float();
     if (kind < 0.55) await this.sync(device, first);
@@ -121,6 +133,7 @@ class Team {
     const { work, replica } = this.world.first;
     const [cap] = replica.authority.deviceOf(device.replica.device).caps;
     if (cap === undefined || this.revoked.has(device)) return;
+    this.alignChance(this.world.first);
     await work.change(null, (draft) => draft.add({ op: 'revoke', cap, cut: null, spared: [] }));
     this.revoked.add(device);
   }
