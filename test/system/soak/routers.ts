@@ -9,8 +9,8 @@ import { startPrivateDht } from '../support/privateDht.js';
 import { peerOf, TwoHomes, until, type HomesOptions } from '../support/twoHomes.js';
 
 export interface RouterRow extends HomesOptions {
-  /** The way by which the devices must end up connected. */
-  readonly way: 'lan' | 'dht' | 'relay';
+  /** The way by which the devices must end up connected. In one home, the local network may be first. */
+  readonly way: 'dht' | 'relay';
   /** Runs once they are. Afterwards, saves must arrive within a minute. */
   readonly trouble?: (homes: TwoHomes) => Promise<void> | void;
 }
@@ -40,7 +40,12 @@ export const QUICK_ROWS = {
 } as const satisfies Record<string, RouterRow>;
 
 export const SLOW_ROWS: Readonly<Record<string, RouterRow>> = {
-  'one home': { routers: ['usual', 'usual'], isOneHome: true, way: 'lan' },
+  'one home, also after it has gone offline': {
+    routers: ['usual', 'usual'],
+    isOneHome: true,
+    way: 'dht',
+    trouble: ({ lab }) => lab.setOnline('a', false),
+  },
   'a public host and a usual router': { routers: ['open', 'usual'], way: 'dht' },
   'a public host and random ports': { routers: ['random', 'open'], way: 'dht' },
   'a usual router and random ports': { routers: ['usual', 'random'], way: 'dht' },
@@ -96,16 +101,17 @@ export const SLOW_ROWS: Readonly<Record<string, RouterRow>> = {
 /** Returns the figures of the row. */
 export async function runRouterRow({ way, trouble, ...options }: RouterRow): Promise<string> {
   const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
+  const ways = options.isOneHome === true ? ['lan', way] : [way];
   let text = '';
   await TwoHomes.use(options, async (homes) => {
     await homes.start();
     const startMs = performance.now();
     const firstMs = await homes.saveOnBothSides();
-    await homes.untilConnected(way);
-    text = `first saves ${seconds(firstMs)}, by ${way} after ${seconds(performance.now() - startMs)}`;
+    await homes.untilConnected(...ways);
+    text = `first saves ${seconds(firstMs)}, by ${peerOf(homes.desk)?.way} after ${seconds(performance.now() - startMs)}`;
     await trouble?.(homes);
     text += `, next saves ${seconds(await homes.saveOnBothSides())}`;
-    await homes.untilConnected(way);
+    await homes.untilConnected(...ways);
     for (const { child } of homes.processes) assert.equal(child.exitCode, null);
   });
   return text;
