@@ -16,6 +16,7 @@ import type { Device } from '../../support/device.js';
 import { startWn } from '../../support/program.js';
 import { familyOf, rssOf } from '../../support/usage.js';
 import { onWorkerEvent, startFleet } from '../support/fleet.js';
+import { pauseUntil } from './moments.js';
 
 const LEASE_MS = 20_000;
 /** The longest time from a job's start to the kill of its worker. */
@@ -127,14 +128,14 @@ async function lay({ seconds, perSecond, kills }: FleetShape): Promise<Run> {
       jobs.push(...(await Promise.all(batch)).map(({ job }) => job));
       // An anchor may be down. The next sync sends these jobs, too.
       await workspace.sync().catch(() => undefined);
-      await pause(startedMs + 1_000 * second - performance.now());
+      await pauseUntil(startedMs + 1_000 * second);
     }
   };
   const killWorkers = async (random: Seeded): Promise<void> => {
     const startedMs = performance.now();
     const killOne = async (worker: WorkerProcess, first: number): Promise<void> => {
       for (let n = first; n < kills; n += mortals.length) {
-        await pause(startedMs + (n * 800 * seconds) / kills - performance.now());
+        await pauseUntil(startedMs + (n * 800 * seconds) / kills);
         await midJob(worker, random);
         await worker.restart();
         figures.kills += 1;

@@ -13,6 +13,7 @@ import { discard, scratch } from '../../support/device.js';
 import { Seeded } from '../../sim/random.js';
 import { rssOf } from '../../support/usage.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
+import { pauseUntil } from './moments.js';
 
 const SCRIPT = `export default async function (job, { pause }) {
   for (let n = 0; n < 3; n++) await job.read('note.md');
@@ -99,7 +100,7 @@ async function lay({ seconds, perSecond }: Parameters<typeof runJobs>[0]): Promi
     const timer = setTimeout(() => mortal.kill('SIGKILL'), killMs);
     for (let n = 0; n < seconds * perSecond; n++) {
       const dueMs = startedMs + (1_000 * n) / perSecond;
-      await new Promise((resolve) => setTimeout(resolve, dueMs - performance.now()));
+      await pauseUntil(dueMs);
       await submit(n % SLEEPS_EVERY === 0);
     }
     await dead;

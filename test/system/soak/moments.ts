@@ -1,4 +1,5 @@
-/** Chooses when to kill a command, based on its last duration. */
+/** When a soak acts. It chooses the moment of a kill by the command's last duration. */
+import { setTimeout as pause } from 'node:timers/promises';
 import type { Seeded } from '../../sim/random.js';
 
 /** Most of the time before this is spent starting the process. */
@@ -29,4 +30,9 @@ export class Moments {
   ended(command: string, ms: number): void {
     this.tookMs.set(command, ms);
   }
+}
+
+/** `dueMs` is a time of `performance.now()`. Node.js warns of a negative wait. */
+export function pauseUntil(dueMs: number): Promise<void> {
+  return pause(Math.max(0, dueMs - performance.now()));
 }
