@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import {
   appendFileSync,
   copyFileSync,
-  existsSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -17,7 +16,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
 import { shellQuote } from '../src/core/text/shellQuote.js';
@@ -51,7 +49,6 @@ const LOOPBACK = '127.0.0.1';
 const LOOPBACK_TIMEOUT_MS = 5000;
 /** For the anchor's start, and for each command that talks to the anchor. */
 const ANCHOR_TIMEOUT_MS = 120_000;
-const SERVER_EXIT_MS = 60_000;
 
 /** A workspace and a copy of it. Each command that runs here adds its functions to the cache. */
 export class WarmUpWorkspace {
@@ -83,7 +80,7 @@ export class WarmUpWorkspace {
       await this.run('commit -m edit');
       appendFileSync(join(this.folder, 'copy/tasks/1/1.md'), 'More.\n');
       await this.execute('commit -m edit -C ../copy');
-      await this.sync();
+      await this.execute('sync copy');
       this.keepCacheOf(command);
     }
     for (const line of ['status', 'list status=todo', 'list ready', 'log']) await this.run(line);
@@ -157,16 +154,6 @@ export class WarmUpWorkspace {
       `---\nstatus: todo\nedits: ${this.edits}\nlabels: [a]\n---\nText ${this.edits}.\n`,
     );
     writeFileSync(join(this.cwd, `${this.edits}.md`), 'Text.\n');
-  }
-
-  /** `wn sync` doesn't wait for the other side to exit, so this does. */
-  private async sync(): Promise<void> {
-    const served = join(this.folder, 'serve.json');
-    rmSync(served, { force: true });
-    await this.execute('sync copy');
-    for (const endMs = Date.now() + SERVER_EXIT_MS; !existsSync(served); await sleep(10)) {
-      if (Date.now() > endMs) throw new Error('wn serve has not ended after the sync');
-    }
   }
 
   private keepCacheOf(command: string): void {

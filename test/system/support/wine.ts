@@ -63,6 +63,9 @@ export class WineMachine {
     const tracked = execFileSync('git', ['ls-files', '-z'], { cwd: ROOT, encoding: 'utf8' });
     for (const path of tracked.split('\0').slice(0, -1))
       fs.cpSync(join(ROOT, path), join(this.unixPath(CHECKOUT), path));
+    // The build's commands run without `NODE_OPTIONS`.
+    const warmUp = `${CHECKOUT}\\scripts\\warm-up.cjs`;
+    this.write(warmUp, `require('C:/wine.cjs');${fs.readFileSync(this.unixPath(warmUp), 'utf8')}`);
     execFileSync('npm', ['ci', ...FOR_WINDOWS], { cwd: this.unixPath(CHECKOUT) });
   }
 
