@@ -89,8 +89,11 @@ function createIfMissing(folder: IndexFolder): void {
   if (fs.existsSync(folder.file)) return;
   withFileErrors('index', () => {
     folder.removeTree();
-    writeTreeFile(folder.replacement, { id: newTreeId(), writes: 0 });
+    const count = { id: newTreeId(), writes: 0 };
+    writeTreeFile(folder.replacement, count);
     folder.replaceTree();
+    // Under Wine, the old tree's count outlasts its removal while another process has that file open.
+    folder.noteWrite(count);
   });
 }
 
