@@ -5,7 +5,6 @@ import { say, type UserText } from '../../core/phrase.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import type { CommitOptions } from '../../tree/commit/commitTypes.js';
-import { lossTo } from '../../tree/commit/lostRace.js';
 import { toJson } from '../../tree/fields/field.js';
 import { isBelowAnyFolder, matchesPathFilter } from '../../tree/paths/names.js';
 import { markShown, mergeForStrongCommit } from '../../tree/conflicts/decideDisputes.js';
@@ -19,6 +18,7 @@ import { openLedger } from '../workspace/ledger.js';
 import type { Repository } from '../workspace/repository.js';
 import { nodesWithRaceNotes } from '../../tree/race/raceNotes.js';
 import { isUpToDate } from '../../tree/write/upToDate.js';
+import { lossTo } from './winner.js';
 
 const QUOTED_CHARS_MAX = 60;
 const FILES_NAMED_MAX = 10;

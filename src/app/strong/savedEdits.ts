@@ -26,7 +26,7 @@ import {
   renderNode,
   textFormOf,
 } from '../../tree/text/renderFile.js';
-import { deletedMeanwhileError, lostSaveError } from '../../tree/commit/lostRace.js';
+import { deletedMeanwhileError } from '../../tree/commit/lostRace.js';
 import { chooseSaves, onlyOlderSavesError, RECENT_SAVE_MS, type SavedFile } from './openSaves.js';
 import { meantSaves } from './meantSaves.js';
 import { isProse } from '../../tree/text/content.js';
@@ -36,6 +36,7 @@ import type { CommitOptions } from '../../tree/commit/commitTypes.js';
 import { encodeText } from '../../core/text/textForm.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import { withMineAtClashes } from '../../tree/race/textPlaces.js';
+import { lostSaveError } from './winner.js';
 
 /** What the saves of one file did. */
 interface SavedEdit extends SavedFile {

@@ -3,8 +3,7 @@
  * `../conflicts/disputes.ts` has the way out. An edit that a save has committed is a shared conflict instead.
  */
 import { WnError, type WnErrorOptions } from '../../core/errors.js';
-import { showWallTime } from '../../core/model/hlc.js';
-import { showDevice, showId, type NodeId } from '../../core/model/ids.js';
+import { showId, type NodeId } from '../../core/model/ids.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { CommitRef } from '../../repo/history/api.js';
@@ -53,25 +52,6 @@ export class LostSaveError extends WnError {
     const hint = lostSaveChoices(replica, file);
     super('conflict', message, { ...options, safe: 'nothing was changed', hint });
   }
-}
-
-/** `index` is the winner's entry in the strong log. */
-export function lostSaveError(replica: Replica, file: LostFile, index: number): WnError {
-  const { what, details } = lossTo(replica, file.node, index);
-  return new LostSaveError(replica, file, `${file.path}: ${what}`, { details });
-}
-
-/** Names the winner, for an error's message and for its JSON. */
-export function lossTo(replica: Replica, node: NodeId, index: number) {
-  const { author, timeMs } = replica.strong.history.commit(index);
-  const [owner, ownerName] = [showDevice(author), replica.authority.deviceOf(author).name];
-  const time = showWallTime(timeMs);
-  const isDeleted = replica.view.record(node).strong?.deleted === true;
-  const what = isDeleted ? 'it was deleted' : 'the group accepted another write first';
-  return {
-    what: `${what}: ${ownerName ?? owner.slice(-8)}, ${time}`,
-    details: { reason: isDeleted ? 'deleted' : 'owned', owner, ownerName, index, time },
-  };
 }
 
 /** For a saved file that somebody has deleted since with an ordinary commit. */
