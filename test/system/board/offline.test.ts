@@ -137,7 +137,11 @@ describe('a phone without a network', function () {
       const found = [...Object.entries(localStorage), ...(await caches.keys())];
       for (const { scope } of await navigator.serviceWorker.getRegistrations()) found.push(scope);
       for (const { name } of await indexedDB.databases()) {
-        const database = await result(indexedDB.open(name));
+        // The page may just have deleted it. Opening would then create it without its stores.
+        const opening = indexedDB.open(name);
+        opening.onupgradeneeded = () => opening.transaction.abort();
+        const database = await new Promise((resolve) => (opening.onsuccess = opening.onerror = () => resolve(opening.result)));
+        if (!database) continue;
         for (const store of database.objectStoreNames)
           found.push(...(await result(database.transaction(store).objectStore(store).getAll())));
         database.close();
