@@ -130,7 +130,8 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
         ? `N=$(${line}) && echo $N`
         : line.replace(/^wn [^&]*/, '$& | tee ~/log'),
     asks: CONNECTS,
-    scheduleWarning: /a key that may only sync/,
+    // With its output in a pipe, wn asks nothing, and prints the repair.
+    scheduleWarning: /a key of its own\s+that may only sync/,
   },
   'offline from here on': {
     prepare: () => undefined,
