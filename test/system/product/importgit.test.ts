@@ -62,7 +62,7 @@ describe('a Git repository', () => {
     await desk.ok('import', 'git', from, to);
     await desk.ok('clone', to, join(desk.root, 'copy'));
     const { mtimeMs } = fs.statSync(join(desk.root, 'copy', '10:30.md'));
-    assert.equal(mtimeMs, Date.UTC(2019, 4, 6, 12));
+    assert.equal(Math.floor(mtimeMs), Date.UTC(2019, 4, 6, 12));
   });
 
   it('comes in without the program git, too', async () => {
