@@ -1,4 +1,4 @@
-/** All soaks by their names. A soak's short form takes about a minute or less. */
+/** All soaks by their names. Most short forms take under a minute; `systemd` and `wine` take longest. */
 import { plantedBugSoaks } from './plantedBugs.js';
 import { processSoaks } from './processes.js';
 import { simulationSoaks } from './simulations.js';
