@@ -15,8 +15,6 @@ import { commitPackage, makeTag } from './release/tag.js';
 const ROOT = join(import.meta.dirname, '..');
 const OUT = join(ROOT, 'release');
 const version = versionOf(ROOT);
-/** Distributions link Node.js with their own libraries. Its snapshot then differs, and so does the cache. */
-const IS_OWN_BUILD_OF_NODE = process.config.variables.node_shared_openssl;
 
 function step(title: string): void {
   console.log(`\n== ${title} (${process.uptime().toFixed(0)} s)`);
@@ -37,6 +35,11 @@ function release(work: string): void {
   step(`version ${version} and its changelog`);
   const reasons = [...checkNode(process.versions.node), ...whyNotReady(ROOT)];
   if (reasons.length > 0) throw new Error(reasons.join('\n'));
+  // Distributions link Node.js with their own libraries, which gives it another engine.
+  if (process.config.variables.node_shared_openssl)
+    console.warn(
+      "This Node.js isn't nodejs.org's build, so its code cache won't fit CI runners. To publish a release, press Ctrl-C, and use that build.",
+    );
   run('npm', 'run', '-s', 'gen:check');
 
   step('package and downloads');
@@ -62,10 +65,6 @@ function release(work: string): void {
   console.log(`${sums}${makeTag(ROOT, commit, version, key)}`);
   const signed = key === undefined ? 'unsigned, for lack of --key' : 'with signed checksums';
   console.log(`release/ has version ${version}, ${signed}. Nothing was published.`);
-  if (IS_OWN_BUILD_OF_NODE)
-    console.log(
-      "This Node.js isn't nodejs.org's build, so the code cache won't fit CI runners. To publish, delete the tag, and release with that build.",
-    );
 }
 
 const work = mkdtempSync(join(tmpdir(), 'wn-release-'));
