@@ -239,8 +239,8 @@ describe('the tutorial at a terminal', function () {
     const [top, network] = [scratch(), new Network()];
     let screens = '';
     type = async (host, line, typing) => {
-      // An empty value leaves the choice to wn.
-      const warm = probe && { ...probe.variables, WN_KEEP_WARM: '' };
+      // Each line has its own terminal. Without a chosen time, the process would end with that terminal.
+      const warm = probe && { ...probe.variables, WN_KEEP_WARM: '600' };
       // If logins ask nothing, keeping them open changes no screen, and lets the syncs run warm.
       const logins = probe &&
         !condition.asks &&
