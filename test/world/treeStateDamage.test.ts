@@ -119,6 +119,20 @@ describe('a record of the working directory that', function () {
       assert.equal(ann.read('log.md'), 'Payments\nPaid Ann.\nPaid Ben.\nPaid Cem twice.\n');
     }));
 
+  it('is gone takes no place in the middle of a commit for the version of a shortened file', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await setUp(world);
+      // A text op has up to 65,536 characters, so the first one ends near line 3,600.
+      const lines = Array.from({ length: 6_000 }, (_, at) => `Payment no. ${10_000 + at}\n`);
+      ben.write('long.md', lines.join(''));
+      await ben.ok('sync', '-m', 'long');
+      FAULTS['is gone with the index']!(treeOf(ben), '', ben);
+      const shortened = lines.slice(0, 3_500).join('');
+      ben.write('long.md', shortened);
+      await ben.ok('sync', '-m', 'shorter');
+      for (const each of [ann, ben]) assert.equal(each.read('long.md').length, shortened.length);
+    }));
+
   it('is as old as the files takes back no later commit', () =>
     inWorld(async (world) => {
       const { ann, ben, older } = await setUp(world);

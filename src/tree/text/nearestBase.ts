@@ -4,6 +4,7 @@ import { bytesPerDistinctLine } from '../../crdt/diff/diff.js';
 import { withFinalNewline } from '../../crdt/diff/lines.js';
 import { sameHeads, sameTextOpId, type TextOpId } from '../../crdt/text/op.js';
 import type { NodeId } from '../../core/model/ids.js';
+import { commitKey } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { recordedOrCurrentBase } from './editedBase.js';
 import { bodyText } from './readFile.js';
@@ -76,17 +77,23 @@ function laterVersions(replica: Replica, node: NodeId, known: Heads, current: He
   const { document } = replica.view.record(node);
   if (document === null || sameHeads(known, current) || involvesStrongText(replica, node, known))
     return [current];
+  const lastOfCommit = new Map<string, number>();
   let versions: Heads[] = [];
   let frontier: Heads = [];
   for (const { log, seq, index, base } of replica.fold.documents.ops(node, document)) {
     const op = { log, seq, index };
+    lastOfCommit.set(commitKey(op), index);
     frontier = [...frontier.filter((head) => !base.some((each) => sameTextOpId(each, head))), op];
     if (known.some((head) => sameTextOpId(head, op))) versions = [];
     versions.push(frontier);
     // The author's own file didn't have the concurrent edits yet.
     if (frontier.length > 1) versions.push([op]);
   }
-  const earlier = versions.filter((each) => !sameHeads(each, current) && !sameHeads(each, known));
+  // No file had the text in the middle of a commit, and an op can't name it as its base.
+  const endsCommit = (op: TextOpId): boolean => lastOfCommit.get(commitKey(op)) === op.index;
+  const earlier = versions.filter(
+    (each) => each.every(endsCommit) && !sameHeads(each, current) && !sameHeads(each, known),
+  );
   return [current, ...earlier.slice(-VERSIONS_MAX).reverse()];
 }
 
