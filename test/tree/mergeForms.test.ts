@@ -209,6 +209,20 @@ describe('merging edits of front matter', () => {
     await assertListed('n.txt', todo, rename('n.txt', 'n.md', doing), done);
   });
 
+  it('doubles no words if both devices find that a rename hides no field after all', async () => {
+    const texts = ['Call Cem about the rent.\n', 'Write to Dan about tea.\n'];
+    const edit = async (device: Device) => {
+      await set('status=done')(device);
+      device.files.overwrite('n.md', texts[1]!);
+      await device.work.commit({ message: null });
+    };
+    const renamed = rename('n.md', 'n.txt', texts[0]);
+    for (const each of await outcomes('n.md', 'Call Cem about tea.\n', renamed, edit)) {
+      assert.ok(texts.includes(String(each.bytes)), String(each.bytes));
+      assert.equal(each.conflicts, 1);
+    }
+  });
+
   it('leaves a key removed that was removed in the save that broke the front matter', async () => {
     const { first: ann } = await World.begin(1, 1);
     for (const text of [note('a: 1', 'b: 2', 'c: 3'), note('a: [1', 'c 3'), note('a: 1', 'c: 3')]) {

@@ -37,6 +37,8 @@ export function textOps(
   runs: readonly TextRun[],
   olderRules?: number,
 ): readonly Op[] {
+  // Without an edit after it, the extra op would merge by characters with its twin from another device.
+  if (runs.length === 0) return [];
   const { document, created, placed } = replica.view.record(node);
   const full = replica.fold.documents.edited(node, document, heads, runs, olderRules);
   const own = replica.author.writingLog();
