@@ -61,20 +61,22 @@ export class TreeStateCache {
     return this.current();
   }
 
-  /** Like `current`, for the holder of the lock, who goes on to add records. */
-  async forWriting(): Promise<TreeState> {
-    if (await catchUpOutdatedIndex(this.work.replica, await this.current())) this.loaded = null;
+  /** Gives the state to the holder of the lock, whose `work` adds records. */
+  async change<T>(work: (state: TreeState) => Promise<T>): Promise<T> {
+    const { replica } = this.work;
+    if (await catchUpOutdatedIndex(replica, await this.current())) this.loaded = null;
     const state = this.loaded ?? (await this.current());
     await state.cutTornEnd();
     await this.disks?.remember();
-    return state;
-  }
-
-  /** Call this before the holder of the lock releases it. */
-  async afterWriting(state: TreeState): Promise<void> {
+    const result = await work(state).catch((error: unknown) => {
+      // The state may have the record of a commit that wasn't stored. Its edits would pass for committed.
+      this.loaded = null;
+      throw error;
+    });
     await state.compact();
-    noteLastRecord(this.work.replica, state);
+    noteLastRecord(replica, state);
     await this.disks?.remember();
+    return result;
   }
 
   async invalidPaths(): Promise<readonly string[]> {

@@ -92,6 +92,7 @@ export type { CommitOptions, CommitOutcome, StrongCommitInfo } from './commitTyp
 
 export type Update = () => Promise<MaterialiseResult>;
 type Paths = readonly string[];
+type LockedWork<T> = (state: TreeState, finished: MaterialiseResult) => Promise<T>;
 type Fill = (draft: Draft) => void;
 
 const NO_COMMIT = { last: null, ops: 0 } as const;
@@ -200,17 +201,16 @@ export class WorkCopy {
   }
 
   /** Takes the lock, completes interrupted or outstanding writes to the files, then runs `work`. */
-  async transact<T>(
-    work: (state: TreeState, finished: MaterialiseResult) => Promise<T>,
-  ): Promise<T> {
+  async transact<T>(work: LockedWork<T>): Promise<T> {
     await this.flushGroup();
     return this.replica.transact(() => this.settled(work), this.lockTimeoutMs);
   }
 
-  private async settled<T>(
-    work: (state: TreeState, finished: MaterialiseResult) => Promise<T>,
-  ): Promise<T> {
-    const state = await this.states.forWriting();
+  private settled<T>(work: LockedWork<T>): Promise<T> {
+    return this.states.change((state) => this.settleAndRun(state, work));
+  }
+
+  private async settleAndRun<T>(state: TreeState, work: LockedWork<T>): Promise<T> {
     await followMovedCommits(this.replica, state);
     const schemaHash = hashOfSchema(state);
     await recoverInterruptedWrites(this.materialiseInput(state));
@@ -224,7 +224,6 @@ export class WorkCopy {
     if (!this.replica.purges.isEmpty) await this.onPurge({ step: 'updated' });
     const result = await work(state, finished);
     if (hashOfSchema(state) !== schemaHash) await this.revalidateFields(state);
-    await this.states.afterWriting(state);
     return result;
   }
 
