@@ -222,6 +222,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'tree/followed.json':
         'the last move of the followed tag that was written, and how that ended',
       'pins/': 'the large files of commits that running processes are about to make',
+      'split-changes': 'where a change of several commits begins, while it is written',
       'spare.bin': 'space that `wn` frees when other programs have filled the disk',
       'index-writes': 'the number of writes to the index',
       'arrivals last-sync waiting': 'when commits arrived, and since when some wait for an entry',

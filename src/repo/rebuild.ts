@@ -17,6 +17,7 @@ import { reportRebuild } from './lock.js';
 import { damage } from './log/records.js';
 import { installStagedSegments } from './log/rewrite.js';
 import { LOGS_FOLDER, segmentPath, type LogKey } from './log/segment.js';
+import { cutUnfinishedChanges } from './log/splitChange.js';
 import type { Replica } from './replica.js';
 import { KEPT_STARTING_POINT, removeHalfLoadedFiles } from './index/startingPointContents.js';
 import { rankOfEpoch } from './history/movedLogs.js';
@@ -75,6 +76,7 @@ export async function rebuildIndexFromLogs(replica: Replica): Promise<void> {
   await removeHalfLoadedFiles(replica.ports.storage);
   await installStagedSegments(replica.ports.storage);
   replica.store.forgetRead();
+  await takeBackUnfinishedChanges(replica);
   await replica.blobs.indexFiles();
   replica.wanted.forgetArrived();
   await indexFormerTexts(replica.ports.storage, replica.tables, replica.purges.scope.nodes);
@@ -118,6 +120,7 @@ export async function foldLedger(
 /** Indexes the commits that a killed writer had written to its logs but not indexed. */
 export async function indexCommitsAfterCrash(replica: Replica, marked: Uint8Array): Promise<void> {
   const names = new Set(Buffer.from(marked).toString('utf8').split('\n'));
+  await takeBackUnfinishedChanges(replica);
   const logs = await replica.store.logs();
   const lanes = await openCursors(
     replica,
@@ -127,6 +130,14 @@ export async function indexCommitsAfterCrash(replica: Replica, marked: Uint8Arra
   await replica.blobs.indexFiles();
   await foldCursors(replica, lanes);
   replica.tables.remove(key.meta('writing'));
+}
+
+function takeBackUnfinishedChanges({ ports, store, history }: Replica): Promise<void> {
+  return cutUnfinishedChanges(
+    ports.storage,
+    store,
+    ({ dev, epoch, seq }) => history.record({ log: logId(dev, epoch), seq }) !== null,
+  );
 }
 
 /** Folds the commits that a log has beyond the index. */

@@ -162,6 +162,7 @@ export class ReplicaState {
     // The index is renewed whenever segments are rewritten, so cached records may have moved.
     const renewed = toHex(this.tables.get(key.meta('renewed')) ?? new Uint8Array());
     if (renewed !== this.renewed) this.store.forgetRead();
+    this.store.forgetTails();
     this.renewed = renewed;
     const orders = this.purges.all;
     this.purges.refresh();

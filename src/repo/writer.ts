@@ -12,6 +12,7 @@ import type { CommitWithDiskPosition } from './history/history.js';
 import { key } from './index/tables.js';
 import type { AppendBuffer, FileAppend } from './log/append.js';
 import { nextFramePosition, segmentPath } from './log/segment.js';
+import { writeWholeChanges } from './log/splitChange.js';
 import type { ReplicaState } from './replicaState.js';
 import { isDamagedIndexError, WnError } from '../core/errors.js';
 import { checkSegment } from './damage/segments.js';
@@ -35,7 +36,7 @@ export async function writeCommits(
   tables.mark(key.meta('writing'), Buffer.from(logs.join('\n')));
   // `extra` is synced first. Otherwise a power cut could keep the commits and lose it.
   if (extra.length > 0) await replica.ports.storage.appendAll(extra);
-  const written = store.write();
+  const written = writeWholeChanges(replica.ports.storage, store);
   try {
     // Encodes the index's records while the disk syncs. They stay in memory until that is done.
     replica.fold.save();
@@ -59,10 +60,19 @@ export async function signAndBufferOwnCommits(
   const log = await beginAppending(replica, place);
   const placed: CommitWithDiskPosition[] = [];
   for (const commit of signed(commits, signer)) {
-    placed.push({ commit, position: log.add(encodePayload(commit, place), place) });
+    const position = log.add(encodePayload(commit, place), place);
+    placed.push({ commit, position });
+    const { segment, offset } = position;
+    if (leavesFilesHalfDone(commit))
+      log.splitChange ??= { ...log.log, seq: place.seq, segment, offset };
     place = nextFramePosition(commit, place);
   }
   history.written(first.log, placed);
+}
+
+/** A part that only names deps or capabilities is common, and does no harm without the rest. */
+function leavesFilesHalfDone({ header }: Commit): boolean {
+  return header.kind === 'part' && header.groups.some(({ form }) => form !== 'control');
 }
 
 /**

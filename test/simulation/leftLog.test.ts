@@ -44,6 +44,8 @@ describe('a log that ends without a signature', () => {
       if (!(await killCommit(bea, step))) break;
       bea.placeMark = 'moved';
       bea.restart();
+      // Earlier programs wrote no such note, so their first parts stay.
+      await bea.ports.storage.remove('split-changes');
       await bea.open();
       await bea.work.updateFiles();
       if (endsUnsigned(bea)) unsignedEnds += 1;

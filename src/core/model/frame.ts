@@ -157,6 +157,11 @@ export function hasDetachedGroup(payload: Uint8Array): boolean {
   return asArray(groups, 'groups').some((entry) => asArray(entry, 'group entry').length === 4);
 }
 
+/** Whether the next commit continues the same change. Hashes nothing. Throws `invalid`. */
+export function isPartOfChange(payload: Uint8Array): boolean {
+  return PAYLOAD.decode(decodeCanonicalNoCopy(payload, FRAME_BYTES_MAX)).kind === 'part';
+}
+
 export const RECORD_HEAD_BYTES = 8;
 
 /** Builds a record: length, CRC-32C of the payload, payload. */

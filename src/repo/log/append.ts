@@ -21,6 +21,7 @@ import {
   type LogKey,
   type LogOffset,
   type RecordPosition,
+  type StoredCommitStart,
 } from './segment.js';
 
 export type { FileAppend };
@@ -43,6 +44,8 @@ const LARGE_ROOM_BYTES = 512 * 1024;
 const SEGMENT_ROOM_BYTES = SEGMENT_BYTES_MAX + LARGE_ROOM_BYTES;
 
 export class AppendBuffer {
+  /** The first record that must not stay without those after it (`splitChange.ts`). */
+  splitChange: StoredCommitStart | null = null;
   /** In order. Only the last one grows. */
   private readonly parts: Part[] = [];
   /** Takes each spooled segment in turn. New buffers would pile up before the next collection. */

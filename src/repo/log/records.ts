@@ -104,6 +104,11 @@ export class RecordReader {
     return found;
   }
 
+  forgetTails(): void {
+    for (const name of this.blocks.keys())
+      if (!this.heads.has(name.slice(0, name.lastIndexOf('/')))) this.takeBlock(name);
+  }
+
   /** Removes a block from the cache. */
   private takeBlock(name: string): Uint8Array {
     const block = this.blocks.get(name) ?? NONE;

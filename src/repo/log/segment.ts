@@ -40,6 +40,11 @@ export interface RecordPosition extends LogOffset {
   readonly length: number;
 }
 
+/** Where the record of the commit `seq` begins. */
+export interface StoredCommitStart extends LogKey, LogOffset {
+  readonly seq: number;
+}
+
 export interface SegmentInfo {
   /** The seq of its first commit. */
   readonly first: number;

@@ -30,6 +30,7 @@ import {
   type LogOffset,
   type RecordPosition,
   type SegmentInfo,
+  type StoredCommitStart,
 } from './segment.js';
 import { isTorn } from './torn.js';
 
@@ -156,6 +157,10 @@ export class LogStore {
     return waiting.map(({ log }) => log);
   }
 
+  get waitingSplitChanges(): readonly StoredCommitStart[] {
+    return [...this.appending.values()].flatMap(({ splitChange }) => splitChange ?? []);
+  }
+
   /**
    * Appends the waiting records of all logs and makes them durable together. Once a tail has
    * `SEGMENT_BYTES_MAX`, the next record starts a new segment. This happens only after the previous
@@ -183,6 +188,11 @@ export class LogStore {
   /** Clears the cache, after segments were rewritten. */
   forgetRead(): void {
     this.records = new RecordReader(this.storage, this.deflate, this.onDamage);
+  }
+
+  /** Clears the cache of the tails, whose unacknowledged ends another process may have replaced. */
+  forgetTails(): void {
+    this.records.forgetTails();
   }
 
   /** Drops waiting records. */
@@ -261,6 +271,15 @@ export class LogStore {
       return item;
     }
     return null;
+  }
+
+  /** Removes a record that was never acknowledged, and all after it. A crash leaves no gap. */
+  async cutFrom(start: StoredCommitStart): Promise<void> {
+    for (const { first, file } of (await this.segments(start)).toReversed()) {
+      if (first >= start.seq) await this.storage.remove(file);
+      else if (first === start.segment) await this.storage.truncate(file, start.offset);
+    }
+    this.forgetTails();
   }
 
   /**
