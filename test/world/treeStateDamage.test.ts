@@ -119,6 +119,20 @@ describe('a record of the working directory that', function () {
       assert.equal(ann.read('log.md'), 'Payments\nPaid Ann.\nPaid Ben.\nPaid Cem twice.\n');
     }));
 
+  it('is whole after a reboot takes no shorter version for that of a rewritten file', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await setUp(world);
+      ann.write('moved.md', 'Sold.\n');
+      await ann.ok('commit');
+      ben.write('moved.md', 'Given away.\n');
+      await ben.run('pull');
+      assert.equal(ben.read('moved.md'), 'Given away.\n');
+      fs.rmSync(join(treeOf(ben), '../index'), { recursive: true });
+      await ben.reboot();
+      await ben.run('sync', '-m', 'mine');
+      assert.match((await ann.run('conflicts')).text, /Sold\./);
+    }));
+
   it('is gone takes no place in the middle of a commit for the version of a shortened file', () =>
     inWorld(async (world) => {
       const { ann, ben } = await setUp(world);

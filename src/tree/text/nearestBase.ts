@@ -60,12 +60,18 @@ export function nearestBase(
   // By lines, an edit of the newest line looks like an addition to the version before.
   if (wasUpToDate && known !== null && ofWords(current) < ofWords(known)) return entryOf(current);
   const later = laterVersions(replica, node, known?.heads ?? [], current.heads);
+  // A version may be nearer only because it lacks lines that the user has removed, too. Its new lines
+  // would then count as removed, although the file never had them.
+  const removed =
+    known === null ? new Set<string>() : linesOnlyIn(bodyText(path, render(known)), body);
+  const ofRest = (base: BaseVersion): number =>
+    distance(bodyText(path, render(base)), body, removed);
   const nearest = leastBy(
     later.map((heads) => ({ ...current, heads })),
-    ofBody,
+    ofRest,
   );
   if (known === null) return whole(nearest) < distance('', decoded.text) ? entryOf(nearest) : null;
-  const gain = ofBody(known) - ofBody(nearest);
+  const gain = ofRest(known) - ofRest(nearest) || ofBody(known) - ofBody(nearest);
   if (gain > 0) return entryOf(nearest);
   if (!isOutdated) return null;
   const text = gain === 0 ? nearest : { ...nearest, heads: known.heads };
@@ -102,14 +108,20 @@ export function wordDistance(one: string, other: string): number {
   return distance(one.replace(/\s+/g, '\n'), other.replace(/\s+/g, '\n'));
 }
 
+const linesOf = (text: string) => bytesPerDistinctLine(text && withFinalNewline(text));
+
 /** The bytes of the lines that only one of two texts has. */
-function distance(one: string, other: string): number {
-  const linesOf = (text: string) => bytesPerDistinctLine(text && withFinalNewline(text));
+function distance(one: string, other: string, ignored?: ReadonlySet<string>): number {
   const [a, b] = [linesOf(one), linesOf(other)];
   let bytes = 0;
   for (const line of new Set([...a.keys(), ...b.keys()]))
-    bytes += Math.abs(a.of(line) - b.of(line));
+    if (ignored?.has(line) !== true) bytes += Math.abs(a.of(line) - b.of(line));
   return bytes;
+}
+
+function linesOnlyIn(one: string, other: string): ReadonlySet<string> {
+  const others = linesOf(other);
+  return new Set([...linesOf(one).keys()].filter((line) => others.of(line) === 0));
 }
 
 /** The first of the items with the least cost. */
