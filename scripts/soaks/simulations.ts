@@ -2,6 +2,7 @@
 import { replayRandomHistory, searchDeeper, searchPartly } from '../../test/model/soak.js';
 import { runHistory } from '../../test/simulation/converge.js';
 import { runCrashes } from '../../test/simulation/crash.js';
+import { runFullDisks } from '../../test/simulation/fullDisk.js';
 import { runDeps } from '../../test/simulation/deps.js';
 import { runRevoking } from '../../test/simulation/revoking.js';
 import { runShrinking } from '../../test/simulation/shrink.js';
@@ -195,6 +196,11 @@ function layerSoaks(size: Size): Record<string, Soak> {
       what: 'histories whose simulated processes die and lose power at any step',
       n: size(1000, 15),
       run: (seed, steps) => runShrinking(runCrashes, seed, steps),
+    },
+    'full-disk': {
+      what: 'histories whose simulated processes go on after their disk has filled up at any write',
+      n: size(1000, 15),
+      run: (seed, steps) => runShrinking(runFullDisks, seed, steps),
     },
   };
 }

@@ -29,7 +29,8 @@ function* wholeClashesOf(replica: Replica): Iterable<ShownClash> {
   const textOf = (value: Value | undefined): string => {
     if (value === undefined || typeof value === 'string') return value ?? '';
     const ref = decodeBlobRef(value);
-    const bytes = ref === null ? value : replica.view.blob(ref);
+    // A sync that failed may have left the chunks out.
+    const bytes = ref === null ? value : (replica.view.blob(ref) ?? new Uint8Array());
     return Buffer.from(bytes as Uint8Array).toString('utf8');
   };
   for (const conflict of listConflicts(replica)) {

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { runHistory } from './converge.js';
 import { runCrashes } from './crash.js';
+import { runFullDisks } from './fullDisk.js';
 import { runRevoking, type RevokingCounts } from './revoking.js';
 import { runShrinking } from './shrink.js';
 import { runStorage } from './storage.js';
@@ -54,6 +55,12 @@ describe('simulation', function () {
   for (const seed of firstSeeds([SEED, 1, 2, 3, 4])) {
     it(`processes that die at any step lose and double nothing (seed ${seed})`, () =>
       runShrinking(runCrashes, seed, 40));
+  }
+
+  for (const seed of firstSeeds([SEED, 1, 59])) {
+    it(`processes that go on after a full disk lose and double nothing (seed ${seed})`, async () => {
+      assert.ok((await runFullDisks(seed, 40, [])) > 0, 'no write has failed');
+    });
   }
 
   for (const seed of firstSeeds([SEED, 1])) {

@@ -86,7 +86,10 @@ describe('a change of several commits', () => {
         for (let step = 1; ; step++) {
           const { world, bea } = await beforeTheCommit();
           if (!(await killedAt(bea, step, () => commit(bea)))) break;
-          if (end === 'power cut') [bea.cutPower(), bea.restart()];
+          if (end === 'power cut') {
+            bea.cutPower();
+            bea.restart();
+          }
           const written = await logBytes(bea);
           await bea.open();
           await bea.work.updateFiles();
