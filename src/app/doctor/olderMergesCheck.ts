@@ -21,6 +21,8 @@ import { warning, type Finding } from './finding.js';
 const RULES_OF_RELEASE = new Map<string, number>([
   ['0.2.0', MERGE_RULES.checked],
   ['0.3.0', MERGE_RULES.cautious],
+  ['0.4.0', MERGE_RULES.whole],
+  ['0.5.0', MERGE_RULES.fewest],
 ]);
 const COMMITS_SEARCHED_MAX = 50;
 

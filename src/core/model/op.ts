@@ -94,10 +94,12 @@ export const MERGE_RULES = {
   whole: 6,
   /** That version is the one that makes the fewest lines wait, and only a decision closes a conflict. */
   fewest: 7,
+  /** A note's front matter merges apart from its text, also if a side has added or removed it. */
+  frontMatter: 8,
 } as const;
 
 /** The rules that this program's edits name. */
-export const NEWEST_MERGE_RULES = MERGE_RULES.fewest;
+export const NEWEST_MERGE_RULES = MERGE_RULES.frontMatter;
 
 /** Whether a decision settles the conflicts that its runs touch, or all of the file. */
 export type ResolvedConflicts = 'some' | 'all';

@@ -1,5 +1,7 @@
 /** Merges two versions of a text file, by the finest method whose result passes the check. */
+import { MERGE_RULES, NEWEST_MERGE_RULES } from '../../core/model/op.js';
 import { withFinalNewline } from '../diff/lines.js';
+import { isNote } from './cautious/fileKinds.js';
 import { checkMerge } from './check/checkMerge.js';
 import type { MergeFault } from './check/fault.js';
 import {
@@ -17,7 +19,7 @@ import {
   isJsonFile,
   mergeData,
 } from './data/mergeData.js';
-import { mergeFrontMatter } from './data/mergeFrontMatter.js';
+import { mergeFrontMatter, mergePartlyFenced } from './data/mergeFrontMatter.js';
 import { mergeRegions } from './lines/mergeText.js';
 import type { Region } from './common/regions.js';
 import { isPlainMerge, mergeStructure } from './mergeStructure.js';
@@ -26,15 +28,23 @@ import { LineComparison } from './outline/comparison.js';
 
 /**
  * Notes and lists merge in this way, and so did all files under `MERGE_RULES.checked`. It also suits
- * repeating an edit, where a change on the next line must not get in the way.
+ * repeating an edit, where a change on the next line must not get in the way. Merges of stored
+ * history must name their `rules`.
  */
-export function mergeByUnits(path: string, texts: ThreeWay<string>): TextMergeResult {
+export function mergeByUnits(
+  path: string,
+  texts: ThreeWay<string>,
+  rules: number = NEWEST_MERGE_RULES,
+): TextMergeResult {
   const trivial = trivialMerge(texts);
   if (trivial !== null) return trivial;
   const name = dataNameOf(path, texts);
   return (
     mergeValues(name, texts) ??
     mergeFrontMatter(name, texts, mergeBody, mergeValues) ??
+    (rules >= MERGE_RULES.frontMatter && isNote(name)
+      ? mergePartlyFenced(name, texts, mergeBody)
+      : null) ??
     mergeBody(name, texts)
   );
 }

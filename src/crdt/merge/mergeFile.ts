@@ -39,16 +39,16 @@ export function mergeFile(
   { byLines = false, isAppendOnly }: MergeOptions = {},
 ): TextMergeResult {
   if (rules < MERGE_RULES.checked) return mergeByFrozenRules(path, texts, rules);
-  if (rules < MERGE_RULES.cautious) return mergeByUnits(path, texts);
+  if (rules < MERGE_RULES.cautious) return mergeByUnits(path, texts, rules);
   const trivial = trivialMerge(texts);
   if (trivial !== null) return trivial;
   const width = rules < MERGE_RULES.fewest ? 'wide' : 'narrow';
-  if (rules < MERGE_RULES.whole) return mergeCautiously(path, texts, width);
+  if (rules < MERGE_RULES.whole) return mergeCautiously(path, texts, rules, width);
   if (byLines) return mergeOnlyLines(path, texts, width);
   const name = nameByContent(path, texts);
   const list = listFormatOf(name, texts);
   if (list !== undefined && holdsRecords(name)) return mergeRecordLines(name, texts, list);
-  const merged = mergeCautiously(name, texts, width);
+  const merged = mergeCautiously(name, texts, rules, width);
   if (merged.clashes.length === 0 || list !== undefined || isNote(name)) return merged;
   const isAppended =
     !isKnownAsCode(name, texts) &&
@@ -71,11 +71,13 @@ function mergeOnlyLines(
 function mergeCautiously(
   path: string,
   texts: ThreeWay<string>,
+  rules: number,
   width: ConflictWidth,
 ): TextMergeResult {
   const list = listFormatOf(path, texts);
-  if (list !== undefined) return withNamesakesAsConflicts(mergeByUnits(path, texts), texts, list);
-  if (isNote(path)) return mergeByUnits(path, texts);
+  if (list !== undefined)
+    return withNamesakesAsConflicts(mergeByUnits(path, texts, rules), texts, list);
+  if (isNote(path)) return mergeByUnits(path, texts, rules);
   // `CMakeLists.txt` and the like must not be read as prose.
   const name = dataNameOf(isProse(path) ? 'file' : path, texts);
   const byRecords = (named: string, parts: ThreeWay<string>): TextMergeResult | null =>

@@ -2,6 +2,7 @@
  * Merges files in which each line is a record, so that the lines which both sides add all stay. A
  * missing record does more harm than a doubled one. Where two seem to clash, that is only listed.
  */
+import { MERGE_RULES } from '../../core/model/op.js';
 import { withFinalNewline } from '../diff/lines.js';
 import type { ListFormat } from './cautious/fileKinds.js';
 import { withNamesakesAsConflicts, withNamesakesListed } from './cautious/listEntries.js';
@@ -23,7 +24,7 @@ export function mergeRecordLines(
   format: ListFormat,
 ): TextMergeResult {
   const texts = mapVersions(saved, withFinalNewline);
-  const byUnits = mergeByUnits(path, texts);
+  const byUnits = mergeByUnits(path, texts, MERGE_RULES.checked);
   const merged =
     byUnits.clashes.length === 0
       ? byUnits

@@ -2,6 +2,7 @@
  * Merges a file with `merge=union` in `.gitattributes`. It merges like a log, except that the lines
  * which both sides have added at one place stay once, as in Git.
  */
+import { MERGE_RULES } from '../../core/model/op.js';
 import { diffByLine, linesOf, withFinalNewline } from '../diff/lines.js';
 import { diffStringLists } from '../diff/myers.js';
 import { keepsSyntax } from './check/checkMerge.js';
@@ -34,12 +35,13 @@ export function mergeUnion(
   const base = withSharedLines(texts);
   if (base === texts.base) return mergeLog(path, saved, byCharacters);
   const apart = { ...texts, base };
-  const merged = trivialMerge(apart) ?? mergeLog(path, apart) ?? mergeByUnits(path, apart);
+  const merged =
+    trivialMerge(apart) ?? mergeLog(path, apart) ?? mergeByUnits(path, apart, MERGE_RULES.checked);
   // Two new blocks may share only their last line, which each of them needs.
   const comparison = new LineComparison(dataNameOf(path, saved), texts);
   if (merged.clashes.length === 0 && keepsSyntax(comparison, merged.text))
     return withMergedEnding(merged, saved);
-  const ordinary = mergeByUnits(path, saved);
+  const ordinary = mergeByUnits(path, saved, MERGE_RULES.checked);
   return ordinary.clashes.length === 0 ? ordinary : mergeLog(path, saved, byCharacters);
 }
 

@@ -1,5 +1,5 @@
 /** Finds the disputed places of a text, and follows them through later edits. Pure functions. */
-import { NEWEST_MERGE_RULES } from '../../core/model/op.js';
+import { MERGE_RULES, NEWEST_MERGE_RULES } from '../../core/model/op.js';
 import { editsBetween } from '../../crdt/diff/diff.js';
 import type { Clash, TextMergeResult, ThreeWay } from '../../crdt/merge/common/merged.js';
 import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
@@ -32,7 +32,10 @@ export function mergeAsCommit(
   texts: ThreeWay<string>,
 ): TextMergeResult {
   if (rules.isLog(path))
-    return (rules.isUnion(path) ? mergeUnion : mergeLog)(path, texts) ?? mergeByUnits(path, texts);
+    return (
+      (rules.isUnion(path) ? mergeUnion : mergeLog)(path, texts) ??
+      mergeByUnits(path, texts, MERGE_RULES.checked)
+    );
   return mergeFile(path, texts, NEWEST_MERGE_RULES, { byLines: rules.mergesByLines(path) });
 }
 

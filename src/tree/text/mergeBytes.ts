@@ -15,7 +15,7 @@ import {
 import { decodeText, encodeText, mergeEolAndBom } from '../../core/text/textForm.js';
 import { mapVersions, winningSide, type ThreeWay } from '../../crdt/merge/common/merged.js';
 import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
-import { NEWEST_MERGE_RULES } from '../../core/model/op.js';
+import { MERGE_RULES, NEWEST_MERGE_RULES } from '../../core/model/op.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import { mergeLog } from '../../crdt/merge/mergeLog.js';
 import { mergeUnion } from '../../crdt/merge/mergeUnion.js';
@@ -59,7 +59,7 @@ export function mergeBytes(
   const isUnion = schema.isUnion(path);
   if (schema.isLog(path) && !isUnion && mergeLog(path, texts) !== null) return null;
   const { text, clashes } = schema.isLog(path)
-    ? ((isUnion ? mergeUnion(path, texts) : null) ?? mergeByUnits(path, texts))
+    ? ((isUnion ? mergeUnion(path, texts) : null) ?? mergeByUnits(path, texts, MERGE_RULES.checked))
     : mergeFile(path, texts, NEWEST_MERGE_RULES, { byLines: schema.mergesByLines(path) });
   if (clashes.length > 0) return null;
   const form = mergeEolAndBom(base, later, earlier);

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { MERGE_RULES } from '../../../src/core/model/op.js';
+import { textIfLost } from '../../../src/crdt/merge/common/merged.js';
 import { mergeFile } from './inOrder.js';
 
 /** A note with front matter, or without any if `matter` is null. */
@@ -125,4 +127,51 @@ describe('crdt/merge: front matter', () => {
       assert.match(merged.text, /^---\n[^]*^---\nOne\.\n/m);
     });
   }
+});
+
+describe('crdt/merge: front matter that only some versions have', () => {
+  const [KEYS, OTHER_KEYS] = ['owner: ann\ndue: friday\n', 'owner: ben\ndue: friday\n'];
+  const [OLD, EDITED] = ['Call Cem about the rent\n', 'Call Cem about the rent today\nBuy milk\n'];
+
+  /** The text and the text if each conflict were lost, with each side as the later one. */
+  function merged(path: string, base: string, one: string, other: string): string[] {
+    const results = [mergeFile(path, base, one, other), mergeFile(path, base, other, one)];
+    return results.flatMap((result) => [result.text, textIfLost(result)]);
+  }
+
+  for (const path of ['n.md', 'n.txt']) {
+    it(`is added to ${path} while its first paragraph is edited`, () => {
+      const texts = merged(path, OLD, note(KEYS, OLD), EDITED);
+      assert.deepEqual(new Set(texts), new Set([note(KEYS, EDITED)]));
+    });
+
+    it(`is removed from ${path} while its first paragraph is edited`, () => {
+      const texts = merged(path, note(KEYS, OLD), OLD, note(KEYS, EDITED));
+      assert.deepEqual(new Set(texts), new Set([EDITED]));
+    });
+  }
+
+  it('is a conflict of its own if one side removes it, and the other changes it', () => {
+    const [kept, changed] = [EDITED, note(OTHER_KEYS, EDITED)];
+    assert.deepEqual(merged('n.md', note(KEYS, OLD), OLD, changed), [changed, kept, kept, changed]);
+  });
+
+  it('is a conflict of its own if both add one, and one of them doesn’t parse', () => {
+    const broken = 'due: "half\n';
+    const texts = merged('n.md', OLD, note(broken, OLD), note(KEYS, EDITED));
+    assert.deepEqual(new Set(texts), new Set([note(KEYS, EDITED), note(broken, EDITED)]));
+  });
+
+  it('gets a line end if the other side has filled the empty note', () => {
+    const texts = merged('n.md', '', `---\n${KEYS}---`, OLD);
+    assert.deepEqual(new Set(texts), new Set([note(KEYS, OLD)]));
+  });
+
+  it('merges as before where a side has only put fences around lines, or has left one open', () => {
+    const base = `${KEYS}\nText.\n`;
+    for (const one of [note(KEYS, '\nText.\n'), `---\n${base}`]) {
+      const texts = ['n.md', base, one, `${OTHER_KEYS}\nText.\n`] as const;
+      assert.deepEqual(mergeFile(...texts), mergeFile(...texts, MERGE_RULES.fewest));
+    }
+  });
 });

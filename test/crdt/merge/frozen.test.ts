@@ -1,9 +1,14 @@
 import assert from 'node:assert/strict';
-import { hashOfHistories, hashOfMerges, hashOfReverts } from './frozenCorpus.js';
+import {
+  hashOfFencedMerges,
+  hashOfHistories,
+  hashOfMerges,
+  hashOfReverts,
+} from './frozenCorpus.js';
 import { mergeFile } from './inOrder.js';
 
 /**
- * Computed with the releases d830cb9f, e164762a for 4, and bd48f2e7 for 5, and with the first code for 6 and 7. Another hash means that
+ * Computed with the releases d830cb9f, e164762a for 4, and bd48f2e7 for 5, and with the first code for 6 to 8. Another hash means that
  * stored history changes.
  */
 const HASHES = [
@@ -14,6 +19,7 @@ const HASHES = [
   [5, 'ce413275b4c0ec58'],
   [6, '8255930012e8dc0d'],
   [7, '8255930012e8dc0d'],
+  [8, '8255930012e8dc0d'],
 ] as const;
 
 describe('the rules of old marks', () => {
@@ -35,18 +41,34 @@ describe('the rules of old marks', () => {
     assert.deepEqual([hashOfHistories(6), byLines], ['1e6bf9cd56e58b57', 'd649df27aae60728']);
   });
 
-  it('give the same texts and conflicts as ever in histories of the mark 7', () => {
-    const hashes = [
-      hashOfHistories(7),
-      hashOfHistories(7, (device) => (device.byLines = true)),
-      hashOfHistories(7, (device) => (device.isLog = device.isUnion = true)),
-      hashOfReverts(7),
-    ];
+  for (const mark of [7, 8]) {
+    it(`give the same texts and conflicts as ever in histories of the mark ${mark}`, () => {
+      const hashes = [
+        hashOfHistories(mark),
+        hashOfHistories(mark, (device) => (device.byLines = true)),
+        hashOfHistories(mark, (device) => (device.isLog = device.isUnion = true)),
+        hashOfReverts(mark),
+      ];
+      assert.deepEqual(hashes, [
+        '12422680700b481c',
+        'be4af720211b5c89',
+        'af06768369b956b3',
+        '518d42931df93b38',
+      ]);
+    });
+  }
+
+  it('give the same texts and conflicts as ever where only some versions have front matter', () => {
+    const hashes = [4, 5, 6, 7, 8].map((mark) =>
+      hashOfFencedMerges((path, base, one, other) => mergeFile(path, base, one, other, mark)),
+    );
+    // All but the last were computed with the release 86cd6438.
     assert.deepEqual(hashes, [
-      '12422680700b481c',
-      'be4af720211b5c89',
-      'af06768369b956b3',
-      '518d42931df93b38',
+      '7ec0fa48954cb359',
+      '808251e39adc933b',
+      '808251e39adc933b',
+      '40f481cec7eba350',
+      '773a79de50bde139',
     ]);
   });
 });

@@ -41,6 +41,20 @@ export function hashOfMerges(merge: TextMerge, rounds: number): string {
   return hash.digest('hex').slice(0, 16);
 }
 
+/** Each version has one of a few kinds of front matter, or none. */
+export function hashOfFencedMerges(merge: TextMerge): string {
+  const [hash, random] = [createHash('sha256'), new Seeded(4)];
+  const fronts = ['', '', '---\na: 1\n---\n', '---\na: "2\n---\n', '+++\na = 1\n+++\n', '---\n'];
+  const bodies = ['', 'Call Cem.\n', 'Call Cem today.\nMilk.\n', 'a: 1\n\n# Plan\nCall Cem.'];
+  const version = (): string => random.pick(fronts) + random.pick(bodies);
+  for (let round = 0; round < 300; round++) {
+    const path = random.pick(['n.md', 'n.txt', 'n.yaml', 'n.sh']);
+    const { text, clashes } = merge(path, version(), version(), version());
+    hash.update(JSON.stringify([text, clashes.map(({ range, lost }) => [range, lost])]));
+  }
+  return hash.digest('hex').slice(0, 16);
+}
+
 /** Each of these names leads to other rules since mark 5 or 6. */
 const NAMED_FORMATS: readonly EntryFormat[] = [
   ...FORMATS.filter(({ path }) => /^(?:code\.py|rows|list\.json|args|keys|inbox|todo)/.test(path)),

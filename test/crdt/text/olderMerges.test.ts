@@ -1,6 +1,7 @@
 /** What the merge of an older program loses is listed as a clash. */
 import assert from 'node:assert/strict';
 import { MERGE_RULES } from '../../../src/core/model/op.js';
+import { meeting, stateOf } from './meeting.js';
 import { Device } from './storedDocument.js';
 
 const { characters, units, sentences, checked, cautious } = MERGE_RULES;
@@ -67,6 +68,42 @@ describe('a device with an older program', () => {
     const old = receiver([sentences, sentences, units], CELLS);
     old.editOwnMerge(editScrews, 3);
     assert.deepEqual(listed(old), []);
+  });
+});
+
+describe('a note that gets front matter while its text is edited', () => {
+  const { fewest, frontMatter } = MERGE_RULES;
+  const [FRONT, OLD, EDITED] = [
+    '---\nowner: ann\n---\n',
+    'Call Cem.\n',
+    'Call Cem today.\nMilk.\n',
+  ];
+  const met = (...rules: number[]): Device =>
+    meeting('n.md', [OLD, FRONT + OLD, EDITED], rules)[0]!;
+
+  it('merges cleanly among newer programs', () => {
+    assert.deepEqual(stateOf(met(frontMatter, frontMatter)), [FRONT + EDITED]);
+  });
+
+  it('keeps the text and the conflict of 0.5 if that has made one of the changes', () => {
+    const stored = stateOf(met(fewest, fewest));
+    assert.equal(stored.length, 2);
+    for (const rules of [
+      [fewest, frontMatter],
+      [frontMatter, fewest],
+    ])
+      assert.deepEqual(stateOf(met(...rules)), stored);
+  });
+
+  it('keeps them, too, if 0.5 edits its own merge of two newer changes', () => {
+    const [seen, expected] = [frontMatter, fewest].map((rules) => {
+      const old = new Device('c', 2, fewest, 'n.md');
+      old.take(met(rules, rules).ops);
+      old.editOwnMerge((text) => `${text}\nLast.\n`, 3);
+      return stateOf(old);
+    });
+    assert.deepEqual(seen, expected);
+    assert.equal(seen!.length, 2);
   });
 });
 

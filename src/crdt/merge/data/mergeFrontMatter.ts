@@ -8,10 +8,13 @@ import {
   DATA_YAML_CHARS_MAX,
   DATA_YAML_VALUES_MAX,
 } from '../../../core/limits.js';
+import { withFinalNewline } from '../../diff/lines.js';
 import { ValueInterner, readOrNull, type CollectionNode, type DataNode } from './dataTree.js';
 import {
   applyTextReplacements,
+  mapVersions,
   shiftClashes,
+  trivialMerge,
   type Clash,
   type TextMerge,
   type TextMergeResult,
@@ -44,6 +47,40 @@ export function mergeFrontMatter(
   return { text: above + below.text, clashes };
 }
 
+/**
+ * For versions of which only some have front matter. Merged as one text, its last key and its fence
+ * would pass for a heading, and the first fence for a rewritten paragraph. Null if a fence isn't
+ * closed, or if a side has only put fences around some lines, or taken them away.
+ */
+export function mergePartlyFenced(
+  path: string,
+  texts: ThreeWay<string>,
+  mergeBody: TextMerge,
+): TextMergeResult | null {
+  const parts = mapVersions(texts, split);
+  const fenced = Object.values(parts).filter((part) => part !== null);
+  const plain = Object.values(texts).filter((text) => split(text) === null);
+  if (fenced.length === 0 || plain.length === 0 || plain.some((text) => OPENING.test(text)))
+    return null;
+  const fencedLines = new Set(fenced.flatMap(({ matter }) => matter.split('\n')));
+  const isFenced = (line: string): boolean => line.trim() !== '' && fencedLines.has(line);
+  if (plain.some((text) => text.split('\n').some(isFenced))) return null;
+  const bodies = mapVersions(texts, (text) => split(text)?.body ?? text);
+  const below = mergeBody(path, bodies);
+  const fronts = mapVersions(parts, (part) => {
+    const front = part === null ? '' : part.open + part.matter + part.close;
+    return front === '' || below.text === '' ? front : withFinalNewline(front);
+  });
+  const { text, clashes } = trivialMerge(fronts) ?? {
+    text: fronts.later,
+    clashes: [{ range: [0, fronts.later.length], lost: fronts.earlier }],
+  };
+  return {
+    text: text + below.text,
+    clashes: [...clashes, ...shiftClashes(below.clashes, text.length)],
+  };
+}
+
 interface Split {
   readonly isToml: boolean;
   readonly open: string;
@@ -54,6 +91,7 @@ interface Split {
 }
 
 const FENCE = /^---[ \t]*(?:\r?\n|$)/gm;
+const OPENING = /^(?:---|\+\+\+)/;
 const TOML_FENCE = /^\+\+\+[ \t]*(?:\r?\n|$)/gm;
 
 function split(text: string): Split | null {
