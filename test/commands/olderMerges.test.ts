@@ -32,6 +32,19 @@ describe('the doctor', () => {
       desk.write('app.conf', 'release=2\nworkers=16\n');
       await desk.ok('commit');
       assert.deepEqual(await warnings(), []);
+
+      desk.write('call.md', 'Call Cem.\n');
+      await desk.ok('commit');
+      await lap.ok('sync');
+      // With quotes, the front matter is text, and not only a field.
+      desk.write('call.md', '---\nowner: "ann"\n---\nCall Cem.\n');
+      await desk.ok('commit');
+      lap.write('call.md', 'Call Cem today.\nMilk.\n');
+      await lap.ok('sync', '--commit');
+      desk.write(`.wn/remotes/programs/${device}`, '0.5.0');
+      assert.deepEqual(await warnings(), [
+        'web shows a different text in call.md: wn 0.5.0 merges by older rules',
+      ]);
     } finally {
       dispose();
     }
