@@ -34,6 +34,8 @@ const VARYING =
   /just now|\d+ ?(s|m|min|seconds?|minutes?) ago|\b\d\d:\d\d\b| +[\d.]+.B\/s|\b[\da-f]{16}\b|(?<=by cron: )\S+/g;
 /** Under the other conditions, most commands are handed back for a login. */
 const USUALLY_WARM = 'a colleague who commits between any two steps';
+/** The one intended difference: `wn doctor` says what is kept warm. */
+const WARM_NOTE = /^Note: a background process keeps .*\n(?: {2}.*\n)*/gm;
 /** Commands that lose work or a remote, and talk of what only follows from the cause. */
 const BAD_ADVICE =
   /remote remove|anchors (remove|recover)|wn (restore|undo|leave|purge)|\brm |quorum|voter/;
@@ -268,9 +270,8 @@ describe('the tutorial at a terminal', function () {
       if (!isWarmToo) return;
       const probe = new WarmProbe();
       try {
-        assert.equal(await screensUnder(condition, probe), cold);
-        // A command whose output goes into a pipe starts no warm process.
-        assert.equal(probe.served.length > 0, name !== 'output in a pipe');
+        assert.equal((await screensUnder(condition, probe)).replace(WARM_NOTE, ''), cold);
+        assert.ok(probe.served.length > 0, 'no command has run warm');
       } finally {
         await probe.close();
       }
