@@ -94,7 +94,7 @@ export const MERGE_RULES = {
   whole: 6,
   /** That version is the one that makes the fewest lines wait, and only a decision closes a conflict. */
   fewest: 7,
-  /** A note's front matter merges apart from its text, also if a side has added or removed it. */
+  /** Front matter that a side has added or removed doesn't mix with edits of the text below. */
   frontMatter: 8,
 } as const;
 

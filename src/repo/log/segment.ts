@@ -40,7 +40,7 @@ export interface RecordPosition extends LogOffset {
   readonly length: number;
 }
 
-/** Where the record of the commit `seq` begins. */
+/** The start of the record of the commit `seq`. */
 export interface StoredCommitStart extends LogKey, LogOffset {
   readonly seq: number;
 }

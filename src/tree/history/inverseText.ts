@@ -270,6 +270,7 @@ function withBlocksRestored({ before, after, now }: Texts): Texts {
   };
 }
 
+/** Without blank lines, which a merge adds between blocks that it has put in another order. */
 function sortedLines(text: string): string {
-  return text.trimEnd().split('\n').sort().join('\n');
+  return text.trimEnd().split(/\n+/).sort().join('\n');
 }

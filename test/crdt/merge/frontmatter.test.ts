@@ -162,6 +162,11 @@ describe('crdt/merge: front matter that only some versions have', () => {
     assert.deepEqual(new Set(texts), new Set([note(KEYS, EDITED), note(broken, EDITED)]));
   });
 
+  it('stays at the top if the other side adds a first line', () => {
+    const texts = merged('n.md', OLD, note(KEYS, OLD), `First.\n\n${OLD}`);
+    assert.deepEqual(new Set(texts), new Set([note(KEYS, `First.\n\n${OLD}`)]));
+  });
+
   it('gets a line end if the other side has filled the empty note', () => {
     const texts = merged('n.md', '', `---\n${KEYS}---`, OLD);
     assert.deepEqual(new Set(texts), new Set([note(KEYS, OLD)]));
