@@ -75,6 +75,8 @@ interface Condition {
   readonly prepare: (hosts: Hosts, clients: readonly Host[]) => unknown;
   /** The line as the person types it. */
   readonly typed?: (line: string) => string;
+  /** True if `wn`, left to its own choice, must start no warm process. */
+  readonly staysCold?: true;
   /** Runs after each line, and ends with a check. */
   readonly meanwhile?: (hosts: Hosts) => Bystander;
   /** The lines that must ask for a secret. */
@@ -126,6 +128,7 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
   },
   'a colleague who commits between any two steps': { prepare: () => null, meanwhile: colleague },
   'output in a pipe': {
+    staysCold: true,
     prepare: (_, clients) => clients.forEach(protectSshKey),
     typed: (line) =>
       line.startsWith('wn set')
@@ -242,7 +245,7 @@ describe('the tutorial at a terminal', function () {
     let screens = '';
     type = async (host, line, typing) => {
       // Each line has its own terminal. Without a chosen time, the process would end with that terminal.
-      const warm = probe && { ...probe.variables, WN_KEEP_WARM: '600' };
+      const warm = probe && { ...probe.variables, WN_KEEP_WARM: condition.staysCold ? '' : '600' };
       // If logins ask nothing, keeping them open changes no screen, and lets the syncs run warm.
       const logins = probe &&
         !condition.asks &&
@@ -271,7 +274,7 @@ describe('the tutorial at a terminal', function () {
       const probe = new WarmProbe();
       try {
         assert.equal((await screensUnder(condition, probe)).replace(WARM_NOTE, ''), cold);
-        assert.ok(probe.served.length > 0, 'no command has run warm');
+        assert.equal(probe.served.length > 0, !condition.staysCold, 'whether commands ran warm');
       } finally {
         await probe.close();
       }
