@@ -224,8 +224,6 @@ describe('the tutorial at a terminal', function () {
 
   async function followAndCheck(hosts: Hosts, condition: Condition): Promise<void> {
     await condition.prepare(hosts, [hosts.desk, hosts.lap, hosts.ci]);
-    // Otherwise `wn schedule` would warn of a stopped daemon, unless another test happens to run one.
-    hosts.lap.startCron(0.001);
     await Promise.all([hosts.server.startSshd(), hosts.desk.startSshd()]);
     const ends = await follow(hosts, condition);
     if (condition.mishap) return workThrough(hosts, condition.mishap);

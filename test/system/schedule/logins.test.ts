@@ -58,8 +58,6 @@ describe('a schedule on a host', function () {
     [top, network, shell] = [scratch(), new Network(), {}];
     [desk, server] = [...createHosts(network, top, ['desk', 'server']).values()] as [Host, Host];
     await server.startSshd();
-    // So slow that it never runs the line, which each test does when it is ready.
-    desk.startCron(0.001);
     await desk.run('mkdir notes; cd notes; wn init; wn clone . server:notes');
   });
 
@@ -155,7 +153,7 @@ describe('a schedule on a host', function () {
   });
 
   it('says that no cron daemon runs, and how to start it', async () => {
-    // In a process namespace, so that no daemon of another test shows.
+    // In a process namespace, so that no other daemon shows.
     const script = `${SCHEDULE} 2> ~/said; wn doctor > ~/before || :
       $(sed -n 's/^repair: sudo //p' ~/said); wn doctor > ~/after`;
     await desk.run(

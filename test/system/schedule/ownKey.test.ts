@@ -98,7 +98,6 @@ describe('the key of an unattended login', function () {
   });
 
   it('comes from the printed commands, for each copy at a server, whatever its name', async () => {
-    desk.startCron(0.001);
     const odd = `it's "$HOME" \\`;
     await desk.run(
       `cd notes; wn clone . "server:$ODD"; mkdir ~/work; cd ~/work; wn init; wn clone . server:work`,
@@ -114,7 +113,6 @@ describe('the key of an unattended login', function () {
   });
 
   it('outlasts the loss of wn at the server, and finds it in a new place', async () => {
-    desk.startCron(0.001);
     protectSshKey(desk);
     await typed(SCHEDULE);
     fs.renameSync(join(top, 'bin/wn'), join(top, 'wn'));
@@ -128,7 +126,6 @@ describe('the key of an unattended login', function () {
   });
 
   it('leads through a jump host to the server alone, and no password is sent there', async () => {
-    desk.startCron(0.001);
     const gateLog = await gate.startSshd();
     requireJumpHost(gate, server, [desk]);
     protectSshKey(desk);
@@ -146,7 +143,6 @@ describe('the key of an unattended login', function () {
   });
 
   it('sends no password if the askpass program fails, or can’t be started', async () => {
-    desk.startCron(0.001);
     protectSshKey(desk);
     for (const SSH_ASKPASS_REQUIRE of ['prefer', 'force']) {
       const variables = { SSH_ASKPASS: '/bin/false', SSH_ASKPASS_REQUIRE, DISPLAY: ':0' };
@@ -160,7 +156,6 @@ describe('the key of an unattended login', function () {
   });
 
   it('isn’t installed for a copy that is the home folder', async () => {
-    desk.startCron(0.001);
     await server.run('mv notes/.wn .');
     await desk.run('cd notes; wn remote set-url origin server:~');
     protectSshKey(desk);

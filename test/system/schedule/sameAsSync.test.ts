@@ -82,8 +82,6 @@ describe('a scheduled run and wn sync', function () {
     const rc = `[ ! -e ${desk.home}/slow ] || { sleep ${LOGIN_SECONDS}; echo >> ${desk.home}/slow; }\n`;
     fs.writeFileSync(join(server.home, '.ssh/rc'), rc);
     await server.startSshd();
-    // So slow that it never runs the line.
-    desk.startCron(0.001);
     await server.run('mkdir notes; cd notes; echo one > a.md; wn init; wn commit -m one');
   });
 

@@ -180,6 +180,16 @@ export class Host {
   }
 }
 
+/**
+ * All hosts see the machine's processes, and `wn` looks there for a cron daemon. Without this
+ * process, a test's result would depend on whether another test runs a daemon at that moment.
+ */
+function startIdleCron(network: Network, top: string): void {
+  fs.symlinkSync('/bin/sleep', join(top, 'cron'));
+  const [command = '', ...args] = network.node('cron').launcher;
+  spawn(command, [...args, join(top, 'cron'), 'infinity'], { stdio: 'ignore' }).unref();
+}
+
 /** Each host knows the others as NAME and NAME.example. Closing `network` ends their processes. */
 export function createHosts(
   network: Network,
@@ -190,6 +200,7 @@ export function createHosts(
   fs.symlinkSync(join(ROOT, 'bin/wn.js'), join(top, 'bin/wn'));
   for (const key of ['user-key', 'host-key']) keygen(join(top, key), '');
   const hosts = names.map((name) => new Host(name, network.node(name), top));
+  startIdleCron(network, top);
   network.bridge(hosts.map(({ node }) => node));
   const lines = hosts.map(({ name, node }) => `${node.address} ${name} ${name}.example\n`);
   for (const host of hosts) host.install(`127.0.0.1 localhost\n${lines.join('')}`);

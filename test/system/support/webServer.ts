@@ -174,11 +174,12 @@ export class WebServer {
     }
   }
 
-  /** Ends cron and `wn up`. */
+  /** Ends cron, its jobs and `wn up`. */
   async stop(): Promise<void> {
     this.stopKilling();
     this.isStopped = true;
-    for (const pid of this.processes(/\bcron\0-f/)) kill(pid);
+    // A job that cron has just started isn't `wn` yet.
+    while (this.processes(/\bcron\0-f|schedule[ \0]run/i).filter(kill).length > 0) await sleep(50);
     let hasEnded = this.upEnded === null;
     void this.upEnded?.then(() => (hasEnded = true));
     while (this.killWn() > 0 || !hasEnded) await sleep(50);
