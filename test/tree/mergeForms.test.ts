@@ -223,6 +223,40 @@ describe('merging edits of front matter', () => {
     }
   });
 
+  for (const [from, to] of [
+    ['n.md', 'n.txt'],
+    ['n.txt', 'n.md'],
+  ] as const) {
+    it(`keeps an uncommitted edit when ${from} becomes ${to}, here or elsewhere`, async () => {
+      const edits = [
+        note('owner: [a, b]', 'due: 1'),
+        note('owner: bea'),
+        'Top.\nText.\n',
+        'Text.\n',
+      ];
+      for (const [edit, by] of edits.flatMap((each) => [0, 1].map((at) => [each, at] as const))) {
+        const world = await World.begin(1, 2);
+        const [ann, bea] = [world.device(0), world.device(1)];
+        ann.files.save(from, 'Text.\n');
+        await ann.work.commit({ message: null });
+        if (from === 'n.md') await set('owner=ann')(ann);
+        else ann.files.overwrite(from, note('owner: ann'));
+        await ann.work.commit({ message: null });
+        await world.sync(bea, ann);
+        for (const { clock } of world.devices) clock.jump(600_000);
+        ann.files.overwrite(from, edit);
+        await rename(from, to)(world.device(by));
+        await world.sync(ann, bea);
+        await ann.work.commit({ message: null });
+        await world.sync(ann, bea);
+        for (const { files, replica, mismatched } of [ann, bea]) {
+          const text = Buffer.from(files.find(to)!.content.bytes).toString();
+          assert.deepEqual([text, listConflicts(replica), mismatched], [edit, [], []]);
+        }
+      }
+    });
+  }
+
   it('leaves a key removed that was removed in the save that broke the front matter', async () => {
     const { first: ann } = await World.begin(1, 1);
     for (const text of [note('a: 1', 'b: 2', 'c: 3'), note('a: [1', 'c 3'), note('a: 1', 'c: 3')]) {

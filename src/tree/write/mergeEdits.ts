@@ -185,6 +185,20 @@ function withSeen(
 }
 
 /**
+ * Whether a rename turns a file's fields on or off, and leaves its bytes as they were. Its ops only
+ * store the front matter in another way, so an uncommitted edit has nothing to merge with.
+ */
+export function onlyChangesFieldSupport(
+  { fold }: Replica,
+  entry: TreeEntry,
+  known: TreeEntry,
+): boolean {
+  if (entry.hash !== known.hash || supportsFields(known.path) === supportsFields(entry.path))
+    return false;
+  return fold.documents.clashes(entry.node).length === 0;
+}
+
+/**
  * For an incoming rename that turns a file's fields on or off: the file's bytes including this
  * device's concurrent edits, which the rename would hide. Written to disk, they become an edit for
  * the next commit. Null if there are no such edits.

@@ -14,7 +14,7 @@ import type { ViewEntry } from '../../repo/view.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { treeEntryOf } from './entryOfShown.js';
 import { readReplacedVersions, type ReplacedVersionsByNode } from '../text/staleSave.js';
-import { contentWithEditsLostByRename, mergeEdits } from './mergeEdits.js';
+import { contentWithEditsLostByRename, onlyChangesFieldSupport, mergeEdits } from './mergeEdits.js';
 import {
   whyUnsafePath,
   whyBadLinkTarget,
@@ -451,6 +451,8 @@ function stepTo(
     planning.unmerged.push(known.path);
     return { ...step, entry: known, executable: mode, mine: seen.file, edited, writes: false };
   }
+  if (onlyChangesFieldSupport(replica, entry, known))
+    return { ...step, executable: mode, mine: seen.file, edited };
   const united =
     bytes !== null &&
     (mergeEdits(planning, entry, known, bytes) ?? {
