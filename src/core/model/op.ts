@@ -94,7 +94,7 @@ export const MERGE_RULES = {
   whole: 6,
   /** That version is the one that makes the fewest lines wait, and only a decision closes a conflict. */
   fewest: 7,
-  /** Front matter that a side has added or removed doesn't mix with edits of the text below. */
+  /** Front matter or a heading that a side has added or removed doesn't displace edits below it. */
   frontMatter: 8,
 } as const;
 

@@ -8,6 +8,7 @@ import {
   mapVersions,
   trivialMerge,
   withMergedEnding,
+  type TextMerge,
   type ThreeWay,
   type TextMergeResult,
 } from './common/merged.js';
@@ -39,13 +40,15 @@ export function mergeByUnits(
   const trivial = trivialMerge(texts);
   if (trivial !== null) return trivial;
   const name = dataNameOf(path, texts);
+  const asText: TextMerge = (named, parts) =>
+    mergeBody(named, parts, (comparison) => mergeAndCheck(comparison, rules));
   return (
     mergeValues(name, texts) ??
-    mergeFrontMatter(name, texts, mergeBody, mergeValues) ??
+    mergeFrontMatter(name, texts, asText, mergeValues) ??
     (rules >= MERGE_RULES.frontMatter && isNote(name)
-      ? mergePartlyFenced(name, texts, mergeBody)
+      ? mergePartlyFenced(name, texts, asText)
       : null) ??
-    mergeBody(name, texts)
+    asText(name, texts)
   );
 }
 
@@ -69,7 +72,7 @@ export function mergeValues(
 export function mergeBody(
   path: string,
   saved: ThreeWay<string>,
-  merge = mergeAndCheck,
+  merge: (comparison: LineComparison) => TextMergeResult,
 ): TextMergeResult {
   const comparison = new LineComparison(path, mapVersions(saved, withFinalNewline));
   const merged = trivialMerge(saved) ?? withMergedEnding(merge(comparison), saved);
@@ -80,12 +83,12 @@ export function mergeBody(
     : { ...merged, clashes: merged.clashes.map((clash) => ({ ...clash, reason })) };
 }
 
-export function mergeAndCheck(comparison: LineComparison): TextMergeResult {
+export function mergeAndCheck(comparison: LineComparison, rules: number): TextMergeResult {
   if (isPlainMerge(comparison)) {
     const plain = mergeRegions(comparison);
     if (checkMerge(comparison, plain).length === 0) return plain;
   }
-  const merged = mergeStructure(comparison);
+  const merged = mergeStructure(comparison, rules);
   const faults = checkMerge(comparison, merged);
   return faults.length === 0 ? merged : mergeCoarsely(comparison, faults);
 }

@@ -1,4 +1,5 @@
 /** Merges a text by its smallest units: cells, blocks and sentences, or else lines. */
+import { MERGE_RULES } from '../../core/model/op.js';
 import type { DiffEdit } from '../diff/myers.js';
 import { keysOfAdditions, matchBlocks } from './blocks/matchBlocks.js';
 import { mergeDocument } from './blocks/mergeDocument.js';
@@ -37,12 +38,12 @@ export function isPlainMerge(comparison: LineComparison): boolean {
   return !regions.some(isContested) && !isRearranged(comparison) && !mayDoubleSentence(comparison);
 }
 
-export function mergeStructure(comparison: LineComparison): TextMergeResult {
+export function mergeStructure(comparison: LineComparison, rules: number): TextMergeResult {
   const { path, texts, versions } = comparison;
   if (isCsv(path)) return mergeAbridged(comparison, mergeCsv) ?? mergeText(comparison);
   const isDocument = (isProse(path) || isIni(path)) && needsBlocks(comparison);
   const merged = isDocument
-    ? mergeAbridged(comparison, (abridged) => mergeByBlocks(abridged, comparison))
+    ? mergeAbridged(comparison, (abridged) => mergeByBlocks(abridged, comparison, rules))
     : mergeText(comparison);
   if (!mayDoubleSentence(comparison)) return merged;
   // A whole line that appears twice may be part of two new entries.
@@ -51,15 +52,20 @@ export function mergeStructure(comparison: LineComparison): TextMergeResult {
   );
 }
 
-function mergeByBlocks(texts: ThreeWay<string>, comparison: LineComparison): TextMergeResult {
+function mergeByBlocks(
+  texts: ThreeWay<string>,
+  comparison: LineComparison,
+  rules: number,
+): TextMergeResult {
   const { path } = comparison;
   const mergeByLines = (versions: ThreeWay<string>): TextMergeResult =>
     mergeText(versions === comparison.texts ? comparison : new LineComparison(path, versions));
   return mergeDocument(texts, path, {
-    matchBlocks: (base, side) => matchBlocks(base, side, comparison.versions.base.syntax),
+    matchBlocks: (base, side) => matchBlocks(base, side, comparison.versions.base.syntax, rules),
     keysOfAdditions: (added) => keysOfAdditions(added, comparison.versions.base),
     mergeEmbedded: (aligned) => [...mergeMarkdownTables(aligned), ...mergeFencedData(aligned)],
     mergeByLines,
+    followsNeighbours: rules >= MERGE_RULES.frontMatter,
     mergeBlockText: (_, versions) => trivialMerge(versions) ?? mergeByLines(versions),
   });
 }
