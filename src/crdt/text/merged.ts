@@ -33,7 +33,7 @@ import {
 } from './op.js';
 import { toFullTextRuns, type FullTextRuns } from './translate.js';
 import type { OpenClash } from './clashes.js';
-import type { MergeMark } from './opLookup.js';
+import { isSettlingVersion, type MergeMark } from './opLookup.js';
 import { TextVersions } from './versions.js';
 import { EgWalker } from './walker.js';
 
@@ -308,10 +308,15 @@ export class ConcurrentText {
     return this.#hasUnits ? this.#versions.at(version).clashes : [];
   }
 
-  /** True if the text differs from a plain merge of characters. */
+  /** True if the text differs from a plain merge of characters, or the next op needs its clashes. */
   get isByUnits(): boolean {
     if (!this.#hasUnits) return false;
-    return this.#graph.heads.length > 1 || this.clashes().length > 0;
+    const { heads } = this.#graph;
+    return (
+      heads.length > 1 ||
+      isSettlingVersion((op) => this.#byUnits.get(op), heads) ||
+      this.clashes().length > 0
+    );
   }
 
   /** Caches a known text, which saves replaying its ops. */

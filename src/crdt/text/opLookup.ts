@@ -53,6 +53,14 @@ export function isUnmarked({ isSettling, tombstones }: MergeMark): boolean {
   return isSettling === true || tombstones === true;
 }
 
+/** Whether a version ends with an op that only settles a merge. The edit of that merge follows it. */
+export function isSettlingVersion(
+  markOf: (op: number) => MergeMark | undefined,
+  version: Version,
+): boolean {
+  return version.length === 1 && markOf(version[0]!)?.isSettling === true;
+}
+
 /**
  * The version on which the author of an op worked, before the unmarked ops of the same edit.
  * `hasVoid` says that no op has the text which the author saw.
