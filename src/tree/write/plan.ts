@@ -403,6 +403,10 @@ function isFolderThere({ dir }: PlanState, { path }: TreeEntry, known: TreeEntry
   return statOf(dir, path)?.kind === 'folder' && !isOldName;
 }
 
+function hasNewMode({ stamp }: TreeEntry, executable: boolean): boolean {
+  return stamp !== null && stamp.executable !== executable;
+}
+
 function stepTo(
   planning: PlanState,
   entry: TreeEntry,
@@ -430,10 +434,7 @@ function stepTo(
     const mine = kept ? fileBytesOf(kept) : null;
     return { ...step, executable, mine, writes: !same || known.stamp?.executable !== executable };
   }
-  const mode =
-    known.stamp !== null && known.stamp.executable !== seen.executable
-      ? seen.executable
-      : executable;
+  const mode = hasNewMode(known, seen.executable) ? seen.executable : executable;
   const { hash: edited, bytes } = seen.file;
   if (edited === known.hash) return { ...step, executable: mode, edited };
   const raced = raceStep(planning, known, entry, shown, seen.file);
