@@ -230,7 +230,7 @@ export interface LookAheadOptions {
 export interface ParallelStatCheck {
   /**
    * The first number in `[from, end)` that needs a `stat`, or `end`. The files before it haven't
-   * changed since they were packed, as of some moment since `lookAhead` began.
+   * changed since they were packed, as of some moment since `lookAhead` began. A folder always needs one.
    */
   nextTouched(from: number, end: number): number;
   /** Ends the threads. Don't call `nextTouched` afterwards. */

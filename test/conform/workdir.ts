@@ -117,15 +117,18 @@ export function describeWorkDir(name: string, make: () => WorkDirFixture, isReal
       diskNeeds(this, 'symlinks');
       for (const name of ['edited', 'gone', 'kept']) user.overwrite(name, 'content');
       user.symlink('link', 'kept');
+      user.mkdir('notes');
       const stat = (path: Path): FileStat => workdir.stat(path) ?? assert.fail(path);
-      const files = ['edited', 'gone', 'kept', 'link'].map((path) => [path, stat(path)] as const);
+      const files = ['edited', 'gone', 'kept', 'link', 'notes'].map(
+        (path) => [path, stat(path)] as const,
+      );
       // Looking ahead may be skipped for fewer files.
       const more = Array.from({ length: 100 }, (_, at) => `x${at}`);
       const packed = pack([...files, ...more.map((path) => [path, stat('kept')] as const)]);
       user.overwrite('edited', 'other content');
       user.move('gone', 'elsewhere');
       const ahead = workdir.lookAhead(packed);
-      const vouched = [0, 1, 2, 3, 4].filter(
+      const vouched = [0, 1, 2, 3, 4, 5].filter(
         (number) => ahead?.nextTouched(number, number + 1) === number + 1,
       );
       assert.deepEqual(

@@ -105,7 +105,8 @@ export class SimWorkDir implements WorkDir {
     for (let number = 0; number < offsets.length; number += 2) {
       const at = offsets[number] ?? 0;
       const node = this.#files.find(packedPath(bytes, at));
-      if (node !== null && matchesPackedStat(view, at, toStat(node))) untouched.add(number);
+      if (node === null || node.kind === 'folder') continue;
+      if (matchesPackedStat(view, at, toStat(node))) untouched.add(number);
     }
     return {
       nextTouched: (from, end) => (from < end && untouched.has(from) ? from + 1 : from),
