@@ -1,6 +1,7 @@
 /** Merges two versions of a text file, by the finest method whose result passes the check. */
 import { MERGE_RULES, NEWEST_MERGE_RULES } from '../../core/model/op.js';
 import { withFinalNewline } from '../diff/lines.js';
+import { withHeadingsShared } from './blocks/shareHeadings.js';
 import { isNote } from './cautious/fileKinds.js';
 import { checkMerge } from './check/checkMerge.js';
 import type { MergeFault } from './check/fault.js';
@@ -40,16 +41,21 @@ export function mergeByUnits(
   const trivial = trivialMerge(texts);
   if (trivial !== null) return trivial;
   const name = dataNameOf(path, texts);
+  const hasNoteRules = rules >= MERGE_RULES.frontMatter && isNote(name);
   const asText: TextMerge = (named, parts) =>
-    mergeBody(named, parts, (comparison) => mergeAndCheck(comparison, rules));
+    mergeBody(named, parts, hasNoteRules ? mergeAroundHeadings : mergeAndCheck);
   return (
     mergeValues(name, texts) ??
     mergeFrontMatter(name, texts, asText, mergeValues) ??
-    (rules >= MERGE_RULES.frontMatter && isNote(name)
-      ? mergePartlyFenced(name, texts, asText)
-      : null) ??
+    (hasNoteRules ? mergePartlyFenced(name, texts, asText) : null) ??
     asText(name, texts)
   );
+}
+
+function mergeAroundHeadings(comparison: LineComparison): TextMergeResult {
+  const shared = isPlainMerge(comparison) ? null : withHeadingsShared(comparison);
+  const merged = shared && mergeBody(comparison.path, shared);
+  return merged && checkMerge(comparison, merged).length === 0 ? merged : mergeAndCheck(comparison);
 }
 
 /** Null if the versions are no data, or have to merge by lines. */
@@ -72,7 +78,7 @@ export function mergeValues(
 export function mergeBody(
   path: string,
   saved: ThreeWay<string>,
-  merge: (comparison: LineComparison) => TextMergeResult,
+  merge = mergeAndCheck,
 ): TextMergeResult {
   const comparison = new LineComparison(path, mapVersions(saved, withFinalNewline));
   const merged = trivialMerge(saved) ?? withMergedEnding(merge(comparison), saved);
@@ -83,12 +89,12 @@ export function mergeBody(
     : { ...merged, clashes: merged.clashes.map((clash) => ({ ...clash, reason })) };
 }
 
-export function mergeAndCheck(comparison: LineComparison, rules: number): TextMergeResult {
+export function mergeAndCheck(comparison: LineComparison): TextMergeResult {
   if (isPlainMerge(comparison)) {
     const plain = mergeRegions(comparison);
     if (checkMerge(comparison, plain).length === 0) return plain;
   }
-  const merged = mergeStructure(comparison, rules);
+  const merged = mergeStructure(comparison);
   const faults = checkMerge(comparison, merged);
   return faults.length === 0 ? merged : mergeCoarsely(comparison, faults);
 }

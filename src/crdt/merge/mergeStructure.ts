@@ -1,5 +1,4 @@
 /** Merges a text by its smallest units: cells, blocks and sentences, or else lines. */
-import { MERGE_RULES } from '../../core/model/op.js';
 import type { DiffEdit } from '../diff/myers.js';
 import { keysOfAdditions, matchBlocks } from './blocks/matchBlocks.js';
 import { mergeDocument } from './blocks/mergeDocument.js';
@@ -38,12 +37,12 @@ export function isPlainMerge(comparison: LineComparison): boolean {
   return !regions.some(isContested) && !isRearranged(comparison) && !mayDoubleSentence(comparison);
 }
 
-export function mergeStructure(comparison: LineComparison, rules: number): TextMergeResult {
+export function mergeStructure(comparison: LineComparison): TextMergeResult {
   const { path, texts, versions } = comparison;
   if (isCsv(path)) return mergeAbridged(comparison, mergeCsv) ?? mergeText(comparison);
   const isDocument = (isProse(path) || isIni(path)) && needsBlocks(comparison);
   const merged = isDocument
-    ? mergeAbridged(comparison, (abridged) => mergeByBlocks(abridged, comparison, rules))
+    ? mergeAbridged(comparison, (abridged) => mergeByBlocks(abridged, comparison))
     : mergeText(comparison);
   if (!mayDoubleSentence(comparison)) return merged;
   // A whole line that appears twice may be part of two new entries.
@@ -52,20 +51,15 @@ export function mergeStructure(comparison: LineComparison, rules: number): TextM
   );
 }
 
-function mergeByBlocks(
-  texts: ThreeWay<string>,
-  comparison: LineComparison,
-  rules: number,
-): TextMergeResult {
+function mergeByBlocks(texts: ThreeWay<string>, comparison: LineComparison): TextMergeResult {
   const { path } = comparison;
   const mergeByLines = (versions: ThreeWay<string>): TextMergeResult =>
     mergeText(versions === comparison.texts ? comparison : new LineComparison(path, versions));
   return mergeDocument(texts, path, {
-    matchBlocks: (base, side) => matchBlocks(base, side, comparison.versions.base.syntax, rules),
+    matchBlocks: (base, side) => matchBlocks(base, side, comparison.versions.base.syntax),
     keysOfAdditions: (added) => keysOfAdditions(added, comparison.versions.base),
     mergeEmbedded: (aligned) => [...mergeMarkdownTables(aligned), ...mergeFencedData(aligned)],
     mergeByLines,
-    followsNeighbours: rules >= MERGE_RULES.frontMatter,
     mergeBlockText: (_, versions) => trivialMerge(versions) ?? mergeByLines(versions),
   });
 }

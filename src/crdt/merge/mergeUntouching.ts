@@ -2,7 +2,6 @@
  * Merges code and settings by lines, as Git does: changes that touch are a conflict. In settings,
  * so are two new entries with one name, and an edit of a block that the other side has renamed.
  */
-import { MERGE_RULES } from '../../core/model/op.js';
 import { diffByLine } from '../diff/lines.js';
 import { checkMerge } from './check/checkMerge.js';
 import { faultOf, type MergeFault } from './check/fault.js';
@@ -67,7 +66,7 @@ export function mergeUntouching(
  */
 function mergeAgreedWithGit(comparison: LineComparison): TextMergeResult | null {
   const text = mergeLines(comparison.texts);
-  const merged = text === null ? null : mergeAndCheck(comparison, MERGE_RULES.checked);
+  const merged = text === null ? null : mergeAndCheck(comparison);
   return merged?.text === text && merged.clashes.length === 0 ? merged : null;
 }
 
@@ -78,7 +77,7 @@ function mergeAgreedWithGit(comparison: LineComparison): TextMergeResult | null 
 function hiddenMoves(comparison: LineComparison, text: string): readonly MergeFault[] {
   if (isPlainMerge(comparison)) return [];
   const { syntax } = comparison.versions.base;
-  const followed = new Outline(mergeAndCheck(comparison, MERGE_RULES.checked).text, syntax);
+  const followed = new Outline(mergeAndCheck(comparison).text, syntax);
   const { removedLines, addedLines } = new LineChanges(new Outline(text, syntax), followed);
   const fault = faultOf([...removedLines, ...addedLines].map((line) => line.trim()));
   return fault === null ? [] : [fault];

@@ -22,8 +22,6 @@ interface Line {
   readonly place: number;
   /** Equal for lines with no blank line between them. */
   readonly paragraph: number;
-  /** Equal for lines with no heading between them. Null for headings and for nested lines. */
-  readonly section: number | null;
 }
 
 /**
@@ -35,7 +33,6 @@ export function hasMisplacedLines(
   tree: BlockTree,
   byLines: TextMergeResult,
   byBlocks: TextMergeResult,
-  followsNeighbours = false,
 ): boolean {
   const places = new Map<string, number>();
   const linesOf = (text: string) => linesIn(readBlocks(path, withFinalNewline(text)), places);
@@ -46,14 +43,9 @@ export function hasMisplacedLines(
       .map(({ text }) => text),
   );
   const found = linesOf(byLines.text);
-  const old = new Set(tree.versions.base.flatMap(({ lines }) => lines));
-  const sides = MERGE_SIDES.map((side) => linesIn(tree.versions[side], places));
-  const mayFollow = followsNeighbours && byLines.clashes.length === 0;
-  const followers = new Set(mayFollow ? linesWithTheirNeighbours(found, sides, old) : []);
-  const wanted = linesOf(byBlocks.text).filter(
-    ({ text }) => !contested.has(text) && !followers.has(text),
-  );
+  const wanted = linesOf(byBlocks.text).filter(({ text }) => !contested.has(text));
   const [shown, due] = [groupBy(found, ({ text }) => text), groupBy(wanted, ({ text }) => text)];
+  const old = new Set(tree.versions.base.flatMap(({ lines }) => lines));
   const isClean = byBlocks.clashes.length === 0;
   const isHidden = ({ lines }: Block): boolean =>
     byLines.clashes.length > 0 && lines.some((text) => !old.has(text) && !shown.has(text));
@@ -61,7 +53,8 @@ export function hasMisplacedLines(
     due.get(text)?.length === 1 && (shown.get(text)?.length ?? 0) > 1;
   if (differInParents(found, wanted) || additionsToShow(tree, isClean).some(isHidden)) return true;
   if (isClean && [...old].some(isCopied)) return true;
-  return sides.some((own) => {
+  return MERGE_SIDES.some((side) => {
+    const own = linesIn(tree.versions[side], places);
     const joined = joinedAdditions(found, own, old);
     return [...joinedAdditions(wanted, own, old)].some(
       (text) => shown.has(text) && !joined.has(text),
@@ -71,7 +64,7 @@ export function hasMisplacedLines(
 
 function linesIn(blocks: Blocks, places: Map<string, number>): readonly Line[] {
   const inside = new Map<Block | null, number>([[null, -1]]);
-  let [paragraph, headings] = [0, 0];
+  let paragraph = 0;
   return blocks.flatMap((block) => {
     const outer = inside.get(block.parent)!;
     const isContinued = block.kind === 'item' && block.lines.length > 1;
@@ -79,51 +72,10 @@ function linesIn(blocks: Blocks, places: Map<string, number>): readonly Line[] {
       inside.set(block, internKey(`${outer} ${block.key}`, places));
     }
     if (block.gap !== '') paragraph += 1;
-    if (block.kind === 'heading') headings += 1;
-    const isOutermost = block.parent?.kind === 'root' || block.parent?.kind === 'heading';
-    const section = isOutermost && block.kind !== 'heading' ? headings : null;
     return block.lines.map((text, at) => {
-      return {
-        text,
-        place: isContinued && at > 0 ? inside.get(block)! : outer,
-        paragraph,
-        section,
-      };
+      return { text, place: isContinued && at > 0 ? inside.get(block)! : outer, paragraph };
     });
   });
-}
-
-/**
- * The new lines that are below an `old` line of the section where they were typed. If no side has moved
- * a line, that line has another parent only because a heading has come or gone, and they follow it.
- */
-function linesWithTheirNeighbours(
-  merged: readonly Line[],
-  sides: readonly (readonly Line[])[],
-  old: ReadonlySet<string>,
-): readonly string[] {
-  if (!sides.every((own) => hasSameOrder(merged, own))) return [];
-  return sides.flatMap((own) => {
-    const sections = new Map<string, number | null>();
-    for (const { text, section } of own) sections.set(text, sections.has(text) ? null : section);
-    let above: Line | undefined;
-    return merged.flatMap((line) => {
-      const ownSection = sections.get(line.text);
-      if (line.section === null || ownSection == null) return [];
-      if (old.has(line.text)) above = line;
-      const follows = above?.section === line.section && sections.get(above.text) === ownSection;
-      return follows && above !== line ? line.text : [];
-    });
-  });
-}
-
-/** Compares the lines that both lists have once. */
-function hasSameOrder(one: readonly Line[], other: readonly Line[]): boolean {
-  const [first, second] = [one, other].map((lines) => lines.map(({ text }) => text));
-  const counts = [first!, second!].map((texts) => new Counts().addAll(texts));
-  const isCommon = (text: string): boolean => counts.every((each) => each.of(text) === 1);
-  const expected = second!.filter(isCommon);
-  return first!.filter(isCommon).every((text, at) => text === expected[at]);
 }
 
 /** Checks for a line that `found` has too often under one parent, and too rarely under another. */

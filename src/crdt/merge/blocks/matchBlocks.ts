@@ -1,10 +1,9 @@
 /**
  * Finds the blocks of the base in one side's version, if they were moved or were edited in place. A
- * block at another place that only has similar words is another block. Notes repeat lines such as
- * `- done`, so equal words identify a block only among its siblings, unless they occur once in the text.
+ * similar block at another place is another block. Notes repeat lines such as `- done`, so equal
+ * words identify a block only among its siblings, unless they occur once in the whole text.
  */
 import { groupBy, internKey } from '../../../core/collections.js';
-import { MERGE_RULES } from '../../../core/model/op.js';
 import { Pairing, type Likeness } from '../common/pairing.js';
 import { isNamedByHead } from '../lines/entries.js';
 import { identifyLines, NO_ANCHOR } from '../outline/identifyLines.js';
@@ -20,12 +19,7 @@ import {
 } from './likeness.js';
 import type { Block, Blocks } from './readBlocks.js';
 
-export function matchBlocks(
-  base: Blocks,
-  side: Blocks,
-  syntax: LineSyntax,
-  rules: number,
-): Pairing<Block> {
+export function matchBlocks(base: Blocks, side: Blocks, syntax: LineSyntax): Pairing<Block> {
   const [pairs, unique] = [new Pairing<Block>(), new Pairing<Block>()];
   const subtreeOf = subtreeKeys([...base, ...side]);
   const { edited } = blockLikeness();
@@ -76,38 +70,7 @@ export function matchBlocks(
     );
     pairs.addSimilar(children, others, ifFree(sameHeadings));
   }
-  if (rules >= MERGE_RULES.frontMatter) pairByUniqueLines(pairs, base, side);
   return pairs;
-}
-
-/**
- * Pairs a paragraph that was edited and also moved, as by a new heading above it. The two versions
- * must share half of their lines, and the paragraph must not have been split or joined with another.
- */
-function pairByUniqueLines(pairs: Pairing<Block>, base: Blocks, side: Blocks): void {
-  const isParagraph = ({ kind }: Block): boolean => kind === 'paragraph';
-  const wrapped = base.filter((block) => isParagraph(block) && block.lines.length > 1);
-  const [gone, come] = pairs.unpaired(wrapped, side.filter(isParagraph));
-  if (gone.length === 0 || come.length === 0) return;
-  const [inBase, inSide] = [blocksByUniqueLine(base), blocksByUniqueLine(side)];
-  const homesOf = ({ lines }: Block, others: ReadonlyMap<string, Block | null>): readonly Block[] =>
-    lines.flatMap((line) => (inBase.get(line) && inSide.get(line) && others.get(line)) ?? []);
-  for (const block of gone) {
-    const homes = homesOf(block, inSide);
-    const [home] = homes;
-    if (home === undefined || !isParagraph(home)) continue;
-    if (2 * homes.length < Math.max(block.lines.length, home.lines.length)) continue;
-    const isWholeThere = homes.every((each) => each === home);
-    if (isWholeThere && homesOf(home, inBase).length === homes.length) pairs.add(block, home);
-  }
-}
-
-/** Null for a line that occurs several times. */
-function blocksByUniqueLine(blocks: Blocks): ReadonlyMap<string, Block | null> {
-  const found = new Map<string, Block | null>();
-  for (const block of blocks)
-    for (const line of block.lines) found.set(line, found.has(line) ? null : block);
-  return found;
 }
 
 /** False for a paragraph that may be one of several in an entry. */

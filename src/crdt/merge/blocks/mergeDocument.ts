@@ -23,8 +23,6 @@ export interface DocumentRules extends BlockMatcher {
   readonly mergeByLines: (texts: ThreeWay<string>) => TextMergeResult;
   /** Merges the own lines of one block. */
   readonly mergeBlockText: TextMerge;
-  /** Whether a new line stays with its neighbours if a heading above them comes or goes. */
-  readonly followsNeighbours?: boolean;
 }
 
 export function mergeDocument(
@@ -66,9 +64,7 @@ function mergeAndCheck(
   if (tree === null) return byLines;
   const byBlocks = writeBlocks(path, tree, rules.mergeBlockText);
   if (byBlocks.text === byLines.text) return byLines;
-  return hasMisplacedLines(path, tree, byLines, byBlocks, rules.followsNeighbours)
-    ? byBlocks
-    : byLines;
+  return hasMisplacedLines(path, tree, byLines, byBlocks) ? byBlocks : byLines;
 }
 
 function rangeOf({ start, text }: Block): readonly [number, number] {

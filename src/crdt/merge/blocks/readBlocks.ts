@@ -37,7 +37,7 @@ const TAB_COLUMNS = 4;
 const BULLET = /^\s*(?:[-*+\u2022]|\d{1,9}[.)])(?:\s+|$)/;
 const CHECK_BOX = /^\[.\](?: |$)/;
 const FENCE = /^\s*(```+(?!.*`)|~~~+)/;
-const UNDERLINE = /^(?:={3,}|-{3,})\s*$/;
+export const UNDERLINE = /^(?:={3,}|-{3,})\s*$/;
 const INTRODUCTION = /:\s*$|^\s*\*\*.*\*\*\s*$/;
 
 /** The text must end with a line end. */
