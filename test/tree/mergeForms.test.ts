@@ -27,6 +27,11 @@ const rename =
     if (content !== undefined) files.overwrite(to, content);
   };
 
+const RENAMES = [
+  ['n.md', 'n.txt'],
+  ['n.txt', 'n.md'],
+] as const;
+
 interface Outcome {
   readonly bytes: Buffer;
   readonly conflicts: number;
@@ -209,6 +214,33 @@ describe('merging edits of front matter', () => {
     await assertListed('n.txt', todo, rename('n.txt', 'n.md', doing), done);
   });
 
+  for (const [from, to] of RENAMES) {
+    it(`lists a field that both changed, if one did so before or after ${from} became ${to}`, async () => {
+      const [todo, doing, done] = [
+        note('status: todo'),
+        note('status: doing'),
+        note('status: done'),
+      ];
+      const save = (path: string) => async (device: Device) => {
+        device.files.overwrite(path, doing);
+        await device.work.commit({ message: null });
+      };
+      const ways = [
+        [save(from), rename(from, to)],
+        [rename(from, to), save(to)],
+        from === 'n.md'
+          ? [set('status=doing'), rename(from, to)]
+          : [rename(from, to), set('status=doing')],
+      ];
+      for (const steps of ways) {
+        const change = async (device: Device) => {
+          for (const step of steps) await step(device);
+        };
+        await assertListed(from, todo, change, done);
+      }
+    });
+  }
+
   it('doubles no words if both devices find that a rename hides no field after all', async () => {
     const texts = ['Call Cem about the rent.\n', 'Write to Dan about tea.\n'];
     const edit = async (device: Device) => {
@@ -223,10 +255,7 @@ describe('merging edits of front matter', () => {
     }
   });
 
-  for (const [from, to] of [
-    ['n.md', 'n.txt'],
-    ['n.txt', 'n.md'],
-  ] as const) {
+  for (const [from, to] of RENAMES) {
     it(`keeps an uncommitted edit when ${from} becomes ${to}, here or elsewhere`, async () => {
       const edits = [
         note('owner: [a, b]', 'due: 1'),

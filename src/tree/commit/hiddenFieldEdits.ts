@@ -14,14 +14,13 @@ import {
   asField,
   crdtOfShown,
   equalFieldsOrUnset,
-  equalValues,
   isList,
   isScalar,
   type FieldOrUnset,
   type FieldValue,
 } from '../fields/field.js';
 import { fieldChangeOps, fieldOps } from '../fields/fieldOps.js';
-import { parseFrontMatterFields } from '../fields/frontMatter.js';
+import { isSameValue, valuesIn, type FrontMatterValues } from '../fields/frontMatterValues.js';
 import { whyOpIgnored } from '../fields/owned.js';
 import { flowText } from '../fields/yamlText.js';
 import { renderFieldsIntoText, supportsFields } from '../text/renderFields.js';
@@ -36,8 +35,6 @@ export interface ConcurrentVersions {
   readonly base: FoldedState;
   readonly sides: readonly FoldedState[];
 }
-
-type Values = ReadonlyMap<string, FieldValue | undefined>;
 
 /** A quick test that spares most files the look into their past. */
 export function mayHideFieldEdits(
@@ -90,7 +87,7 @@ function textEditsAsFields(
       .map((key) => ({ key, value: values.get(key) }))
       .filter(({ key, value }) => {
         const isField = fields.has(key) || (!own && value !== undefined && isScalar(value));
-        return isField && !(own && own.has(key)) && !isSame(value, before.get(key));
+        return isField && !(own && own.has(key)) && !isSameValue(value, before.get(key));
       });
   });
   return [...groupBy(typed, ({ key }) => key)].flatMap(([key, edits]) => {
@@ -120,12 +117,12 @@ function opsForTypedValues(
       (list, value) => withItemEdits(list, before, value),
       now,
     );
-    return isSame(merged, now) ? [] : write(merged);
+    return isSameValue(merged, now) ? [] : write(merged);
   }
   const last = typed.at(-1);
   // A clash of the texts is listed as a conflict of the field already.
-  if (isSame(last, now) || replica.fold.documents.clashes(node).length > 0) return [];
-  if (field === undefined || isSame(now, before)) return write(last);
+  if (isSameValue(last, now) || replica.fold.documents.clashes(node).length > 0) return [];
+  if (field === undefined || isSameValue(now, before)) return write(last);
   // An edit beats a removal of the key. A write that replaces nothing conflicts with the field.
   return last === undefined
     ? []
@@ -167,7 +164,7 @@ function fieldEditsAsText(
   }
   if (changed.size === 0) return [];
   const [was, is] = [valuesShown(base, node), valuesIn(replica.view.text(node))];
-  const isContested = [...changed.keys()].some((key) => !isSame(is.get(key), was.get(key)));
+  const isContested = [...changed.keys()].some((key) => !isSameValue(is.get(key), was.get(key)));
   const edited = isContested ? editors.at(-1)! : replica;
   const text = edited.view.text(node);
   const fields = isContested ? new Map([...fieldsShown(edited, node), ...changed]) : changed;
@@ -180,17 +177,8 @@ function showsFields({ view }: FoldedState, node: NodeId): boolean {
 }
 
 /** The values that a version's file has in its front matter, as fields or as text. */
-function valuesShown(version: FoldedState, node: NodeId): Values {
+function valuesShown(version: FoldedState, node: NodeId): FrontMatterValues {
   const text = version.view.text(node);
   if (!showsFields(version, node)) return valuesIn(text);
   return valuesIn(renderFieldsIntoText(text, fieldsShown(version, node)).text);
-}
-
-function valuesIn(text: string): Values {
-  const matter = parseFrontMatterFields(text);
-  return new Map(matter.ok ? matter.entries.map(({ key, value }) => [key, value]) : []);
-}
-
-function isSame(one: FieldValue | undefined, other: FieldValue | undefined): boolean {
-  return one === undefined || other === undefined ? one === other : equalValues(one, other);
 }

@@ -64,6 +64,7 @@ import {
   withCurrentFieldTypes,
   textWithFields,
 } from '../text/renderFile.js';
+import { withUnseenValues } from '../text/unseenValues.js';
 import { parseSavedFile } from '../text/parseFile.js';
 import {
   contentOf,
@@ -485,7 +486,14 @@ function writeText(
   const projection = renderDocumentAtPath(docText, item.path, base.fields);
   const types = withCurrentFieldTypes(replica, node, schema);
   const read = parseSavedFile(item.path, projection, content.text, types);
-  const changes = (draft.whole ? wholeFieldOps : fieldOps)(replica, node, base.fields, read.fields);
+  const changes = draft.whole
+    ? wholeFieldOps(replica, node, base.fields, read.fields)
+    : withUnseenValues(
+        replica,
+        projection,
+        content.text,
+        fieldOps(replica, node, base.fields, read.fields),
+      );
   const edited = read.docText !== docText;
   const paths = changes.flatMap((op) => (op.op === 'field' ? [op.path] : []));
   const written = edited || wasWhole ? [BODY_FIELD_PATH, ...paths] : paths;

@@ -16,7 +16,12 @@ import type { Replica } from '../../repo/replica.js';
 import { packBase, unpackBase, type BaseVersion, type TreeEntry } from '../snapshot/entry.js';
 import { decodeText, encodeText, mergeEolAndBom } from '../../core/text/textForm.js';
 import { equalFieldsOrUnset, type FieldOrUnset } from '../fields/field.js';
-import { renderFieldsIntoText, supportsFields } from '../text/renderFields.js';
+import { contestedValues } from '../fields/frontMatterValues.js';
+import {
+  renderFieldsIntoText,
+  supportsFields,
+  type RenderedDocument,
+} from '../text/renderFields.js';
 import {
   currentBase,
   fieldShown,
@@ -29,6 +34,7 @@ import {
 import { baseOfEntry, earlierEditedBase } from '../text/editedBase.js';
 import type { ReplacedVersionsByNode } from '../text/staleSave.js';
 import { isUpToDate } from './upToDate.js';
+import { unseenTextValues } from '../text/unseenValues.js';
 import { parseSavedFile } from '../text/parseFile.js';
 import type { ScannedContent } from '../scan/readContent.js';
 import type { Schema } from '../fields/schema.js';
@@ -91,6 +97,7 @@ export function mergeEdits(
   const merged = mergeAsCommit(path, schema, versions);
   if (merged.clashes.length > 0 || hidesClash(replica, node, shown, merged.text)) return null;
   const now = currentBase(replica, node);
+  if (hidesValue(replica, entry, known, projection, decoded.text)) return null;
   const fields = new Map(fieldsOver(replica, entry, known, named));
   const typed =
     supportsFields(path) && !supportsFields(known.path)
@@ -130,6 +137,23 @@ function isWrittenByGroup(
   if (written?.author !== replica.device || written.type !== register.number) return false;
   if (typed !== 'unset' && typed?.crdt !== 'register') return false;
   return equalFieldsOrUnset(typed, fieldShown(replica, node, name));
+}
+
+/**
+ * Whether the user's edit of the front matter would replace a value that has arrived. The merge of texts
+ * leaves that conflict to the fields, but a rename can turn fields into text, or text into fields.
+ */
+function hidesValue(
+  replica: Replica,
+  { node, path }: TreeEntry,
+  known: TreeEntry,
+  opened: RenderedDocument,
+  saved: string,
+): boolean {
+  if (supportsFields(path) === supportsFields(known.path))
+    return supportsFields(path) && unseenTextValues(replica, node, opened, saved).size > 0;
+  const arrived = renderDocumentAtPath(replica.view.text(node), path, fieldsShown(replica, node));
+  return contestedValues(opened.text, arrived.text, saved).size > 0;
 }
 
 /** Whether the merged text settles a clash that arose after the version which the user edited. */
