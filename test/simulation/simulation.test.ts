@@ -11,6 +11,7 @@ import { runShrinking } from './shrink.js';
 import { runStorage } from './storage.js';
 import { runStrong, type StrongCounts } from './strong.js';
 import { runVerdicts } from './verdicts.js';
+import { setThresholds } from '../support/assignable.mjs';
 import { firstSeeds, SEED } from '../support/seed.js';
 
 describe('simulation', function () {
@@ -62,6 +63,11 @@ describe('simulation', function () {
       assert.ok((await runFullDisks(seed, 40, [])) > 0, 'no write has failed');
     });
   }
+
+  it('a large commit of a new file at a moved folder’s old path, which a full disk has left, moves it', async () => {
+    setThresholds(new Map([['core/limits.ts OP_GROUP_BYTES_TARGET', 1_073]]));
+    await runFullDisks(772, 39, []).finally(() => setThresholds(new Map()));
+  });
 
   for (const seed of firstSeeds([SEED, 1])) {
     it(`ten devices that sync at once through a bad storage agree (seed ${seed})`, async () => {

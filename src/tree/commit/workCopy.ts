@@ -394,7 +394,7 @@ export class WorkCopy {
     const { refused, late, heldBack, texts } = recorded;
     for (const each of refused) options.onRefused?.(each);
     const marked = recorded.put.flatMap(({ path, invalid }) => (invalid ? [path] : []));
-    const { last, ops, changes } = await this.commitRecorded(draft, recorded);
+    const { last, ops, changes } = await this.commitRecorded(state, draft, recorded);
     const saves = {
       put: changes.put,
       late,
@@ -413,14 +413,15 @@ export class WorkCopy {
   }
 
   /** Returns the changes to the tree state with the bases that the commit gives the edited texts. */
-  private async commitRecorded(draft: Draft, recorded: ScanToDraftResult) {
+  private async commitRecorded(state: TreeState, draft: Draft, recorded: ScanToDraftResult) {
     if (draft.isEmpty) return { ...NO_COMMIT, changes: recorded };
     const { author, view } = this.replica;
     if (draft.isLarge) {
       await this.replica.flush(null);
       const { last, ops, lastTextOps } = await author.commitLarge(draft, await this.signer());
-      // A file that waits to be written may have the name of a new one.
-      if (!this.replica.hasDirtyNodes()) this.replica.onDisk = recorded.onDisk;
+      // A waiting file may have a new one's name, and a moved folder's old path may have new files.
+      const isWritten = !this.replica.hasDirtyNodes() && state.leftovers.size === 0;
+      if (isWritten) this.replica.onDisk = recorded.onDisk;
       return { last, ops, changes: withBasesAfterCommit(lastTextOps, recorded) };
     }
     // Before the tree state changes, because a wrong passphrase throws.
