@@ -151,6 +151,14 @@ describe('crdt/merge: front matter that only some versions have', () => {
     });
   }
 
+  it('merges by lines, apart from the text, if it is in all versions but doesn’t parse', () => {
+    const broken = 'status: "half\nowner:\n  - ann\n';
+    const [more, lines] = [`${broken}due: friday\n`, 'Call Cem\nBuy milk\nPay rent\n'];
+    const [one, other] = [`Get up\n${lines}`, lines.replace('Cem', 'Cem today') + 'Rest\n'];
+    const texts = merged('n.md', note(broken, lines), note(more, one), note(broken, other));
+    assert.deepEqual(new Set(texts), new Set([note(more, `Get up\n${other}`)]));
+  });
+
   it('is a conflict of its own if one side removes it, and the other changes it', () => {
     const [kept, changed] = [EDITED, note(OTHER_KEYS, EDITED)];
     assert.deepEqual(merged('n.md', note(KEYS, OLD), OLD, changed), [changed, kept, kept, changed]);

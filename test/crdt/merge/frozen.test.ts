@@ -68,7 +68,7 @@ describe('the rules of old marks', () => {
       '808251e39adc933b',
       '808251e39adc933b',
       '40f481cec7eba350',
-      '3b9065fc6e50e6ad',
+      '5dba1fc25e5b242d',
     ]);
   });
 });

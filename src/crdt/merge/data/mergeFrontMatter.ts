@@ -48,7 +48,7 @@ export function mergeFrontMatter(
 }
 
 /**
- * For versions of which only some have front matter. Merged as one text, its last key and its fence
+ * For versions of which only some have valid front matter. Merged as one text, its last key and its fence
  * would pass for a heading, and the first fence for a rewritten paragraph. Null if a fence isn't
  * closed, or if a side has only put fences around some lines, or taken them away.
  */
@@ -60,24 +60,43 @@ export function mergePartlyFenced(
   const parts = mapVersions(texts, split);
   const fenced = Object.values(parts).filter((part) => part !== null);
   const plain = Object.values(texts).filter((text) => split(text) === null);
-  if (fenced.length === 0 || plain.length === 0 || plain.some((text) => OPENING.test(text)))
-    return null;
+  if (fenced.length === 0 || plain.some((text) => OPENING.test(text))) return null;
   const fencedLines = new Set(fenced.flatMap(({ matter }) => matter.split('\n')));
   const isFenced = (line: string): boolean => line.trim() !== '' && fencedLines.has(line);
-  if (plain.some((text) => text.split('\n').some(isFenced))) return null;
   const bodies = mapVersions(texts, (text) => split(text)?.body ?? text);
+  const unfenced = plain.length > 0 ? plain : Object.values(bodies);
+  if (unfenced.some((text) => text.split('\n').some(isFenced))) return null;
   const below = mergeBody(path, bodies);
   const fronts = mapVersions(parts, (part) => {
     const front = part === null ? '' : part.open + part.matter + part.close;
     return front === '' || below.text === '' ? front : withFinalNewline(front);
   });
-  const { text, clashes } = trivialMerge(fronts) ?? {
-    text: fronts.later,
-    clashes: [{ range: [0, fronts.later.length], lost: fronts.earlier }],
-  };
+  const { text, clashes } = trivialMerge(fronts) ?? mergeMatterByLines(path, fronts, mergeBody);
   return {
     text: text + below.text,
     clashes: [...clashes, ...shiftClashes(below.clashes, text.length)],
+  };
+}
+
+/** Each of `fronts` has only front matter, with its fences. One conflict unless all have some. */
+function mergeMatterByLines(
+  path: string,
+  fronts: ThreeWay<string>,
+  mergeBody: TextMerge,
+): TextMergeResult {
+  const { base, earlier, later } = mapVersions(fronts, split);
+  if (base === null || earlier === null || later === null)
+    return {
+      text: fronts.later,
+      clashes: [{ range: [0, fronts.later.length], lost: fronts.earlier }],
+    };
+  const { text, clashes } = mergeBody(
+    path,
+    mapVersions({ base, earlier, later }, ({ matter }) => matter),
+  );
+  return {
+    text: later.open + (text && withFinalNewline(text)) + later.close,
+    clashes: shiftClashes(clashes, later.open.length),
   };
 }
 
