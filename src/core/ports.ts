@@ -229,8 +229,8 @@ export interface LookAheadOptions {
 /** Checks many files in threads while the caller continues. */
 export interface ParallelStatCheck {
   /**
-   * The first number in `[from, end)` that needs a `stat`, or `end`. The files before it haven't
-   * changed since they were packed, as of some moment since `lookAhead` began. A folder always needs one.
+   * The first number in `[from, end)` that needs a `stat`, or `end`. A folder always needs one.
+   * The files before it haven't changed since they were packed, as of some moment since `lookAhead` began.
    */
   nextTouched(from: number, end: number): number;
   /** Ends the threads. Don't call `nextTouched` afterwards. */

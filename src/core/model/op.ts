@@ -94,7 +94,7 @@ export const MERGE_RULES = {
   whole: 6,
   /** That version is the one that makes the fewest lines wait, and only a decision closes a conflict. */
   fewest: 7,
-  /** Front matter or a heading that a side has added or removed doesn't displace edits below it. */
+  /** Front matter and added or removed headings merge apart from the text. Large conflicts stay open. */
   frontMatter: 8,
 } as const;
 

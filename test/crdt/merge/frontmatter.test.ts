@@ -159,6 +159,12 @@ describe('crdt/merge: front matter that only some versions have', () => {
     assert.deepEqual(new Set(texts), new Set([note(more, `Get up\n${other}`)]));
   });
 
+  it('is a conflict of its own if one side turns it into TOML, and the other changes it', () => {
+    const toml = (body: string): string => `+++\nowner = "ann"\ndue = "friday"\n+++\n${body}`;
+    const texts = merged('n.md', note(KEYS, OLD), toml(OLD), note(OTHER_KEYS, EDITED));
+    assert.deepEqual(new Set(texts), new Set([toml(EDITED), note(OTHER_KEYS, EDITED)]));
+  });
+
   it('is a conflict of its own if one side removes it, and the other changes it', () => {
     const [kept, changed] = [EDITED, note(OTHER_KEYS, EDITED)];
     assert.deepEqual(merged('n.md', note(KEYS, OLD), OLD, changed), [changed, kept, kept, changed]);

@@ -68,7 +68,7 @@ describe('the rules of old marks', () => {
       '808251e39adc933b',
       '808251e39adc933b',
       '40f481cec7eba350',
-      '5dba1fc25e5b242d',
+      '475cc6ffdc734343',
     ]);
   });
 });

@@ -48,9 +48,9 @@ export function mergeFrontMatter(
 }
 
 /**
- * For versions of which only some have valid front matter. Merged as one text, its last key and its fence
- * would pass for a heading, and the first fence for a rewritten paragraph. Null if a fence isn't
- * closed, or if a side has only put fences around some lines, or taken them away.
+ * For front matter that a version lacks, or that doesn't parse. Merged as one text, its last key and
+ * its fence would pass for a heading, and the first fence for a rewritten paragraph. Null if a fence
+ * isn't closed, or if a side has only put fences around some lines, or taken them away.
  */
 export function mergePartlyFenced(
   path: string,
@@ -78,14 +78,14 @@ export function mergePartlyFenced(
   };
 }
 
-/** Each of `fronts` has only front matter, with its fences. One conflict unless all have some. */
+/** Each of `fronts` has only front matter, with its fences. One conflict unless all have one kind. */
 function mergeMatterByLines(
   path: string,
   fronts: ThreeWay<string>,
   mergeBody: TextMerge,
 ): TextMergeResult {
   const { base, earlier, later } = mapVersions(fronts, split);
-  if (base === null || earlier === null || later === null)
+  if (!base || !earlier || !later || earlier.isToml !== later.isToml)
     return {
       text: fronts.later,
       clashes: [{ range: [0, fronts.later.length], lost: fronts.earlier }],
