@@ -233,7 +233,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'tree/folder':
         'in a Git work tree: `marker` if the folder has one, or else its time of birth',
       'tree/place.json':
-        'the ctime that `lock` had when the files were last compared with the history',
+        'the times in `.wn` that show a restore, as of the last comparison with the history',
       'tree/held.json tree/late-edits tree/privacy-changes.json tree/revocations tree/told':
         'worknodes and revocations that are held back or were reported',
     },

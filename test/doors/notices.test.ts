@@ -21,7 +21,16 @@ const NOTE = 'First.\n\nSecond.\n\nThird.\n';
 const KEY = '-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1rZXktdjEAAAAABG5vbmU\n';
 const PARAGRAPH = `${NOTE}\nA paragraph of the other device.\n`;
 const TASK = '---\nstatus: todo\n---\nBake.\n';
-const CONFS = ['private', 'unsynced', 'clash', 'deleted', 'revoked', 'conflict', 'purged'];
+const CONFS = [
+  'private',
+  'unsynced',
+  'clash',
+  'deleted',
+  'revoked',
+  'conflict',
+  'purged',
+  'reverted',
+];
 const FILES = {
   ...Object.fromEntries(CONFS.map((name) => [`${name}.conf`, `${name} = 80\n`])),
   ...{ 'late.md': NOTE, 'stale.md': NOTE, 'invalid.md': TASK, 'claimed.md': TASK },
@@ -62,6 +71,14 @@ const TRIGGERS: Record<NoticeField, Trigger> = {
     now: (_, ben) =>
       ben.write('stale.md', `${NOTE}\nOne more. And another. A third. And the last of four.\n`),
     says: /stale\.md was saved without changes of another device/,
+  },
+  reverted: {
+    earlier: (ann) => ann.write('reverted.conf', 'port = 81\n'),
+    now(_, ben) {
+      ben.write('reverted.conf', 'reverted = 80\n');
+      fs.utimesSync(join(ben.folder, 'reverted.conf'), new Date(2020, 0), new Date(2020, 0));
+    },
+    says: /takes back changes of another device: reverted\.conf/,
   },
   mismatched: {
     async now(_, ben) {

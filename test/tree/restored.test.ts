@@ -50,8 +50,8 @@ const RESTORES: Record<string, (folder: string) => string> = {
   'by tar': (folder) =>
     `rm -r ${folder}; mkdir ${folder}; tar -C saved -cf - . | tar -C ${folder} -xf -`,
   'over the old folder': (folder) => `cp -Rp saved/. ${folder}`,
-  'as by rsync --delete, which skips an equal .wn': (folder) =>
-    `rm -r saved/.wn ${folder}/*; cp -Rp saved/. ${folder}; touch -r saved/plan.md ${folder}`,
+  'as by rsync --delete, which skips the equal lock file': (folder) =>
+    `rm -r saved/.wn/lock ${folder}/*; cp -Rp saved/. ${folder}`,
 };
 const restore = ({ world, folder }: SimMachine): void =>
   shell(world, RESTORES['with its times']!(folder));

@@ -57,6 +57,7 @@ const KINDS = {
   changed_claimed: { check: 'files', level: 'warning', holdsWork: false },
   committed_secret: { check: 'files', level: 'warning', holdsWork: false },
   closed_mode: { check: 'files', level: 'warning', holdsWork: false },
+  reverted: { check: 'files', level: 'warning', holdsWork: false },
   caught_bug: { check: 'files', level: 'warning', holdsWork: false },
   stopped_syncing: { check: 'files', level: 'warning', holdsWork: false },
   purged_edits: { check: 'files', level: 'warning', holdsWork: false },

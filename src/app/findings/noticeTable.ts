@@ -1,5 +1,6 @@
 /** The table of notices: for each JSON field its sentence, who gets it, and where it waits until then. */
 import type { SkippedPath } from '../../tree/paths/names.js';
+import { groupBy } from '../../core/collections.js';
 import { orNull, type Advice } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, named, type UserText } from '../../core/phrase.js';
@@ -144,7 +145,7 @@ function lookalikesRecord(): NoticeRecord<readonly SkippedPath[]> {
 }
 
 const WHY = '[{path, why}]';
-const CONFLICTS_NAMED_MAX = 10;
+const PATHS_NAMED_MAX = 10;
 const withReason = each<SkippedPath>(({ path, why }) => ({ message: say`${path}: ${why}` }));
 
 /** In the order of the output. */
@@ -167,6 +168,21 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
       ],
     })),
     isMailed: true,
+  },
+  reverted: {
+    shape: '[{path, commit}]',
+    sentences: (files) =>
+      [...groupBy(files, ({ commit }) => commit)].map(([commit, ofCommit]) => {
+        const paths = ofCommit.map(({ path }) => path);
+        return {
+          message: `older files were copied in, so the commit takes back changes of another device: ${firstFew(paths, PATHS_NAMED_MAX)}`,
+          repair: say`if you didn’t mean that, undo the whole commit: ${wn('undo', [commit])}`,
+        };
+      }),
+    quiet: 'stderr',
+    isMailed: true,
+    record: shared('reverted', () => () => true),
+    untoldAs: 'reverted',
   },
   mismatched: {
     sentences: each((path) => ({
@@ -305,7 +321,7 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
     sentences(files) {
       const paths = files.map(({ path }) => path);
       const [s, args] = paths[1] ? ['s', [] as const] : ['', [workspacePath(paths[0]!)] as const];
-      const message = `new conflict${s} in ${firstFew(paths, CONFLICTS_NAMED_MAX)}; no version is lost`;
+      const message = `new conflict${s} in ${firstFew(paths, PATHS_NAMED_MAX)}; no version is lost`;
       return [{ message, repair: say`to choose: ${wn('conflicts', args)}` }];
     },
     // A script goes on reading those files.

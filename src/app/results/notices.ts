@@ -6,6 +6,7 @@ import type { HealedCounts } from '../../repo/damage/record.js';
 import type { ClaimedFile } from '../../tree/commit/claimedFiles.js';
 import type { ClosedPath } from '../../tree/commit/closedModes.js';
 import type { PrivacyChange } from '../../tree/commit/privacyChanges.js';
+import type { RevertedFile } from '../../tree/commit/revertedFiles.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import type { CommittedSecret } from '../../tree/scan/accidents.js';
 import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
@@ -19,6 +20,8 @@ export interface Notices {
   readonly late?: readonly string[];
   /** Such files that were committed as they were saved. */
   readonly staleSaves?: readonly StaleSaveResult[];
+  /** Files that were copied in, and are older than a change of another device that they take back. */
+  readonly reverted?: readonly RevertedFile[];
   /** Files that a bug would have changed. The commit took them as they are on disk. */
   readonly mismatched?: readonly string[];
   /** Paths that weren't committed. */

@@ -52,8 +52,7 @@ export async function commitBeforeExchange(
   let heldBack: WnError | null = null;
   let damage: WnError | null = null;
   // The commit or the exchange meets the same error, and reports it.
-  if (options.commit && options.mode !== 'push')
-    await pullIfRestored(context, repository, options).catch(rethrowIfBug);
+  await pullIfRestored(context, repository, options).catch(rethrowIfBug);
   const committing = options.commit && commitAll(context, repository, options.commit);
   const committed = await committing?.catch((error: unknown) => {
     if (error instanceof WnError && HOLDS_BACK.has(error.code)) heldBack = error;
@@ -111,7 +110,9 @@ async function pullIfRestored(
   options: SynchroniseOptions,
 ): Promise<void> {
   const { work, replica } = repository;
+  // Also without a commit, because the exchange writes in `.wn`, which can erase the signs.
   if (isPlaceNew(work)) await work.updateFiles();
+  if (options.commit === null || options.mode === 'push') return;
   if (!hasUnexplainedFiles(replica.ports.storage)) return;
   const { remotes, lan } = await chooseRemotes(repository, options);
   await exchangeWithRemotes(context, repository, remotes, 'pull', { lan });
@@ -133,14 +134,20 @@ function waitingFor(error: unknown): string {
 async function commitAll(
   context: Context,
   repository: Repository,
-  { message, token, isScheduled = false }: NonNullable<SynchroniseOptions['commit']>,
+  {
+    message,
+    token,
+    allowsMassChange = false,
+    isScheduled = false,
+  }: NonNullable<SynchroniseOptions['commit']>,
 ): Promise<CommitOutcome> {
-  const unattended = !context.interactive;
-  if (!unattended) {
+  if (context.interactive && !allowsMassChange) {
     const { changes } = await repository.own.status();
     await confirmCommittedDeletion(context, repository.replica, changes);
   }
-  const commitOptions = { message, unattended, automatic: unattended, leavesAll: true };
+  const automatic = !context.interactive;
+  const unattended = automatic && !allowsMassChange;
+  const commitOptions = { message, unattended, automatic, leavesAll: true };
   const committer = committerOf(context, repository, { token });
   const save = isScheduled ? 'automatic' : 'typed';
   const answers = isScheduled ? {} : await askAboutSaves(context, repository);

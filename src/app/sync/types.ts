@@ -25,6 +25,7 @@ export interface SynchroniseOptions extends Pick<
   readonly commit: {
     readonly message: string | null;
     readonly token?: number | undefined;
+    readonly allowsMassChange?: boolean;
     /** Nobody typed this sync, so its commit is like an autosave. */
     readonly isScheduled?: boolean;
   } | null;

@@ -69,6 +69,7 @@ export async function notingHeldBackCommit(
   try {
     const outcome = await commit();
     await storeUntold(replica, 'claimed', outcome.claimed);
+    await storeUntold(replica, 'reverted', outcome.reverted);
     const { materialised } = outcome;
     const unsynced = await storeUnsynced(replica, materialised?.unsynced ?? []);
     const isWhole = options.under === undefined;

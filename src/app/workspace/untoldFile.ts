@@ -15,6 +15,7 @@ export type StoredField =
   | 'unsynced'
   | 'unsyncedTold'
   | 'mismatched'
+  | 'reverted'
   | OnceField
   | `${OnceField}Told`;
 /** Each commit finds the cause of these again, but the user hears of a path only once. */

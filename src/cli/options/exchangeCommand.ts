@@ -25,6 +25,10 @@ export const exchangeArgs = {
 export const exchangeFlags = {
   message: Flags.message({ description: 'Commit your changes first, with this message.' }),
   commit: Flags.boolean({ description: 'Commit your changes first.' }),
+  'allow-mass-change': Flags.boolean({
+    description:
+      'With -m or --commit, also commit changes to most files, as wn commit does with this flag.',
+  }),
   token: tokenFlag,
   'dry-run': Flags.boolean({
     char: 'n',
@@ -77,11 +81,15 @@ export function syncOptionsFromFlags(
   }: InferredFlags<typeof exchangeFlags>,
 ): SynchroniseOptions {
   const named = remotes ?? [];
+  const allowsMassChange = flags['allow-mass-change'];
   return {
     mode,
     remotes: all || (named.length === 0 && !lan) ? null : named,
     lan,
-    commit: commit || message !== undefined ? { message: message ?? null, token } : null,
+    commit:
+      commit || message !== undefined
+        ? { message: message ?? null, token, allowsMassChange }
+        : null,
     failOnConflict: flags['fail-on-conflict'],
     failOnUndelivered: flags['fail-on-undelivered'],
     reportsConflicts: true,

@@ -12,6 +12,7 @@ import type { StaleSave } from '../text/staleSaveNotes.js';
 import type { MaterialiseResult } from '../write/materialise.js';
 import type { BoundFile } from './boundFiles.js';
 import type { ClaimedFile } from './claimedFiles.js';
+import type { RevertedFile } from './revertedFiles.js';
 import type { RestoredFiles } from './revival.js';
 import type { SaveKind } from './saveRecord.js';
 import type { FieldOfNode } from './strongDraft.js';
@@ -87,6 +88,7 @@ export interface CommitOutcome {
   readonly late?: readonly string[];
   /** Files that were committed as they were saved, although they lack incoming changes. */
   readonly staleSaves?: readonly StaleSave[];
+  readonly reverted?: readonly RevertedFile[];
   /** Committed files whose fields can't be read or aren't allowed. */
   readonly invalid?: readonly FileWithInvalidFields[];
   /** The committed files that other devices have claimed. */

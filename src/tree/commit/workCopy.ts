@@ -5,7 +5,7 @@
  */
 import type { Signer } from '../../core/model/crypto.js';
 import { nullOn, orNull, WnError } from '../../core/errors.js';
-import type { NodeId } from '../../core/model/ids.js';
+import { showId, type NodeId } from '../../core/model/ids.js';
 import type { WorkDir } from '../../core/ports.js';
 import { ITEMS_PER_STEP } from '../../core/progress.js';
 import { asTyped, wn } from '../../core/hints/commandLine.js';
@@ -68,6 +68,7 @@ import { noteUnrecordedModes } from '../write/applyPrivacy.js';
 import { recoverInterruptedWrites } from '../write/recover.js';
 import { checkAfterNewIndex } from './repairTreeState.js';
 import { TreeStateCache, type ScanKeeper } from './treeStateCache.js';
+import { findRevertedPaths } from './revertedFiles.js';
 import { reviveInDraft } from './revival.js';
 import type { ScanResult } from '../scan/scan.js';
 import { storeOpenFileWaits } from '../scan/openPrograms.js';
@@ -409,7 +410,10 @@ export class WorkCopy {
     const records = (isChanged ? [...before, changes] : []).flatMap((each) =>
       state.records(each, last?.id ?? null),
     );
-    return { last, ops, refused, heldBack, late, staleSaves, marked, records, texts };
+    const reverted = last
+      ? recorded.reverted.map((path) => ({ path, commit: showId(last.id) }))
+      : [];
+    return { last, ops, refused, heldBack, late, staleSaves, reverted, marked, records, texts };
   }
 
   /** Returns the changes to the tree state with the bases that the commit gives the edited texts. */
@@ -436,7 +440,7 @@ export class WorkCopy {
     state: TreeState,
     draft: OpSink,
     options: CommitOptions,
-  ): Promise<ScanToDraftResult & Pick<CommitOutcome, 'heldBack'>> {
+  ): Promise<ScanToDraftResult & Pick<CommitOutcome, 'heldBack'> & { readonly reverted: Paths }> {
     const { replica, dir } = this;
     // Others rely on a strong commit, and nobody looks at the result of an automatic one.
     const isFull = draft.whole || options.save === 'automatic';
@@ -457,7 +461,8 @@ export class WorkCopy {
     const mismatched = requireMatch(options, faults);
     if (draft.size > 0 && !options.skipsCheck) await checkScan(this, taken.found, recorded.refused);
     await this.options.onRecorded?.({ state, taken, refused: recorded.refused, mismatched });
-    return { ...recorded, heldBack: taken.heldBack };
+    const reverted = options.restored ? [] : findRevertedPaths(places, taken, recorded);
+    return { ...recorded, heldBack: taken.heldBack, reverted };
   }
 
   /**

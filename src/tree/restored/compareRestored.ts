@@ -16,7 +16,7 @@ import type { DisplacedEdit } from './displacedEdits.js';
 import { removeEmptiedFolders, removeLeftOver } from './leftOvers.js';
 import { explainNewerFiles, noteUnexplainedFiles } from './newerFiles.js';
 import { findOlderFiles, type EditOfOlder, type OlderFiles } from './olderFiles.js';
-import { onRestoreSign, type RestoreSign, type RestoredFolder } from './placeNote.js';
+import { onRestoreSign, type RestoredFolder } from './placeNote.js';
 
 const PATHS_SHOWN_MAX = 5;
 const APART_SUFFIX = 'restored';
@@ -26,17 +26,17 @@ export async function compareIfRestored(work: WorkCopy, state: TreeState): Promi
   const { replica, dir } = work;
   const nowMs = (): number => replica.ports.clock.wallMs();
   const input = { replica, dir, state, nowMs };
-  await onRestoreSign(input, (sign) => compare(input, sign));
+  await onRestoreSign(input, () => compare(input));
   await explainNewerFiles(input);
 }
 
-async function compare(input: RestoredFolder, sign: RestoreSign): Promise<void> {
+async function compare(input: RestoredFolder): Promise<void> {
   const { replica, state } = input;
   // If the scan fails, so does the one of a commit, which reports why.
   const findings = state.entries.size === 0 ? null : orNull(() => changesOnDisk(input));
   if (findings === null) return;
   await replica.flush(null);
-  const older = findOlderFiles(input, findings, sign);
+  const older = findOlderFiles(input, findings);
   const clashing = older.edited.flatMap(
     (edit) => unlessPathFault(() => keepEdit(input, edit)) ?? [],
   );

@@ -11,7 +11,6 @@ import { commitOfStamp, type CommitRef } from '../../repo/history/api.js';
 import type { FileStat } from '../../core/ports.js';
 import { joinPath, parentPath } from '../paths/names.js';
 import type { ScanResult } from '../scan/scan.js';
-import type { TreeEntry } from '../snapshot/entry.js';
 import { statOf, unlessPathFault } from '../write/onDisk.js';
 import { WITNESS, type RestoredFolder } from './placeNote.js';
 
@@ -34,16 +33,31 @@ export class CopyAge {
     { added, modified, vanished }: ScanResult,
   ) {
     this.changed = new Set([...added, ...modified, ...vanished].map(({ path }) => path));
-    const sample: TreeEntry[] = [];
-    for (const entry of places.state.entries.values()) {
-      if (entry.type === 'folder' || entry.stamp === null || this.changed.has(entry.path)) continue;
-      const folder = parentPath(entry.path);
-      this.newestMs.set(folder, Math.max(entry.stamp.ctimeMs, this.newestMs.get(folder) ?? 0));
-      if (sample.length < SAMPLED_FILES_MAX) sample.push(entry);
+    const copied = this.copiedFiles();
+    for (const { path, arrivedMs } of copied) {
+      const folder = parentPath(path);
+      this.newestMs.set(folder, Math.max(arrivedMs, this.newestMs.get(folder) ?? 0));
     }
-    this.hasKeptTimes = sample.some(({ path, stamp }) =>
-      isDatedBefore(this.stat(path), stamp?.ctimeMs ?? 0),
+    this.hasKeptTimes = copied
+      .slice(0, SAMPLED_FILES_MAX)
+      .some(({ path, arrivedMs }) => isDatedBefore(this.stat(path), arrivedMs));
+  }
+
+  /** The unchanged files, except for newer ones that have stayed when the copy was put over them. */
+  private copiedFiles(): readonly { readonly path: string; readonly arrivedMs: number }[] {
+    const unchanged = [...this.places.state.entries.values()].flatMap(({ type, path, stamp }) =>
+      type === 'folder' || stamp === null || this.changed.has(path)
+        ? []
+        : { path, arrivedMs: stamp.ctimeMs },
     );
+    const written = unchanged.filter(
+      ({ path, arrivedMs }) => this.stat(path)?.ctimeMs !== arrivedMs,
+    );
+    const witnessMs = this.stat(WITNESS)?.mtimeMs ?? 0;
+    // `rsync -a` skips the witness and all equal files, so there a file that stayed may be the copy's.
+    const skipsEqual =
+      written.length === 0 && unchanged.some(({ arrivedMs }) => arrivedMs > witnessMs);
+    return skipsEqual ? unchanged : written;
   }
 
   /** Whether the folder may have been copied before something got to `path` at that time. */

@@ -35,7 +35,6 @@ export interface DisplacedSearch extends RestoredFolder, Findings {
   readonly isOlder: boolean;
   /** Whether the recorded version of an entry may never have been in this copy. */
   mayLack(entry: TreeEntry): boolean;
-  isProtected(node: NodeId): boolean;
 }
 
 /** `outdated` has the paths of the files that hold an earlier version, which an edit may replace. */
@@ -104,11 +103,10 @@ function formerOwners(search: DisplacedSearch, { path }: ScannedItem): readonly 
     .toReversed()
     .filter((node) => {
       if (node === entry?.node || replica.view.typeOf(node) !== 'file') return false;
-      if (entry !== undefined) return search.isProtected(node) || search.isProtected(entry.node);
+      if (entry !== undefined) return true;
       // A file at a free path overwrites nothing, unless a commit takes it for a move back.
       const home = state.entryOf(node);
-      const isAway = home !== undefined && changed.has(home.path) && search.mayLack(home);
-      return isAway && search.isProtected(node);
+      return home !== undefined && changed.has(home.path) && search.mayLack(home);
     });
 }
 

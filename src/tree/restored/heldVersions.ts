@@ -70,14 +70,9 @@ export class HeldVersions {
     return nearest;
   }
 
-  /** When a worknode was last changed, and whether by another device. */
-  lastChangeOf(node: NodeId): { readonly timeMs: number; readonly isOthers: boolean } {
-    const { history, strong, device } = this.replica;
+  lastChangeMs(node: NodeId): number {
     const [last] = this.commitsOn(node);
-    if (last === undefined) return { timeMs: 0, isOthers: false };
-    const author =
-      'index' in last ? strong.history.commit(last.index).author : history.log(last.log)?.dev;
-    return { timeMs: hlcMs(this.versions.timeOf(last)), isOthers: author !== device };
+    return last === undefined ? 0 : hlcMs(this.versions.timeOf(last));
   }
 
   /** The newest first. */

@@ -19,7 +19,7 @@ import { statOf, unlessPathFault } from '../write/onDisk.js';
 import { CopyAge, isDatedBefore } from './copyAge.js';
 import { findDisplacedEdits, type DisplacedEdit } from './displacedEdits.js';
 import { HeldVersions } from './heldVersions.js';
-import type { RestoreSign, RestoredFolder } from './placeNote.js';
+import type { RestoredFolder } from './placeNote.js';
 
 export interface ModifiedFile {
   readonly item: ScannedItem;
@@ -48,7 +48,6 @@ export interface OlderFiles {
 }
 
 interface Comparison extends RestoredFolder, Findings {
-  readonly sign: RestoreSign;
   readonly age: CopyAge;
   readonly versions: HeldVersions;
   readonly former: FormerPaths;
@@ -56,15 +55,11 @@ interface Comparison extends RestoredFolder, Findings {
 }
 
 /** `found` takes each file at a known path for an edit. `moves` has the moves that a commit would find. */
-export function findOlderFiles(
-  input: RestoredFolder,
-  findings: Findings,
-  sign: RestoreSign,
-): OlderFiles {
+export function findOlderFiles(input: RestoredFolder, findings: Findings): OlderFiles {
   const age = new CopyAge(input, findings.found);
   const versions = new HeldVersions(input.replica);
   const former = new FormerPaths(input.replica);
-  const all: Comparison = { ...input, ...findings, sign, age, versions, former, doubtful: [] };
+  const all: Comparison = { ...input, ...findings, age, versions, former, doubtful: [] };
   const suspects = suspectEdits(all);
   const outdated = outdatedFiles(all, suspects);
   const leftOver = leftOverFiles(all);
@@ -73,13 +68,7 @@ export function findOlderFiles(
   const older = new Set([...[...outdated.keys()].map(({ item }) => item), ...leftOver.keys()]);
   const mayLack = lackTest(all, suspects, older);
   const displaced = findDisplacedEdits(
-    {
-      ...all,
-      changed: age.changed,
-      isOlder,
-      mayLack,
-      isProtected: (node) => isProtected(all, node),
-    },
+    { ...all, changed: age.changed, isOlder, mayLack },
     [...modifiedFiles(all).map(({ item }) => item), ...untrackedFiles(all)].filter(
       (item) => !older.has(item),
     ),
@@ -92,17 +81,13 @@ export function findOlderFiles(
   const explained = new Set([...older, ...displaced.map(({ item }) => item)]);
   const edited = modifiedFiles(all)
     .filter(({ item }) => !explained.has(item) && !findings.moves.moved.has(item.path))
-    .filter(({ entry }) => mayLack(entry) && isProtected(all, entry.node))
+    .filter(({ entry }) => mayLack(entry))
     .flatMap(
       (file) => tolerantly(() => editOfOlder(all, file, isOlder || displaced.length > 0)) ?? [],
     );
   for (const { item } of edited) explained.add(item);
   const unexplained = [...findings.found.modified, ...findings.found.added].filter(
-    (item) =>
-      item.type === 'file' &&
-      !explained.has(item) &&
-      sign === 'copied' &&
-      age.cameWithCopy(item.stat),
+    (item) => item.type === 'file' && !explained.has(item) && age.cameWithCopy(item.stat),
   );
   const { doubtful } = all;
   return {
@@ -119,11 +104,6 @@ export function findOlderFiles(
 /** A file or a version that can't be read stays as it is. */
 function tolerantly<T>(read: () => T): T | null {
   return unlessDamaged(() => unlessPathFault(read));
-}
-
-/** Somebody who puts old files over a folder, but not over its `.wn`, may take back their own changes. */
-function isProtected({ sign, versions }: Comparison, node: NodeId): boolean {
-  return sign === 'copied' || versions.lastChangeOf(node).isOthers;
 }
 
 function predatesEntry({ item, entry }: ModifiedFile): boolean {
@@ -150,27 +130,22 @@ function untrackedFiles({ replica, found }: Comparison): readonly ScannedItem[] 
  * is put over the old folder, newer files stay there, so an older file counts more than a newer one.
  */
 function lackTest(
-  { sign, age }: Comparison,
+  { age }: Comparison,
   suspects: readonly ModifiedFile[],
   older: ReadonlySet<ScannedItem>,
 ): (entry: TreeEntry) => boolean {
   const paths = new Set(suspects.map(({ item }) => item.path));
   const folders = new Set([...older].map(({ path }) => parentPath(path)));
   return ({ path, stamp }) =>
-    sign === 'overwritten' ||
-    paths.has(path) ||
-    folders.has(parentPath(path)) ||
-    age.mayLack(path, stamp?.ctimeMs ?? 0);
+    paths.has(path) || folders.has(parentPath(path)) || age.mayLack(path, stamp?.ctimeMs ?? 0);
 }
 
 /** The changed files that may be older, by their own time or that of their neighbours. */
 function suspectEdits(all: Comparison): readonly ModifiedFile[] {
-  return modifiedFiles(all).filter(({ item, entry }) => {
-    const mayBeOlder =
-      predatesEntry({ item, entry }) ||
-      (all.sign === 'copied' && all.age.mayLack(item.path, entry.stamp?.ctimeMs ?? 0));
-    return mayBeOlder && isProtected(all, entry.node);
-  });
+  return modifiedFiles(all).filter(
+    (file) =>
+      predatesEntry(file) || all.age.mayLack(file.item.path, file.entry.stamp?.ctimeMs ?? 0),
+  );
 }
 
 /** The files that are a version of their worknode, or of one that had their path before. */
@@ -192,14 +167,14 @@ function outdatedFiles(
 
 /** The new files that are a version of a worknode which once had their path. */
 function leftOverFiles(all: Comparison): ReadonlyMap<ScannedItem, NodeId> {
-  const { age, sign, versions, former } = all;
+  const { age, versions, former } = all;
   return new Map(
     untrackedFiles(all).flatMap((item) => {
       const { path, stat } = item;
       const node = former.at(path).findLast((each) => {
-        const lastMs = Math.max(versions.lastChangeOf(each).timeMs, recordedMs(all, each));
-        const mayBeOlder = isDatedBefore(stat, lastMs) || (sign === 'copied' && !age.hasKeptTimes);
-        return mayBeOlder && isProtected(all, each) && versions.has(each, item);
+        const lastMs = Math.max(versions.lastChangeMs(each), recordedMs(all, each));
+        const mayBeOlder = isDatedBefore(stat, lastMs) || !age.hasKeptTimes;
+        return mayBeOlder && versions.has(each, item);
       });
       return node === undefined ? [] : [[item, node] as const];
     }),
@@ -212,7 +187,7 @@ function recordedMs({ state }: Comparison, node: NodeId): number {
 
 /** A folder that is gone counts as a whole: if the copy had one of its files, the user has deleted it. */
 function missingEntries(all: Comparison, olderNodes: ReadonlySet<NodeId>): readonly TreeEntry[] {
-  const { dir, found, moves, age, sign } = all;
+  const { dir, found, moves, age } = all;
   const movedByUser = new Set([...moves.moved.values()].map(({ node }) => node));
   const gone = found.vanished.filter(({ path }) => tolerantly(() => statOf(dir, path)) === null);
   const gonePaths = new Set(gone.map(({ path }) => path));
@@ -223,9 +198,8 @@ function missingEntries(all: Comparison, olderNodes: ReadonlySet<NodeId>): reado
     if (entries.some(({ node }) => olderNodes.has(node))) return entries;
     if (entries.some(({ node }) => movedByUser.has(node))) return [];
     const arrivedMs = firstArrivalMs(entries);
-    if (!entries.some(({ node }) => isProtected(all, node))) return [];
     if (arrivedMs !== null && age.surelyLacks(top, arrivedMs)) return entries;
-    if (sign !== 'copied' || arrivedMs === null || !age.mayLack(top, arrivedMs)) return [];
+    if (arrivedMs === null || !age.mayLack(top, arrivedMs)) return [];
     if (entries.some(({ node }) => age.cameBeforeNeighbour(top, node))) return [];
     if (olderNodes.size > 0 || !age.hasLostName(parentPath(top))) return entries;
     all.doubtful.push(top);

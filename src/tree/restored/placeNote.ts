@@ -1,5 +1,7 @@
 /**
- * Notices that the folder was copied or restored since its files were last compared with the history.
+ * Notices that `.wn` was copied or restored since the files were last compared with the history.
+ * Nothing outside of `.wn` counts: files that are copied in beside it are the user's edits.
+ *
  * The repository's own place mark isn't enough: it stays if a backup is restored over the folder, and
  * it changes in each new container, although no file has moved.
  */
@@ -13,17 +15,12 @@ import type { WritePlanInput } from '../write/plan.js';
 const PLACE_NOTE = 'tree/place.json';
 /** Nothing writes this file, and no copy keeps its ctime. */
 export const WITNESS = '.wn/lock';
-
-/**
- * `copied`: the repository's files are other ones. `overwritten`: a program has set the top folder's
- * time, as `rsync -a` and `tar` do, which skip the files that they find unchanged.
- */
-export type RestoreSign = 'copied' | 'overwritten';
+const WRITTEN_IN_PLACE = ['.wn/tree/journal', '.wn/index-writes'];
 
 interface PlaceNote {
   readonly witness: number | string;
-  /** The top folder's ctime, if its mtime was set. */
-  readonly timeSetMs: number | null;
+  /** See `lastBackdatedMs`. Absent in the notes of 0.6.0. */
+  readonly backdatedMs?: number;
 }
 
 export type RestoredFolder = Pick<WritePlanInput, 'replica' | 'dir' | 'state' | 'nowMs'>;
@@ -31,37 +28,46 @@ export type RestoredFolder = Pick<WritePlanInput, 'replica' | 'dir' | 'state' | 
 type Places = Pick<RestoredFolder, 'replica' | 'dir'>;
 
 /** Runs `compare` if there is a new sign of a restore. After a kill, the next call runs it again. */
-export async function onRestoreSign(
-  places: Places,
-  compare: (sign: RestoreSign) => Promise<void>,
-): Promise<void> {
+export async function onRestoreSign(places: Places, compare: () => Promise<void>): Promise<void> {
+  if (!isPlaceNew(places)) return;
   const { storage, placeMark } = places.replica.ports;
-  const noted = readNote(places);
-  const now = placeNow(places);
-  if (noted?.witness === now.witness) {
-    if (now.timeSetMs === null || now.timeSetMs === noted.timeSetMs) return;
-    await compare('overwritten');
-  } else if (noted || ((await readCopyIdentity(storage))?.mark ?? placeMark) !== placeMark) {
-    await compare('copied');
-  }
-  await storage.replace(PLACE_NOTE, utf8(JSON.stringify(placeNow(places))));
+  if (readNote(places) || ((await readCopyIdentity(storage))?.mark ?? placeMark) !== placeMark)
+    await compare();
+  const note: PlaceNote = { witness: witnessOf(places), backdatedMs: lastBackdatedMs(places) };
+  await storage.replace(PLACE_NOTE, utf8(JSON.stringify(note)));
 }
 
 /** True if the next writer will compare the files, or at least look for the signs. */
 export function isPlaceNew(places: Places): boolean {
-  return readNote(places)?.witness !== placeNow(places).witness;
+  const noted = readNote(places);
+  if (noted?.witness !== witnessOf(places)) return true;
+  const comparedMs = noted.backdatedMs ?? places.replica.ports.storage.modifiedMs?.(PLACE_NOTE);
+  return lastBackdatedMs(places) > (comparedMs ?? 0);
 }
 
 function readNote({ replica }: Places): PlaceNote | null {
   return (parseJson(replica.ports.storage.readSync(PLACE_NOTE)) ?? null) as PlaceNote | null;
 }
 
-function placeNow({ replica, dir }: Places): PlaceNote {
-  const stat = (path: string): FileStat | null => unlessPathFault(() => statOf(dir, path));
-  const top = stat('');
-  return {
-    // The repository may be outside of the folder.
-    witness: stat(WITNESS)?.ctimeMs ?? replica.ports.placeMark,
-    timeSetMs: top !== null && top.mtimeMs < top.ctimeMs ? top.ctimeMs : null,
-  };
+/** The repository may be outside of the folder. */
+function witnessOf(places: Places): number | string {
+  return statAt(places, WITNESS)?.ctimeMs ?? places.replica.ports.placeMark;
+}
+
+/**
+ * When another program last set a time in `.wn` back; 0 if nothing shows that. `rsync -a` skips the
+ * unchanged witness, but sets the time of each file and folder that it writes. wn's own writes leave
+ * mtime and ctime equal, except in the files that it replaces by a rename, so those don't count.
+ */
+function lastBackdatedMs(places: Places): number {
+  if (statAt(places, '.wn')?.kind !== 'folder') return 0;
+  const folders = (unlessPathFault(() => places.dir.list('.wn')) ?? []).flatMap(({ name, kind }) =>
+    kind === 'folder' ? `.wn/${name}` : [],
+  );
+  const stats = ['.wn', ...folders, ...WRITTEN_IN_PLACE].flatMap((at) => statAt(places, at) ?? []);
+  return Math.max(...stats.map(({ mtimeMs, ctimeMs }) => (mtimeMs < ctimeMs ? ctimeMs : 0)));
+}
+
+function statAt({ dir }: Places, path: string): FileStat | null {
+  return unlessPathFault(() => statOf(dir, path));
 }

@@ -1,0 +1,69 @@
+/**
+ * Finds the files of a commit that were copied in with their old times, and so take back a change of
+ * another device. The commit takes them as they are, since a rollback looks like an old backup.
+ */
+import { hlcMs } from '../../core/model/hlc.js';
+import type { NodeId } from '../../core/model/ids.js';
+import type { FileStat } from '../../core/ports.js';
+import type { CommitRef } from '../../repo/history/api.js';
+import type { Replica } from '../../repo/replica.js';
+import { parentPath } from '../paths/names.js';
+import { isDatedBefore } from '../restored/copyAge.js';
+import { deletedEntries } from '../scan/leftOut.js';
+import type { Findings } from '../scan/moves.js';
+import type { TreeEntry } from '../snapshot/entry.js';
+import { Versions, type AnyCommit } from '../versions/versions.js';
+import { statOf, unlessPathFault } from '../write/onDisk.js';
+import type { WritePlanInput } from '../write/plan.js';
+import type { ScanToDraftResult } from './record.js';
+
+export interface RevertedFile {
+  readonly path: string;
+  /** The printed id of the commit that has taken the change back. */
+  readonly commit: string;
+}
+
+/** Call it before the findings are committed. */
+export function findRevertedPaths(
+  { replica, dir, state }: Pick<WritePlanInput, 'replica' | 'dir' | 'state'>,
+  findings: Findings,
+  { refused, late }: ScanToDraftResult,
+): readonly string[] {
+  // A save from an editor is newer than the recorded file, so most commits never ask the history.
+  const reverts = ({ node, stamp }: TreeEntry, stat: FileStat | null): boolean =>
+    stat !== null &&
+    stat.mtimeMs < stat.ctimeMs &&
+    isDatedBefore(stat, stamp?.ctimeMs ?? Infinity) &&
+    lacksOthersChange(replica, node, stat.mtimeMs);
+  const replaced = findings.found.modified.filter(({ path, type, hash, stat }) => {
+    const entry = findings.moves.moved.get(path) ?? state.entries.get(path);
+    return type === 'file' && entry !== undefined && entry.hash !== hash && reverts(entry, stat);
+  });
+  // A missing file has no time, but `rsync -a --delete` gives its folder the time of the copy.
+  const folderAbove = (path: string): FileStat | null =>
+    path === ''
+      ? null
+      : (unlessPathFault(() => statOf(dir, parentPath(path))) ?? folderAbove(parentPath(path)));
+  const removed = deletedEntries(findings).filter(
+    (entry) => entry.type === 'file' && reverts(entry, folderAbove(entry.path)),
+  );
+  const spared = new Set([...refused.map(({ path }) => path), ...late]);
+  return [...replaced, ...removed].flatMap(({ path }) => (spared.has(path) ? [] : path)).sort();
+}
+
+/** Whether another device has changed a worknode in a way that a file of that time can't have. */
+function lacksOthersChange(replica: Replica, node: NodeId, fileMs: number): boolean {
+  const { history, view, strong, device } = replica;
+  const [versions, record] = [new Versions(replica), view.record(node)];
+  const isLater = (commit: AnyCommit): boolean => hlcMs(versions.timeOf(commit)) > fileMs;
+  const isOwn = ({ log }: CommitRef): boolean => history.log(log)?.dev === device;
+  const newest = [...record.touches].map(([log, seq]) => ({ log, seq }));
+  // An earlier change may have arrived only after this device had committed the file.
+  const ownLater = newest.filter((ref) => isOwn(ref) && isLater(ref));
+  const wasUnseen = (ref: CommitRef): boolean => ownLater.some((own) => !history.inPast(ref, own));
+  if (newest.some((ref) => !isOwn(ref) && (isLater(ref) || wasUnseen(ref)))) return true;
+  const decided = record.strong === null ? [] : [...strong.history.changesOf(node)];
+  return decided.some(
+    (each) => isLater(each) && strong.history.commit(each.index).author !== device,
+  );
+}
