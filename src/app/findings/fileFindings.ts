@@ -1,11 +1,17 @@
 /** Compares the folder with the workspace: what a commit would leave out, and what isn't written yet. */
 import { nextStepOf, adviceOf } from '../../core/errors.js';
+import { INNER_REPOSITORY, repositoryFinder } from '../../core/innerRepository.js';
 import { named, say, type UserText } from '../../core/phrase.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { chunkPlanOf } from '../../repo/upkeep/api.js';
 import { strongChangesAmong } from '../../tree/conflicts/strongChanges.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
-import { isBelowAnyFolder, matchesPathFilter, type SkippedPath } from '../../tree/paths/names.js';
+import {
+  isBelowAnyFolder,
+  matchesPathFilter,
+  overlapsPathFilter,
+  type SkippedPath,
+} from '../../tree/paths/names.js';
 import { heldPointOf } from '../../tree/scan/heldDisks.js';
 import { CONFIRM_MASS_CHANGE } from '../../tree/scan/massChange.js';
 import type { WorkDirStatus } from '../../tree/scan/uncommitted.js';
@@ -171,6 +177,11 @@ function inUseFinding(skipped: SkippedPath): CopyFinding {
   return { ...found, repair: say`${found.repair}, then run: wn sync` };
 }
 
+function innerRepositoryFinding(folder: string): CopyFinding {
+  const message = say`${named(folder)}: received changes wait, because it ${INNER_REPOSITORY.message}`;
+  return finding('unwritten', { subject: folder, message, repair: INNER_REPOSITORY.repair });
+}
+
 function retryHint({ replica, work }: Repository, path: string): UserText {
   if (work.followed.name !== null)
     return 'drop the local changes that are in the way, then run: wn sync';
@@ -236,7 +247,10 @@ function unwrittenFindings(repository: Repository, files: FilesStatus): readonly
     const repair = hints.get(path) ?? retryHint(repository, path);
     return finding('unwritten', { subject: path, message, repair });
   };
+  const repositoryOf = repositoryFinder(repository.work.dir);
+  const inner = [...new Set(waiting.flatMap((path) => repositoryOf(path) ?? []))];
   const paths = waiting
+    .filter((path) => !overlapsPathFilter(path, inner))
     .filter((path) => !isBelowAnyFolder(path, all) && !explained.has(path))
     .filter((path) => heldPointOf(repository.work.dir, path) === undefined);
   const isUnfinished = isUpdateUnfinished(repository, files);
@@ -250,6 +264,9 @@ function unwrittenFindings(repository: Repository, files: FilesStatus): readonly
   const rest = paths.filter((path) => !withCause.has(path));
   return [
     ...inUse.map(inUseFinding),
+    ...inner
+      .filter((folder) => !files.refused.some(({ path }) => path === folder))
+      .map(innerRepositoryFinding),
     ...(rest.length > 0 ? [unfinishedUpdateFinding(rest)] : []),
     ...[...withCause].map(unwritten),
   ];

@@ -1,5 +1,6 @@
 /** Looks at the disk for `saves.ts`: which folders to watch, and what is at a changed path. */
 import { orNull } from '../../core/errors.js';
+import { REPOSITORY_NAMES } from '../../core/innerRepository.js';
 import { TREE_DEPTH_MAX } from '../../core/limits.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
 import { isWrittenInPlace } from '../../tree/identity/inodes.js';
@@ -51,7 +52,7 @@ export function foldersToWatch(dir: WorkDir, entries: TreeEntries): ReadonlySet<
   const visit = (folder: string, above: IgnoreRules, depth: number): void => {
     folders.add(folder);
     const listed = dir.list(folder) ?? [];
-    if (folder !== '' && listed.some(({ name }) => name === '.git' || name === '.wn')) return;
+    if (folder !== '' && listed.some(({ name }) => REPOSITORY_NAMES.includes(name))) return;
     const below = listed.filter(({ name, kind }) => kind === 'folder' && !isGitOrWnName(name));
     if (below.length === 0 || depth >= TREE_DEPTH_MAX) return;
     const rules = rulesInFolder(dir, folder, above);

@@ -6,6 +6,7 @@
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { assert, WnError, type Advice, adviceText } from '../../core/errors.js';
+import { refuseInnerRepository } from '../../core/innerRepository.js';
 import { IN_USE, isFileUnchanged } from '../../core/fileStat.js';
 import { WORKDIR_FILE_BYTES_MAX, WORKDIR_READ_BYTES_MAX } from '../../core/limits.js';
 import type {
@@ -509,6 +510,7 @@ class DiskWorkDir implements WorkDir {
     this.#checked.clear();
     this.#reachable(path);
     this.mounts.guard?.check(path, true);
+    refuseInnerRepository(this, path);
     return this.#absolute(path);
   }
 

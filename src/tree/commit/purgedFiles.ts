@@ -1,5 +1,6 @@
 /** Carries out purges in the working directory, and in the records that describe it. */
 import { showId } from '../../core/model/ids.js';
+import { repositoryFinder } from '../../core/innerRepository.js';
 import type { Path } from '../../core/ports.js';
 import type { AcceptedOrder } from '../../repo/history/api.js';
 import { baseName, parentPath } from '../paths/names.js';
@@ -49,11 +50,13 @@ export async function releasePurgedFiles(
   const orderOf = new Map(
     purges.all.flatMap((order) => order.targets.nodes.map((node) => [node, order] as const)),
   );
-  // The files of a disk that is away stay recorded, and go when it is back.
-  const isDue = ({ node, path }: TreeEntry): boolean =>
-    orderOf.has(node) && heldPointOf(dir, path) === undefined;
+  const [isUnsynced, repositoryOf] = [unsyncedAfterWriting(input), repositoryFinder(dir)];
+  // Files on a disk that is away, or in an inner repository, stay recorded until wn may remove them.
+  const isDue = (entry: TreeEntry): boolean =>
+    orderOf.has(entry.node) &&
+    heldPointOf(dir, entry.path) === undefined &&
+    (repositoryOf(entry.path) === undefined || isUnsynced(entry));
   const entries = [...state.entries.values()].filter(isDue);
-  const isUnsynced = unsyncedAfterWriting(input);
   const files = entries
     .filter(({ type }) => type !== 'folder')
     .map((entry) => {
@@ -75,11 +78,12 @@ export async function releasePurgedFiles(
   const folders = releasedFolders(input, isDue);
   for (const { path, node } of folders) {
     const isKept = isOwnOrder(input, orderOf.get(node)!) && orderOf.get(node)!.targets.keeps;
-    if (!isKept && statOf(dir, path)?.kind === 'folder') dir.removeFolder(path);
+    if (isKept || repositoryOf(path) !== undefined) continue;
+    if (statOf(dir, path)?.kind === 'folder') dir.removeFolder(path);
   }
   const removed = [...files, ...folders].map(({ path }) => path);
   if (removed.length > 0) await state.store(replica, [], removed);
-  if (!awaitsDisk(input)) await forgetPurgedEntries(ports.storage);
+  if (!hasHeldFiles(input)) await forgetPurgedEntries(ports.storage);
   await forgetReplacedVersions(ports.storage, purges.scope.nodes);
   await removeStaleSaveNotes(ports.storage, ({ node }) => purges.scope.nodes.has(node));
   await forgetStrongSentFiles(ports.storage, purges.scope.nodes);
@@ -106,9 +110,10 @@ function releasedFolders(
   return folders.filter(({ path }) => !needed.has(path)).sort((a, b) => (a.path < b.path ? 1 : -1));
 }
 
-function awaitsDisk({ replica, dir, state }: WritePlanInput): boolean {
+function hasHeldFiles({ replica, dir, state }: WritePlanInput): boolean {
   const paths = [...replica.purges.scope.nodes].flatMap((node) => state.pathOf(node) ?? []);
-  return paths.some((path) => heldPointOf(dir, path) !== undefined);
+  const repositoryOf = repositoryFinder(dir);
+  return paths.some((path) => (heldPointOf(dir, path) ?? repositoryOf(path)) !== undefined);
 }
 
 function isOwnOrder({ replica }: WritePlanInput, { targets }: AcceptedOrder): boolean {
@@ -145,7 +150,7 @@ function fateOf(
 
 /** Call this after the view is written. The journal still has the names of the removed files. */
 export async function finishPurgedFiles(input: WritePlanInput): Promise<void> {
-  if (awaitsDisk(input)) return;
+  if (hasHeldFiles(input)) return;
   const { replica, state } = input;
   const { purges, ports } = replica;
   await state.compact(true);

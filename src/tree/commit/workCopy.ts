@@ -32,6 +32,7 @@ import { FollowedTag } from '../follow/followedTag.js';
 import { awaitedKeptFiles } from '../follow/awaitKeptFiles.js';
 import { stayBehind, writeTagged } from '../follow/writeTagged.js';
 import type { AsideListener } from '../write/editsInTheWay.js';
+import { withoutChangedRepositories } from '../write/innerRepositories.js';
 import { NOTHING_HELD, type HeldFiles } from '../write/held.js';
 import { mergeByGitAttributes } from '../scan/gitAttributes.js';
 import { withoutMassChange } from '../scan/massChange.js';
@@ -533,9 +534,10 @@ export class WorkCopy {
       if (checks && draft.targets.size > 0) await this.hooks?.checkView(state);
       beforeWrite(committed);
       await this.replica.flush(await this.signer());
+      const known = withoutChangedRepositories(before, this, state, draft);
       return {
         ...committed,
-        materialised: withoutEarlierFailures(before, await this.materialise(state, before)),
+        materialised: withoutEarlierFailures(known, await this.materialise(state, before)),
       };
     });
   }

@@ -4,6 +4,7 @@
  * Once the user edits or renames it, it is a file like any other.
  */
 import { utf8 } from '../../core/bytes.js';
+import { repositoryFinder } from '../../core/innerRepository.js';
 import { orNull } from '../../core/errors.js';
 import { stampLog, type Stamp } from '../../core/model/hlc.js';
 import { showDevice, type NodeId } from '../../core/model/ids.js';
@@ -118,8 +119,9 @@ export async function removeVersionCopies(
     if (original === null || statOf(dir, copy.path) !== null) return copy;
     return { ...copy, path: joinPath(parentPath(original), baseName(copy.path)) };
   });
+  const repositoryOf = repositoryFinder(dir);
   for (const { node, path, hash } of copies) {
-    if (inConflict.has(node) || view.entry(path) !== null) continue;
+    if (inConflict.has(node) || view.entry(path) !== null || repositoryOf(path)) continue;
     // A user who deletes the file and leaves the copy has chosen the copy.
     const { shown, deletes } = view.record(node);
     if (!shown && deletes.at(-1)?.log === author.log && !purges.scope.nodes.has(node)) continue;

@@ -1,5 +1,6 @@
 /** Brings the folder of a copy that follows a tag to the tagged state: all files, or none. */
 import { WnError, messageAndHint } from '../../core/errors.js';
+import { INNER_REPOSITORY } from '../../core/innerRepository.js';
 import { say } from '../../core/phrase.js';
 import { markFollowing } from '../../repo/config/api.js';
 import type { SkippedPath } from '../paths/names.js';
@@ -44,6 +45,14 @@ export async function writeTagged(
     return stayBehind(replica, lacking);
   }
   const found = findEditsInTheWay(input);
+  if (found.repositories.size > 0) {
+    const why = say`it ${INNER_REPOSITORY.message}, so all files stay behind the tag ${followed.name ?? ''}; move that folder out of the workspace`;
+    await noteWrite(storage, key, 'blocked');
+    return stayBehind(
+      replica,
+      Array.from(found.repositories, (path) => ({ path, why })),
+    );
+  }
   const paths = [...Array.from(found.edited, ({ path }) => path), ...found.foreign].sort();
   if (paths.length > 0 && !putsEditsAside(replica)) {
     const unwritten = paths.map((path) => ({

@@ -4,6 +4,7 @@
  * scan finds other rules than the known ones, and around each write by `wn` that may change them.
  */
 import { utf8 } from '../../core/bytes.js';
+import { REPOSITORY_NAMES } from '../../core/innerRepository.js';
 import { orNull } from '../../core/errors.js';
 import { TREE_DEPTH_MAX } from '../../core/limits.js';
 import type { DirEntry, WorkDir } from '../../core/ports.js';
@@ -111,7 +112,7 @@ function visitFolder(walk: Walk, folder: string, isInKept: boolean, depth: numbe
   const { dir, state, versions } = walk;
   const entries = depth > TREE_DEPTH_MAX ? [] : (orNull(() => dir.list(folder)) ?? []);
   const names = new Set(entries.map(({ name }) => name));
-  if (folder !== '' && (names.has('.git') || names.has('.wn'))) return;
+  if (folder !== '' && REPOSITORY_NAMES.some((name) => names.has(name))) return;
   const unreadable = versions.enter(folder, names);
   // Nobody knows what such a file names, and the write may replace it.
   const keepsAll =

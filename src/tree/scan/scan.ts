@@ -5,6 +5,7 @@
  * With a `ScanMemory`, it visits only the paths that may have changed since the last scan.
  */
 import { hashHex } from '../../core/model/crypto.js';
+import { INNER_REPOSITORY, REPOSITORY_NAMES } from '../../core/innerRepository.js';
 import { orNull, pathFaultOrThrow, type Advice } from '../../core/errors.js';
 import { databasePathOf, mayBeDatabaseSize } from '../../core/sqliteFiles.js';
 import { utf8 } from '../../core/bytes.js';
@@ -214,9 +215,8 @@ function listFolder(walk: Walk, folder: string, above: IgnoreRules, depth: numbe
   if (entries === null) return 'new';
   const dotted = entries.filter(({ name }) => name.startsWith('.'));
   const holds = (name: string): boolean => dotted.some((entry) => entry.name === name);
-  if (folder !== '' && (holds('.git') || holds('.wn'))) {
-    if (!isSeparateWorkspace(walk, folder))
-      refuse(walk, folder, { message: 'holds a repository of its own', repair: IGNORE_IT });
+  if (folder !== '' && REPOSITORY_NAMES.some(holds)) {
+    if (!isSeparateWorkspace(walk, folder)) refuse(walk, folder, INNER_REPOSITORY);
     keepKnown(walk, folder);
     return 'open';
   }
@@ -259,7 +259,7 @@ function namedEntries(
     path.startsWith(prefix) ? splitPath(path.slice(prefix.length)).slice(0, 1) : [],
   );
   if (names.some((name) => name.startsWith('.wn') || whyUnsafeName(name) !== null)) return null;
-  const marks = folder === '' ? IGNORE_FILES : ['.git', '.wn', ...IGNORE_FILES];
+  const marks = folder === '' ? IGNORE_FILES : [...REPOSITORY_NAMES, ...IGNORE_FILES];
   return [...new Set([...names, ...marks])].flatMap((name) => {
     const stat = dir.stat(joinPath(folder, name));
     return stat === null ? [] : [{ name, kind: stat.kind }];

@@ -1,5 +1,6 @@
 /** Names the rule that keeps a path out, for a user who asks about that path. */
 import { orNull } from '../../core/errors.js';
+import { holdsRepository, INNER_REPOSITORY } from '../../core/innerRepository.js';
 import type { WorkDir } from '../../core/ports.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
@@ -73,8 +74,7 @@ function whyIgnored(dir: WorkDir, { entries }: TrackedPaths, path: string): User
 function whyFolderRefused(dir: WorkDir, folder: string): string | null {
   const why = whyUnsafeName(baseName(folder));
   if (why !== null) return `the name of ${folder} ${why}; rename it`;
-  const isRepository = ['.git', '.wn'].some((name) => dir.stat(joinPath(folder, name)) !== null);
-  return isRepository ? `${folder} holds a repository of its own` : null;
+  return holdsRepository(dir, folder) ? `${folder} ${INNER_REPOSITORY.message}` : null;
 }
 
 /** The last line of the nearest `.wnignore` overrides every other rule. */

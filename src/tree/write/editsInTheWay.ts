@@ -20,6 +20,7 @@ import {
   statOf,
   unlessPathFault,
 } from './onDisk.js';
+import { planInnerRepositories } from './innerRepositories.js';
 import type { WritePlanInput } from './plan.js';
 import { writeTargetsOf } from './targets.js';
 import { isUpToDate } from './upToDate.js';
@@ -35,6 +36,8 @@ export interface EditsInTheWay {
   readonly foreign: ReadonlySet<string>;
   /** Entries whose file or folder is gone. */
   readonly missing: ReadonlySet<TreeEntry>;
+  /** Inner repositories, from which nothing is put aside. */
+  readonly repositories: ReadonlySet<string>;
 }
 
 /** Hears which paths have gone into which folder of the repository. */
@@ -73,9 +76,11 @@ export function findEditsInTheWay(
     if (at === null || isThere(input, at, target)) return;
     for (const path of untrackedAt(input, at)) found.foreign.add(path);
   };
-  for (const [node, target] of writeTargetsOf(replica, state, replica.dirtyNodes())) {
+  const inner = planInnerRepositories(input, writeTargetsOf(replica, state, replica.dirtyNodes()));
+  const forgotten = new Set(inner.forgotten.map(({ node }) => node));
+  for (const [node, target] of inner.targets) {
     if (held?.has(node) === true) continue;
-    const known = state.entryOf(node);
+    const known = forgotten.has(node) ? undefined : state.entryOf(node);
     const item = target ?? known;
     if (item === undefined || whyUnsafePath(item.path) !== null || isUnsynced(item)) continue;
     if (known !== undefined && known.path === target?.path && isUpToDate(replica, known)) continue;
@@ -85,7 +90,7 @@ export function findEditsInTheWay(
       if (target !== null) checkPlace(target);
     });
   }
-  return found;
+  return { ...found, repositories: inner.waiting };
 }
 
 /** Whether a path has the incoming file already. */

@@ -60,6 +60,7 @@ import { settingOf } from '../../repo/config/api.js';
 import { stepsThatFit } from './room.js';
 import { onePerHeldDisk } from '../scan/heldDisks.js';
 import type { HeldFiles } from './held.js';
+import { moveInnerRepositories, spareInnerRepositories } from './innerRepositories.js';
 import { writeNewCopy, type WriteNodes } from './newCopy.js';
 import { addPass, emptyOutcome, type PassTotals } from './passTotals.js';
 
@@ -221,7 +222,8 @@ async function writeNodes(
   const newFolders = new Set<string>();
   const isFree = (path: string): boolean =>
     newFolders.has(parentPath(path)) && !state.entries.has(path) && !mayFoldNames(input.dir.traits);
-  for (const targets of await targetBatches(input, dirty, held)) {
+  for (const batch of await targetBatches(input, dirty, held)) {
+    const { targets, moves } = await spareInnerRepositories(input, batch, outcome);
     const modes = new PrivacyUpdate(input);
     await modes.close(targets);
     const plan = (): WritePlan => makeWritePlan({ ...input, isFree }, targets, requests);
@@ -250,6 +252,7 @@ async function writeNodes(
     }
     if (upToDate.length >= MARKS_PER_WRITE) await onUpToDate(upToDate.splice(0));
     addPass(outcome, pass);
+    await moveInnerRepositories(input, moves, outcome);
     // Packs the entries of the files that were written so far.
     if (dirty.length > FILES_PER_BATCH) await state.compactIfDoubled();
   }

@@ -1,5 +1,6 @@
 /** Compares the recorded state of files with the view, without reading the files. */
 import { utf8 } from '../../core/bytes.js';
+import { repositoryFinder } from '../../core/innerRepository.js';
 import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import { orNull } from '../../core/errors.js';
 import { OPEN_FOR_WRITING } from '../../core/fileStat.js';
@@ -114,13 +115,18 @@ export function unwrittenPaths(
   outdated = outdatedTargets(replica, state, replica.dirtyNodes()),
 ): readonly string[] {
   const paths = new Set(state.leftovers);
-  const isUnsynced = unsyncedTest(dir);
+  const [isUnsynced, repositoryOf] = [unsyncedTest(dir), repositoryFinder(dir)];
   for (const [node, entry] of outdated) {
     const known = state.entryOf(node);
     const path = entry?.path ?? known?.path;
     if (path === undefined) continue;
     if (heldPointOf(dir, path) !== undefined) {
       paths.add(path);
+      continue;
+    }
+    const inside = [known, entry].find((each) => each && repositoryOf(each.path) !== undefined);
+    if (inside) {
+      if (!isUnsynced(inside)) paths.add(inside.path);
       continue;
     }
     if (

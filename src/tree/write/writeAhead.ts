@@ -4,6 +4,7 @@
  * and once the worknode arrives, `materialise` replaces the file or merges edits of it as usual.
  */
 import type { NodeId } from '../../core/model/ids.js';
+import { repositoryFinder } from '../../core/innerRepository.js';
 import { encodeText } from '../../core/text/textForm.js';
 import { followedTagName } from '../../repo/config/api.js';
 import type { FieldOrUnset } from '../fields/field.js';
@@ -32,7 +33,8 @@ export async function writeAhead(
     known === undefined
       ? over === null && state.pathOf(node) === null && state.entries.has(parentPath(path))
       : known.node === node && known.base !== null && compareWithDisk(dir, known).is === 'same';
-  if (!isFree || followedTagName(replica.config) !== null) return false;
+  if (!isFree || repositoryFinder(dir)(path) || followedTagName(replica.config) !== null)
+    return false;
   const current = currentBase(replica, node);
   const base = { ...current, fields: new Map([...current.fields, ...fields]) };
   const { text } = renderDocumentAtPath(replica.view.text(node), path, base.fields);
