@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { checkIsFolder } from '../app/copies/folderArgument.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
-import { makeWorkspace, replaceWorkspace, type CreatedWorkspace } from '../app/copies/create.js';
+import { initWorkspace, replaceWorkspace, type CreatedWorkspace } from '../app/copies/create.js';
 import { prepareForNotesPrograms, type PreparedFolder } from '../app/copies/notesPrograms.js';
 import { outsideCommit, type PathOutsideCommit } from '../app/findings/outsideCommit.js';
 import { countWithNoun, firstFew } from '../app/results/counted.js';
@@ -86,6 +86,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
       description: 'Keep the data in the folder’s .wn, for sandboxes that make .git read-only.',
     }),
     here: Flags.boolean({ description: 'Allow the top folder of a Git checkout.' }),
+    yes: Flags.boolean({ char: 'y', description: 'Don’t ask inside or above another workspace.' }),
     fresh: Flags.boolean({
       description:
         'In a workspace’s top folder: move its history and settings to .wn-former, and start a new workspace with the files.',
@@ -119,7 +120,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     // An open batch would keep files of the data open.
     if (existing !== null) await closeRepositorySession(this.context);
     let made: CreatedWorkspace;
-    if (existing === null) made = await makeWorkspace(this.context, options);
+    if (existing === null) made = await initWorkspace(this.context, options, this.flags.yes);
     else if (fresh) made = await replaceWorkspace(this.context, existing, options);
     else if (sandbox) made = { location: await moveDataBesideFiles(existing), recoveryKey: null };
     else made = { location: existing, recoveryKey: null };

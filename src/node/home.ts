@@ -5,7 +5,7 @@
 import * as fs from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join, isAbsolute, resolve } from 'node:path';
-import { equalBytes, utf8 } from '../core/bytes.js';
+import { equalBytes, toHex, utf8 } from '../core/bytes.js';
 import { parseJson } from '../core/encoding/json.js';
 import { assert, hasCode, tryOr, WnError, safeAndNext } from '../core/errors.js';
 import { HOME_FILE_BYTES_MAX, NAME_BYTES_MAX } from '../core/limits.js';
@@ -21,6 +21,7 @@ import {
   formatOpenSshKey,
   isEncryptedOpenSshKey,
   parseOpenSshKey,
+  publicKeyOfOpenSshKey,
   keyPairFromSeed,
   type DeviceKeyPair,
   type KeyUnlocker,
@@ -106,6 +107,11 @@ export function hasDeviceKey(home: string): boolean {
 /** False if there is no key, or none that can be read. */
 export function isDeviceKeyProtected(home: string): boolean {
   return tryOr(false, () => isEncryptedOpenSshKey(readHomeFile(join(home, KEY_FILE)) ?? ''));
+}
+
+/** The public key in hex. Makes no key, and asks for no passphrase. Null if no key can be read. */
+export function readDeviceId(home: string): string | null {
+  return tryOr(null, () => toHex(publicKeyOfOpenSshKey(readHomeFile(join(home, KEY_FILE)) ?? '')));
 }
 
 const WITHOUT_PASSPHRASE: KeyUnlocker = () =>

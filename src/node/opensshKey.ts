@@ -121,6 +121,11 @@ export function isEncryptedOpenSshKey(text: string): boolean {
   return partsOf(text).isEncrypted;
 }
 
+/** Needs no passphrase. Throws `invalid`. */
+export function publicKeyOfOpenSshKey(text: string): Uint8Array {
+  return partsOf(text).publicPart.subarray(-32);
+}
+
 function partsOf(text: string): {
   isEncrypted: boolean;
   publicPart: Uint8Array;

@@ -224,6 +224,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'pins/': 'the large files of commits that running processes are about to make',
       'split-changes': 'where a change of several commits begins, while it is written',
       'spare.bin': 'space that `wn` frees when other programs have filled the disk',
+      'former-owners': 'the devices from which the copy was taken over',
       'index-writes': 'the number of writes to the index',
       'arrivals last-sync waiting': 'when commits arrived, and since when some wait for an entry',
       'git-head': 'in a Git work tree: Git’s `HEAD` at the last full commit',

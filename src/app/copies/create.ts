@@ -32,7 +32,9 @@ import {
 import { FOLDER_MARKER } from '../workspace/markedCopy.js';
 import { announceDataBesideFiles, isWriteRefused } from '../workspace/sandbox.js';
 import { writeSecretFile } from '../workspace/secretFile.js';
+import { warnOfSyncPrograms } from '../workspace/syncPrograms.js';
 import { pathInside, relativeWithSlashes, resolveTyped } from '../../node/disk/nativePaths.js';
+import { confirmNesting } from './nesting.js';
 import { newRecoveryKeyFile, noteRecoveryKeyFile } from './recoveryKeyPlace.js';
 import { withDataSetAside } from './setDataAside.js';
 
@@ -68,6 +70,20 @@ export function replaceWorkspace(
   return withDataSetAside(context, former, () => makeWorkspace(context, samePlace));
 }
 
+/** Like `makeWorkspace`, but first warns of workspaces around and inside the folder. */
+export async function initWorkspace(
+  context: Context,
+  options: InitOptions,
+  isConfirmed: boolean,
+): Promise<CreatedWorkspace> {
+  const root = resolveTyped(context.cwd, options.folder);
+  // Nobody should answer a question about a folder that is then refused.
+  checkLocation(root, options.here, 'see: wn status');
+  isNonEmptyFolder(root);
+  await confirmNesting(context, root, isConfirmed);
+  return makeWorkspace(context, options);
+}
+
 /** Throws `exists` or `usage`. */
 export async function makeWorkspace(
   context: Context,
@@ -91,6 +107,7 @@ export async function makeWorkspace(
       await noteRecoveryKeyFile(ports.storage, recovery.file);
     }
     await replica.close();
+    await warnOfSyncPrograms(context, location);
     return {
       location,
       recoveryKey: recovery === null ? null : relativeWithSlashes(context.cwd, recovery.file),

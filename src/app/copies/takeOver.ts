@@ -25,6 +25,7 @@ import { showDevice } from '../../core/model/ids.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { Context } from '../workspace/context.js';
+import { recordFormerOwner } from '../workspace/formerOwners.js';
 import type { RepositoryLocation } from '../workspace/location.js';
 import {
   contextAsDeviceOf,
@@ -63,9 +64,11 @@ export async function needsTakeOver(
 /** The caller gives the device its rights. Returns a note for the user. */
 export async function takeOverCopy(context: Context, copy: RepositoryLocation): Promise<UserText> {
   const { publicKey, name } = await deviceKey(context, copy);
-  return withRepositoryAt(context, copy, ({ replica }) =>
-    replica.transact(async () => {
+  return withRepositoryAt(context, copy, (repository) =>
+    repository.replica.transact(async () => {
+      const { replica } = repository;
       const { ports, device: former } = replica;
+      await recordFormerOwner(repository);
       await giveUpSeat(ports);
       await removeCopyIdentity(ports.storage);
       await writeJoinCredentials(ports.storage, { deviceName: name, caps: [] });

@@ -72,6 +72,7 @@ const KINDS = {
   future_commits: { check: 'clocks', level: 'problem', holdsWork: true },
   clock_behind: { check: 'clocks', level: 'problem', holdsWork: true },
   needs_newer_wn: { check: 'versions', level: 'problem', holdsWork: true },
+  taken_over: { check: 'rights', level: 'problem', holdsWork: true },
   right_ended: { check: 'rights', level: 'problem', holdsWork: true },
   right_ends: { check: 'rights', level: 'problem', holdsWork: false },
   ticket_expired: { check: 'rights', level: 'problem', holdsWork: false },

@@ -23,6 +23,7 @@ import { fileFindings, readFilesStatus, type FilesStatus } from './fileFindings.
 import { finding, type CopyFinding } from './finding.js';
 import { historyFindings, readHistoryStatus, type HistoryStatus } from './historyFindings.js';
 import { hookFindings } from './hookFindings.js';
+import { ownerFindings } from './ownerFindings.js';
 import { elsewhereFindings, remoteFindings } from './remoteFindings.js';
 import { withRoomAsCause } from './roomFindings.js';
 import { staleSaveFindings } from './staleSaveFindings.js';
@@ -103,6 +104,7 @@ export function findingsIn(
     withRoomAsCause(each, full),
   );
   return [
+    ...ownerFindings(repository),
     ...ofFiles.filter(({ kind }) => !(isRecorded && kind === 'commit_failed')),
     ...hookFindings(repository, isRefusing),
     ...elsewhereFindings(stored, isServer(repository)),

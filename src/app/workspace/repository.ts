@@ -124,6 +124,11 @@ export class Repository implements RepositorySession {
     return this.replica.index.state;
   }
 
+  /** The folder with the key that this process would sign with. */
+  get keyFolder(): string {
+    return deviceKeyFolder(this.context, this.location);
+  }
+
   get work(): WorkCopyWithoutCommit {
     return this.own;
   }

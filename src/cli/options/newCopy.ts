@@ -2,6 +2,8 @@
 import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import type { InferredFlags } from '@oclif/core/interfaces';
 import { pointHintsAt } from '../../app/workspace/invocation.js';
+import { repositoryLocationAt } from '../../app/workspace/location.js';
+import { warnOfSyncPrograms } from '../../app/workspace/syncPrograms.js';
 import { Flags, type Outcome } from '../command.js';
 import { notice, type Context } from '../../app/workspace/context.js';
 import {
@@ -39,6 +41,8 @@ export function newCopySetup(context: Context, flags: InferredFlags<typeof newCo
     copy: Copy,
   ): Promise<Outcome<Copy>> => {
     pointHintsAt(context, relativeWithSlashes(context.cwd, copy.path));
+    const location = repositoryLocationAt(copy.path);
+    if (location !== null) await warnOfSyncPrograms(context, location);
     for (const text of await omitInCopy(context, copy.path, flags.without))
       await notice(context, text);
     return endingOfCopy(copy, await applyGivenSettings(context, copy.path, config));
