@@ -17,6 +17,7 @@ import { showConflicts, showProblemsOfRun, type RunProblem } from './scheduledTr
 import { createDiskPorts, openRepositoryToHeal } from '../workspace/repository.js';
 import { synchronise } from '../sync/synchronise.js';
 import type { SyncResult, SynchroniseOptions } from '../sync/types.js';
+import { applyStoredUmask } from './umask.js';
 import { withStoredVariables } from './variables.js';
 
 export interface ScheduledSyncOptions {
@@ -92,6 +93,7 @@ async function runUnlessRunning(
   lock: RunLock,
 ): Promise<ScheduledRun> {
   const context = variablesFile === null ? given : withStoredVariables(given, variablesFile);
+  if (variablesFile !== null) applyStoredUmask(context, variablesFile);
   checkScheduledFolder(context, variablesFile);
   const location = findRepository(context.cwd, context.env);
   const waitMs = randomBelow(context.rng, jitterMs);

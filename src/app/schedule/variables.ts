@@ -1,7 +1,8 @@
 /**
  * Keeps the variables that a login needs for scheduled runs and for `wn up`, since the system reads
  * no shell's settings. They may hold secrets, and cron writes its commands into the system's log. So
- * they go into a file beside the device's key, which only the user can read.
+ * they go into a file beside the device's key, which only the user can read. A schedule's file also
+ * holds its umask.
  */
 import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { delimiter, dirname, isAbsolute, join, resolve } from 'node:path';
@@ -95,8 +96,10 @@ export function removeUnusedKeys(env: Env): void {
   }
 }
 
-export async function storeVariables(env: Env, file: string): Promise<void> {
-  await writePrivateFile(file, utf8(`${JSON.stringify(loginVariables(env), null, 2)}\n`));
+export async function storeVariables(env: Env, file: string, umask?: number): Promise<void> {
+  // As text, because earlier versions take a file with a number for damaged.
+  const stored = { ...loginVariables(env), umask: umask?.toString(8).padStart(3, '0') };
+  await writePrivateFile(file, utf8(`${JSON.stringify(stored, null, 2)}\n`));
 }
 
 /** Stores the variables and calls `install`. If that fails, the earlier schedule keeps its own. */
@@ -107,7 +110,7 @@ export async function storeVariablesFor<Result>(
 ): Promise<Result> {
   const file = variablesFile(env, id);
   const before = readSettingsFile(file);
-  await storeVariables(env, file);
+  await storeVariables(env, file, process.umask());
   try {
     return await install();
   } catch (error) {
@@ -136,10 +139,24 @@ export async function writeIfChanged(file: string, text: string): Promise<boolea
 
 /** Null if the file is missing or damaged. */
 export function readVariables(file: string): Variables | null {
+  const stored = readStored(file);
+  if (stored === null) return null;
+  const { umask: _umask, ...variables } = stored;
+  return variables;
+}
+
+/** Null if the file has none, as up to version 0.6.0. */
+export function readUmask(file: string): number | null {
+  const umask = readStored(file)?.['umask'];
+  return umask === undefined ? null : parseInt(umask, 8);
+}
+
+function readStored(file: string): Variables | null {
   const stored = parseJson(readSettingsFile(file) ?? '');
   if (typeof stored !== 'object' || stored === null || Array.isArray(stored)) return null;
   const areTexts = Object.values(stored).every((value) => typeof value === 'string');
-  return areTexts ? (stored as Variables) : null;
+  const { umask = '000' } = stored as Variables;
+  return areTexts && /^0?[0-7]{3}$/.test(umask) ? (stored as Variables) : null;
 }
 
 /** True if the device's home has lost all schedules. `wn schedule --remove` leaves their folder. */

@@ -110,6 +110,76 @@ describe('wn schedule on each system', function () {
     }
   });
 
+  describe('with a umask', () => {
+    const START: Record<string, () => Promise<unknown>> = {
+      cron: asCron,
+      systemd: () => {
+        const units = join(root, '.config/systemd/user');
+        const name = fs.readdirSync(units).find((each) => each.endsWith('.service'))!;
+        const unit = fs.readFileSync(join(units, name), 'utf8');
+        const [, variables, command] = /^Environment=(.*)\nExecStart=(.*)$/m.exec(unit)!;
+        return run('/bin/sh', ['-c', `env ${variables} ${command}`], { env: {} });
+      },
+      launchd: () => {
+        const { ProgramArguments: words, EnvironmentVariables: env } = loaded(READ_PLIST);
+        return run(words[0], words.slice(1), { env });
+      },
+      schtasks: () => {
+        const [, program = '', script = ''] = /"(.*)" "(.*)"$/.exec(loaded(READ_TASK).Arguments)!;
+        return run(program, [script], { env: {} });
+      },
+    };
+
+    function under<Result>(umask: number, action: () => Promise<Result>): Promise<Result> {
+      const before = process.umask(umask);
+      return action().finally(() => process.umask(before));
+    }
+    const schedule = (using: string, umask: number) =>
+      under(umask, () =>
+        result(`schedule --using ${using} --jitter 0`, { XDG_CONFIG_HOME: join(root, '.config') }),
+      );
+    async function modesAfterRun(using: string, umask: number): Promise<string[]> {
+      await under(umask, START[using]!);
+      const modeOf = (path: string): number => fs.statSync(join(folder, path)).mode & 0o777;
+      return ['new', 'new/b.md'].map((path) => modeOf(path).toString(8));
+    }
+
+    beforeEach(async () => {
+      for (const name of ['systemctl', 'loginctl']) standIn(name, 'exit 0');
+      await workspace('desk');
+      await result(`clone ${folder} ${root}/lap`);
+      await result('new new/b.md');
+      folder = join(root, 'lap');
+    });
+
+    for (const using of Object.keys(START))
+      it(`keeps the group’s right to write under ${using}`, async () => {
+        await schedule(using, 0o002);
+        assert.deepEqual(await modesAfterRun(using, 0o022), ['775', '664']);
+      });
+
+    it('takes that of the last wn schedule, also a stricter one', async () => {
+      await schedule('cron', 0o002);
+      await schedule('cron', 0o077);
+      assert.deepEqual(await modesAfterRun('cron', 0o022), ['700', '600']);
+    });
+
+    it('yields to one in the crontab’s line', async () => {
+      await schedule('cron', 0o002);
+      fs.writeFileSync(join(root, 'table'), table().replace('/usr/bin/env', 'umask 027; $&'));
+      assert.deepEqual(await modesAfterRun('cron', 0o022), ['750', '640']);
+    });
+
+    it('refuses a damaged one, and takes the scheduler’s if none is stored, as by 0.6.0', async () => {
+      const { file } = (await schedule('cron', 0o002)).items[0].variables;
+      const { HOME, PATH } = JSON.parse(fs.readFileSync(file, 'utf8'));
+      fs.writeFileSync(file, JSON.stringify({ HOME, PATH, umask: '089' }));
+      await assert.rejects(asCron(), /variables can’t be read/);
+      fs.writeFileSync(file, JSON.stringify({ HOME, PATH }));
+      assert.deepEqual(await modesAfterRun('cron', 0o027), ['750', '640']);
+    });
+  });
+
   const AWKWARD = `it's "ü" <a> &amp; %PATH% $HOME \\`;
 
   it('has launchd load an agent that commits, and replaces and removes it', async () => {
