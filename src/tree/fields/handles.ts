@@ -1,15 +1,15 @@
 /**
  * Reads `assignee: @ann`. YAML forbids a value that begins with `@`, but Backlog.md has written
  * such lines, and people type them. Only readers accept them: `renderFields.ts` must go on taking
- * the front matter for broken, since every version of `wn` has to render the same bytes. So a
- * change of a field first puts the quotes into the text.
+ * the front matter for broken, since every version of `wn` has to render the same bytes. So an
+ * edit of the file, or a change of a field, first puts the quotes into the text.
  */
+import { CST, Lexer } from 'yaml';
 import { parseFrontMatterFields, type TextAndMatter } from './frontMatter.js';
 
 /** `key: @ann` and `- @ann`, up to a comment. */
 const ALONE = /^( *(?:[\w-]+:|-) +)(@(?:[^\r\n#']*?[^\r\n#' ])??)(?= *(?: #[^\r\n]*)?\r?$)/gm;
-const FLOW_LIST = /^ *[\w-]+: +\[[^\r\n]*/gm;
-const IN_LIST = /(?<=[[,] {0,8})@[\w./-]+(?= *[,\]])/g;
+const IN_LIST = /([[,] {0,8})(@[\w./-]+)(?= *[,\]])/g;
 
 /** Returns the text as it is, unless quotes around its handles repair its front matter. */
 export function withQuotedHandles(text: string): string {
@@ -21,9 +21,22 @@ export function readWithHandles(text: string): TextAndMatter {
   const matter = parseFrontMatterFields(text);
   const front = matter.ok ? '' : text.slice(0, matter.end);
   if (!front.includes('@')) return { text, matter };
-  const quoted =
-    front.replace(ALONE, "$1'$2'").replace(FLOW_LIST, (line) => line.replace(IN_LIST, "'$&'")) +
-    text.slice(front.length);
+  const quoted = quoteValues(quoteValues(front, ALONE), IN_LIST) + text.slice(front.length);
   const repaired = parseFrontMatterFields(quoted);
   return repaired.ok ? { text: quoted, matter: repaired } : { text, matter };
+}
+
+const MARKS_WITHOUT_TEXT: readonly string[] = [CST.DOCUMENT, CST.FLOW_END, CST.SCALAR];
+
+/** Quotes a match only where a value begins. In a string or a comment, `- @ann` is the user's text. */
+function quoteValues(front: string, pattern: RegExp): string {
+  const starts = new Set<number>();
+  let offset = 0;
+  for (const token of new Lexer().lex(front)) {
+    if (token.startsWith('@')) starts.add(offset);
+    if (!MARKS_WITHOUT_TEXT.includes(token)) offset += token.length;
+  }
+  return front.replace(pattern, (match: string, lead: string, handle: string, at: number) =>
+    starts.has(at + lead.length) ? `${lead}'${handle}'` : match,
+  );
 }

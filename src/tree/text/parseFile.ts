@@ -20,6 +20,7 @@ import {
   type FrontMatterEntry,
   type TextAndMatter,
 } from '../fields/frontMatter.js';
+import { withQuotedHandles } from '../fields/handles.js';
 import type { Schema } from '../fields/schema.js';
 import { renderFieldsIntoText, supportsFields, type RenderedDocument } from './renderFields.js';
 import { documentOfSavedFile } from './parseFields.js';
@@ -37,20 +38,59 @@ type Fields = ReadonlyMap<string, FieldOrUnset>;
 type CrdtOf = (entry: FrontMatterEntry) => CrdtName | null;
 
 /**
- * Reads the saved `newText` as an edit of `projection`. If the front matter doesn't parse, the
+ * Reads the saved text `typed` as an edit of `projection`. If the front matter doesn't parse, the
  * whole file becomes the document. A field then changes only if its lines were removed, or were
  * changed and parse alone.
  */
 export function parseSavedFile(
   path: string,
   projection: RenderedDocument,
-  newText: string,
+  typed: string,
   schema: Pick<Schema, 'crdtOf'>,
 ): SavedFileEdit {
   const { docText, text, fields: known } = projection;
   const nothing: FieldEdits = { set: new Map(), unset: new Set() };
-  if (newText === text) return { docText, fields: nothing, shown: known };
-  if (!supportsFields(path)) return { docText: newText, fields: nothing, shown: known };
+  if (typed === text) return { docText, fields: nothing, shown: known };
+  if (!supportsFields(path)) return { docText: typed, fields: nothing, shown: known };
+  const newText = textToCommit(path, projection, typed);
+  const isBroken = !parseFrontMatterFields(newText).ok;
+  return parseEdit(path, isBroken ? projection : quotedProjection(projection), newText, schema);
+}
+
+/**
+ * Puts quotes around each `@name` of an edited file, because no field would show in it otherwise. A
+ * file that came with such names has no fields, and keeps its bytes until it gets a further name:
+ * quotes from every editor would clash with a concurrent edit of their line.
+ */
+export function textToCommit(
+  path: string,
+  { text, fields }: RenderedDocument,
+  typed: string,
+): string {
+  const quoted = supportsFields(path) && typed !== text ? withQuotedHandles(typed) : typed;
+  if (quoted === typed || fields.size > 0) return quoted;
+  const hasMoreNames = quoted.length - typed.length > withQuotedHandles(text).length - text.length;
+  return hasMoreNames && text !== '' ? quoted : typed;
+}
+
+/**
+ * Quotes the old version's handles too, so that only what the user has changed becomes a field op. A
+ * version whose handles have hidden the value of a field still counts as broken.
+ */
+function quotedProjection(projection: RenderedDocument): RenderedDocument {
+  const text = withQuotedHandles(projection.text);
+  if (text === projection.text) return projection;
+  const quoted = renderFieldsIntoText(text, projection.fields);
+  return quoted.text === text ? quoted : projection;
+}
+
+function parseEdit(
+  path: string,
+  projection: RenderedDocument,
+  newText: string,
+  schema: Pick<Schema, 'crdtOf'>,
+): SavedFileEdit {
+  const { text, fields: known } = projection;
   const before = parseFrontMatterFields(text);
   const after = parseFrontMatterFields(newText);
   const takesNewKeys = !isPastYamlLimit(after);

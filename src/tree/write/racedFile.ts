@@ -22,6 +22,7 @@ import { unpackBase, type TreeEntry } from '../snapshot/entry.js';
 import { baseOfEntry } from '../text/editedBase.js';
 import type { FileBytes } from '../text/fileBytes.js';
 import { mergeBytes } from '../text/mergeBytes.js';
+import { textToCommit } from '../text/parseFile.js';
 import { plainTextOf } from '../text/plainText.js';
 import {
   fieldShown,
@@ -207,5 +208,6 @@ function decodeVersions(
     const bytes = encodeText(text, form);
     return encodeWith(label, Buffer.from(bytes).toString('utf8')) ?? bytes;
   };
-  return { base: was.text, mine: own.text, theirs: other.text, encode };
+  const opened = renderDocumentAtPath(was.text, path, new Map());
+  return { base: was.text, mine: textToCommit(path, opened, own.text), theirs: other.text, encode };
 }
