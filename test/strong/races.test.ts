@@ -137,3 +137,48 @@ describe('the loser of a race for a new file', () => {
       assert.deepEqual((await ben.ok('conflicts')).items, []);
     }));
 });
+
+describe('a deleted file that returns under wn up', () => {
+  async function deleteTask(world: SimWorld, meanwhile?: (ben: SimMachine) => void) {
+    const [ann, ben] = await devicesUnderUp(world);
+    ann.write('task.md', card('desk'));
+    await ann.ok('commit');
+    await world.advance(2_000);
+    meanwhile?.(ben);
+    await ann.ok('rm', 'task.md');
+    await world.advance(2_000);
+    return [ann, ben] as const;
+  }
+
+  it('gets the edit of a device that was away', () =>
+    inWorld(async (world) => {
+      const [ann, ben] = await deleteTask(world, (away) => {
+        for (const other of ['anchor', 'desk']) world.network.cut('ben', other);
+        away.write('task.md', card('ben'));
+      });
+      ann.write('task.md', card('desk'));
+      await world.advance(2_000);
+      world.network.heal();
+      await world.advance(60_000);
+      assert.deepEqual(filesOn(ann), filesOn(ben));
+      assert.deepEqual(Object.keys(filesOn(ann)).sort(), ['plan.md', 'task.md']);
+      assert.equal(ann.read('task.md'), card('ben'));
+    }));
+
+  for (const [order, owner] of [
+    ['ab.A!.B!', 'ben'],
+    ['ab.B!A!', 'ben'],
+    ['[ab.A!].B!', 'desk'],
+  ] as const)
+    it(`has one winner in the race ${order}, if Ben writes the owner ${owner}`, () =>
+      inWorld(async (world) => {
+        const [ann] = await deleteTask(world);
+        const ends = await race(world, order, (machine) =>
+          machine.write('task.md', card(machine === ann ? 'desk' : owner)),
+        );
+        assert.deepEqual(
+          ends.map(({ exit }) => exit),
+          [0, 14],
+        );
+      }));
+});

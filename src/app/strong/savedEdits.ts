@@ -15,7 +15,7 @@ import {
   liveOpLocationsOnNode,
   liveOpsAt,
 } from '../../repo/fold/api.js';
-import type { CommitRef, Frontier } from '../../repo/history/api.js';
+import { belongToSameChange, type CommitRef, type Frontier } from '../../repo/history/api.js';
 import { hasOpsBeyond, stateAtFrontier, type FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { matchesPathFilter, parentPath } from '../../tree/paths/names.js';
@@ -169,18 +169,22 @@ function editOf(replica: Replica, file: SavedFile): SavedEdit {
     const field = fields.get(pathKey(path));
     fields.set(pathKey(path), { path, first: field?.first ?? ref, last: ref });
   };
+  const { created, shown, deletes, touches } = replica.view.record(node);
   let [isCreated, isDeleted] = [false, false];
   for (const { op, ref } of liveOpsAt(replica, places)) {
+    // A revive in the same change as its delete only keeps others' work.
+    const isBack =
+      op.op === 'revive' && !deletes.some((each) => belongToSameChange(replica.history, each, ref));
+    isCreated ||= op.op === 'create' || (isBack && !isDeleted);
     isDeleted = op.op === 'delete';
-    isCreated ||= op.op === 'create';
-    if (op.op === 'text' || (op.op === 'create' && op.type !== 'folder'))
+    if (op.op === 'text' || ((op.op === 'create' || isBack) && created?.type !== 'folder'))
       write(BODY_FIELD_PATH, ref);
+    if (isBack) for (const { path } of replica.view.fields(node).values()) write(path, ref);
     if (op.op !== 'field') continue;
     if (typeof op.path[0] === 'string' || CONTENT_ATTRIBUTES.includes(op.path[0]))
       write(op.path, ref);
   }
   // A later command of the user's, such as `wn rm` or `wn undo`, has the last word.
-  const { shown, deletes, touches } = replica.view.record(node);
   const log = saves[0]?.log ?? '';
   const deleted = deletes.findLast((ref) => ref.log === log)?.seq ?? -1;
   const isGone = deleted > (touches.get(log) ?? -1);

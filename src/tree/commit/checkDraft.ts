@@ -54,7 +54,11 @@ export async function checkDraft(
   return isLong ? places.replica.progress.interruptible(find) : find();
 }
 
-function findFaults(places: Places, draft: OpSink, { put, late }: ScanToDraftResult): DraftFaults {
+function findFaults(
+  places: Places,
+  draft: OpSink,
+  { put, late, revived }: ScanToDraftResult,
+): DraftFaults {
   const { replica, dir, state } = places;
   const [mismatched, corrected]: [string[], string[]] = [[], []];
   // A late save gets back what others have changed.
@@ -64,6 +68,8 @@ function findFaults(places: Places, draft: OpSink, { put, late }: ScanToDraftRes
     if (entry.type === 'file' && !isLate.has(entry.path)) unchecked.set(entry.node, entry);
   const check = (entry: TreeEntry, ops: readonly ContentOp[]): void => {
     const before = state.entryOf(entry.node);
+    // Its bytes are those of a version that the worknode has already.
+    if (revived.has(entry.node)) return;
     if (before === undefined && !draft.whole && isPlainNewText(replica, entry, ops)) return;
     if (before !== undefined) {
       if (ops.length === 0 && before.hash === entry.hash) return;

@@ -10,6 +10,7 @@ import { outlineReader } from '../scan/readContent.js';
 import { withoutNewColons } from '../scan/colons.js';
 import { markReportedRenames, withoutLeftOutDeletes } from '../scan/leftOut.js';
 import { findMoves } from '../identity/findMoves.js';
+import { withReturned, type FindingsWithReturned } from './findReturned.js';
 import type { Findings } from '../scan/moves.js';
 import { scanWithoutPrivate } from '../private/privateScan.js';
 import { exposedByMoves } from '../private/movedFolders.js';
@@ -88,7 +89,13 @@ export function findChanges(
     exposed.length > 0 ? [] : exposedByMoves(places, paired.found, paired.moves, selection);
   if (toKeep.length > 0) return findChanges(places, selection, isForCommit, toKeep);
   const { found, moves } = force ? paired : withoutNewColons(paired, allowed);
-  const meant = { found: withoutLargeOrSecret(places, found, moves, selection), moves };
+  let returned: FindingsWithReturned | undefined;
+  const isReturned = (path: string): boolean =>
+    (returned ??= withReturned(places, { found, moves })).returned.has(path);
+  const meant = {
+    found: withoutLargeOrSecret({ ...places, isReturned }, found, moves, selection),
+    moves,
+  };
   const taken = schema ? withoutUnreadable({ ...places, schema }, meant) : meant;
   const findings = withoutLeftOutDeletes(
     places,

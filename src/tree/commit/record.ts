@@ -49,6 +49,8 @@ import { writeDatabaseVersion } from './databaseVersions.js';
 import { deletedEntries, onlyMoves, withoutTakenPaths } from '../scan/leftOut.js';
 import { unchangedItem, type Findings } from '../scan/moves.js';
 import { ReplacementFinder } from './replacement.js';
+import { withReturned, type FindingsWithReturned } from './findReturned.js';
+import { recordReturned } from './recordReturned.js';
 import { placeOps } from './placeOps.js';
 import { addEditOps } from './restoreOps.js';
 import { fullyTrackedFolderEntries } from '../scan/listedFolders.js';
@@ -98,6 +100,7 @@ export interface ScanToDraftResult extends TreeStateChanges {
   readonly texts: ReadonlySet<NodeId>;
   /** Files and new folders that show just as they are on disk, unless another has their name. */
   readonly onDisk: ReadonlySet<NodeId>;
+  readonly revived: ReadonlySet<NodeId>;
 }
 
 export type RecordState = ReturnType<typeof begin>;
@@ -118,10 +121,10 @@ function begin(
   input: WritePlanInput,
   draft: OpSink,
   options: CommitOptions,
-  findings: Findings,
+  findings: FindingsWithReturned,
   raced: ReadonlySet<NodeId>,
 ) {
-  const { found } = findings;
+  const { found, returned } = findings;
   const { replica, commitsEachSave } = input;
   const { storage } = replica.ports;
   const nowMs = input.nowMs();
@@ -141,8 +144,9 @@ function begin(
     refused: [...found.refused],
     mayReadOnce: readOnceTest(input, found.added),
     needStrong: [] as StrongNeed[],
-
     raced,
+    returned,
+    revived: new Set<NodeId>(),
     modes: new PrivacyRecorder(replica, draft),
     // A strong commit conflicts with concurrent edits anyway, and a restore brings the same document.
     replacements: draft.whole || options.restored ? null : new ReplacementFinder(input, findings),
@@ -163,13 +167,15 @@ export async function addScanToDraft(
   options: CommitOptions,
   taken: Findings,
 ): Promise<ScanToDraftResult> {
-  const findings = withoutTakenPaths(options.movesOnly ? onlyMoves(taken) : taken);
+  const free = withoutTakenPaths(options.movesOnly ? onlyMoves(taken) : taken);
+  // The strong log can't revive worknodes.
+  const findings = draft.whole ? { ...free, returned: new Map() } : withReturned(input, free);
   const { found, moves } = findings;
   const raced = await nodesWithRaceNotes(input.replica.ports.storage);
   const recording = begin(input, draft, options, findings, raced);
   const staying = addConflictingDeletesAndMoves(input, draft, findings);
   const { progress, blobs } = input.replica;
-  draft.expectFiles?.(found.added.length - moves.moved.size);
+  draft.expectFiles?.(found.added.length - moves.moved.size - findings.returned.size);
   await blobs.withSharedPacks(() =>
     forEachInSteps(progress, 'reading', found.added.toSorted(byPath), (item) => {
       const from = moves.moved.get(item.path);
@@ -178,7 +184,7 @@ export async function addScanToDraft(
   );
   await forEachInSteps(progress, 'reading', found.modified, (item) => recordEdit(recording, item));
   for (const entry of deletedEntries(findings)) recordDelete(recording, entry, staying.has(entry));
-  const { put, removed, refused, late, texts, onDisk, state } = recording;
+  const { put, removed, refused, late, texts, onDisk, revived, state } = recording;
   if (!options.restored) await notePrivacyChanges(input.replica.ports.storage, state, put);
   const kept = new Set(put.map((entry) => entry.path));
   const nodeOf = (folder: string): NodeId | null => folderAt(recording, folder);
@@ -190,6 +196,7 @@ export async function addScanToDraft(
     late,
     texts,
     onDisk,
+    revived,
   };
 }
 
@@ -207,7 +214,9 @@ function recordNew(recording: RecordState, item: ScannedItem): void | Promise<vo
     recording.refused.push({ path, why: 'its folder was refused' });
     return;
   }
+  const former = recording.returned.get(path);
   if (type === 'folder') {
+    if (former !== undefined) return recordReturned(recording, item, former);
     const node = draft.create(parent, baseName(path), 'folder');
     recording.folders.set(path, node);
     recording.modes.addNew(node, item);
@@ -219,6 +228,7 @@ function recordNew(recording: RecordState, item: ScannedItem): void | Promise<vo
   if (taken !== null) return recordOverDecided(recording, item, taken);
   const create = (read: ScannedItem, content: ScannedContent | null): void => {
     if (content === null) return;
+    if (former?.hash === read.hash) return recordReturned(recording, read, former);
     writeContent(recording, draft.create(parent, baseName(path), type), read, content, null);
   };
   if (item.isLeftToCommit !== true)

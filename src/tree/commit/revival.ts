@@ -5,6 +5,7 @@
  */
 import type { WorkDir } from '../../core/ports.js';
 import type { OpSink } from '../../repo/draft.js';
+import type { FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import type { TreeEntry } from '../snapshot/entry.js';
@@ -56,7 +57,10 @@ export async function forgetGoneFiles(
 /** A stat signature that matches no file, so the next scan reads the file's content. */
 const UNREAD = { size: 0, mtimeMs: -1, ctimeMs: 0, birthtimeMs: 0, ino: 0 };
 
-function staleEntry(replica: Replica, { node, path, type }: ViewEntry): TreeEntry {
+export function staleEntry(
+  replica: FoldedState,
+  { node, path, type }: Pick<ViewEntry, 'node' | 'path' | 'type'>,
+): TreeEntry {
   // The restore has written the file with this device's umask, which is no change.
   const privacy = { isPrivate: isPrivateNode(replica.view, node), hasOwnMode: true };
   const entry = { path, node, type, stamp: null, hash: '', base: null, invalid: false, privacy };

@@ -19,6 +19,8 @@ interface GuardInput {
     readonly ports?: { readonly storage: Storage };
   };
   readonly dir: WorkDir;
+  /** Whether a deleted file is back. It adds nothing to the history, so it may have any size. */
+  readonly isReturned?: (path: string) => boolean;
 }
 
 /** What the user has said about new files that a guard would leave out. */
@@ -61,7 +63,7 @@ export function withoutLargeOrSecret(
 }
 
 function refusalOf(
-  { replica, dir }: GuardInput,
+  { replica, dir, isReturned }: GuardInput,
   { path, type, stat, isLeftToCommit }: ScannedItem,
   consent: NewFileConsent,
   describe: SecretTest,
@@ -70,7 +72,8 @@ function refusalOf(
   const why = isAllowed(path, consent)
     ? null
     : whyTooLarge(replica.config, path, stat.size, consent.allFiles);
-  if (why !== null) return { ...skippedPath(path, why), guard: 'size' };
+  if (why !== null && isReturned?.(path) !== true)
+    return { ...skippedPath(path, why), guard: 'size' };
   // The commit checks the content of a file that is left to it, when it reads the file.
   const head = isLeftToCommit === true ? null : dir.read(path, SECRET_SCAN_BYTES);
   return secretRefusal(path, describe(path, head), consent);
