@@ -6,6 +6,7 @@
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath, BODY_FIELD_PATH } from '../../core/model/op.js';
 import { forEachInSteps } from '../../core/progress.js';
+import { encodeText } from '../../core/text/textForm.js';
 import { diffToTextRuns } from '../../crdt/diff/diff.js';
 import { register } from '../../crdt/register.js';
 import { fieldState } from '../../crdt/registry.js';
@@ -61,13 +62,14 @@ import { supportsFields } from '../text/renderFields.js';
 import {
   currentBase,
   EMPTY_BASE,
+  fileHash,
   matchesEntryHash,
   renderDocumentAtPath,
   withCurrentFieldTypes,
   textWithFields,
 } from '../text/renderFile.js';
 import { withUnseenValues } from '../text/unseenValues.js';
-import { parseSavedFile } from '../text/parseFile.js';
+import { parseSavedFile, textToCommit } from '../text/parseFile.js';
 import {
   contentOf,
   isTextWrittenWhole,
@@ -492,8 +494,10 @@ function writeText(
   const opened = isReplaced && from !== null ? { ...from, base: null } : from;
   const version = editedVersion(recording, found.path, node, opened, saved.text);
   const { base, text: docText, rules } = version;
-  const { item, content } = withoutFieldEdits(recording.options, node, base, found, saved);
-  const projection = renderDocumentAtPath(docText, item.path, base.fields);
+  const projection = renderDocumentAtPath(docText, found.path, base.fields);
+  const quoted = { ...saved, text: textToCommit(found.path, projection, saved.text) };
+  const sent = itemAsSent(draft, found, saved, quoted.text);
+  const { item, content } = withoutFieldEdits(recording.options, node, base, sent, quoted);
   const types = withCurrentFieldTypes(replica, node, schema);
   const read = parseSavedFile(item.path, projection, content.text, types);
   const changes = draft.whole
@@ -541,6 +545,17 @@ function writeText(
   // If the user reverted an uncommitted edit, the incoming changes that it blocked can be written.
   const isTakenBack = from !== null && !edited && changes.length === 0;
   if (isTakenBack) replica.markOutdated(node);
+}
+
+/** `acceptedStrongText` recognises a strong commit's text by its hash, which added quotes change. */
+function itemAsSent(
+  draft: OpSink,
+  item: ScannedItem,
+  saved: ScannedText,
+  text: string,
+): ScannedItem {
+  if (!draft.whole || text === saved.text) return item;
+  return { ...item, hash: fileHash(encodeText(text, saved.form)) };
 }
 
 /** Whether an edited text needs no look after its commit: it is plain, and nobody else changed it. */
