@@ -114,10 +114,10 @@ describe('pages', () => {
     assert.doesNotMatch(screensOf(page), /\b(anchor|claim|delegate|entry|term|token|voter)s?\b/i);
   });
 
-  it('have at most 83,000 words in the manual, as wc counts them', () => {
-    const manual = pages.filter((page) => page.startsWith('docs/'));
+  it('have at most 43,000 words in the guide and the reference, as wc counts them', () => {
+    const manual = pages.filter((page) => /^docs\/(guide|reference)\//.test(page));
     const words = manual.flatMap((page) => matches(read(page), /\S+/g)).length;
-    assert.ok(words <= 83_000, `the manual has ${words} words; cut what it says twice`);
+    assert.ok(words <= 43_000, `the manual has ${words} words; cut what it says twice`);
   });
 
   it('have the version of the package in the changelog and the deploy files', () => {
