@@ -53,7 +53,7 @@ export interface Signatures {
   'import beads': { args: [Word]; switches: never; options: 'into' };
   'import git': { args: [Word, (Word | undefined)?]; switches: never; options: never };
   'import github': { args: [Word]; switches: never; options: 'into' };
-  'init': { args: [(Word | undefined)?]; switches: 'no-recovery-key' | 'tasks' | 'sandbox' | 'here' | 'fresh'; options: 'name' | 'recovery-key' };
+  'init': { args: [(Word | undefined)?]; switches: 'no-recovery-key' | 'tasks' | 'sandbox' | 'here' | 'yes' | 'y' | 'fresh'; options: 'name' | 'recovery-key' };
   'invite': { args: []; switches: never; options: 'act' | 'path' | 'expires' | 'via' | 'out' | 'name' };
   'job answer': { args: [Word, Word]; switches: never; options: never };
   'job cancel': { args: [Word]; switches: never; options: 'timeout' };
@@ -80,9 +80,9 @@ export interface Signatures {
   'new': { args: [PathArgument]; switches: 'task' | 'strong'; options: 'type' | 'set' | 'body' | 'message' | 'm' | 'token' | 'timeout' | 'ticket' | 'as' };
   'note': { args: [Word, ...Word[]]; switches: never; options: 'token' | 'timeout' };
   'pair': { args: []; switches: 'own' | 'no-lan'; options: 'act' | 'path' | 'expires' | 'relay' | 'via' | 'out' | 'name' };
-  'pull': { args: [...Word[]]; switches: 'commit' | 'dry-run' | 'n' | 'patch' | 'p' | 'all' | 'lan' | 'fail-on-conflict' | 'fail-on-undelivered' | 'tags' | 'prune' | 'progress' | 'no-progress' | 'stat' | 'no-stat' | 'v' | 'rebase' | 'r' | 'no-rebase' | 'autostash' | 'ff' | 'no-ff' | 'no-edit' | 'ff-only' | 'old-versions'; options: 'message' | 'm' | 'token' | 'retry' | 'tolerate' };
+  'pull': { args: [...Word[]]; switches: 'commit' | 'allow-mass-change' | 'dry-run' | 'n' | 'patch' | 'p' | 'all' | 'lan' | 'fail-on-conflict' | 'fail-on-undelivered' | 'tags' | 'prune' | 'progress' | 'no-progress' | 'stat' | 'no-stat' | 'v' | 'rebase' | 'r' | 'no-rebase' | 'autostash' | 'ff' | 'no-ff' | 'no-edit' | 'ff-only' | 'old-versions'; options: 'message' | 'm' | 'token' | 'retry' | 'tolerate' };
   'purge': { args: [...PathArgument[]]; switches: 'keep' | 'ignore' | 'status' | 'yes' | 'force'; options: 'message' | 'timeout' };
-  'push': { args: [...Word[]]; switches: 'commit' | 'dry-run' | 'n' | 'patch' | 'p' | 'all' | 'lan' | 'fail-on-conflict' | 'fail-on-undelivered' | 'tags' | 'prune' | 'progress' | 'no-progress' | 'stat' | 'no-stat' | 'v' | 'set-upstream' | 'u' | 'follow-tags' | 'force' | 'f'; options: 'message' | 'm' | 'token' | 'retry' | 'tolerate' };
+  'push': { args: [...Word[]]; switches: 'commit' | 'allow-mass-change' | 'dry-run' | 'n' | 'patch' | 'p' | 'all' | 'lan' | 'fail-on-conflict' | 'fail-on-undelivered' | 'tags' | 'prune' | 'progress' | 'no-progress' | 'stat' | 'no-stat' | 'v' | 'set-upstream' | 'u' | 'follow-tags' | 'force' | 'f'; options: 'message' | 'm' | 'token' | 'retry' | 'tolerate' };
   'quarantine adopt': { args: [...Word[]]; switches: 'all'; options: 'device' | 'token' };
   'quarantine list': { args: []; switches: never; options: 'limit' | 'n' | 'after' };
   'ready': { args: [(Word | undefined)?]; switches: never; options: 'limit' };
@@ -112,7 +112,7 @@ export interface Signatures {
   'stats': { args: []; switches: 'advice' | 'prometheus'; options: never };
   'status': { args: [...PathArgument[]]; switches: 'all' | 'short' | 's' | 'porcelain' | 'null' | 'z' | 'ignored' | 'no-untracked' | 'branch' | 'b' | 'check'; options: 'device' | 'max-lag' };
   'strong release': { args: [PathArgument, ...Word[]]; switches: never; options: 'timeout' };
-  'sync': { args: [...Word[]]; switches: 'commit' | 'dry-run' | 'n' | 'patch' | 'p' | 'all' | 'lan' | 'fail-on-conflict' | 'fail-on-undelivered' | 'tags' | 'prune' | 'progress' | 'no-progress' | 'stat' | 'no-stat' | 'v' | 'follow'; options: 'message' | 'm' | 'token' | 'retry' | 'tolerate' };
+  'sync': { args: [...Word[]]; switches: 'commit' | 'allow-mass-change' | 'dry-run' | 'n' | 'patch' | 'p' | 'all' | 'lan' | 'fail-on-conflict' | 'fail-on-undelivered' | 'tags' | 'prune' | 'progress' | 'no-progress' | 'stat' | 'no-stat' | 'v' | 'follow'; options: 'message' | 'm' | 'token' | 'retry' | 'tolerate' };
   'tag': { args: [(Word | undefined)?, (Word | undefined)?]; switches: 'list' | 'l' | 'show' | 'force' | 'f' | 'delete' | 'd' | 'annotate' | 'a' | 'sign' | 's' | 'strong'; options: 'message' | 'm' | 'expect' | 'wait' | 'max-lag' | 'token' | 'timeout' | 'ticket' | 'as' };
   'unbundle': { args: [Word]; switches: never; options: never };
   'undo': { args: [(Word | undefined)?]; switches: 'run' | 'keep' | 'if-head' | 'dry-run' | 'strong' | 'yes' | 'y'; options: 'author' | 'since' | 'until' | 'timeout' | 'token' };

@@ -27,8 +27,9 @@ export interface RevertedFile {
 export function findRevertedPaths(
   { replica, dir, state }: Pick<WritePlanInput, 'replica' | 'dir' | 'state'>,
   findings: Findings,
-  { refused, late }: ScanToDraftResult,
+  { refused, late, revived, put }: ScanToDraftResult,
 ): readonly string[] {
+  const statAt = (path: string): FileStat | null => unlessPathFault(() => statOf(dir, path));
   // A save from an editor is newer than the recorded file, so most commits never ask the history.
   const reverts = ({ node, stamp }: TreeEntry, stat: FileStat | null): boolean =>
     stat !== null &&
@@ -41,14 +42,18 @@ export function findRevertedPaths(
   });
   // A missing file has no time, but `rsync -a --delete` gives its folder the time of the copy.
   const folderAbove = (path: string): FileStat | null =>
-    path === ''
-      ? null
-      : (unlessPathFault(() => statOf(dir, parentPath(path))) ?? folderAbove(parentPath(path)));
+    path === '' ? null : (statAt(parentPath(path)) ?? folderAbove(parentPath(path)));
   const removed = deletedEntries(findings).filter(
     (entry) => entry.type === 'file' && reverts(entry, folderAbove(entry.path)),
   );
+  const returned = put.filter(
+    ({ node, type, path }) =>
+      revived.has(node) && type === 'file' && predatesOthersDelete(replica, node, statAt(path)),
+  );
   const spared = new Set([...refused.map(({ path }) => path), ...late]);
-  return [...replaced, ...removed].flatMap(({ path }) => (spared.has(path) ? [] : path)).sort();
+  return [...replaced, ...removed, ...returned]
+    .flatMap(({ path }) => (spared.has(path) ? [] : path))
+    .sort();
 }
 
 /** Whether another device has changed a worknode in a way that a file of that time can't have. */
@@ -66,4 +71,14 @@ function lacksOthersChange(replica: Replica, node: NodeId, fileMs: number): bool
   return decided.some(
     (each) => isLater(each) && strong.history.commit(each.index).author !== device,
   );
+}
+
+function predatesOthersDelete(
+  { history, view, device }: Replica,
+  node: NodeId,
+  stat: FileStat | null,
+): boolean {
+  const last = view.record(node).deletes.at(-1);
+  if (last === undefined || history.log(last.log)?.dev === device) return false;
+  return isDatedBefore(stat, hlcMs(history.record(last)?.hlc ?? 0n));
 }
