@@ -16,6 +16,8 @@ export interface Invocation {
   /** The command's name, such as `remote add`. */
   readonly command?: string | undefined;
   readonly flags?: RepeatedFlags | undefined;
+  /** Hears of each printed command, so that a screen can keep it on one line. */
+  readonly onCommand?: ((line: string) => void) | undefined;
 }
 
 /** The flags without which a hint would act as somebody else, or under other conditions. */

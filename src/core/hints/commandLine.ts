@@ -3,7 +3,7 @@
  * Printing it quotes its words, and makes it work in the user's folder and with the user's flags.
  */
 import { shellQuoteIfNeeded } from '../text/shellQuote.js';
-import { Phrase, printText, type Invocation, type Subject, type UserText } from '../phrase.js';
+import { Phrase, printText, say, type Invocation, type Subject, type UserText } from '../phrase.js';
 import { SHARED_FLAGS, type Signatures } from './signatures.js';
 
 /** In a sentence, it is a word for another program, such as `chmod`, which knows nothing of `-C`. */
@@ -103,7 +103,7 @@ class CommandLine extends Phrase {
     // Such a word would be taken for a flag.
     const dashed = args.findIndex((word) => /^'?-./.test(word));
     if (dashed >= 0) trailing.unshift(...args.splice(dashed));
-    return [
+    const line = [
       'wn',
       ...(directory == null ? [] : ['-C', print(directory)]),
       this.name,
@@ -112,6 +112,8 @@ class CommandLine extends Phrase {
       ...flagsOf(after),
       ...(trailing.length > 0 ? ['--', ...trailing] : []),
     ].join(' ');
+    given.onCommand?.(line);
+    return line;
   }
 
   /** The user's flags that mean the same for this command, and that go with its own flags. */
@@ -157,6 +159,36 @@ function printWord(word: Word, invocation: Invocation): string {
 }
 
 /** A text whose commands run on another machine or in another copy, without this user's folder and flags. */
-export function elsewhere(text: UserText): string {
-  return printText(text);
+export function elsewhere(text: UserText): Phrase {
+  return new Elsewhere(text);
+}
+
+class Elsewhere extends Phrase {
+  constructor(private readonly text: UserText) {
+    super();
+  }
+
+  print({ onCommand }: Invocation): string {
+    return printText(this.text, { onCommand });
+  }
+}
+
+/** A command of another program, or several that are typed as one line: shell`chmod 600 ${path}`. */
+export function shell(
+  words: TemplateStringsArray,
+  ...values: readonly (UserText | number)[]
+): Phrase {
+  return new ShellLine(say(words, ...values));
+}
+
+class ShellLine extends Phrase {
+  constructor(private readonly text: UserText) {
+    super();
+  }
+
+  print(invocation: Invocation): string {
+    const line = printText(this.text, invocation);
+    invocation.onCommand?.(line);
+    return line;
+  }
 }
