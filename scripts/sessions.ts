@@ -14,6 +14,7 @@ export const PAIRING_PICTURE = 'docs/img/up.svg';
 /** Files with sessions in them. */
 export const SESSION_FILES = [
   PAIRING_PICTURE,
+  'README.md',
   ...readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
     .map((name) => `docs/${name}`)
     .filter((path) => path.endsWith('.md') && read(path).includes('```console\n')),

@@ -102,6 +102,8 @@ describe('pages', () => {
     const words = matches(read('README.md'), /\S+/g).length;
     assert.ok(words <= 700, `the README has ${words} words`);
     assert.doesNotMatch(read('README.md'), /<!--/);
+    const blocks = matches(read('README.md'), /^```\w+\n.*?^```$/gms).join('\n');
+    assert.deepEqual(matches(blocks, /^.{81,}/gm), []);
   });
 
   it('have a tutorial that defines at most eight terms, each before a screen shows it', () => {

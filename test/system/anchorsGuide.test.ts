@@ -23,19 +23,12 @@ const DEVICES = ['desk', 'lap'];
 const RACES = rounds(20, 4);
 const SYNC_WAIT_MS = 120_000;
 
-/** A comment says where a line is typed. It holds for the rest of its block, or until the next one. */
-const PLACES: readonly (readonly [RegExp, (line: string) => Command[]])[] = [
-  [/on the laptop/, (line) => [at('lap', line)]],
-  [/on the first device|copy this file|cron syncs/, (line) => [at('desk', line)]],
-  [/on the web server/, (line) => [at('web', line)]],
-  [/on each host/, (line) => ANCHORS.map((name) => at(name, line.replace('a1', name)))],
-  [/each printed address/, (line) => ANCHORS.map((name) => at('desk', line.replace('a1', name)))],
-  [/then on your other devices/, (line) => DEVICES.map((name) => at(name, line))],
-  [
-    /store the printed secret/,
-    (line) => [at('desk', line.includes('member') ? `${line} > ~/ticket` : line)],
-  ],
-  [/in the job/, (line) => [at('ci', line)]],
+/** The comment at the top of a block says where its lines are typed. */
+const PLACES: readonly (readonly [RegExp, string])[] = [
+  [/^# on your desktop/, 'desk'],
+  [/^# on your laptop/, 'lap'],
+  [/^# on each anchor/, 'a1'],
+  [/^# in each job/, 'ci'],
 ];
 
 /**
@@ -50,11 +43,13 @@ const at = (host: string, line: string): Command => ({ host, line });
 /** Leaves out `npm`, which needs a registry: the hosts have this checkout's `wn`. */
 function readmeCommands(): Command[] {
   return [...README.matchAll(/^```sh\n(.*?)^```$/gms)].flatMap(([, block]) => {
-    let place = (line: string): Command[] => [at('desk', line)];
-    return block!.split('\n').flatMap((text) => {
-      const [line = '', comment = ''] = text.split(/ +# /);
-      place = PLACES.find(([words]) => words.test(comment))?.[1] ?? place;
-      return /^($|#|npm )/.test(line) ? [] : place(line);
+    const [place = '', ...lines] = block!.trimEnd().split('\n');
+    if (place.includes('checkout')) return [];
+    const [, host] = PLACES.find(([words]) => words.test(place)) ?? assert.fail(place);
+    return lines.flatMap((text) => {
+      const line = text.split(/ +# /)[0]! + (text.includes('printed secret') ? ' > ~/ticket' : '');
+      if (!line.includes('a1')) return at(host, line);
+      return ANCHORS.map((name) => at(host.replace('a1', name), line.replace('a1', name)));
     });
   });
 }
@@ -73,7 +68,7 @@ describe('the README, and the guide to SSH, anchors, cron and CI', function () {
     const why = whyNoHosts();
     if (why !== null) skip(this, why);
     [top, network] = [scratch(), new Network()];
-    hosts = createHosts(network, top, [...DEVICES, 'server', 'ci', 'web', ...ANCHORS]);
+    hosts = createHosts(network, top, [...DEVICES, 'server', 'ci', 'ben', ...ANCHORS]);
     operator = new Operator(hosts);
     fs.cpSync(join(ROOT, 'docs'), fileAt('desk', 'notes'), { recursive: true });
     await hosts.get('server')!.startSshd();
@@ -130,10 +125,11 @@ describe('the README, and the guide to SSH, anchors, cron and CI', function () {
       const WN_TICKET = textAt('desk', 'ticket') ?? '';
       const printed = await operator.type(host, typed, host === 'ci' ? { WN_TICKET } : {});
       assert.doesNotMatch(printed, /nothing to commit/, line);
-      if (line.includes('cat party.md')) assert.match(printed, /^We meet at six. Bring lamps.$/m);
+      if (host === 'ci') assert.match(printed, /^1$/m);
     }
     const drawn = '---\nbuild: 1\n---\n';
-    assert.equal(textAt('web', 'site/counters.md'), drawn, 'the job hasn’t waited');
+    await operator.type('ben', 'wn join ben.invitation');
+    assert.equal(textAt('ben', 'notes/counters.md'), drawn);
     await untilSynced(() =>
       ['desk', 'server'].filter((name) => textAt(name, 'notes/counters.md') !== drawn),
     );
