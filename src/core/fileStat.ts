@@ -40,3 +40,10 @@ export const OPEN_FOR_WRITING: Advice = {
 export function isInUse({ why }: { readonly why: UserText }): boolean {
   return adviceOf(why).isInUse === true;
 }
+
+/** Reproducible builds give all files a time before this one, which says nothing about their age. */
+const REAL_TIMES_FROM_MS = Date.UTC(2001, 0);
+
+export function isDatedBefore(stat: FileStat | null, timeMs: number): boolean {
+  return stat !== null && stat.mtimeMs >= REAL_TIMES_FROM_MS && stat.mtimeMs <= timeMs;
+}

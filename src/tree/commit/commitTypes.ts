@@ -4,7 +4,8 @@ import type { Hlc } from '../../core/model/hlc.js';
 import type { Value } from '../../crdt/value.js';
 import type { SkippedPath } from '../paths/names.js';
 import type { HeldChange, Supervision } from '../scan/massChange.js';
-import type { Findings } from '../scan/moves.js';
+import type { DetectedMoves, Findings } from '../scan/moves.js';
+import type { ScanResult } from '../scan/scan.js';
 import type { ChangeSelection } from '../scan/selection.js';
 import type { TreeState } from '../snapshot/state.js';
 import type { FileWithInvalidFields } from '../text/invalid.js';
@@ -46,6 +47,9 @@ export interface CommitOptions extends ChangeSelection, Supervision {
   /** Called with the changed files that stay out because `.wnignore` names them. */
   readonly onUnsynced?: (paths: readonly string[]) => void;
 }
+
+/** Moves the changes that the user didn't mean from a scan's findings to its `refused`. */
+export type ScanGuard = (state: TreeState, found: ScanResult, moves: DetectedMoves) => ScanResult;
 
 /** The changes on disk that a draft has taken. `state` doesn't have them yet. */
 export interface RecordedScan {

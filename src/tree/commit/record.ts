@@ -6,7 +6,6 @@
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath, BODY_FIELD_PATH } from '../../core/model/op.js';
 import { forEachInSteps } from '../../core/progress.js';
-import { encodeText } from '../../core/text/textForm.js';
 import { diffToTextRuns } from '../../crdt/diff/diff.js';
 import { register } from '../../crdt/register.js';
 import { fieldState } from '../../crdt/registry.js';
@@ -52,6 +51,7 @@ import { unchangedItem, type Findings } from '../scan/moves.js';
 import { ReplacementFinder } from './replacement.js';
 import { withReturned, type FindingsWithReturned } from './findReturned.js';
 import { recordReturned } from './recordReturned.js';
+import { withQuotedNames } from './quotedNames.js';
 import { placeOps } from './placeOps.js';
 import { addEditOps } from './restoreOps.js';
 import { fullyTrackedFolderEntries } from '../scan/listedFolders.js';
@@ -62,14 +62,13 @@ import { supportsFields } from '../text/renderFields.js';
 import {
   currentBase,
   EMPTY_BASE,
-  fileHash,
   matchesEntryHash,
   renderDocumentAtPath,
   withCurrentFieldTypes,
   textWithFields,
 } from '../text/renderFile.js';
 import { withUnseenValues } from '../text/unseenValues.js';
-import { parseSavedFile, textToCommit } from '../text/parseFile.js';
+import { parseSavedFile } from '../text/parseFile.js';
 import {
   contentOf,
   isTextWrittenWhole,
@@ -495,8 +494,7 @@ function writeText(
   const version = editedVersion(recording, found.path, node, opened, saved.text);
   const { base, text: docText, rules } = version;
   const projection = renderDocumentAtPath(docText, found.path, base.fields);
-  const quoted = { ...saved, text: textToCommit(found.path, projection, saved.text) };
-  const sent = itemAsSent(draft, found, saved, quoted.text);
+  const [sent, quoted] = withQuotedNames(draft, projection, found, saved);
   const { item, content } = withoutFieldEdits(recording.options, node, base, sent, quoted);
   const types = withCurrentFieldTypes(replica, node, schema);
   const read = parseSavedFile(item.path, projection, content.text, types);
@@ -545,17 +543,6 @@ function writeText(
   // If the user reverted an uncommitted edit, the incoming changes that it blocked can be written.
   const isTakenBack = from !== null && !edited && changes.length === 0;
   if (isTakenBack) replica.markOutdated(node);
-}
-
-/** `acceptedStrongText` recognises a strong commit's text by its hash, which added quotes change. */
-function itemAsSent(
-  draft: OpSink,
-  item: ScannedItem,
-  saved: ScannedText,
-  text: string,
-): ScannedItem {
-  if (!draft.whole || text === saved.text) return item;
-  return { ...item, hash: fileHash(encodeText(text, saved.form)) };
 }
 
 /** Whether an edited text needs no look after its commit: it is plain, and nobody else changed it. */

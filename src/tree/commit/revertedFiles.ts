@@ -2,17 +2,16 @@
  * Finds the files of a commit that were copied in with their old times, and so take back a change of
  * another device. The commit takes them as they are, since a rollback looks like an old backup.
  */
+import { isDatedBefore } from '../../core/fileStat.js';
 import { hlcMs } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { FileStat } from '../../core/ports.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { parentPath } from '../paths/names.js';
-import { isDatedBefore } from '../restored/copyAge.js';
 import { deletedEntries } from '../scan/leftOut.js';
 import type { Findings } from '../scan/moves.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { Versions, type AnyCommit } from '../versions/versions.js';
 import { statOf, unlessPathFault } from '../write/onDisk.js';
 import type { WritePlanInput } from '../write/plan.js';
 import type { ScanToDraftResult } from './record.js';
@@ -59,8 +58,8 @@ export function findRevertedPaths(
 /** Whether another device has changed a worknode in a way that a file of that time can't have. */
 function lacksOthersChange(replica: Replica, node: NodeId, fileMs: number): boolean {
   const { history, view, strong, device } = replica;
-  const [versions, record] = [new Versions(replica), view.record(node)];
-  const isLater = (commit: AnyCommit): boolean => hlcMs(versions.timeOf(commit)) > fileMs;
+  const record = view.record(node);
+  const isLater = (ref: CommitRef): boolean => hlcMs(history.record(ref)?.hlc ?? 0n) > fileMs;
   const isOwn = ({ log }: CommitRef): boolean => history.log(log)?.dev === device;
   const newest = [...record.touches].map(([log, seq]) => ({ log, seq }));
   // An earlier change may have arrived only after this device had committed the file.
@@ -68,9 +67,9 @@ function lacksOthersChange(replica: Replica, node: NodeId, fileMs: number): bool
   const wasUnseen = (ref: CommitRef): boolean => ownLater.some((own) => !history.inPast(ref, own));
   if (newest.some((ref) => !isOwn(ref) && (isLater(ref) || wasUnseen(ref)))) return true;
   const decided = record.strong === null ? [] : [...strong.history.changesOf(node)];
-  return decided.some(
-    (each) => isLater(each) && strong.history.commit(each.index).author !== device,
-  );
+  return decided
+    .map(({ index }) => strong.history.commit(index))
+    .some(({ hlc, author }) => author !== device && hlcMs(hlc) > fileMs);
 }
 
 function predatesOthersDelete(

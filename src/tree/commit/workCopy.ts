@@ -18,7 +18,7 @@ import { keepingPrivate } from '../private/review.js';
 import type { WritePlanInput } from '../write/plan.js';
 import { claimedInDraft } from './claimedFiles.js';
 import { restampFutureCommits } from './clockAhead.js';
-import type { CommitOptions, CommitOutcome, RecordedScan } from './commitTypes.js';
+import type { CommitOptions, CommitOutcome, RecordedScan, ScanGuard } from './commitTypes.js';
 import { refuseWhileDeciding } from './decidingLock.js';
 import { closeSaves, noteSave } from './saveRecord.js';
 import { commitDespiteIndexDamage, type BeforeWrite } from './indexDamage.js';
@@ -54,7 +54,6 @@ import {
   withoutEarlierFailures,
   type MaterialiseResult,
 } from '../write/materialise.js';
-import type { DetectedMoves } from '../scan/moves.js';
 import { forbiddenChanges } from './forbidden.js';
 import { permittedChanges } from './permittedChanges.js';
 import { checkDraft } from './checkDraft.js';
@@ -71,7 +70,6 @@ import { checkAfterNewIndex } from './repairTreeState.js';
 import { TreeStateCache, type ScanKeeper } from './treeStateCache.js';
 import { findRevertedPaths } from './revertedFiles.js';
 import { reviveInDraft } from './revival.js';
-import type { ScanResult } from '../scan/scan.js';
 import { storeOpenFileWaits } from '../scan/openPrograms.js';
 import type { Schema } from '../fields/schema.js';
 import { forgetReplacedVersions } from '../text/staleSave.js';
@@ -90,7 +88,7 @@ import { findChanges } from './findChanges.js';
 import { followMovedCommits } from './movedBases.js';
 import { failureOfUpdate, type UpdateFailure } from '../follow/writtenMove.js';
 
-export type { CommitOptions, CommitOutcome, StrongCommitInfo } from './commitTypes.js';
+export type { CommitOptions, CommitOutcome, ScanGuard, StrongCommitInfo } from './commitTypes.js';
 
 export type Update = () => Promise<MaterialiseResult>;
 type Paths = readonly string[];
@@ -98,9 +96,6 @@ type LockedWork<T> = (state: TreeState, finished: MaterialiseResult) => Promise<
 type Fill = (draft: Draft) => void;
 
 const NO_COMMIT = { last: null, ops: 0 } as const;
-
-/** Moves the changes that the user didn't mean from a scan's findings to its `refused`. */
-export type ScanGuard = (state: TreeState, found: ScanResult, moves: DetectedMoves) => ScanResult;
 
 /** Through these callbacks the layers above take part in commits and updates, under the lock. */
 export interface WorkCopyOptions {

@@ -6,6 +6,7 @@
  * file that got there later, the folder was copied after that, and any difference is the user's.
  */
 import { memoize } from '../../core/collections.js';
+import { isDatedBefore } from '../../core/fileStat.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { commitOfStamp, type CommitRef } from '../../repo/history/api.js';
 import type { FileStat } from '../../core/ports.js';
@@ -16,8 +17,6 @@ import { WITNESS, type RestoredFolder } from './placeNote.js';
 
 /** The files that one command writes or records are about this far apart. */
 const SAME_MOMENT_MS = 50;
-/** Reproducible builds give all files a time before this one, which says nothing about their age. */
-const REAL_TIMES_FROM_MS = Date.UTC(2001, 0);
 const SAMPLED_FILES_MAX = 32;
 
 export class CopyAge {
@@ -116,8 +115,4 @@ export class CopyAge {
   private stat(path: string): FileStat | null {
     return unlessPathFault(() => statOf(this.places.dir, path));
   }
-}
-
-export function isDatedBefore(stat: FileStat | null, timeMs: number): boolean {
-  return stat !== null && stat.mtimeMs >= REAL_TIMES_FROM_MS && stat.mtimeMs <= timeMs;
 }

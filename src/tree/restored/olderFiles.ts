@@ -4,6 +4,7 @@
  */
 import { groupBy } from '../../core/collections.js';
 import { unlessDamaged } from '../../core/errors.js';
+import { isDatedBefore } from '../../core/fileStat.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { decodeText, encodeText } from '../../core/text/textForm.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
@@ -16,7 +17,7 @@ import { textOfEntry } from '../text/editedBase.js';
 import { readForDecoding } from '../text/fileBytes.js';
 import { wordDistance } from '../text/nearestBase.js';
 import { statOf, unlessPathFault } from '../write/onDisk.js';
-import { CopyAge, isDatedBefore } from './copyAge.js';
+import { CopyAge } from './copyAge.js';
 import { findDisplacedEdits, type DisplacedEdit } from './displacedEdits.js';
 import { HeldVersions } from './heldVersions.js';
 import type { RestoredFolder } from './placeNote.js';
