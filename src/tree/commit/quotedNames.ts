@@ -2,7 +2,7 @@
 import { encodeText } from '../../core/text/textForm.js';
 import type { OpSink } from '../../repo/draft.js';
 import type { ScannedItem } from '../scan/scan.js';
-import type { ScannedText } from '../commit/fieldsLeftOut.js';
+import type { ScannedText } from './fieldsLeftOut.js';
 import { textToCommit } from '../text/parseFile.js';
 import type { RenderedDocument } from '../text/renderFields.js';
 import { fileHash } from '../text/renderFile.js';
