@@ -81,6 +81,16 @@ describe('a subfolder that holds a repository', function () {
     assert.deepEqual(contents(), before);
   });
 
+  it('leaves no file at its old path that has moved in while the folder is ignored', async () => {
+    await desk.ok('mv', 'top.md', 'a/trip/top.md');
+    await assertWaits();
+    await assertIgnoringHelps();
+    assert.equal(lap.has('top.md'), false);
+    for (const path of ['a/trip/.git', '.wnignore']) lap.remove(path);
+    await lap.ok('sync', '-m', 'again');
+    assert.equal(lap.read('a/trip/top.md'), 'Top.\n');
+  });
+
   it('gets no deleted file back from wn restore', async () => {
     lap.remove('a/trip/one.md');
     assert.notEqual((await lap.run('restore', 'a/trip/one.md')).exit, 0);

@@ -64,4 +64,9 @@ export async function explainNewerFiles(input: RestoredFolder): Promise<void> {
   if (put.length + removed.length > 0) await state.store(replica, put, removed);
   for (const file of leftOver) removeLeftOver(input, file);
   await writeJsonList(storage, UNEXPLAINED, left);
+  const count = put.length + leftOver.length;
+  if (count > 0)
+    replica.ports.onRepair?.(
+      `this folder was copied or restored; wn has found ${count} of its files in the history, and brings them up to date`,
+    );
 }

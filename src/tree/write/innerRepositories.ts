@@ -22,7 +22,7 @@ import { unsyncedAfterWriting } from './withheld.js';
 export interface InnerRepositoryPlan {
   /** The targets that may be written. */
   readonly targets: WriteTargets;
-  /** The other targets. */
+  /** The worknodes that stay outdated. */
   readonly held: readonly NodeId[];
   /** The inner repositories for which changes wait. */
   readonly waiting: ReadonlySet<string>;
@@ -73,12 +73,13 @@ export function planInnerRepositories(
     if (isInPlace && isUpToDate(replica, known) && isPrivacyUpToDate(replica, known)) continue;
     const inside = from === undefined ? target! : known!;
     if (!isUnsynced(inside)) plan.waiting.add(folder);
-    else if (to !== undefined) plan.withheld.push(inside.path);
-    else {
+    else if (to === undefined) {
       plan.forgotten.push(known!);
       continue;
-    }
+    } else plan.withheld.push(inside.path);
     hold(node);
+    // At its old path, a file that has moved in would look synced, but its edits would reach nobody.
+    if (from === undefined && known && isUnsynced(inside)) plan.targets.set(node, null);
   }
   return plan;
 }

@@ -223,7 +223,7 @@ async function writeNodes(
   const isFree = (path: string): boolean =>
     newFolders.has(parentPath(path)) && !state.entries.has(path) && !mayFoldNames(input.dir.traits);
   for (const batch of await targetBatches(input, dirty, held)) {
-    const { targets, moves } = await spareInnerRepositories(input, batch, outcome);
+    const { targets, moves, held: spared } = await spareInnerRepositories(input, batch, outcome);
     const modes = new PrivacyUpdate(input);
     await modes.close(targets);
     const plan = (): WritePlan => makeWritePlan({ ...input, isFree }, targets, requests);
@@ -242,6 +242,7 @@ async function writeNodes(
     const unmerged = input.commitsEachSave === true ? [] : pass.unmerged;
     const behind = new Set(unmerged.map((path) => state.entries.get(path)?.node));
     for (const [node, { race }] of pass.steps) if (race !== undefined) behind.add(node);
+    for (const node of spared) behind.add(node);
     upToDate = upToDate.concat((await carryOut(pass)).filter((node) => !behind.has(node)));
     for (const { entry, from, writes } of pass.free)
       if (entry.type === 'folder' && from === null && writes) newFolders.add(entry.path);
