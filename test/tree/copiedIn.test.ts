@@ -46,7 +46,7 @@ for (const [program, copy] of Object.entries(PROGRAMS))
     for (const folder of ['', 'site/'])
       for (const age of ['old', 'new']) {
         const how = `${age} files, ${folder ? 'in a subfolder' : 'at the top'}`;
-        const date = `find saved -exec touch ${age === 'old' ? '-t 202001010000' : '-d +2seconds'} {} +`;
+        const date = `find saved -exec touch ${age === 'old' ? '-d 2020-01-01T00:00:00.123' : '-d +2seconds'} {} +`;
 
         it(`are committed as they are if .wn is untouched: ${how}`, () =>
           inWorld(async (world) => {

@@ -176,7 +176,7 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
         const paths = ofCommit.map(({ path }) => path);
         return {
           message: `older files were copied in, so the commit takes back changes of another device: ${firstFew(paths, PATHS_NAMED_MAX)}`,
-          repair: say`if you didn’t mean that, undo the whole commit: ${wn('undo', [commit])}`,
+          repair: say`if you didn’t mean that, undo the whole commit: ${wn('undo', [commit.slice(0, 10)])}`,
         };
       }),
     quiet: 'stderr',

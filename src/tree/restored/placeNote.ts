@@ -16,6 +16,7 @@ const PLACE_NOTE = 'tree/place.json';
 /** Nothing writes this file, and no copy keeps its ctime. */
 export const WITNESS = '.wn/lock';
 const WRITTEN_IN_PLACE = ['.wn/tree/journal', '.wn/index-writes'];
+const COARSEST_TICK_MS = 2_000;
 
 interface PlaceNote {
   readonly witness: number | string;
@@ -65,7 +66,13 @@ function lastBackdatedMs(places: Places): number {
     kind === 'folder' ? `.wn/${name}` : [],
   );
   const stats = ['.wn', ...folders, ...WRITTEN_IN_PLACE].flatMap((at) => statAt(places, at) ?? []);
-  return Math.max(...stats.map(({ mtimeMs, ctimeMs }) => (mtimeMs < ctimeMs ? ctimeMs : 0)));
+  return Math.max(...stats.map((stat) => (isBackdated(stat) ? stat.ctimeMs : 0)));
+}
+
+/** A disk with coarse times, such as FAT, rounds the mtime down, and its folders have none that counts. */
+function isBackdated({ kind, mtimeMs, ctimeMs }: FileStat): boolean {
+  if (!Number.isInteger(ctimeMs)) return mtimeMs < ctimeMs;
+  return kind === 'file' && mtimeMs < ctimeMs - COARSEST_TICK_MS;
 }
 
 function statAt({ dir }: Places, path: string): FileStat | null {
