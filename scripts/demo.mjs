@@ -144,7 +144,7 @@ async function setUp(desk, lap) {
   for (const { address } of anchors) await desk.type(`anchors add -q ${address} ${PATIENCE}`);
 
   say('The same person adds a laptop.');
-  await desk.type(`member init -q --yes ${PATIENCE}`);
+  await desk.type(`member init -q --yes --name ann ${PATIENCE}`);
   await desk.type(`member invite -q --out ../../lap/invitation ${PATIENCE}`);
   await lap.type('join invitation');
   lap.enter('notes');

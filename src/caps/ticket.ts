@@ -75,6 +75,8 @@ const LINE: MailedLineFormat = {
   laterVersions: LATER_VERSIONS,
 };
 const ASK_AGAIN = 'ask for a new one: wn invite';
+/** A line that can't be read may be a ticket or an invitation, and different commands make those. */
+const ASK_SENDER = 'ask the sender for a new one';
 
 /**
  * Creates a ticket under the last capability of `chain`, whose holder signs. When the ticket
@@ -207,11 +209,11 @@ export function decodeTicket(given: string, nowMs: number): Ticket {
     throw invalidTicket('this is not a ticket', 'a ticket is one line: wn-ticket-1.…');
   }
   if (payload === 'cut') {
-    const hint = `copy the whole line, up to its end, or ${ASK_AGAIN}`;
+    const hint = `copy the whole line, up to its end, or ${ASK_SENDER}`;
     throw invalidTicket('the ticket is cut short', hint);
   }
   if (payload === 'damaged' || payload.byteLength > TICKET_BYTES_MAX) {
-    throw invalidTicket('the ticket is damaged', `copy it again, or ${ASK_AGAIN}`);
+    throw invalidTicket('the ticket is damaged', `copy it again, or ${ASK_SENDER}`);
   }
   try {
     const ticket = decodePayload(payload);
@@ -219,7 +221,7 @@ export function decodeTicket(given: string, nowMs: number): Ticket {
     return ticket;
   } catch (error) {
     if (!(error instanceof WnError) || error.code !== 'invalid') throw error;
-    throw invalidTicket(`the ticket was not made by wn: ${error.message}`, ASK_AGAIN, error);
+    throw invalidTicket(`the ticket was not made by wn: ${error.message}`, ASK_SENDER, error);
   }
 }
 

@@ -85,7 +85,7 @@ const ANCHORS: HelpTopic = {
   commands: ['anchor', 'anchors add', 'anchors remove', 'anchors status'],
   blocks: [
     'An anchor is a wn process that keeps a copy and is always reachable. Anchors pass commits to ' +
-      'each other, and vote on strong commits. Of three, any one may fail. One is enough to begin. ' +
+      'each other, and vote on strong commits. With three, work goes on if one fails. One is enough to begin. ' +
       'If you have no workspace yet, first run wn init and wn commit in your folder.',
     'Start one on each host, and open its port 5000. For lasting use, let systemd or a container ' +
       'run the line, without the &.',

@@ -31,7 +31,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
     'That machine needs only Node.js. If it has no wn, this command offers to upload one. In ' +
     'scripts, add --install. The same flag updates wn there later, but never to an older version.\n\n' +
     'A new device needs a right. wn clone HOST:DIR offers to get one, by running wn cap grant ' +
-    'there with your login. In scripts, add --grant. Without such a login, use wn pair or wn invite.\n\n' +
+    'there with your login. In scripts, add --grant. Without such a login, use wn pair or wn member invite.\n\n' +
     'In both directions, the new device may write, claim and add devices for ever, as far as the ' +
     'granting device may. To give less, use --act, --path and --for.\n\n' +
     'With --as, the copy is a device of its own with limited rights. Use this for coding agents.';

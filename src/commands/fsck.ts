@@ -12,7 +12,7 @@ import { countWithNoun } from '../app/results/counted.js';
 import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
 
 export default class Fsck extends WnCommand<typeof Fsck, RepositoryCheckResult> {
-  static override readonly summary = 'Check the repository for damage';
+  static override readonly summary = 'Check the copy for damage';
   static override readonly purpose = 'care';
   static override readonly description =
     'Reads every record, checks the hash chain of each log, and looks for file contents that are ' +

@@ -13,7 +13,7 @@ interface GcResult extends CompactionResult {
 }
 
 export default class Gc extends WnCommand<typeof Gc, GcResult> {
-  static override readonly summary = 'Compress the repository, and free space';
+  static override readonly summary = 'Compress the copy, and free space';
   static override readonly purpose = 'care';
   static override readonly description =
     'Compresses the logs and the index now; wn also does that by itself from time to time. ' +

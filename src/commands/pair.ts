@@ -26,6 +26,8 @@ import { wn, elsewhere } from '../core/hints/commandLine.js';
 import { safeAndNext } from '../core/errors.js';
 import { resolveFetchAddresses } from '../app/rights/fetchAddresses.js';
 import { resolveTyped } from '../node/disk/nativePaths.js';
+import { rightInProse } from '../cli/render/memberWords.js';
+import { styleFor } from '../cli/output.js';
 
 const OTHER_FILE = safeAndNext('nothing was changed', 'name another file: wn pair --out FILE');
 
@@ -143,13 +145,14 @@ export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
     const names = [...new Set(ways.map(({ name }) => name))];
     await this.announce(
       { ready: true, words: file === null ? words : null, file, command, ways: names, expires },
-      `on the other device, within 10 minutes:  ${command}`,
+      `${styleFor(this.context).isPlain ? 'On' : 'on'} the other device, within 10 minutes:  ${command}`,
     );
     if (names.every((name) => name === 'lan'))
       await this.notice(`the other device must be in this local network; ${NO_INTERNET_HINT}`);
   }
 
   protected render(joined: PairedDevice, out: TextOutput): void {
+    if (out.style.isPlain) return renderPairedScreen(joined, out);
     const name = out.style.bold(joined.deviceName);
     if (joined.fetched)
       out.prose`${name} joined${joined.member === undefined ? '' : ` as a device of ${joined.member}`}, with the right ${rightText(joined, out.style.time)}`;
@@ -160,6 +163,18 @@ export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
     if (joined.endsEarly) out.prose(grantEndText('that right', joined, out.style.exactTime));
     out.prose`if that isn’t your device: ${wn('device revoke', [joined.device])}`;
   }
+}
+
+function renderPairedScreen(joined: PairedDevice, out: TextOutput): void {
+  const name = out.style.bold(joined.deviceName);
+  const owner = joined.member === undefined ? '' : ` as a device of ${joined.member}`;
+  out.prose`${name} joined${owner}. It ${rightInProse(joined, out.style)}.`;
+  if (joined.endsEarly) out.prose`${grantEndText('Its access', joined, out.style.when)}.`;
+  if (!joined.fetched) {
+    out.prose('It didn’t fetch the whole workspace. The message on that device says why.');
+    out.nextStep('For new words', wn('pair'));
+  }
+  out.nextStep('If you don’t know that device', wn('device revoke', [joined.device]));
 }
 
 /** The first relay at which this device waits. */

@@ -64,7 +64,7 @@ export async function waitForLock(
     const shareMs = waitedMs > PATIENCE_MS ? 0 : Math.floor(waitedMs * RETRY_SHARE);
     const pauseMs = Math.min(Math.max(shareMs, RETRY_MS_MIN), RETRY_MS_MAX);
     if (waitedMs >= timeoutMs) {
-      throw new WnError('busy', 'another wn process is writing to this repository', {
+      throw new WnError('busy', 'another wn process is writing to this copy', {
         safe: 'nothing was changed',
         hint: 'run the command again, or wait longer: --lock-timeout 30s',
       });

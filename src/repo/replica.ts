@@ -48,6 +48,8 @@ import { applyTrustedConfigChange, withoutUntrustedCommands } from './trustedCom
 import { signAndBufferOwnCommits, writeCommits } from './writer.js';
 import { FoldPacer } from './foldPacer.js';
 import { ForkRepair } from './forkRepair.js';
+import { wn } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 
 export interface ReplicaPorts extends ReplicaStatePorts {
   /** Absent if the strong log isn't exchanged with peers. */
@@ -386,7 +388,7 @@ export class Replica extends ReplicaState {
       await indexRestOfLog(this, { dev: log.dev, epoch: log.epoch });
       if (this.history.log(id)?.stored.seq !== lastSeq) {
         throw new WnError('damage', 'the commit was written, but can’t be read back', {
-          hint: 'your files are untouched; to check the repository: wn fsck',
+          hint: say`your files are untouched; to check this copy: ${wn('fsck')}`,
         });
       }
       this.fold.save();

@@ -244,7 +244,7 @@ describe('caps/ticket', () => {
         const error = refused(line.slice(0, length));
         assert.equal(error.code, 'invalid_ticket');
         assert.match(error.message, /cut short/, `cut to ${length} characters`);
-        assert.match(error.hint ?? '', /wn invite/);
+        assert.match(error.hint ?? '', /ask the sender for a new one/);
       }
     });
 

@@ -99,7 +99,7 @@ describe('a damaged copy whose remote is no folder here', function () {
       result.failed.map(({ name }: { name: string }) => name),
       ['desk', 'usb', 'other'],
     );
-    assert.match(text, /usb could not help: no wn repository at .*gone/);
+    assert.match(text, /usb could not help: no workspace at .*gone/);
     assert.match(text, /other could not help: .* holds another workspace/);
     restore();
     assert.equal((await lap.ok('fsck', '--full')).ok, true);

@@ -180,7 +180,7 @@ describe('a ready task', function () {
     renameSync(join(desk.root, 'stick'), join(desk.root, 'away'));
     const { exit, result, notices } = await desk.run('list', 'ready');
     assert.deepEqual([exit, paths(result)], [0, []]);
-    assert.match(notices, /fetching failed \(stick: no wn repository at .*: wn pull\n$/);
+    assert.match(notices, /fetching failed \(stick: no workspace at .*: wn pull\n$/);
     for (const line of ['claim --next ready', 'watch ready --once --timeout 1s']) {
       const answer = await desk.run(...line.split(' '));
       assert.deepEqual([answer.failure?.code, answer.notices], ['condition_not_met', notices]);

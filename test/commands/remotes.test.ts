@@ -153,7 +153,7 @@ describe('several remotes', function () {
       ['usb', 1, 0],
     ]);
     assert.equal(failure?.message, '2 of 4 remotes failed (slow, gone); the rest is done');
-    assert.match(text, /slow: no secure connection.*\ngone: no wn repository at /);
+    assert.match(text, /slow: no secure connection.*\ngone: no workspace at /);
   });
 
   it('are exchanged with eight at a time, the others when those are through', async () => {
@@ -201,7 +201,7 @@ describe('several remotes', function () {
     const [, { ok, toleratedMs, error }] = result.remotes;
     assert.deepEqual([ok, error.code], [false, 'unreachable']);
     assert.ok(toleratedMs < 3_600_000);
-    assert.match(text, /usb: no wn repository at .*; last synced .*, so this is no failure\n/);
+    assert.match(text, /usb: no workspace at .*; last synced .*, so this is no failure\n/);
     assert.equal((await lap.run('sync')).exit, 3);
     assert.equal((await lap.run('sync', 'usb')).exit, 15);
     assert.equal((await lap.run('sync', 'usb', '--tolerate', '1h')).exit, 0);

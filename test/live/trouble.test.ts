@@ -156,7 +156,7 @@ describe('trouble of scheduled runs', () => {
       counts.push(shown);
     }
     assert.deepEqual(counts, [0, 0, 1, 1]);
-    assert.match(await lap.text('status'), /^! origin: no wn repository/m);
+    assert.match(await lap.text('status'), /^! origin: no workspace/m);
   });
 });
 

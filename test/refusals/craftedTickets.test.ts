@@ -51,7 +51,7 @@ describe('a hint on a ticket', () => {
     inWorld(async (world) => {
       const { lap, joinAgain } = await inviter(world);
       await expectFollowed(lap, [
-        [`join ${strangeTicket()} .`, 'invalid_ticket', /ask for a new one: wn invite/, joinAgain],
+        [`join ${strangeTicket()} .`, 'invalid_ticket', /ask the sender for a new one/, joinAgain],
       ]);
     }));
 

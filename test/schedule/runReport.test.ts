@@ -28,7 +28,7 @@ describe('what cron mails', () => {
     for (let round = 0; round < 2; round++) {
       unplug(desk);
       const [exit, mail] = await cron();
-      assert.match(mail, /no wn repository/);
+      assert.match(mail, /no workspace/);
       assert.deepEqual(await cron(), [exit, '']);
       assert.ok((await lap.run('schedule', 'run')).failure);
       plugIn(desk);
@@ -41,7 +41,7 @@ describe('what cron mails', () => {
     const context = lap.context();
     await (await prepareCommand(['schedule', 'run', '--quiet'], context)).command.run();
     await closeRepositorySession(context);
-    assert.match((await cron())[1], /no wn repository/);
+    assert.match((await cron())[1], /no workspace/);
     assert.equal((await cron())[1], '');
   });
 
@@ -63,7 +63,7 @@ describe('what cron mails', () => {
     unplug(desk);
     assert.deepEqual(await cron('--tolerate', '1h'), [0, '']);
     sharedClock(lap).aheadMs = 2 * 3_600_000;
-    assert.match((await cron('--tolerate', '1h'))[1], /no wn repository/);
+    assert.match((await cron('--tolerate', '1h'))[1], /no workspace/);
   });
 
   it('says once that the workspace is gone', async () => {

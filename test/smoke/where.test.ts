@@ -37,7 +37,7 @@ describe('of several workspaces', function () {
   it('what WN_DIR names and is none is called so', async () => {
     for (const named of [folder, join(folder, 'nothing')]) {
       const said = await desk.with({ WN_DIR: named }).refuses(['status'], 10, 'no_repository');
-      assert.match(said, /WN_DIR names .*, which is no wn repository\n/);
+      assert.match(said, /WN_DIR names .*, which is no workspace\n/);
     }
   });
 });

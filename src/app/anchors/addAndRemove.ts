@@ -465,7 +465,7 @@ function hintForNonMember(replica: Replica, configuration: Configuration, who: s
 function onlyVoterError(): WnError {
   return new WnError('conflict', 'without it, nobody could decide: it is the only voter', {
     safe: 'nothing was changed',
-    hint: 'first add another voter: wn anchors add ADDRESS; or let this repository decide: wn anchors add .; both keep the counters. If it is lost for good, only it may know the last numbers that jobs drew: wn anchors recover --skip 100',
+    hint: 'first add another voter: wn anchors add ADDRESS; or let this copy decide: wn anchors add .; both keep the counters. If it is lost for good, only it may know the last numbers that jobs drew: wn anchors recover --skip 100',
   });
 }
 

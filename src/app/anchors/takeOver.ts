@@ -108,7 +108,7 @@ export async function checkNoOtherRepositoryVotes(group: ConsensusClient): Promi
   const own = await ownGroupMember(group.repository.replica, configuration);
   if (decidingSshRemoteOf(group.repository, configuration) !== null) return;
   if (configuration.voters.every(({ id, address }) => address !== '' || id === own?.id)) return;
-  throw new WnError('conflict', 'another repository decides, and only that one can hand it over', {
+  throw new WnError('conflict', 'another copy decides, and only that one can hand it over', {
     safe: 'nothing was changed',
     hint: 'run this there, usually in the folder where the workspace was made; to see its device: wn anchors status',
   });

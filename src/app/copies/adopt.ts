@@ -351,7 +351,7 @@ async function identifySource(
   }
   const from = repositoryLocationAt(folder);
   if (from !== null) return identifyLocalSource(createDiskPorts(context, from).storage, device);
-  throw new WnError('unreachable', `no wn repository at ${folder}`, {
+  throw new WnError('unreachable', `no workspace at ${folder}`, {
     safe: 'nothing was changed',
   });
 }

@@ -1,9 +1,10 @@
 /**
  * The check of `wn doctor` for the control of a workspace: after the loss of one machine, could
- * somebody still remove a member or replace an anchor? It reports nothing if all is well.
+ * somebody still remove a member or replace an anchor? And does this device belong to a member? It
+ * reports nothing if all is well.
  */
-import type { DeviceId } from '../../core/model/ids.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { showDevice, type DeviceId } from '../../core/model/ids.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { ownMember } from '../members/names.js';
@@ -13,6 +14,8 @@ import { rightsOfSuccessor } from '../rights/revoke.js';
 import type { Repository } from '../workspace/repository.js';
 import { capsInForce, holdersOf, isAdministrator } from '../rights/chains.js';
 import { warning, type Finding } from './finding.js';
+import { isUnattended, memberOfDevice } from '../../repo/rights/api.js';
+import { hasRights, RIGHT_BITS } from '../../caps/acts.js';
 
 /** With so few devices and no anchor, the one that is left can simply begin a new workspace. */
 const PERSONAL_DEVICES_MAX = 2;
@@ -33,7 +36,8 @@ export function checkControl(repository: Repository): readonly Finding[] {
       ),
     ];
   }
-  if (replica.authority.roster.isStarted) return checkOwners(replica, devices);
+  if (replica.authority.roster.isStarted)
+    return [...checkOwners(replica, devices), ...checkOwnMembership(replica)];
   if (replica.authority.genesis()?.recovery != null) return [];
   const admins = holdersOf(rights.filter(isAdministrator));
   // Only the administrator can repair it.
@@ -68,6 +72,20 @@ function checkOwners(replica: Replica, devices: ReadonlySet<DeviceId>): readonly
     warning(
       `there is no recovery key, and ${why}`,
       'make a key, and keep it elsewhere: wn member recovery-key --out FILE; or give each owner a second device (wn member invite), or have three owners',
+    ),
+  ];
+}
+
+/** A device that got its right by `wn clone` or a ticket works, but nobody sees whose it is. */
+function checkOwnMembership({ authority, author, device }: Replica): readonly Finding[] {
+  if (authority.roster.key(device) !== null || isUnattended(authority, device)) return [];
+  if (memberOfDevice(authority, device)?.member.kind === 'ci') return [];
+  if (!author.held.some(({ cap }) => hasRights(cap.act, RIGHT_BITS.write))) return [];
+  const invite = elsewhere(wn('member invite', ['NAME'], { key: showDevice(device) }));
+  return [
+    warning(
+      'this device belongs to no member, so its commits show no member’s name',
+      say`to make it a device of the member NAME, run on an owner’s device: ${invite}; then here: ${wn('sync')}`,
     ),
   ];
 }

@@ -74,3 +74,10 @@ export function ownMember({ authority: { roster }, device }: Replica): RosterMem
   const key = roster.key(device);
   return key?.endedMs === null ? roster.member(key.member) : null;
 }
+
+/** The owners, whom one command can't remove, and this device's own member. */
+export function namesOfOwnersAndSelf(replica: Replica): readonly string[] {
+  const { roster } = replica.authority;
+  const owners = (roster.head?.owners ?? []).map((number) => roster.member(number));
+  return [...owners, ownMember(replica)].flatMap((member) => member?.name ?? []);
+}

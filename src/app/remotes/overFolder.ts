@@ -156,13 +156,13 @@ export async function openFolderRemote(
 ): Promise<Repository> {
   const location = repositoryLocationAt(folder);
   if (location === null) {
-    throw new WnError('unreachable', `no wn repository at ${folder}`, {
+    throw new WnError('unreachable', `no workspace at ${folder}`, {
       safe: 'nothing was exchanged',
       hint: say`is the disk there? to make a first copy on it: ${wn('clone', ['.', folder])}; if another program carries the folder to other machines: ${wn('remote add', [remote.name, `file:${folder}`])}`,
     });
   }
   if (location.data === here.location.data) {
-    throw new WnError('unreachable', `${remote.name} is this repository itself`, {
+    throw new WnError('unreachable', `${remote.name} is this copy itself`, {
       hint: 'remove it: wn remote remove',
     });
   }

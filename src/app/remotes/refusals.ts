@@ -55,7 +55,7 @@ export function explainDenial(
     const member = own?.isEnrolled === true ? own.member : null;
     const hint =
       member?.kind === 'person'
-        ? `this device or ${member.name} may have been removed; an admin sees that in ${elsewhere(wn('device list', [member.name]))}, and can make an invitation for wn join`
+        ? removedOrUnknownHint(remote, member.name)
         : (isDeviceRefused(error) && howMemberGetsRight(replica)) || (error.wording.hint ?? '');
     return new WnError('denied', message, {
       hint: say`${hint}${newAnchorHintSuffix(remote)}`,
@@ -68,6 +68,11 @@ export function explainDenial(
     lastDeviceAtRemote(replica.ports.storage, remote.name),
     error,
   );
+}
+
+/** A remote refuses a device that it hasn't heard of in the same way as a removed one. */
+function removedOrUnknownHint({ name }: Remote, member: string): UserText {
+  return say`if this device is new, ${name} may not know it yet: run ${elsewhere(wn('sync'))} on the device that invited it; otherwise this device or ${member} may have been removed; an admin sees that in ${elsewhere(wn('device list', [member]))}, and can make a new invitation`;
 }
 
 /**

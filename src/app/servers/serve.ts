@@ -132,6 +132,7 @@ function createCopyHost(context: Context, folder: string | undefined): WorkingCo
     return new WorkingCopyHost(context, findRepository(context.cwd, context.env));
   const location = repositoryLocationAt(resolveTyped(context.cwd, folder));
   if (location !== null) return new WorkingCopyHost(context, location);
+  // Clients, also older ones, look for these words in what ssh prints. Newer ones show “no workspace”.
   throw new WnError('no_repository', `no wn repository at ${folder}`, {
     hint: 'correct the path in the address: wn remote add NAME ADDRESS',
   });

@@ -57,14 +57,14 @@ export function findRepository(cwd: string, env: Environment): RepositoryLocatio
   const found = findRepositoryOrNull(cwd, env);
   if (found !== null) return found;
   if (env['WN_DIR']) {
-    throw new WnError('no_repository', `WN_DIR names ${env['WN_DIR']}, which is no wn repository`, {
+    throw new WnError('no_repository', `WN_DIR names ${env['WN_DIR']}, which is no workspace`, {
       safe: 'nothing was changed',
       hint: 'give the folder of a workspace, or unset WN_DIR',
     });
   }
   const ofCheckout = repositoryOfCheckout(cwd, env);
   if (ofCheckout !== null) return ofCheckout;
-  throw new WnError('no_repository', `no wn repository at or above ${cwd}`, {
+  throw new WnError('no_repository', `no workspace at or above ${cwd}`, {
     hint: hintWithoutRepository(cwd),
   });
 }
@@ -78,7 +78,7 @@ function hintWithoutRepository(cwd: string): UserText {
     existsSync(join(folder, 'wn.yaml')),
   );
   if (top === null || tasks === undefined)
-    return 'to make one here: wn init; to join one: wn join TICKET';
+    return say`to make one here: ${wn('init')}; to join one: ${wn('join', ['INVITATION'])}`;
   const folder = relativeWithSlashes(cwd, tasks) || '.';
   return say`Git has copied the tasks, but not their claims and history; to share those: ${wn('join', ['TICKET', folder])}; for a list of its own: ${wn('init', [folder], { tasks: true })}`;
 }

@@ -18,12 +18,13 @@ import { isTerminal } from '../../node/tty.js';
 import type { CommandContext } from '../context.js';
 import { styleFor, TextOutput } from '../output.js';
 import { renderMemberTable } from '../render/members.js';
-import { checkedMemberName } from '../../app/members/names.js';
+import { ownMember, checkedMemberName } from '../../app/members/names.js';
 import { ownNameOf } from '../../app/results/memberNames.js';
 import { allCaps, holdersOf } from '../../app/rights/chains.js';
 import { foldedName } from '../../caps/roster/records.js';
 import { rightInProse } from '../render/memberWords.js';
 import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 const OTHERS_LISTED_MAX = 5;
 
@@ -55,7 +56,7 @@ export async function offerToBeginMembers(
     );
     renderMemberPlan(preview, out, persons, true);
     if (remote !== null)
-      out.prose`New devices join through ${remote}, so it will make the workspace’s decisions in place of this device.`;
+      out.prose`New devices join through ${remote}, so from now on ${remote} decides on members, claims and strong commits.`;
     if (out.style.isPlain)
       out.nextStep('For another name, answer no, and run', wn('member init', { name: 'NAME' }));
     await context.stderr.write(out.content());
@@ -65,11 +66,19 @@ export async function offerToBeginMembers(
       hint: 'to choose names and devices, see: wn member init --help',
     });
   };
-  // In a script, nobody sees the name first, and the login is often a runner's.
+  // In a script, nobody sees the name first, and the login is often a runner's. Scripts also
+  // rely on the device's name.
   const name = options.yes ? undefined : personName(context, repository);
   const choices = { name, persons: [], leftOut: [], force: false };
   await moveOver(context, repository, { ...options, ...choices, confirm });
-  if (options.yes) await notice(context, 'began the list of members, with you as the owner');
+  const owner = options.yes ? ownMember(repository.replica)?.name : undefined;
+  if (owner !== undefined) {
+    const rename = wn('member set', [owner], { name: 'NAME' });
+    await notice(
+      context,
+      say`began the list of members, with you as the owner ${owner}; for another name: ${rename}`,
+    );
+  }
   if (remote === null) return;
   const move = { url: remote, keepFounder: false, timeoutMs: options.timeoutMs };
   // The invitation is still of use, and comes with a warning that names the missing step.

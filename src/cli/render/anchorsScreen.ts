@@ -120,7 +120,7 @@ function renderSpareAnchors(voters: number, out: TextOutput): void {
   if (spare > 0)
     return out.prose`Any ${spare === 1 ? 'one' : spare} of the ${voters} anchors may fail.`;
   const more = voters === 1 ? 'two' : 'one';
-  out.nextStep(`Add ${more} more, and any one may fail`, wn('anchors add', ['ADDRESS']));
+  out.nextStep(`Add ${more} more, so work goes on if one fails`, wn('anchors add', ['ADDRESS']));
 }
 
 function stateText({ state, role, lacks, storage, ssh }: MemberStatusResult): string {

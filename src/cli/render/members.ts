@@ -138,29 +138,37 @@ export function renderDelivery(result: RosterEndingResult, out: TextOutput): voi
   else out.prose`not yet sent to ${firstFew(result.unsent)}; next: wn sync`;
 }
 
+/** Doesn't suggest removing one of `keptMembers`. */
 export function renderRemoval(
   result: RemovalResult,
   out: TextOutput,
   anchorNames: RemoteNames,
+  keptMembers: readonly string[] = [],
 ): void {
   const { member, otherDevices, addedTo } = result;
   renderEnded(result, out, { isRemoval: true, anchorNames });
-  if (out.style.isPlain) renderStayingMember(result, out);
+  const removal = keptMembers.includes(member) ? null : wn('member remove', [member]);
+  if (out.style.isPlain) renderStayingMember(result, removal, out);
   else if (otherDevices?.length === 0)
     out.prose`${member} stays a member, without a device; to add one: ${wn('member invite', [member])}`;
   else if (otherDevices !== undefined)
-    out.prose`${member} stays a member, with ${firstFew(otherDevices.map(holderText))}; to end that: ${wn('member remove', [member])}`;
+    out.prose`${member} stays a member, with ${firstFew(otherDevices.map(holderText))}${removal === null ? '' : say`; to end that: ${removal}`}`;
   if (addedTo !== undefined)
     out.prose`what it has added to ${firstFew(addedTo)} stays; if a thief may have done that, check: wn device list`;
   renderLeftovers(member, result, out);
   renderDelivery(result, out);
 }
 
-function renderStayingMember({ member, otherDevices }: RemovalResult, out: TextOutput): void {
+function renderStayingMember(
+  { member, otherDevices }: RemovalResult,
+  removal: UserText | null,
+  out: TextOutput,
+): void {
   if (otherDevices === undefined) return;
   if (otherDevices.length > 0) {
     out.prose`${member} stays a member, with ${namesInProse(otherDevices.map(holderText))}.`;
-    return out.nextStep('To remove the member, too', wn('member remove', [member]));
+    if (removal !== null) out.nextStep('To remove the member, too', removal);
+    return;
   }
   out.prose`${member} stays a member, without a device.`;
   out.nextStep('To add one', wn('member invite', [member]));

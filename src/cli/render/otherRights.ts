@@ -3,13 +3,14 @@ import { rightText } from '../../app/results/capabilities.js';
 import { holderText } from '../../app/rights/holders.js';
 import type { OtherRight } from '../../app/rights/otherRights.js';
 import type { TextOutput } from '../output.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { rightInProse } from './memberWords.js';
 
 export function renderOtherRights(
   rights: readonly OtherRight[],
   out: TextOutput,
   linesMax: number,
+  isOwner: boolean,
 ): void {
   if (rights.length === 0) return;
   const { isPlain, time } = out.style;
@@ -34,7 +35,11 @@ export function renderOtherRights(
     out.prose`and ${rights.length - linesMax} more; for all, add --limit 0`;
   const unknown = rights.find(({ heldBy, kind }) => heldBy === 'unknown' && kind === 'device');
   if (unknown === undefined) return;
-  out.prose`if you know whose device ${holderText(unknown)} is: ${wn('member invite', ['NAME'], { key: unknown.device })}`;
+  const invite = wn('member invite', ['NAME'], { key: unknown.device });
+  // Only an owner may add a device to every member.
+  if (isOwner) out.prose`if you know whose device ${holderText(unknown)} is: ${invite}`;
+  else
+    out.prose`if you know whose device ${holderText(unknown)} is, run on an owner’s device: ${elsewhere(invite)}`;
 }
 
 function whoHasText({ heldBy, kind }: OtherRight): string {

@@ -17,24 +17,24 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
   static override readonly summary = 'Let an anchor, a server or a storage decide strong commits';
   static override readonly purpose = 'decisions';
   static override readonly description =
-    'The consensus group decides claims, strong commits and jobs. At first that is the repository ' +
+    'The consensus group decides claims, strong commits and jobs. At first that is the copy ' +
     'in which the workspace was made. This command lets something decide that all devices reach.\n\n' +
     'A copy that ssh reaches decides alone, and needs no service there. Run the command where the ' +
     'workspace was made. Afterwards every device needs that copy as a remote.\n\n' +
     'A Git repository, a bucket or an SFTP folder decides alone, and needs no server. wn first ' +
-    'tests that it lets only one of two racing writes through. If a repository decides now, run the ' +
+    'tests that it lets only one of two racing writes through. If a copy decides now, run the ' +
     'command there. Afterwards every device needs access to the storage, and a version of wn ' +
     'that knows this feature.\n\n' +
     'An anchor is a server that runs wn anchor. It receives the workspace’s history, then starts to vote. With three anchors, ' +
     'the group still decides while one of them is away.\n\n' +
-    'The repository in which the workspace was made leaves the group ' +
+    'The copy in which the workspace was made leaves the group ' +
     'when the first anchor votes, because others can’t reach it. Use --keep-founder to keep its ' +
     'vote.\n\n' +
     'An anchor accepts new workspaces only from its owners. Its anchor.json names them. Otherwise ' +
     'the owner is the first device that brings a workspace.\n\n' +
     'An anchor’s right ends with that of the device that adds it. To renew it, run this command ' +
     'again on a device whose right lasts longer.\n\n' +
-    'You can move between copies, anchors and storages at any time, or back to this repository with a dot ' +
+    'You can move between copies, anchors and storages at any time, or back to this copy with a dot ' +
     'as the address. Claims and tokens stay. Keep the old place until all members have synced: ' +
     'they find the new one there.\n\n' +
     'If an anchor or a storage has a new address, run wn remote set-url, then this command. If the ' +
@@ -48,7 +48,7 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
   };
   static override readonly flags = {
     'keep-founder': Flags.boolean({
-      description: 'Keep the vote of the repository in which the workspace was made.',
+      description: 'Keep the vote of the copy in which the workspace was made.',
     }),
     also: Flags.string({
       multiple: true,
@@ -92,7 +92,7 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
   protected render(result: AddAnchorResult, out: TextOutput): void {
     if (out.style.isPlain) renderAnchorAdded(result, this.#hasVotedHere, out);
     else if (result.here === true) {
-      out.line`this repository decides alone; to claim, other devices need a remote that leads to it`;
+      out.line`this copy decides alone; to claim, other devices need a remote that leads to it`;
     } else this.renderPlace(result, out);
     const { expires = null } = result;
     if (expires !== null)
@@ -119,6 +119,6 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
       out.line`while it is away, nobody can claim or make strong commits: add two more anchors`;
     if (voters === 2)
       out.line`while one of them is away, nobody can claim or make strong commits: add one more anchor`;
-    if (founderLeft && this.#hasVotedHere) out.line`this repository no longer votes`;
+    if (founderLeft && this.#hasVotedHere) out.line`this copy no longer votes`;
   }
 }

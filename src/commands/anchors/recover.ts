@@ -23,15 +23,15 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
   static override readonly description =
     'Use this command only if most anchors, or the storage that decides, are lost for good, or if wn says that the decisions have forked. If anchors ' +
     'can come back, wait for them or start them again. For a new address, use wn anchors add.\n\n' +
-    'This repository collects the decisions from all voters and remotes, and names each place whose ' +
+    'This copy collects the decisions from all voters and remotes, and names each place whose ' +
     'decisions it can’t get. So first add the copies that were in use last as remotes, and try ' +
-    '--dry-run. From then on this repository decides ' +
+    '--dry-run. From then on this copy decides ' +
     'alone. Fields, claims and tokens stay. Next, add anchors again with wn anchors add, also ' +
     'those that are left.\n\n' +
-    'Decisions that this repository lacks are void; wn anchors void lists those that other copies ' +
+    'Decisions that this copy lacks are void; wn anchors void lists those that other copies ' +
     'still have. After a fork, the branch with the most decisions counts. Members never trust the ' +
     'old group again.\n\n' +
-    'A counter goes on above the highest number that this repository knows, and each copy that has ' +
+    'A counter goes on above the highest number that this copy knows, and each copy that has ' +
     'seen a higher one raises it at its next sync. But CI jobs keep no copy, so nobody may know their ' +
     'last number. Give --skip with more than they can have drawn since the last sync.\n\n' +
     'Run the command on the device that made the workspace, or give the recovery key. If both ' +
@@ -90,7 +90,7 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
       out.line`the group would go on from entry ${upTo}; to do that, leave out --dry-run`;
       return;
     }
-    out.line`the group goes on from entry ${upTo}; this repository decides alone`;
+    out.line`the group goes on from entry ${upTo}; this copy decides alone`;
     out.line('next: wn anchors add URL, for each anchor; wn sync tells the others');
   }
 

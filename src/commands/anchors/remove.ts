@@ -31,7 +31,7 @@ export default class AnchorsRemove extends WnCommand<typeof AnchorsRemove, Remov
     'If only this anchor has some commits or old versions, wn copies them to the other anchors, ' +
     'or to this copy if no anchor is left. It warns you if it can’t, or if the anchor doesn’t ' +
     'answer.\n\n' +
-    'If a storage decides, removing it lets this repository decide. The storage stays a remote. ' +
+    'If a storage decides, removing it lets this copy decide. The storage stays a remote. ' +
     'Removing a second address of it changes nothing else.\n\n' +
     'If the anchor is gone for good, also run wn remote remove and wn device revoke.';
   static override readonly args = {
@@ -76,8 +76,7 @@ export default class AnchorsRemove extends WnCommand<typeof AnchorsRemove, Remov
       ? ['would no longer decide', 'would no longer vote']
       : ['no longer decides', 'no longer votes'];
     if (secondAddress === true) out.line`the storage ${decides} at that address`;
-    else if (storage === true)
-      out.line`it ${decides}; this repository ${dryRun ? 'would' : 'does'}`;
+    else if (storage === true) out.line`it ${decides}; this copy ${dryRun ? 'would' : 'does'}`;
     else out.line`it ${votes}; voters: ${voters}`;
     if (keepsRight)
       out.line`its right to read stays; to end that: ${wn('device revoke', [device])}`;

@@ -72,7 +72,7 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
         if (problem !== undefined) out.line(problem);
         continue;
       }
-      const where = address === '' ? 'a repository without an address' : address;
+      const where = address === '' ? 'a copy without an address' : address;
       const lag = lacks === undefined ? '' : ` (lags: lacks ${anchorLagText(lacks)})`;
       const why = problem === undefined ? '' : say` (${problem})`;
       out.line`${out.style.bold(state)} ${name ?? device} ${role} ${where}${lag}${why}`;

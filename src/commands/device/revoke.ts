@@ -14,6 +14,7 @@ import { withSshKeyAsId } from '../../app/workspace/deviceArgument.js';
 import { anchorNamesOf } from '../../app/rights/anchorNames.js';
 import type { RemoteNames } from '../../app/remotes/remoteNames.js';
 import { renderRevoked } from '../../cli/render/revoked.js';
+import { namesOfOwnersAndSelf } from '../../app/members/names.js';
 
 export default class DeviceRevoke extends RevokeCommand<typeof DeviceRevoke> {
   static override readonly summary = 'End the rights of a lost or untrusted device';
@@ -53,11 +54,13 @@ export default class DeviceRevoke extends RevokeCommand<typeof DeviceRevoke> {
 
   /** From before the removal, which drops an anchor's remote. */
   #anchorNames: RemoteNames = new Map();
+  #keptMembers: readonly string[] = [];
 
   protected async execute(): Promise<Outcome<RevokeResult>> {
     const repository = await this.repository();
     const { replica } = repository;
     this.#anchorNames = anchorNamesOf(replica);
+    this.#keptMembers = namesOfOwnersAndSelf(replica);
     const what = withSshKeyAsId(this.context, this.args.device);
     const device = pinDevice(replica, what);
     const options = { ...decisionOptionsOf(this.flags), ...removalOptionsOf(this.flags) };
@@ -67,7 +70,7 @@ export default class DeviceRevoke extends RevokeCommand<typeof DeviceRevoke> {
   }
 
   protected override render(result: RevokeResult | RemovalResult, out: TextOutput): void {
-    if ('member' in result) renderRemoval(result, out, this.#anchorNames);
+    if ('member' in result) renderRemoval(result, out, this.#anchorNames, this.#keptMembers);
     else renderRevoked(result, out, false, this.#anchorNames);
   }
 }

@@ -56,7 +56,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     'You can submit offline: the job leaves with the next sync. With --key, the consensus group ' +
     'makes the job unique instead. A second submit with the same key returns the first job, and ' +
     'created is false. That also holds after a rule in wn.yaml has cleared the job away.\n\n' +
-    'Both the submitting device and the worker’s device need the right execute: wn invite --act ' +
+    'Both the submitting device and the worker’s device need the execute right: wn member set NAME --act ' +
     'write,strong,execute.\n\n' +
     'With --wait, wn sends the job, waits for it, and exits with the command’s exit code, or with ' +
     '1 if it has none, or if the job can’t start because of a job in its --after. If you interrupt wn, the job goes on.';

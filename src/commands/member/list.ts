@@ -11,6 +11,7 @@ import { renderOtherRights } from '../../cli/render/otherRights.js';
 import { screenPage, screenPageFlags } from '../../cli/render/pages.js';
 import { anchorNamesOf } from '../../app/rights/anchorNames.js';
 import type { RemoteNames } from '../../app/remotes/remoteNames.js';
+import { ownMember } from '../../app/members/names.js';
 
 const OTHER_RIGHTS_ON_SCREEN = 10;
 
@@ -41,10 +42,12 @@ export default class MemberList extends WnCommand<typeof MemberList, Members> {
   static override readonly result = `{items: [${MEMBER_SHAPE}], total, next, votes: [${VOTE_SHAPE}], otherDevices, otherRights: [{member, heldBy, … as in wn cap list}], recoveryKey: {madeBy}}`;
 
   #anchorNames: RemoteNames = new Map();
+  #isOwner = false;
 
   protected async execute(): Promise<Members> {
     const { replica } = await this.repository();
     this.#anchorNames = anchorNamesOf(replica);
+    this.#isOwner = ownMember(replica)?.terms.role === 'owner';
     const page = screenPage(this.flags, this.context);
     return listMembers(replica, { ...page, text: this.args.text, withRemoved: this.flags.removed });
   }
@@ -56,7 +59,7 @@ export default class MemberList extends WnCommand<typeof MemberList, Members> {
     if (next !== null)
       out.prose`${items.length} of ${total}; to search: wn member list TEXT; for all, add --limit 0`;
     const isCut = out.style.isPlain && this.flags.limit !== 0;
-    renderOtherRights(otherRights, out, isCut ? OTHER_RIGHTS_ON_SCREEN : Infinity);
+    renderOtherRights(otherRights, out, isCut ? OTHER_RIGHTS_ON_SCREEN : Infinity, this.#isOwner);
     if (out.style.isPlain && recoveryKey !== null && this.args.text === undefined)
       out.prose`The recovery key, which ${recoveryKey.madeBy ?? 'an owner'} has made, may do everything.`;
     if (out.style.isPlain) renderUnusualRights(items, out);

@@ -120,7 +120,7 @@ function statRoot(root: string): fs.Stats {
     });
   }
   if (stat?.isDirectory() !== true) {
-    throw new WnError('no_repository', `no repository at '${root}'`, {
+    throw new WnError('no_repository', `no workspace at '${root}'`, {
       hint: stat === undefined ? 'wn init' : 'move that file away, then: wn init',
     });
   }

@@ -94,11 +94,12 @@ export function uploadCommand(url = 'HOST:DIR'): UserText {
   return wn('clone', ['.', url], { install: true });
 }
 
-const NO_REPOSITORY = 'no wn repository';
+/** `wn serve DIR` and older versions print the first form. */
+const NO_WORKSPACE = /no wn repository|no workspace/;
 
 /** True if the login worked, but no `wn` ran there. */
 export function isNoWnAnswer({ details }: WnError): boolean {
-  return 'program' in details && !String(details['stderr']).includes(NO_REPOSITORY);
+  return 'program' in details && !NO_WORKSPACE.test(String(details['stderr']));
 }
 
 /** Creates the error for a host that was reached, but on which `wn` didn't answer. */
@@ -129,10 +130,11 @@ export function noWnAnswerError(
     });
   }
   const install = String(words) === 'wn' ? say`${upload}; or ${INSTALL_HINT}` : INSTALL_HINT;
-  const remedy = stderr.includes(NO_REPOSITORY)
+  const remedy = NO_WORKSPACE.test(stderr)
     ? 'correct the path, or make a first copy there: wn clone . HOST:FOLDER'
     : say`if wn is missing there, ${install}; ${elsewhere}`;
-  return new WnError('unreachable', `${host} doesn’t answer as ${program}${stderrSuffix(stderr)}`, {
+  const said = stderrSuffix(stderr.replace(NO_WORKSPACE, 'no workspace'));
+  return new WnError('unreachable', `${host} doesn’t answer as ${program}${said}`, {
     safe: 'nothing was exchanged',
     hint: say`${remedy}; ${git}`,
     details,

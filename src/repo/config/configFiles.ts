@@ -16,6 +16,8 @@ import {
   writeSpareConfig,
   type ConfigSource,
 } from './spareConfig.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 export const REPOSITORY_FORMAT_LINE = 'wn repository 1\n';
 /** The second line of the file `format` in a copy with `receive.tag`. */
@@ -133,10 +135,10 @@ export async function raiseRepositoryFormat(storage: Storage, version: number): 
 export async function checkRepositoryFormat(storage: Storage): Promise<void> {
   const bytes = await storage.read('format');
   if (bytes === null) {
-    throw new WnError('no_repository', 'the data folder here (.wn) holds no repository', {
+    throw new WnError('no_repository', 'the data folder here (.wn) holds no workspace', {
       hint: (await isFormatLost(storage))
         ? 'it has a history, but no file named format; run: wn fsck --repair'
-        : 'move it away; then, to make one here: wn init; to join one: wn join TICKET',
+        : say`move it away; then, to make one here: ${wn('init')}; to join one: ${wn('join', ['INVITATION'])}`,
     });
   }
   const line = Buffer.from(bytes).toString('utf8');
@@ -146,8 +148,8 @@ export async function checkRepositoryFormat(storage: Storage): Promise<void> {
   throw new WnError(
     'unknown_format',
     version === null
-      ? 'the file format of this repository is not one that wn knows'
-      : `this repository has format ${version}; this wn reads formats 1 to ${NEWEST_FORMAT}`,
+      ? 'the file format of this copy is not one that wn knows'
+      : `this copy has format ${version}; this wn reads formats 1 to ${NEWEST_FORMAT}`,
     {
       safe: 'nothing was changed',
       hint: `use the version of wn that wrote it, or a newer one${ifDamaged}`,
@@ -166,8 +168,8 @@ export async function readConfig(storage: Storage): Promise<Config> {
   throw new WnError(
     'damage',
     value === null
-      ? 'the file config of this repository can’t be read'
-      : `the config file of this repository is wrong: ${whyInvalidConfig(value)}`,
+      ? 'the file config of this copy can’t be read'
+      : `the config file of this copy is wrong: ${whyInvalidConfig(value)}`,
     { safe: 'nothing was changed', hint: `correct .wn/config, ${otherwise}` },
   );
 }

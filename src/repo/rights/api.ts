@@ -5,6 +5,7 @@ export {
   denied,
   howMemberGetsRight,
   isMissingRight,
+  isUnattended,
   withMemberHint,
 } from './denied.js';
 export {

@@ -127,7 +127,8 @@ function askForInvitation(command: UserText): UserText {
   return say`ask an admin for an invitation (${command}), and use it here: wn join FILE`;
 }
 
-function isUnattended(authority: Authority, device: DeviceId): boolean {
+/** True for a runner, an agent or a browser. */
+export function isUnattended(authority: Authority, device: DeviceId): boolean {
   const caps = authority.deviceOf(device).caps.flatMap((id) => authority.signedCap(id) ?? []);
   return caps.some(({ cap }) => isRunnerCap(cap)) || guestTicketOf(authority, device) !== null;
 }

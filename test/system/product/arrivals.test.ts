@@ -57,6 +57,6 @@ describe('beside a remote that fails', function () {
     assert.equal(left?.path, 'big.bin');
     const { stdout, stderr } = await lap.run(['sync', '-m', 'big']);
     assert.match(stdout, /left out big\.bin/);
-    assert.match(stderr, /no wn repository/);
+    assert.match(stderr, /no workspace/);
   });
 });

@@ -152,10 +152,10 @@ describe('a refused command', function () {
   it('makes no folder for a copy that can’t be fetched', async () => {
     await stranger.run(['request']); // its key is made at first use
     for (const [what, ...line] of [
-      [/no wn repository/, 'join', at('far'), at('new/copy')],
+      [/no workspace/, 'join', at('far'), at('new/copy')],
       [/name another folder/, 'join', at('good'), at('file/x')],
       [/name another folder/, 'join', at('good'), NOWHERE],
-      [/no wn repository/, 'clone', at('gone'), at('new/copy')],
+      [/no workspace/, 'clone', at('gone'), at('new/copy')],
       [/can’t reach/, 'clone', 'ssh://me@127.0.0.1:9/notes', at('new/copy')],
       [/name another folder/, 'restore-backup', at('backup'), NOWHERE],
       [/name another folder/, 'restore-backup', at('backup'), at('file/x')],

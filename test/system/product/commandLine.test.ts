@@ -27,7 +27,7 @@ describe('command line', () => {
     const launcher = ['sh', '-c', 'cd "$0" && rmdir "$0" && exec "$@"', gone];
     const { status, stderr } = await wn(['-C', '/', 'status'], { launcher });
     assert.equal(status, 10);
-    assert.match(stderr, /^wn: no wn repository at or above \/\n/);
+    assert.match(stderr, /^wn: no workspace at or above \/\n/);
   });
 
   it('tells its version, also as JSON', async () => {

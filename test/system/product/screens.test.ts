@@ -89,12 +89,12 @@ describe('screens of the built program at 80 columns', function () {
       await start('phone', `CI=true ${join} --no-lan`).ended;
       await assertScreen(
         pair,
-        'on the other device, within 10 minutes:',
+        'On the other device, within 10 minutes:',
         '  wn join [WORDS] --relay wn+relay://127.0.0.1:[PORT]',
         'only committed files are sent; to commit and sync each save, run wn up here',
         'sending the workspace to phone',
-        'phone joined, with the right write,delegate,strong',
-        'if that isn’t your device:',
+        'phone joined. It may write.',
+        'If you don’t know that device:',
         '  wn device revoke did:key:[KEY1]',
       );
     } finally {

@@ -61,7 +61,10 @@ describe('a member that votes', () => {
     inWorld(async (world) => {
       const ann = await withDecidingServer(world);
       const { address } = await world.machine('a1').serveAnchor();
-      assert.doesNotMatch(await ann.text('anchors', 'add', address), /this repository/);
+      assert.doesNotMatch(
+        await ann.text('anchors', 'add', address),
+        /this copy (decides|no longer)/,
+      );
       const { otherRights } = await ann.ok('member', 'list');
       assert.deepEqual(
         otherRights.map(({ member, act }: Json) => [member, act]),

@@ -38,7 +38,7 @@ interface JsonDocument {
 }
 
 /** The output of `wn serve --stdio`, or its error if it has no copy to serve. */
-const SERVE_OUTPUT = /^(wn-frames\/|wn: no wn repository)/m;
+const SERVE_OUTPUT = /^(wn-frames\/|wn: no (wn repository|workspace) at )/m;
 
 /** Returns the command's JSON result. Throws the command's error, or `unreachable`. */
 export async function runOnHost<Result>(
