@@ -12,6 +12,7 @@ import { EXIT, rethrowIfBug, WnError } from '../core/errors.js';
 import type { CommandContext } from './context.js';
 import { styleFor } from './output.js';
 import type { TerminalDetails } from './terminalDetails.js';
+import { withUnsentWork } from '../app/remotes/unsentWork.js';
 
 type SyncEnding = CommandEnding<SyncResult & TerminalDetails>;
 
@@ -26,7 +27,10 @@ export async function withDiagnosis(
   if (!hasFailedRemote && exit !== EXIT.denied) return ending;
   const remotes = await remoteStatuses(repository.replica);
   const { devices } = await backgroundStatus(repository);
-  const diagnosis = diagnose(repository, { remotes, devices });
+  const diagnosis = diagnose(repository, {
+    remotes: await withUnsentWork(repository.replica, remotes),
+    devices,
+  });
   if (diagnosis === null) return ending;
   if (diagnosis.cause === 'access' && failure !== undefined) {
     const hint = await wayBack(context, repository, diagnosis);

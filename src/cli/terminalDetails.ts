@@ -19,6 +19,7 @@ import { countWithNoun } from '../app/results/counted.js';
 import { openLedger } from '../app/workspace/ledger.js';
 import { showDevice } from '../core/model/ids.js';
 import { boundFieldsOf, type BoundFile } from '../tree/commit/boundFiles.js';
+import { conflictsOfFile } from '../tree/conflicts/conflicts.js';
 
 export interface TerminalDetails {
   /** Of a result that has a commit. */
@@ -27,6 +28,8 @@ export interface TerminalDetails {
   readonly decider?: string;
   /** Of a strong commit: the files in which earlier ones have bound nothing else. */
   readonly wholeFiles?: readonly string[];
+  /** Of an undo or a redo: those of the listed files that have a conflict now. */
+  readonly inConflict?: readonly string[];
   /** Of a sync. */
   readonly uncommitted?: UncommittedPaths;
   /** Of a sync: the message that stands for the errors of remotes that are out of reach. */
@@ -60,7 +63,8 @@ async function addDetails<Result>(
 ): Promise<Result> {
   if (isCommit(result)) {
     const files = await filesOf(repository, result);
-    return { ...result, ...files, ...(await decisionOf(repository, result)) };
+    const undone = has(result, 'undone') ? conflictsAmong(repository, files) : {};
+    return { ...result, ...files, ...undone, ...(await decisionOf(repository, result)) };
   }
   if (isSync(result)) {
     const uncommitted = await uncommittedPaths(repository, result);
@@ -81,6 +85,11 @@ async function filesOf(
   if (commit === null) return {};
   await repository.flush();
   return { files: committedFiles(repository.replica, commit, index) };
+}
+
+function conflictsAmong({ replica }: Repository, { files }: TerminalDetails): TerminalDetails {
+  const paths = files ? [...files.named.map(({ path }) => path), ...files.unchanged] : [];
+  return { inConflict: paths.filter((path) => conflictsOfFile(replica, path).length > 0) };
 }
 
 async function decisionOf(

@@ -12,7 +12,7 @@ import {
 } from '../cli/command.js';
 import { parseRelayLocation } from '../app/remotes/connect/address.js';
 import { orNull } from '../core/errors.js';
-import { say, type UserText } from '../core/phrase.js';
+import { printText, say, type UserText } from '../core/phrase.js';
 import { readDeviceSettings, writeDeviceSetting } from '../node/deviceSettings.js';
 import {
   checkSettingName,
@@ -121,7 +121,7 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
 
   private async sayWhatIsKept(): Promise<void> {
     const text = await keptWarmText(this.context, await this.repository());
-    if (text !== null) await this.notice(text);
+    if (text !== null) await this.notice(printText(text));
   }
 
   /** Returns what is left undone. */

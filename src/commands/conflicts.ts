@@ -22,6 +22,7 @@ import {
   type NotUndonePartResult,
 } from '../app/results/committed.js';
 import {
+  withMemberNames,
   conflictFieldName,
   conflictResult,
   type ConflictResult,
@@ -68,6 +69,7 @@ import {
 } from '../app/strong/resolveRaces.js';
 import { FILE_MESSAGES } from '../tree/history/fileMessages.js';
 import { listDisputes, type RaceDispute } from '../tree/conflicts/disputes.js';
+import { styleFor } from '../cli/output.js';
 
 interface ResolvedResult extends CommitCommandResult {
   readonly resolved: number;
@@ -190,11 +192,21 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     const shared = listConflicts(replica, under)
       .filter((conflict) => this.isMeant(conflict))
       .map((conflict) => conflictResult(replica, conflict));
-    const page = pageOf([...shared, ...disputes.keys()], keyOf, compareKeys, isSortKey, this.flags);
+    const found = pageOf(
+      [...shared, ...disputes.keys()],
+      keyOf,
+      compareKeys,
+      isSortKey,
+      this.flags,
+    );
     await noteShownDisputes(
       repository,
-      page.items.flatMap((item) => disputes.get(item) ?? []),
+      found.items.flatMap((item) => disputes.get(item) ?? []),
     );
+    const isPlain = styleFor(this.context).isPlain && !this.context.json;
+    const shown = (item: ConflictResult): ConflictResult =>
+      isPlain ? withMemberNames(replica, item) : item;
+    const page = { ...found, items: found.items.map(shown) };
     const { field, line, late } = this.flags;
     if (page.next !== null || late || field !== undefined || line !== undefined) return page;
     const typedOver = (await readTypedOverConflicts(replica.ports.storage)).filter(({ path }) =>
@@ -203,7 +215,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     const staleSaves = listStaleSaves(replica)
       .filter(({ path }) => matchesPathFilter(path, under))
       .map(staleSaveResult);
-    return { ...page, ...nonEmpty({ typedOver, staleSaves }) };
+    return { ...page, ...nonEmpty({ typedOver: typedOver.map(shown), staleSaves }) };
   }
 
   private requiredPath(repository: Repository, flag: string): string {

@@ -22,7 +22,12 @@ import { renderBackground } from '../cli/render/background.js';
 import { renderNotices } from '../cli/render/notices.js';
 import { untoldFindings } from '../app/findings/presentNotices.js';
 import { renderFindingLines } from '../cli/render/findings.js';
-import { otherFindings, renderNextSteps, renderRemoteSummary } from '../cli/render/statusScreen.js';
+import {
+  renderUnsyncedFolders,
+  otherFindings,
+  renderNextSteps,
+  renderRemoteSummary,
+} from '../cli/render/statusScreen.js';
 import { stoppedScheduleFindings } from '../app/schedule/stoppedSchedule.js';
 import { renderShortStatus, type ShortStatusOptions } from '../cli/render/shortStatus.js';
 import { shortStatusFlags, shortStatusOptions } from '../cli/options/shortStatusFlags.js';
@@ -40,6 +45,7 @@ import {
 import type { UncommittedChange } from '../tree/scan/uncommitted.js';
 import { firstFew } from '../app/results/counted.js';
 import { shortStateId } from '../core/text/tagName.js';
+import { withUnsentWork } from '../app/remotes/unsentWork.js';
 
 interface StatusResult extends FilesStatus, StoredStatus {
   readonly frontier: readonly string[];
@@ -129,7 +135,10 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
         matchesPathFilter(folder, under) ||
         under?.some((path) => matchesPathFilter(path, [folder])),
     );
-    if (styleFor(this.context).isPlain) this.#diagnosis = diagnose(repository, stored);
+    if (styleFor(this.context).isPlain && !this.context.json && !this.#short) {
+      stored.remotes = await withUnsentWork(replica, stored.remotes);
+      this.#diagnosis = diagnose(repository, stored);
+    }
     const { name: follows, release } = repository.work.followed;
     const result = {
       ...files,
@@ -173,7 +182,8 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       const what = (from === undefined ? [path] : [from, path]).map(style.path).join(' → ');
       out.line`${style.isPlain ? '  ' : ''}${mark} ${what}${inside === 0 ? '' : style.dim(`  with ${inside} in it`)}`;
     }
-    renderIgnored(result, out);
+    const rest = style.isPlain && !this.flags.all ? renderUnsyncedFolders(result, out) : result;
+    renderIgnored(rest, out);
     if (result.without)
       out.prose`this copy leaves out ${result.without.join(', ')}; see: ${wn('config', [WITHOUT])}`;
     const at = result.release === undefined ? '' : `, which is at ${shortStateId(result.release)}`;
@@ -182,7 +192,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     const { all, device } = this.flags;
     const showsDetails = all || device !== undefined;
     if (style.isPlain) {
-      renderFindingLines(otherFindings(result, diagnosis), out, all);
+      renderFindingLines(otherFindings(rest, diagnosis), out, all);
       renderRemoteSummary(result, diagnosis, out);
     } else renderFindingsAndRemotes(result, nowMs, out, all);
     if (device !== undefined && result.devices.length === 0)

@@ -13,6 +13,8 @@ export interface Invocation {
   readonly pathFromHere?: ((path: string) => string) | undefined;
   /** What to print in place of a `named` subject. */
   readonly nameOf?: ((subject: string) => string) | undefined;
+  /** True if a person reads the text at a terminal, without `--verbose` or `--json`. */
+  readonly isPlain?: boolean | undefined;
   /** The command's name, such as `remote add`. */
   readonly command?: string | undefined;
   readonly flags?: RepeatedFlags | undefined;
@@ -83,6 +85,24 @@ export type { Subject };
 /** The path, remote or device that a sentence is about. A screen may give it another name, or list several. */
 export function named(subject: string): Subject {
   return new Subject(subject);
+}
+
+class ByReader extends Phrase {
+  constructor(
+    private readonly plain: UserText,
+    private readonly piped: UserText,
+  ) {
+    super();
+  }
+
+  print(invocation: Invocation): string {
+    return printText(invocation.isPlain ? this.plain : this.piped, invocation);
+  }
+}
+
+/** For an error or a notice that a plain screen words differently. Scripts rely on `piped`. */
+export function byReader({ plain, piped }: Record<'plain' | 'piped', UserText>): UserText {
+  return new ByReader(plain, piped);
 }
 
 /** Gives a string if all parts are strings. */

@@ -63,7 +63,7 @@ export async function runChecks(
   await watchLedger(new SharedReplica(here.replica, given.clock)).catch(rethrowIfBug);
   const listed = await listFindings(here, { showDistance: leastDistanceText }).catch(rethrowIfBug);
   const { context, probes } = await probeWithAnyLogin(given, here, timeoutMs);
-  const diagnosis = await diagnoseByProbes(here, probes);
+  const diagnosis = await diagnoseByProbes(context, here, probes);
   const isCutOff = diagnosis?.cause === 'offline' && probes.every(({ error }) => error !== null);
   const asksVoters = !isForScreen || !(isCutOff || diagnosis?.cause === 'access');
   const names: RemoteNames = isForScreen ? remoteNamesOf(here) : new Map();

@@ -5,14 +5,21 @@ import type { RemoteProbe } from '../remotes/probe.js';
 import { isDeviceRefused } from '../remotes/refusals.js';
 import { remoteStatuses, syncFailureOf, type RemoteStatus } from '../remotes/remotes.js';
 import { namesInProse } from '../results/inWords.js';
+import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
+import { withUnsentWork } from '../remotes/unsentWork.js';
+import { invocationOf } from '../workspace/invocation.js';
 
 export async function diagnoseByProbes(
+  context: Context,
   here: Repository,
   probes: readonly RemoteProbe[],
 ): Promise<Diagnosis | null> {
   const nowMs = here.replica.ports.clock.wallMs();
-  const stored = await remoteStatuses(here.replica);
+  const statuses = await remoteStatuses(here.replica);
+  const stored = invocationOf(context).isPlain
+    ? await withUnsentWork(here.replica, statuses)
+    : statuses;
   const errors = new Map(probes.map(({ name, error }) => [name, error]));
   const remotes = stored.map(({ failure: _, refusedAt, ...remote }): RemoteStatus => {
     const error = errors.get(remote.name);

@@ -7,6 +7,7 @@ import { namesInProse } from '../results/inWords.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { ok, type Finding } from './finding.js';
+import { byReader, type UserText } from '../../core/phrase.js';
 
 export async function checkWarm(context: Context, here: Repository): Promise<readonly Finding[]> {
   const text = await keptWarmText(context, here);
@@ -17,7 +18,7 @@ export async function checkWarm(context: Context, here: Repository): Promise<rea
 export async function keptWarmText(
   { env }: Context,
   { replica: { config }, location: { root } }: Repository,
-): Promise<string | null> {
+): Promise<UserText | null> {
   const kept = await askWhatIsKept(env, root);
   if (kept === null) return null;
   const linked = config.remotes.filter(({ url }) => kept.urls.includes(url));
@@ -28,7 +29,10 @@ export async function keptWarmText(
   const hasLogin = linked.some((remote) => endpointOrNull(remote, root)?.ssh);
   const loginTime = timeText(settingOf(config, 'core.sshPersist'));
   const login = hasLogin ? `; an SSH login stays for ${loginTime} after that` : '';
-  return `a background process keeps this workspace’s last scan${what} for ${timeText(kept.leftMs / 1_000)} from now${terminal}${login}`;
+  const left = timeText(kept.leftMs / 1_000);
+  const plain = `a background process keeps ${linked.length === 0 ? 'the last scan' : `${connections} open`} for up to ${left}`;
+  const piped = `a background process keeps this workspace’s last scan${what} for ${left} from now${terminal}${login}`;
+  return byReader({ plain, piped });
 }
 
 function timeText(seconds: number): string {

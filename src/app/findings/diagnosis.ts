@@ -12,6 +12,7 @@ import { namesInProse } from '../results/inWords.js';
 import type { Repository } from '../workspace/repository.js';
 import { accessEndOf } from './accessEnd.js';
 import type { FindingKind } from './finding.js';
+import { unsentText } from '../remotes/unsentWork.js';
 
 export interface Diagnosis {
   /**
@@ -101,7 +102,7 @@ export function accessDiagnosis(
     refused: `This device was probably removed from ${workspace}: ${refusal}.`,
   }[end?.how ?? 'refused'];
   const unsent = unsentCommits(remotes);
-  const stuck = unsent === 0 ? '' : ` ${countWithNoun(unsent, 'commit')} can’t be sent.`;
+  const stuck = unsent === 0 ? '' : ` ${unsentText(remotes)} can’t be sent.`;
   // The remotes no longer confirm the commit with which a device has left.
   const effect = end?.how === 'left' ? 'no longer sync.' : `stay, but no longer sync.${stuck}`;
   return {
@@ -159,7 +160,7 @@ function reachDiagnosis(
   // The system also says "no network" if only one network is missing, such as a VPN.
   const words = !isOffline && last.outOfReach === 'no network' ? 'no route' : last.outOfReach;
   const why = `${isRecent ? '' : ` ${whenText(replica, last.at)}`} (${words})`;
-  const [names, unsent] = [remotesText(away), commitsText(unsentCommits(away))];
+  const [names, unsent] = [remotesText(away), unsentText(away)];
   const explained = { remotes: away.map(({ name }) => name), repair: null };
   if (isOffline)
     return {
@@ -191,10 +192,6 @@ function wasReached({ lastOkAt }: RemoteStatus): boolean {
 /** The commits that even the remote with the most of them lacks. */
 export function unsentCommits(remotes: readonly RemoteStatus[]): number {
   return remotes.length === 0 ? 0 : Math.min(...remotes.map(({ ahead }) => ahead));
-}
-
-function commitsText(count: number): string {
-  return count === 0 ? 'nothing' : countWithNoun(count, 'commit');
 }
 
 function remotesText(remotes: readonly RemoteStatus[]): string {

@@ -32,8 +32,14 @@ export async function withLastCopyWarning<Result extends object>(
   const lacking = await lackingHere(replica, before.behind);
   if (lacking.length === 0) return result;
   const again = freeRemoteName(remotes, name);
-  const add = wn('remote add', [again, before.url]);
-  const warning = say`this copy lacks ${lacking.join(', and ')}; unless another copy has all of that, keep the data of ${name}; to fetch from it: ${add} && ${FETCH_OLD_VERSIONS}`;
+  const pull = wn('pull', [name], { 'old-versions': true });
+  const fromOld = say`${wn('remote add', [again, before.url])} && ${FETCH_OLD_VERSIONS}`;
+  // After a move or a rename, the old address is dead.
+  const fetch =
+    again === name
+      ? fromOld
+      : say`${pull}; only if the data has stayed at the old address: ${fromOld}`;
+  const warning = say`this copy lacks ${lacking.join(', and ')}; unless another copy has all of that, keep the data of ${name}; to fetch from it: ${fetch}`;
   // A new address usually leads to the same data, and the next sync says if it doesn't.
   await (again === name ? warnOfLastCopy : notice)(context, warning);
   return { ...result, warning };

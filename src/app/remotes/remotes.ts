@@ -35,6 +35,8 @@ export interface RemoteStatus {
   readonly learned?: true;
   /** Commits here that the remote lacked at the last exchange or dry run. */
   readonly ahead: number;
+  /** Those commits by kind. Only plain screens have it, from `withUnsentWork`. */
+  readonly unsent?: Readonly<Record<'listed' | 'rights' | 'tag', number>>;
   /** Commits that the remote had then and that this copy lacks. */
   readonly behind: number;
   /** The time of the last successful exchange. Null if there was none. */

@@ -2,7 +2,7 @@
 import { utf8 } from '../../core/bytes.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import type { Stamp } from '../../core/model/hlc.js';
-import { showId } from '../../core/model/ids.js';
+import { parseDevice, showId } from '../../core/model/ids.js';
 import { isNote } from '../../crdt/merge/cautious/fileKinds.js';
 import type { Clash } from '../../crdt/merge/common/merged.js';
 import { isWaitingChange } from '../../crdt/text/clashes.js';
@@ -18,10 +18,11 @@ import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
 import { isMedia } from '../../tree/scan/largeFiles.js';
 import { chosenClashText, type TextClash } from '../../tree/conflicts/textClashes.js';
-import { authorship, type Authorship } from './authorship.js';
+import { authorText, deviceAndMember, authorship, type Authorship } from './authorship.js';
 import { describeLateWork, lateWorkResult, type LateWorkResult } from './lateWork.js';
 import { fieldName, fieldValueForJson } from './operations.js';
 import type { UserText } from '../../core/phrase.js';
+import { orNull } from '../../core/errors.js';
 
 export interface LosingValue extends Authorship {
   /**
@@ -88,6 +89,23 @@ export interface TextConflictLocation {
 /** The field's name as `--field` takes it. */
 export function conflictFieldName(conflict: Conflict): string | null {
   return 'field' in conflict ? fieldName(conflict.field.path) : null;
+}
+
+/** For a plain screen, which names authors as the log does: `ben (benpc)`. */
+export function withMemberNames(replica: Replica, conflict: ConflictResult): ConflictResult {
+  const renamed = <Side extends { readonly by: string }>(side: Side): Side => {
+    const device = orNull(() => parseDevice(side.by));
+    return device === null
+      ? side
+      : { ...side, byName: authorText(deviceAndMember(replica, device)) };
+  };
+  const { lost, place, waiting } = conflict;
+  return {
+    ...conflict,
+    lost: lost.map(renamed),
+    ...(place && { place: { ...place, keptBy: renamed(place.keptBy) } }),
+    ...(waiting && { waiting: waiting.map(renamed) }),
+  };
 }
 
 export function conflictResult(replica: Replica, conflict: Conflict): ConflictResult {

@@ -5,7 +5,7 @@ import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { showDevice } from '../../core/model/ids.js';
-import type { UserText } from '../../core/phrase.js';
+import { byReader, say, type UserText } from '../../core/phrase.js';
 import {
   QUARANTINE_REPORTED_MS,
   isTakenOutUntold,
@@ -19,6 +19,7 @@ import { quarantineOf } from '../../tree/history/adoptions.js';
 import type { TextRepair } from '../../tree/history/mixedTexts.js';
 import type { VoidedWork } from '../../tree/history/voidedWork.js';
 import { lastValidSeq } from '../../caps/revocation.js';
+import { wn } from '../../core/hints/commandLine.js';
 
 /**
  * Counts all changes in quarantine. Returns 0 if no commit has become void since `before`, an
@@ -126,10 +127,16 @@ export function takenOutTexts({ paths, by, toCheck = [] }: TakenOutResult): read
     });
   }
   if (others.length > 0) {
+    const [who, files, list] = [firstFew(by, 3), firstFew(others, 3), wn('quarantine list')];
     texts.push({
-      message: `a revocation has taken work by ${firstFew(by, 3)} out of your files: ${firstFew(others, 3)}; if somebody has edited such a file since, it may mix both versions`,
-      repair:
-        'read each file, and commit any correction with wn commit; to see the work: wn quarantine list; to bring it back: wn quarantine adopt COMMIT',
+      message: byReader({
+        plain: `Work by ${who} was revoked, and taken out of ${files}. Check each file that was edited since, as it may mix both versions. The work is kept`,
+        piped: `a revocation has taken work by ${who} out of your files: ${files}; if somebody has edited such a file since, it may mix both versions`,
+      }),
+      repair: byReader({
+        plain: say`to see it or bring it back: ${list}`,
+        piped: say`read each file, and commit any correction with ${wn('commit')}; to see the work: ${list}; to bring it back: ${wn('quarantine adopt', ['COMMIT'])}`,
+      }),
     });
   }
   return texts;

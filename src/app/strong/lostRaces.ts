@@ -1,7 +1,7 @@
 /** What a strong commit of files says if it has lost a race, or if `--force` lets it win all the same. */
 import { WnError } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
-import { say, type UserText } from '../../core/phrase.js';
+import { byReader, say, type UserText } from '../../core/phrase.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import type { CommitOptions } from '../../tree/commit/commitTypes.js';
@@ -19,6 +19,7 @@ import type { Repository } from '../workspace/repository.js';
 import { nodesWithRaceNotes } from '../../tree/race/raceNotes.js';
 import { isUpToDate } from '../../tree/write/upToDate.js';
 import { lossTo } from './winner.js';
+import { toDecideAt } from '../../tree/commit/lostRace.js';
 
 const QUOTED_CHARS_MAX = 60;
 const FILES_NAMED_MAX = 10;
@@ -84,15 +85,17 @@ export async function refuseDisputes(
       : lossTo(replica, first.node, index);
   const others = disputes.length - 1;
   const more = others > 0 ? `; ${countWithNoun(others, 'more place')} in dispute` : '';
-  const choices = taken ? takenNumberHint(taken) : choicesAt(pathForAll(replica, disputes, all));
+  const top = pathForAll(replica, disputes, all);
+  const choices = taken ? takenNumberHint(taken) : choicesAt(top);
   const again = await commitAgainHint(
     repository,
     commit,
     disputes.map(({ path }) => path),
   );
-  throw new WnError('conflict', `${placeOf(first)}: ${what}${more}`, {
+  const steps = say`${choices}; then: ${again}`;
+  throw new WnError('conflict', say`${placeOf(first)}: ${what}${more}`, {
     safe: 'nothing was committed',
-    hint: say`${choices}; then: ${again}`,
+    hint: taken ? steps : byReader({ plain: toDecideAt(top), piped: steps }),
     details: { ...details, ...rejection?.details },
     cause: rejection,
   });

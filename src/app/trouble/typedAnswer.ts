@@ -3,7 +3,7 @@
  * has shown, or mistypes a choice, more often than they mean a new text.
  */
 import { WnError } from '../../core/errors.js';
-import type { Stamp } from '../../core/model/hlc.js';
+import { stampLog, type Stamp } from '../../core/model/hlc.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { isWaitingChange } from '../../crdt/text/clashes.js';
@@ -11,7 +11,12 @@ import type { Replica } from '../../repo/replica.js';
 import { rivalWrites, type AuthorChoice } from '../../tree/conflicts/authorsSide.js';
 import type { Conflict } from '../../tree/conflicts/conflicts.js';
 import { conflictsForChoice, type ConflictChoice } from '../../tree/conflicts/resolve.js';
-import { authorship, deviceNameOrShortKey } from '../results/authorship.js';
+import {
+  authorOfLog,
+  authorText,
+  authorship,
+  deviceNameOrShortKey,
+} from '../results/authorship.js';
 import {
   conflictFieldName,
   conflictResult,
@@ -112,7 +117,9 @@ function namedAuthor(
 ): AuthorChoice | null {
   const hasWritten = (at: Stamp): boolean => {
     const { by, byName } = authorship(replica, at);
-    return text !== '' && deviceNameOrShortKey(by, byName).toLowerCase() === text.toLowerCase();
+    const author = authorOfLog(replica, stampLog(at));
+    const names = [deviceNameOrShortKey(by, byName), author.member, authorText(author)];
+    return text !== '' && names.some((name) => name?.toLowerCase() === text.toLowerCase());
   };
   const sides = conflicts
     .filter(({ kind }) => kind !== 'late')

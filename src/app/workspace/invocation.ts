@@ -28,9 +28,13 @@ export function invocationOf(context: Context): Invocation {
 }
 
 /** For the hint of a failure, which may name the same change again. */
-export function invocationToRetry({ directory, shared }: Context): Invocation {
+export function invocationToRetry(
+  context: Context & { readonly stdout?: { readonly isTty: boolean }; readonly verbose?: boolean },
+): Invocation {
+  const { directory, shared, stdout, stderr, json, verbose } = context;
+  const isPlain = stdout?.isTty === true && stderr.isTty && !json && verbose !== true;
   const { session, command } = shared;
-  const given = { command: command?.name, flags: command?.flags };
+  const given = { command: command?.name, flags: command?.flags, isPlain };
   if (command?.otherFolder !== undefined) return { ...given, directory: command.otherFolder };
   return { ...given, directory, pathFromHere: session?.pathFromCurrentFolder?.bind(session) };
 }

@@ -13,6 +13,8 @@ import type {
 import type { CommitLabel } from '../../app/history/othersCommits.js';
 import { releaseHint } from '../../tree/fields/owned.js';
 import { renderBound, renderDecided, renderUndecided } from './strongScreen.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { namesInProse } from '../../app/results/inWords.js';
 
 export function renderCommitted(
   result: CommitCommandResult & TerminalDetails,
@@ -23,7 +25,8 @@ export function renderCommitted(
   const isDecided = style.isPlain && result.index !== undefined;
   if (result.commit === null) out.line('nothing to commit');
   else if (isDecided) renderDecided(result.commit, result, out);
-  else if (result.files !== undefined) renderCommittedFiles(result.commit, result.files, out);
+  else if (result.files !== undefined)
+    renderCommittedFiles(result.commit, result.files, out, result.inConflict);
   else if (style.isPlain) out.line`${style.yellow(result.commit.slice(0, 10))} Committed.`;
   else
     out.line`${style.yellow(result.commit.slice(0, 10))} ${countWithNoun(result.ops, 'operation')}`;
@@ -69,7 +72,7 @@ const SHOWN_MAX = 10;
 
 /** `label` is for a terminal. */
 export function renderUndoResult(
-  result: UndoCommandResult,
+  result: UndoCommandResult & TerminalDetails,
   label: CommitLabel | undefined,
   out: TextOutput,
   done = 'undone',
@@ -81,6 +84,9 @@ export function renderUndoResult(
   if (result.commit !== null)
     out.prose`${done}: ${style.yellow(result.undone.slice(0, 10))}${whose}`;
   renderNotUndone(result.notUndone, out);
+  if (!result.inConflict?.length || out.isQuiet) return;
+  out.prose`A conflict is open in ${namesInProse(result.inConflict.map(style.path))}.`;
+  out.nextStep('To choose', wn('conflicts'));
 }
 
 export function renderNotUndone(all: readonly NotUndonePartResult[], out: TextOutput): void {

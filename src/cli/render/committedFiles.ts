@@ -5,13 +5,25 @@ import { countWithNoun } from '../../app/results/counted.js';
 import type { OutputCell, Style, TextOutput } from '../output.js';
 import { wn } from '../../core/hints/commandLine.js';
 
-export function renderCommittedFiles(commit: string, files: CommittedFiles, out: TextOutput): void {
+export function renderCommittedFiles(
+  commit: string,
+  files: CommittedFiles,
+  out: TextOutput,
+  inConflict: readonly string[] = [],
+): void {
   const { named, unchanged, more, isCut } = files;
   const id = commit.slice(0, 10);
-  out.line`${out.style.yellow(id)} ${summaryOf(files)}`;
+  const summary =
+    files.changed === 0 && inConflict.length > 0
+      ? `${countWithNoun(inConflict.length, 'file')} in conflict again`
+      : summaryOf(files);
+  out.line`${out.style.yellow(id)} ${summary}`;
   out.table([
     ...named.map((file) => rowOf(file, out.style)),
-    ...unchanged.map((path) => ['  unchanged', out.style.path(path)]),
+    ...unchanged.map((path) => [
+      inConflict.includes(path) ? '  conflict' : '  unchanged',
+      out.style.path(path),
+    ]),
   ]);
   if (more > 0 || isCut)
     out.line`  … and ${isCut ? 'many' : more} more: ${wn('show', [id], { stat: true })}`;

@@ -107,7 +107,8 @@ export function renderConflictChoices(
 }
 
 function authorText({ by, byName, time }: Author, { when }: Style): string {
-  return `${deviceNameOrShortKey(by, byName)} (${when(time)})`;
+  const name = deviceNameOrShortKey(by, byName);
+  return name.endsWith(')') ? `${name} ${when(time)}` : `${name} (${when(time)})`;
 }
 
 function valueText(value: unknown): string {

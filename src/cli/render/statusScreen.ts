@@ -12,6 +12,11 @@ import { countWithNoun } from '../../app/results/counted.js';
 import { namesInProse } from '../../app/results/inWords.js';
 import { groupBy } from '../../core/collections.js';
 import type { TextOutput } from '../output.js';
+import { unsentText } from '../../app/remotes/unsentWork.js';
+import { orNull } from '../../core/errors.js';
+import { parseAddressOfKind } from '../../app/remotes/connect/address.js';
+import { say } from '../../core/phrase.js';
+import { matchesPathFilter, parentPath } from '../../tree/paths/names.js';
 
 interface CopyStatus extends FilesStatus, StoredStatus {
   readonly follows?: string;
@@ -30,6 +35,33 @@ export function otherFindings(
     .filter((each) => !explains(diagnosis, each))
     .filter(({ kind, subject }) => kind !== 'sync_failed' || !failed.has(subject))
     .sort((a, b) => Number(b.kind === 'no_room') - Number(a.kind === 'no_room'));
+}
+
+/** Gives one line to each folder in which several files no longer sync. Returns the status without those files. */
+export function renderUnsyncedFolders<Status extends CopyStatus>(
+  status: Status,
+  out: TextOutput,
+): Status {
+  const { findings, unsynced = [] } = status;
+  const isUntold = ({ kind }: CopyFinding): boolean => kind === 'stopped_syncing';
+  const untold = new Set(findings.filter(isUntold).map(({ subject }) => subject));
+  const left = new Set([...unsynced, ...untold]);
+  for (const paths of groupBy([...left], (path) => path.split('/', 1)[0]).values()) {
+    if (paths.length === 1) continue;
+    let folder = paths[0]!;
+    for (const path of paths)
+      while (!matchesPathFilter(path, [folder])) folder = parentPath(folder);
+    const clear = paths.some((path) => untold.has(path))
+      ? say`; to clear this notice: ${wn('commit')}`
+      : '';
+    out.prose`${paths.length} files in ${out.style.path(folder)} no longer sync, because .wnignore names them; each device keeps its own versions${clear}`;
+    for (const path of paths) left.delete(path);
+  }
+  return {
+    ...status,
+    unsynced: unsynced.filter((path) => left.has(path)),
+    findings: findings.filter((each) => !isUntold(each) || left.has(each.subject)),
+  };
 }
 
 /** Remotes in the same state share a line. */
@@ -54,7 +86,7 @@ export function renderRemoteSummary(
     const names = namesOf(group);
     const oldest = group.flatMap(({ lastOkAt }) => lastOkAt ?? []).sort()[0];
     const todo = [
-      ...(ahead > 0 ? [`${countWithNoun(ahead, 'commit')} to send to`] : []),
+      ...(ahead > 0 ? [`${unsentText(group)} to send to`] : []),
       ...(behind > 0 ? [`${countWithNoun(behind, 'commit')} to receive from`] : []),
     ].join(', and ');
     if (oldest === undefined) out.prose`Not synced with ${names} yet.`;
@@ -71,8 +103,7 @@ export function renderRemoteSummary(
       const otherCause = isNew ? newAnchorHintSuffix(group[0]!) : '';
       out.prose`${mark} This device is refused by ${names}; ask for a new right: wn request${otherCause}`;
     } else out.prose`${mark} The last sync with ${names} failed: ${failure!.message}`;
-    const unsent = Math.min(...group.map(({ ahead }) => ahead));
-    if (unsent > 0) out.prose`  ${countWithNoun(unsent, 'commit')} to send there.`;
+    if (group.every(({ ahead }) => ahead > 0)) out.prose`  ${unsentText(group)} to send there.`;
   }
 }
 
@@ -136,5 +167,11 @@ function causeOf({ lockedAt, refusedAt, failure }: RemoteStatus): string | null 
 }
 
 function namesOf(remotes: readonly RemoteStatus[]): string {
-  return namesInProse(remotes.map(({ name }) => name));
+  return namesInProse(remotes.map(nameWithHost));
+}
+
+/** Each copy has its own name for an anchor, so colleagues recognize the anchor by its host. */
+function nameWithHost({ name, url }: RemoteStatus): string {
+  const host = orNull(() => parseAddressOfKind('wn', url, '/'))?.host ?? name;
+  return host === name ? name : `${name} (${host})`;
 }

@@ -37,13 +37,17 @@ export function renderTagDetails(tag: TagDetails, out: TextOutput): void {
   const [rivals = null] = rivalsAdvice(tag).map(adviceText);
   if (rivals !== null) out.line`${rivals}`;
   const labelOf = (back: number): string => (back === 0 ? name : `${name}@{${back}}`);
+  const shown = out.style.isPlain ? moves.slice(0, MOVE_ROWS_MAX) : moves;
   renderTagMoves(
-    moves.map((move, back) => [labelOf(back), move]),
+    shown.map((move, back) => [labelOf(back), move]),
     out,
   );
+  if (shown.length < moves.length)
+    out.line`… and ${countWithNoun(moves.length - shown.length, 'earlier move')}; to list all, add --verbose`;
   renderServers(tag, out, true);
 }
 
+const MOVE_ROWS_MAX = 5;
 const SERVER_ROWS_MAX = 20;
 
 /** Without `listsAll`, only the servers that lack the release get a row. */

@@ -2,10 +2,10 @@
 import { Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { remoteStatuses, type RemoteStatus } from '../../app/remotes/remotes.js';
 import { openRepositoryToHeal } from '../../app/workspace/repository.js';
-import { countWithNoun } from '../../app/results/counted.js';
-import type { Style } from '../../cli/output.js';
+import { styleFor, type Style } from '../../cli/output.js';
 import { addressText } from '../../cli/render/addresses.js';
 import { wn } from '../../core/hints/commandLine.js';
+import { unsentText, withUnsentWork } from '../../app/remotes/unsentWork.js';
 
 interface RemoteListResult {
   readonly items: readonly RemoteStatus[];
@@ -26,7 +26,9 @@ export default class RemoteList extends WnCommand<typeof RemoteList, RemoteListR
 
   protected async execute(): Promise<RemoteListResult> {
     const { replica } = await openRepositoryToHeal(this.context);
-    return { items: await remoteStatuses(replica) };
+    const items = await remoteStatuses(replica);
+    const isPlain = styleFor(this.context).isPlain && !this.context.json;
+    return { items: isPlain ? await withUnsentWork(replica, items) : items };
   }
 
   protected render({ items }: RemoteListResult, out: TextOutput): void {
@@ -69,5 +71,5 @@ function stateText(remote: RemoteStatus, { when }: Style): string {
   if (lockedAt !== undefined) return 'partly unreadable';
   if (failure !== undefined) return `failed ${when(failure.at)}`;
   if (lastOkAt === null) return 'never reached';
-  return `synced ${when(lastOkAt)}${ahead === 0 ? '' : `, ${countWithNoun(ahead, 'commit')} to send`}`;
+  return `synced ${when(lastOkAt)}${ahead === 0 ? '' : `, ${unsentText([remote])} to send`}`;
 }

@@ -46,7 +46,7 @@ export class LostSaveError extends WnError {
   constructor(
     replica: Replica,
     readonly file: LostFile,
-    message: string,
+    message: UserText,
     options: WnErrorOptions = {},
   ) {
     const hint = lostSaveChoices(replica, file);

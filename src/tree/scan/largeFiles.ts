@@ -5,8 +5,9 @@
 import type { Advice } from '../../core/errors.js';
 import { WORKDIR_FILE_BYTES_MAX, NEW_FILE_BYTES_MAX_WHEN_UP } from '../../core/limits.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
-import { say } from '../../core/phrase.js';
+import { byReader, say } from '../../core/phrase.js';
 import { settingOf } from '../../repo/config/api.js';
+import { sizeText } from '../../core/text/sizes.js';
 
 const MEDIA_ENDINGS = {
   pictures:
@@ -55,7 +56,10 @@ export function whyTooLarge(
   const [setting, bytesMax] = isMedia(path) ? [MEDIA, mediaMax] : [OTHER, otherMax];
   if (bytes <= bytesMax) return null;
   const repair = say`${wn('commit', [workspacePath(path)], { force: true })} takes it, ${wn('config', [setting, roomyLimitFor(bytes)])} takes such files from now on, .wnignore leaves it out for good`;
-  return { message: `a new file of ${bytes} bytes, over ${bytesMax}`, repair };
+  const piped = `a new file of ${bytes} bytes, over ${bytesMax}`;
+  const [size, limit] = [sizeText(bytes), sizeText(bytesMax)];
+  const plain = `a new file ${size === limit ? 'just' : `of ${size},`} over the limit of ${limit}`;
+  return { message: byReader({ plain, piped }), repair };
 }
 
 export function isMedia(path: string): boolean {

@@ -75,7 +75,8 @@ describe('the warm process and its terminals', () => {
     const [first, second] = [await open(), await open()];
     const said =
       /last scan for \d+ minutes from now, or until the terminals that used it are closed/;
-    for (const line of ['wn doctor', 'wn config', 'wn config core.keepWarm'])
+    assert.match(await type(first, 'wn doctor'), /keeps the last scan for up to \d+ minutes/);
+    for (const line of ['wn config', 'wn config core.keepWarm'])
       assert.match(await type(first, line), said);
     await first.close();
     await pause(NOTICE_MS);
