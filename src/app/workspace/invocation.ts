@@ -13,6 +13,10 @@ export interface InvokedCommand {
 
 /** The part of a command's context that hints depend on. */
 interface Context {
+  readonly stdout?: { readonly isTty: boolean };
+  readonly stderr?: { readonly isTty: boolean };
+  readonly json?: boolean;
+  readonly verbose?: boolean;
   readonly cwd: string;
   readonly directory?: string | undefined;
   readonly shared: {
@@ -28,11 +32,9 @@ export function invocationOf(context: Context): Invocation {
 }
 
 /** For the hint of a failure, which may name the same change again. */
-export function invocationToRetry(
-  context: Context & { readonly stdout?: { readonly isTty: boolean }; readonly verbose?: boolean },
-): Invocation {
+export function invocationToRetry(context: Context): Invocation {
   const { directory, shared, stdout, stderr, json, verbose } = context;
-  const isPlain = stdout?.isTty === true && stderr.isTty && !json && verbose !== true;
+  const isPlain = stdout?.isTty === true && stderr?.isTty === true && !json && verbose !== true;
   const { session, command } = shared;
   const given = { command: command?.name, flags: command?.flags, isPlain };
   if (command?.otherFolder !== undefined) return { ...given, directory: command.otherFolder };
