@@ -1,10 +1,10 @@
 /** Help, manual pages and completion scripts, which are all generated from the command classes. */
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { completionScript, SHELLS, type Shell } from '../../src/cli/help/completion.js';
+import { COMPLETION_SCRIPTS, SHELLS, type Shell } from '../../src/cli/help/completion.js';
 import type { CommandDescription } from '../../src/cli/help/describe.js';
 import { describeAll } from '../../src/main/bundle.js';
 import {
@@ -15,6 +15,7 @@ import {
   shortOverview,
   topicHelp,
 } from '../../src/cli/help/help.js';
+import { findOffers, readTypedLine } from '../../src/cli/help/offers.js';
 import { HELP_TOPICS } from '../../src/cli/helpTopics.js';
 import { groupByPurpose } from '../../src/cli/purposes.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
@@ -157,17 +158,6 @@ describe('manual pages', () => {
   });
 });
 
-/** The completions that bash offers for the last word of a line. */
-function completeInBash(words: readonly string[]): string[] {
-  const script = `source <(cat); wn() { printf '%s\\n' "$1-1" '$(exit)'; }; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _wn; printf '%s\\n' "\${COMPREPLY[@]}"`;
-  const output = execFileSync('bash', ['--norc', '-c', script, 'bash', ...words], {
-    input: completionScript('bash', commands),
-    cwd: ROOT,
-    encoding: 'utf8',
-  });
-  return output.split('\n').filter((line) => line !== '');
-}
-
 describe('completion', () => {
   before(describeCommands);
 
@@ -176,14 +166,6 @@ describe('completion', () => {
       const { stdout } = await wn(['completion', shell]);
       assert.match(stdout, new RegExp(`(^#compdef wn|^# ${shell} completion for wn)\n`));
     }
-  });
-
-  it('offers settings, and the names that wn remote and wn tag print', function () {
-    if (!isPresent('bash')) skip(this, 'bash is not installed');
-    assert.deepEqual(completeInBash(['wn', 'config', 'hooks.ch']), ['hooks.check']);
-    assert.deepEqual(completeInBash(['wn', 'push', '']), ['remote-1']);
-    assert.deepEqual(completeInBash(['wn', 'remote', 'remove', '']), ['remote-1']);
-    assert.deepEqual(completeInBash(['wn', 'restore', '--at', '']), ['tag-1']);
   });
 
   const checks: Readonly<Record<Shell, readonly string[]>> = {
@@ -197,19 +179,42 @@ describe('completion', () => {
       // fish can't read a script from a socket, which Node gives its children as input.
       const folder = tempFolder();
       const script = join(folder, 'completion');
-      writeFileSync(script, completionScript(shell, commands));
+      writeFileSync(script, COMPLETION_SCRIPTS[shell]);
       const { status, stderr } = spawnSync(shell, [...checks[shell], script], { encoding: 'utf8' });
       removeFolder(folder);
       assert.deepEqual([status, stderr], [0, '']);
     });
   }
 
-  it('offers commands, flags and values in bash', function () {
-    if (!isPresent('bash')) skip(this, 'bash is not installed');
-    assert.deepEqual(completeInBash(['wn', 'comple']), ['completion']);
-    assert.deepEqual(completeInBash(['wn', '-C', '.', 'comple']), ['completion']);
-    assert.deepEqual(completeInBash(['wn', 'completion', '']), ['bash', 'zsh', 'fish']);
-    assert.deepEqual(completeInBash(['wn', 'completion', '--js']), ['--json']);
-    assert.deepEqual(completeInBash(['wn', 'help', 'tsconf']), ['tsconfig.json']);
-  });
+  const offers: Readonly<Record<string, readonly string[]>> = {
+    comple: ['completion'],
+    '-C . comple': ['completion'],
+    'completion ': ['bash', 'zsh', 'fish'],
+    'completion --js': ['--json'],
+    'config hooks.ch': ['hooks.check'],
+    'config hooks.check ': [],
+    'push one ': ['remote in .'],
+    'remote remove ': ['remote in .'],
+    'remote set-url origin ': [],
+    'restore --at ': ['tag in .'],
+    '-Cother restore --at=t': ['--at=tag in other'],
+    "member remove --directory 'a b' ": ['member in a b'],
+    'member remove --recovery-key ': [],
+    'log --author ': ['member in .', 'device in .'],
+    'help remote ad': ['add'],
+    'anchor --root ': [],
+    'sync > ': [],
+    'log -- -': [],
+  };
+  for (const [line, expected] of Object.entries(offers)) {
+    it(`offers ${expected.join(', ') || 'paths'} after "${line}"`, async () => {
+      const found = await findOffers(readTypedLine(`wn ${line}`), commands, (kind, directory) =>
+        Promise.resolve([`${kind} in ${directory}`, 'two\nlines']),
+      );
+      assert.deepEqual(
+        found.map(([word]) => word),
+        expected,
+      );
+    });
+  }
 });
