@@ -2,7 +2,7 @@
  * Completion scripts for bash, zsh and fish. Each passes the typed line to the program, so all shells
  * offer the same words. If no word fits, the shell completes paths as it does without the script.
  */
-import type { Offer, TypedLine } from './offers.js';
+import type { TabOffer, TypedLine } from './offers.js';
 
 export const SHELLS = ['bash', 'zsh', 'fish'] as const;
 export type Shell = (typeof SHELLS)[number];
@@ -42,7 +42,7 @@ complete -c wn -n __wn_has_offers -f -a '$__wn_offers'
 };
 
 /** An offer in the form that the shell's script reads. */
-export function offerLine(shell: Shell, typed: TypedLine, [word, summary]: Offer): string {
+export function offerLine(shell: Shell, typed: TypedLine, [word, summary]: TabOffer): string {
   if (shell === 'fish') return `${word}\t${summary ?? ''}`;
   if (shell === 'zsh') return word.replace(/[:\\]/g, '\\$&') + (summary ? `:${summary}` : '');
   // bash also splits words at = and :, so it gets only what to append. It adds no quotes itself.

@@ -6,7 +6,7 @@ import { GLOBAL_FLAGS_HELP_GROUP } from '../flags.js';
 import type { CommandDescription, FlagDescription } from './describe.js';
 import { TOPIC_SUMMARIES } from './help.js';
 
-export type Offer = readonly [word: string, summary?: string | undefined];
+export type TabOffer = readonly [word: string, summary?: string | undefined];
 export type NameKind = 'remote' | 'tag' | 'member' | 'device';
 /** Reads names from the workspace. `directory` is the value of `-C`. */
 type NameReader = (kind: NameKind, directory: string) => Promise<readonly string[]>;
@@ -96,7 +96,7 @@ function flagWords(flag: FlagDescription): string[] {
 }
 
 /** The words that can follow `names` in a command's name. */
-function commandWords(names: readonly string[], all: readonly CommandDescription[]): Offer[] {
+function commandWords(names: readonly string[], all: readonly CommandDescription[]): TabOffer[] {
   const start = names.map((name) => `${name} `).join('');
   return all
     .filter(({ id, hidden }) => !hidden && id.startsWith(start))
@@ -108,7 +108,7 @@ async function offersAt(
   { command, names, directory, openFlag }: LinePosition,
   all: readonly CommandDescription[],
   readNames: NameReader,
-): Promise<readonly Offer[]> {
+): Promise<readonly TabOffer[]> {
   const { id = '', args = [] } = command ?? {};
   const operands = names.slice(id.split(' ').length);
   const slot = openFlag ?? args[operands.length] ?? args.find(({ multiple }) => multiple);
@@ -128,16 +128,16 @@ export async function findOffers(
   { words, current }: TypedLine,
   all: readonly CommandDescription[],
   readNames: NameReader,
-): Promise<readonly Offer[]> {
+): Promise<readonly TabOffer[]> {
   if (words.includes('--') || /[<>]$/.test(words.at(-1) ?? '')) return [];
   const [attached = '', ...flag] = /^(--[^=]+)=/.exec(current) ?? [];
   const position = positionAfter([...words, ...flag], all);
   const offers =
     position.openFlag === undefined && current.startsWith('-')
       ? position.flags.flatMap((one) =>
-          flagWords(one).map((word): Offer => [word, one.description]),
+          flagWords(one).map((word): TabOffer => [word, one.description]),
         )
-      : (await offersAt(position, all, readNames)).map(([word, text]): Offer => [
+      : (await offersAt(position, all, readNames)).map(([word, text]): TabOffer => [
           attached + word,
           text,
         ]);
