@@ -63,7 +63,8 @@ export default class Completion extends WnCommand<typeof Completion, CompletionR
     const items = await {
       remote: () => remoteStatuses(replica),
       tag: () => listTags(replica),
-      member: async () => (await listMembers(replica, { ...page, withRemoved: false })).items,
+      member: async () =>
+        (await listMembers(replica, { ...page, text: undefined, withRemoved: false })).items,
       device: () => listDevices(replica, page).items,
     }[kind]();
     return items.flatMap(({ name }) => name ?? []);
