@@ -5,7 +5,10 @@ import { Args, WnCommand, type Outcome, type TextOutput } from '../cli/command.j
 import { renderNotices } from '../cli/render/notices.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { partlyIfRefused, REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
+import { pointHintsAt } from '../app/workspace/invocation.js';
 import { warnEvenIfQuiet } from '../app/workspace/context.js';
+import { wn } from '../core/hints/commandLine.js';
+import { relativeWithSlashes } from '../node/disk/nativePaths.js';
 
 export default class RestoreBackup extends WnCommand<typeof RestoreBackup, RestoreBackupResult> {
   static override readonly summary = 'Restore a workspace from a backup';
@@ -32,6 +35,7 @@ export default class RestoreBackup extends WnCommand<typeof RestoreBackup, Resto
   protected async execute(): Promise<Outcome<RestoreBackupResult>> {
     checkIsFolder(this.args.dir);
     const result = await restoreBackup(this.context, this.args.file, this.args.dir ?? null);
+    pointHintsAt(this.context, relativeWithSlashes(this.context.cwd, result.path));
     if (result.lacks !== undefined) {
       const warning = `the backup is incomplete: it lacks ${result.lacks}; keep the remotes and backups that may have them`;
       await warnEvenIfQuiet(this.context, warning);
@@ -43,6 +47,17 @@ export default class RestoreBackup extends WnCommand<typeof RestoreBackup, Resto
     { path, commits, sameDevice, unwritten = [] }: RestoreBackupResult,
     out: TextOutput,
   ): void {
+    if (out.style.isPlain) {
+      out.prose`Restored the workspace to ${out.style.folder(path)}.`;
+      renderNotices({ unwritten }, out);
+      out.prose('Until this copy syncs, it trusts devices that were revoked after the backup.');
+      out.nextStep('To see whom it trusts', wn('device list'));
+      if (sameDevice) return out.nextStep('To bring it up to date', wn('sync'));
+      out.prose(
+        'Another device made the backup, so this device can only read until a member invites it.',
+      );
+      return out.nextStep('If you have the recovery key', wn('recover', { key: 'FILE' }));
+    }
     out.line`${path}: ${countWithNoun(commits, 'commit')} restored`;
     renderNotices({ unwritten }, out);
     out.line(

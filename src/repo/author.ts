@@ -5,6 +5,7 @@
 import { RIGHT_BITS, hasRights, type RightName } from '../caps/acts.js';
 import { isWithinScope } from '../caps/attenuate.js';
 import { encodeCap, isRunnerCap, type ReceivedCap, type SignedCap } from '../caps/cap.js';
+import { withoutRecoveryProof } from '../caps/recoveryProof.js';
 import { toHex } from '../core/bytes.js';
 import { type Commit, type CommitKind } from '../core/model/commit.js';
 import type { Signer } from '../core/model/crypto.js';
@@ -92,7 +93,7 @@ export class CommitAuthor {
    */
   get given(): JoinCredentials | null {
     const { authority, device, ports } = this.replica;
-    const own = this.joining?.caps.at(-1);
+    const own = withoutRecoveryProof(this.joining?.caps).at(-1);
     if (own === undefined || !isWithinValidityPeriod(own, ports.clock.wallMs())) return null;
     // The link from an invitation only serves until the invitation is used.
     if (own.cap.isMember)

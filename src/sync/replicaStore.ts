@@ -12,6 +12,7 @@ import {
   type CapChainResult,
 } from '../caps/attenuate.js';
 import { decodeCap, encodeCap, type Cap, type ReceivedCap, type SignedCap } from '../caps/cap.js';
+import { isRecoveryProof, verifyRecoveryProof } from '../caps/recoveryProof.js';
 import { authorizeSession } from '../caps/verdict.js';
 import { orNull } from '../core/errors.js';
 import { logId, showDevice, type DeviceId, type Epoch } from '../core/model/ids.js';
@@ -277,6 +278,7 @@ export class ReplicaStore implements SyncStore, BundleSource {
    */
   private chain(): readonly SignedCap[] {
     const { authority, device, author, ports } = this.replica;
+    const proof = author.joining?.caps.find(({ cap }) => isRecoveryProof(cap));
     const nowMs = ports.clock.wallMs();
     const holds = (chain: CapChain): boolean => isWithinValidityPeriod(leafOf(chain), nowMs);
     const newestOf = (chains: readonly CapChain[]): CapChain | undefined =>
@@ -286,6 +288,7 @@ export class ReplicaStore implements SyncStore, BundleSource {
       return chain === null ? [] : [chain];
     });
     const valid = all.filter((chain) => holds(chain) && !authority.isRevoked(chain, null));
+    if (proof !== undefined && valid.length === 0) return [proof];
     // Without a valid chain, shows an ended one: a peer that doesn't know of the end still admits
     // this device, and learns of the end in that sync.
     // A removed device that comes back with an invitation may not know yet that its right has ended.
@@ -305,7 +308,15 @@ export class ReplicaStore implements SyncStore, BundleSource {
     const admitted = view && this.verifyCredential(device, credential, view);
     if (admitted === null) return { ok: false, why: 'no capability was shown' };
     if (admitted.ok) return { ok: true };
+    if (this.provesRecoveryKey(device, credential)) return { ok: true };
     return { ok: false, why: admitted.detail, mayBeMember: this.mayBeMember(credential) };
+  }
+
+  private provesRecoveryKey(device: DeviceId | null, credential: Uint8Array): boolean {
+    const { authority, ws, ports } = this.replica;
+    const { leaf } = shownCaps(credential)!;
+    const terms = { ws, device: device ?? leaf.cap.aud, nowMs: ports.clock.wallMs() };
+    return verifyRecoveryProof(leaf, authority.recoveryKey, terms);
   }
 
   protected mayBeMember(credential: Uint8Array): boolean {

@@ -4,6 +4,7 @@
  * something new.
  */
 import type { CapLookup } from '../caps/attenuate.js';
+import { withoutRecoveryProof } from '../caps/recoveryProof.js';
 import { capLookupFromChain } from '../caps/ticket.js';
 import { getOrInsert } from '../core/collections.js';
 import { hasCode } from '../core/errors.js';
@@ -265,7 +266,7 @@ class SharedStore extends ReplicaStore {
    * ticket's root is admitted.
    */
   protected override viewUnfilled(): CapLookup | null {
-    const caps = this.replica.author.joining?.caps ?? [];
+    const caps = withoutRecoveryProof(this.replica.author.joining?.caps);
     return caps.length === 0 ? null : capLookupFromChain(caps);
   }
 

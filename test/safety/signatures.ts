@@ -8,6 +8,11 @@ export const SIGNATURES: ChecksByTest = {
   'world/group/voidDecisions: reader': [
     ['app/group/void/voidState.ts', 'isProvenVoidNumber(replica, ledger, note)'],
   ],
+  'caps/recoveryProof': [
+    ['caps/recoveryProof.ts', 'isSignedByIssuer(proof)'],
+    ['caps/recoveryProof.ts', 'cap.iss === recoveryKey'],
+    ['caps/recoveryProof.ts', 'cap.aud === device'],
+  ],
   'sync/reports': [['sync/reports/store.ts', 'isSignedByServer(ws, report)']],
   'core/cpace': [['core/model/cpace.ts', 'timingSafeEqual(tag, tagOf(theirs))']],
   'node/secureSsh: who may come': [

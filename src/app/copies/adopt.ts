@@ -390,7 +390,7 @@ export interface NewCopySetup {
   readonly sources?: readonly CopySource[];
   readonly ticket?: Ticket;
   /** Runs once the workspace has arrived. If it fails, the new copy is removed. */
-  readonly confirm?: () => Promise<void>;
+  readonly confirm?: (repository: Repository) => Promise<void>;
 }
 
 /**
@@ -435,7 +435,7 @@ export async function createCopyFrom(
         sources ?? [{ remote: origin, opened: openedFor('pull') }],
         invitation,
       );
-      await confirm?.();
+      await confirm?.(repository);
       arrived = true;
       return await finishCopy(context, repository, pulled, {
         ticket,

@@ -5,14 +5,16 @@
  */
 import { ALL_RIGHTS } from '../../caps/acts.js';
 import { capCovers, delegateCap, signedLinksOf } from '../../caps/attenuate.js';
+import { isRecoveryProof } from '../../caps/recoveryProof.js';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { showDevice, showId } from '../../core/model/ids.js';
+import { writeJoinCredentials } from '../../repo/config/api.js';
 import type { Context } from '../workspace/context.js';
 import { findRepository } from '../workspace/location.js';
-import { deviceKey, withRepositoryAt } from '../workspace/repository.js';
+import { deviceKey, withRepositoryAt, type Repository } from '../workspace/repository.js';
 import { commitCapabilities } from './renewal.js';
-import { readRecoveryKey } from '../workspace/recoveryKey.js';
+import { checkRecoveryKey, readRecoveryFile, type RecoveryFile } from '../workspace/recoveryKey.js';
 
 export interface RegainRightsResult {
   readonly workspace: string;
@@ -30,40 +32,53 @@ export interface RegainRightsResult {
  */
 export async function regainRights(context: Context, file: string): Promise<RegainRightsResult> {
   const location = findRepository(context.cwd, context.env);
+  return withRepositoryAt(context, location, (repository) =>
+    regainRightsIn(context, repository, readRecoveryFile(context, file)),
+  );
+}
+
+export async function regainRightsIn(
+  context: Context,
+  repository: Repository,
+  recovery: RecoveryFile,
+): Promise<RegainRightsResult> {
+  const { replica, location } = repository;
   const device = await deviceKey(context, location);
-  return withRepositoryAt(context, location, async (repository) => {
-    const { replica } = repository;
-    const { key, root } = readRecoveryKey(context, replica, file);
-    const aud = toHex(device.publicKey);
-    if (replica.device !== aud) {
-      throw new WnError('exists', `${location.root} is another device’s copy`, {
-        safe: 'nothing was changed',
-        hint: 'first make a copy for this device: wn backup FILE, then wn restore-backup FILE DIR',
-      });
-    }
-    // All rights from another source aren't enough: only a capability issued by the recovery key is
-    // senior to all others.
-    const regained = !replica.author.held.some(
-      ({ cap }) => cap.prf === root.id && cap.exp === null && capCovers(cap, root.cap),
+  const { key, root } = checkRecoveryKey(replica, recovery);
+  const aud = toHex(device.publicKey);
+  if (replica.device !== aud) {
+    throw new WnError('exists', `${location.root} is another device’s copy`, {
+      safe: 'nothing was changed',
+      hint: 'first make a copy for this device: wn backup FILE, then wn restore-backup FILE DIR',
+    });
+  }
+  // All rights from another source aren't enough: only a capability issued by the recovery key is
+  // senior to all others.
+  const regained = !replica.author.held.some(
+    ({ cap }) => cap.prf === root.id && cap.exp === null && capCovers(cap, root.cap),
+  );
+  if (regained) {
+    const { scope } = root.cap;
+    const terms = { aud, scope, act: ALL_RIGHTS, nbf: null, exp: null, fields: null };
+    const caps = [...signedLinksOf([root]), delegateCap(root, terms, key, replica.ports.rng)];
+    await commitCapabilities(
+      repository,
+      { deviceName: device.name, caps },
+      context.lockTimeoutMs,
+      replica.authority.roster.isStarted ? 'take all rights with the recovery key' : null,
     );
-    if (regained) {
-      const { scope } = root.cap;
-      const terms = { aud, scope, act: ALL_RIGHTS, nbf: null, exp: null, fields: null };
-      const caps = [...signedLinksOf([root]), delegateCap(root, terms, key, replica.ports.rng)];
-      await commitCapabilities(
-        repository,
-        { deviceName: device.name, caps },
-        context.lockTimeoutMs,
-        replica.authority.roster.isStarted ? 'take all rights with the recovery key' : null,
-      );
-    }
-    const name = replica.authority.deviceOf(aud).name ?? device.name;
-    return {
-      workspace: showId(replica.ws),
-      device: showDevice(aud),
-      name,
-      regained,
-      ...(replica.authority.roster.isStarted && { hasMembers: true }),
-    };
-  });
+  }
+  // No revocation ends the proof, so a thief of this device must not find it.
+  if (replica.author.joining?.caps.some(({ cap }) => isRecoveryProof(cap))) {
+    await writeJoinCredentials(replica.ports.storage, { deviceName: device.name, caps: [] });
+    await replica.author.reloadJoining();
+  }
+  const name = replica.authority.deviceOf(aud).name ?? device.name;
+  return {
+    workspace: showId(replica.ws),
+    device: showDevice(aud),
+    name,
+    regained,
+    ...(replica.authority.roster.isStarted && { hasMembers: true }),
+  };
 }

@@ -4,6 +4,7 @@
  */
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import { leafOf, type CapLookup } from '../../caps/attenuate.js';
+import { withoutRecoveryProof } from '../../caps/recoveryProof.js';
 import { capLookupFromChain } from '../../caps/ticket.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { CONNECT_MS } from '../../core/limits.js';
@@ -71,7 +72,7 @@ export class VoterCheck extends ReplicaStore {
   private trustedCaps(): CapLookup | null {
     const { authority, author } = this.replica;
     if (authority.genesis() !== null) return authority;
-    const caps = author.joining?.caps ?? [];
+    const caps = withoutRecoveryProof(author.joining?.caps);
     return caps.length === 0 ? null : capLookupFromChain(caps);
   }
 }

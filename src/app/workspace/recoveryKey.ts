@@ -5,7 +5,7 @@ import { parseRecoveryKey } from '../../caps/recovery.js';
 import { capOfEnrolment } from '../../caps/roster/roster.js';
 import { signerFromSeed, type Signer } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
-import { showId } from '../../core/model/ids.js';
+import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Context } from './context.js';
@@ -17,14 +17,27 @@ export interface RecoveryKeyWithCap {
   readonly root: SignedCap;
 }
 
+export interface RecoveryFile {
+  readonly ws: WorkspaceId;
+  readonly name: string;
+  readonly key: Signer;
+}
+
+export function readRecoveryFile(context: Context, file: string): RecoveryFile {
+  const { ws, name, seed } = parseRecoveryKey(readText(resolveTyped(context.cwd, file)));
+  return { ws, name, key: signerFromSeed(seed) };
+}
+
 /** Throws `not_found`, `invalid`, or `denied` if the key belongs to another workspace. */
 export function readRecoveryKey(
   context: Context,
   replica: Replica,
   file: string,
 ): RecoveryKeyWithCap {
-  const { ws, seed } = parseRecoveryKey(readText(resolveTyped(context.cwd, file)));
-  const key = signerFromSeed(seed);
+  return checkRecoveryKey(replica, readRecoveryFile(context, file));
+}
+
+export function checkRecoveryKey(replica: Replica, { ws, key }: RecoveryFile): RecoveryKeyWithCap {
   const genesis = replica.authority.genesis();
   if (ws === replica.ws && genesis === null) {
     throw new WnError('not_found', 'the history of this workspace is not here yet', {

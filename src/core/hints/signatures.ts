@@ -87,7 +87,7 @@ export interface Signatures {
   'quarantine list': { args: []; switches: never; options: 'limit' | 'n' | 'after' };
   'ready': { args: [(Word | undefined)?]; switches: never; options: 'limit' };
   'receive-copy': { args: [Word]; switches: 'finish'; options: 'workspace' | 'name' };
-  'recover': { args: []; switches: never; options: 'key' };
+  'recover': { args: [(Word | undefined)?, (Word | undefined)?]; switches: never; options: 'key' | 'serve-command' };
   'redo': { args: []; switches: 'yes' | 'y'; options: 'token' };
   'reindex': { args: []; switches: never; options: never };
   'relay': { args: []; switches: 'dht'; options: 'listen' | 'root' | 'public-host' | 'tls-cert' | 'tls-key' };

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { parseRecoveryKey } from '../../../src/caps/recovery.js';
 import { skip } from '../../support/skip.js';
 import { keygen, served, Sshd, whyNoSshd } from '../support/sshd.js';
 import { Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
@@ -38,6 +39,28 @@ describe('clone over ssh', function () {
   after(async () => {
     await sshd?.stop();
     if (folder !== undefined) discard(folder);
+  });
+
+  it('fetches a copy with the recovery key alone, and doesn’t store the key', async () => {
+    const key = join(folder, 'recovery');
+    const host = new Device(join(sshd.folder, 'left'), 'server', folder);
+    host.write('a.md', 'one\n');
+    await host.json(['init', '--recovery-key', key]);
+    await host.json(['commit']);
+    const words = ['recover', '--key', key, sshd.url('/~/left'), '--serve-command', program];
+    await device('fresh').json(words);
+    const fresh = device('fresh').in(join(folder, 'left'));
+    assert.equal(read(fresh.root, 'a.md'), 'one\n');
+    fresh.write('b.md', 'two\n');
+    await fresh.json(['sync', '-m', 'back']);
+    await host.json(['show', 'b.md']);
+    const seed = Buffer.from(parseRecoveryKey(read(key)).seed);
+    for (const name of fs.readdirSync(fresh.root, { recursive: true, encoding: 'utf8' })) {
+      const file = join(fresh.root, name);
+      if (!fs.statSync(file).isFile()) continue;
+      for (const form of [seed, seed.toString('hex'), read(key).split('key: ')[1]!.trim()])
+        assert.ok(!fs.readFileSync(file).includes(form), name);
+    }
   });
 
   it('says how to install a missing wn, and adds no remote', async () => {
