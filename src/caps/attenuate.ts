@@ -10,6 +10,7 @@ import { verify, type Signer } from '../core/model/crypto.js';
 import { assert, WnError } from '../core/errors.js';
 import type { CapId, NodeId, WorkspaceId } from '../core/model/ids.js';
 import { CAP_DEPTH_MAX, CAP_SIGNATURES_CACHED_MAX } from '../core/limits.js';
+import { say } from '../core/phrase.js';
 import type { Rng } from '../core/ports.js';
 import { elsewhere, wn } from '../core/hints/commandLine.js';
 import { RIGHT_BITS, hasRights, formatRights } from './acts.js';
@@ -201,7 +202,7 @@ export function delegateCap(
   if (fault !== null) {
     const next =
       fault === 'no_delegate'
-        ? `run it on a device that may invite others, or ask its owner for a ticket (${elsewhere(wn('invite', { act: formatRights(terms.act | RIGHT_BITS.delegate) }))}) and use it here: wn join TICKET`
+        ? say`run it on a device that may invite others, or ask its owner for a ticket (${elsewhere(wn('invite', { act: formatRights(terms.act | RIGHT_BITS.delegate) }))}) and use it here: ${wn('join', ['TICKET'])}`
         : 'ask for less, or run it on the device that made the workspace';
     throw new WnError('denied', `no capability was issued: ${DENY_MESSAGES[fault]}`, {
       safe: 'nothing was changed',

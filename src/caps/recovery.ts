@@ -6,8 +6,10 @@ import { concat, fromBase32, fromHex, toBase32, toHex, utf8 } from '../core/byte
 import { parseJson } from '../core/encoding/json.js';
 import { orNull, WnError } from '../core/errors.js';
 import { crc32c } from '../core/encoding/crc32c.js';
+import { wn } from '../core/hints/commandLine.js';
 import { showId, type WorkspaceId } from '../core/model/ids.js';
 import { RECOVERY_FILE_CHARS_MAX } from '../core/limits.js';
+import { say } from '../core/phrase.js';
 
 export interface RecoveryKey {
   readonly ws: WorkspaceId;
@@ -49,7 +51,7 @@ export function parseRecoveryKey(text: string): RecoveryKey {
   const lines = copied.slice(begin);
   if (lines[0]?.toLowerCase() !== FIRST_LINE) {
     throw new WnError('unknown_format', `the recovery key was written by a newer wn; ${SAFE}`, {
-      hint: 'update wn, then try again (see wn help update)',
+      hint: say`update wn, then try again (see ${wn('help', ['update'])})`,
     });
   }
   const ws = base32Field(lines, 'workspace', 32);

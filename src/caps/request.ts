@@ -6,11 +6,13 @@
  */
 import { decodeCanonical, encodeCanonical } from '../core/encoding/canonical.js';
 import { id, identityCodec, record, validated, type Decoded } from '../core/encoding/codec.js';
+import { elsewhere, wn } from '../core/hints/commandLine.js';
 import { whyBadPublicKey } from '../core/model/crypto.js';
 import { orNull, WnError } from '../core/errors.js';
 import { CAP_REQUEST_BYTES_MAX } from '../core/limits.js';
 import { decodeLine, encodeLine, type MailedLineFormat } from '../core/encoding/mailedLine.js';
 import { asName } from '../core/model/op.js';
+import { say } from '../core/phrase.js';
 
 const LINE: MailedLineFormat = { kind: 'request', lengthBytes: 0 };
 
@@ -32,7 +34,7 @@ export function decodeCapRequest(text: string): CapRequest {
   if (payload === 'newer') {
     throw new WnError('unknown_format', 'the request was made by a newer wn', {
       safe: 'nothing was changed',
-      hint: 'update wn on this machine, then answer it again (see wn help update)',
+      hint: say`update wn on this machine, then answer it again (see ${wn('help', ['update'])})`,
     });
   }
   if (typeof payload === 'string') throw invalid('is damaged or cut short');
@@ -44,6 +46,6 @@ export function decodeCapRequest(text: string): CapRequest {
 function invalid(what: string): WnError {
   return new WnError('invalid', `this ${what}`, {
     safe: 'nothing was changed',
-    hint: 'have wn request run on the other device, and copy its whole line',
+    hint: say`have ${elsewhere(wn('request'))} run on the other device, and copy its whole line`,
   });
 }

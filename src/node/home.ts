@@ -8,7 +8,9 @@ import { dirname, join, isAbsolute, resolve } from 'node:path';
 import { equalBytes, toHex, utf8 } from '../core/bytes.js';
 import { parseJson } from '../core/encoding/json.js';
 import { assert, hasCode, tryOr, WnError, safeAndNext } from '../core/errors.js';
+import { shell } from '../core/hints/commandLine.js';
 import { HOME_FILE_BYTES_MAX, NAME_BYTES_MAX } from '../core/limits.js';
+import { say } from '../core/phrase.js';
 import {
   createFileIfAbsent,
   ensureFolderDurably,
@@ -142,7 +144,7 @@ export async function loadOrCreateDeviceKey(
     if (!NOT_WRITABLE.has(errnoOf(error))) throw toFileError(error, home);
     const { code, message } = toFileError(error, home) as WnError;
     throw new WnError(code, message, {
-      hint: 'wn keeps the device’s key there; see its owner and mode with `ls -ld`, or set WN_HOME to a folder that only this user can write',
+      hint: say`wn keeps the device’s key there; see its owner and mode with \`${shell`ls -ld`}\`, or set WN_HOME to a folder that only this user can write`,
       cause: error,
     });
   }

@@ -3,6 +3,8 @@ import * as disk from 'node:fs';
 import { join } from 'node:path';
 import * as git from 'isomorphic-git';
 import { WnError } from '../core/errors.js';
+import { elsewhere, wn } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 import { readText } from './disk/readFile.js';
 
 export interface GitCommit {
@@ -68,7 +70,7 @@ export function shallowCommits(gitFolder: string): ReadonlySet<string> {
 export function noCommitError(): WnError {
   return new WnError('not_found', 'the current branch of the Git repository has no commit', {
     safe: 'nothing was imported',
-    hint: 'switch to a branch that has one, or run wn init --here in that folder',
+    hint: say`switch to a branch that has one, or run ${elsewhere(wn('init', { here: true }))} in that folder`,
   });
 }
 

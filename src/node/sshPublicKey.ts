@@ -1,8 +1,10 @@
 /** Reads a device's key in the forms in which SSH programs and Git hosts show a public key. */
 import { toHex } from '../core/bytes.js';
 import { WnError } from '../core/errors.js';
+import { elsewhere, wn } from '../core/hints/commandLine.js';
 import { whyBadPublicKey } from '../core/model/crypto.js';
 import type { DeviceId } from '../core/model/ids.js';
+import { say, type UserText } from '../core/phrase.js';
 import { SshFieldReader } from './sshFields.js';
 
 export interface SshPublicKey {
@@ -41,7 +43,7 @@ export function parseSshPublicKey(text: string): SshPublicKey | null {
   if (key === undefined) {
     throw invalid(
       `this key has the type ${first.type}, but a device’s key must be ${ED25519}`,
-      'use what wn request prints on that device, or make a key there: ssh-keygen -t ed25519',
+      say`use what ${elsewhere(wn('request'))} prints on that device, or make a key there: ssh-keygen -t ed25519`,
     );
   }
   if (usable.some(({ base64 }) => base64 !== key.base64))
@@ -91,6 +93,6 @@ function damaged(): WnError {
   );
 }
 
-function invalid(message: string, advice: string): WnError {
+function invalid(message: string, advice: UserText): WnError {
   return new WnError('invalid', message, { safe: 'nothing was changed', hint: advice });
 }

@@ -4,8 +4,10 @@
  * can't be made again with another time.
  */
 import { WnError } from '../core/errors.js';
+import { elsewhere, wn } from '../core/hints/commandLine.js';
 import { CLOCK_AHEAD_MAX_MS } from '../core/limits.js';
 import { hlcMs, showTime, showWallTime } from '../core/model/hlc.js';
+import { say, type UserText } from '../core/phrase.js';
 import type { ReplicaState } from './replicaState.js';
 
 type Copy = Pick<ReplicaState, 'history' | 'ports' | 'ws'>;
@@ -19,17 +21,17 @@ export function refuseFutureGenesis(copy: Copy, until?: string): void {
   if (made === null) return;
   throw new WnError('clock', cause(copy, made), {
     safe: 'nothing was changed',
-    hint: `correct this clock, then run the command again. ${advice(until ?? made)}`,
+    hint: say`correct this clock, then run the command again. ${advice(until ?? made)}`,
     details: { until: until ?? made },
   });
 }
 
 /** A warning if the genesis commit is dated in the future; otherwise null. */
-export function futureGenesisWarning(copy: Copy): string | null {
+export function futureGenesisWarning(copy: Copy): UserText | null {
   const made = madeInFuture(copy);
   return made === null
     ? null
-    : `${cause(copy, made)}, so no commit counts yet. Correct this clock, then run: wn sync. ${advice(made)}`;
+    : say`${cause(copy, made)}, so no commit counts yet. Correct this clock, then run: ${wn('sync')}. ${advice(made)}`;
 }
 
 /** The time of the genesis commit. Null if that commit isn't here, or its time has come. */
@@ -44,9 +46,6 @@ function cause({ ports }: Copy, made: string): string {
   return `this clock says ${now}, but the workspace was made at ${made}`;
 }
 
-function advice(until: string): string {
-  return (
-    `If the clock is right, wait until ${until}. ` +
-    'Or begin anew on the device that made the workspace: run wn init --fresh there, and invite the others again'
-  );
+function advice(until: string): UserText {
+  return say`If the clock is right, wait until ${until}. Or begin anew on the device that made the workspace: run ${elsewhere(wn('init', { fresh: true }))} there, and invite the others again`;
 }

@@ -4,16 +4,17 @@
  * repair can repeat that part of the log under another name, as for a fork.
  */
 import { orNull, WnError, type AdviceWithRepair } from '../core/errors.js';
+import { wn } from '../core/hints/commandLine.js';
 import { COMMIT_MESSAGE_BYTES_MAX } from '../core/limits.js';
 import { hasLongMessage, LONG_MESSAGE_NOTE } from '../core/model/commit.js';
+import { say } from '../core/phrase.js';
 import type { CommitRef, History } from './history/history.js';
 import type { LogRecord } from './index/records.js';
 import { moveBranch } from './moveBranch.js';
 import type { Replica } from './replica.js';
 
 export const LONG_MESSAGE_TEXT = `has a message of over ${COMMIT_MESSAGE_BYTES_MAX} bytes, so other devices refuse it and all later commits`;
-export const LONG_MESSAGE_REMEDY =
-  'run: wn fsck --repair (it shortens the message, and keeps all changes)';
+export const LONG_MESSAGE_REMEDY = say`run: ${wn('fsck', { repair: true })} (it shortens the message, and keeps all changes)`;
 
 /** The first such commit in each log of this device. */
 export function commitsWithLongMessages({

@@ -1,5 +1,6 @@
 /** Finds out whether the index on disk can be used. */
 import { isDamagedIndexError, WnError } from '../core/errors.js';
+import { commandName } from '../core/hints/commandName.js';
 import type { KeyValue } from '../core/ports.js';
 import { isIndexFromThisBoot, removeBootId } from './bootId.js';
 import { INDEX_VERSION, key, Tables } from './index/tables.js';
@@ -86,6 +87,6 @@ export async function catchIndexDamage<T>(work: () => Promise<T>): Promise<T | '
 export function replacedRepositoryError(): WnError {
   return new WnError('failed', 'the index was rebuilt or removed while this process used it', {
     safe: 'nothing is lost',
-    hint: 'wn up goes on by itself, and other commands must be started again',
+    hint: `${commandName('up')} goes on by itself, and other commands must be started again`,
   });
 }

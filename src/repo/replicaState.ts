@@ -6,6 +6,7 @@ import { LARGE_FILE_BYTES } from '../core/limits.js';
 import { checkCommit, type Commit } from '../core/model/commit.js';
 import type { WnError } from '../core/errors.js';
 import { rootNode, type DeviceId, type NodeId } from '../core/model/ids.js';
+import type { UserText } from '../core/phrase.js';
 import type { Clock, Deflate, IndexFiles, KeyValue, Rng, Storage } from '../core/ports.js';
 import type { DiamondTypes } from '../crdt/text/diamond.js';
 import { PurgeOrders } from './history/purgeOrders.js';
@@ -44,7 +45,7 @@ export interface ReplicaStatePorts extends CopyLocation {
   /** Opens the index. `wipe` starts with an empty one. */
   readonly openIndex: (wipe: boolean) => Promise<KeyValue>;
   /** Tells the user that damaged data was made again. */
-  readonly onRepair?: (message: string) => void;
+  readonly onRepair?: (message: UserText) => void;
   /** Absent where no copy of the index is kept. */
   readonly indexFiles?: IndexFiles | undefined;
   /** Absent where this copy writes no logs of its own. */

@@ -5,10 +5,12 @@
  *   backup = "wn-backup/1\n" record(JSON {config, joining}) bundle       (`bundle.ts`)
  */
 import { utf8 } from '../core/bytes.js';
+import { wn } from '../core/hints/commandLine.js';
 import { hashHex } from '../core/model/crypto.js';
 import { errorText, hasCode, WnError, safeAndNext } from '../core/errors.js';
 import { encodeRecord, RECORD_HEAD_BYTES, readRecord } from '../core/model/frame.js';
 import { PENDING_COMMITS_MAX, SYNC_FRAME_BYTES_MAX } from '../core/limits.js';
+import { say } from '../core/phrase.js';
 import { pendingCommitRuns } from '../repo/runs.js';
 import { refuseLongMessages } from '../repo/upkeep/api.js';
 import type { Replica } from '../repo/replica.js';
@@ -59,7 +61,7 @@ export async function* writeBackup(
   if (head.byteLength > SYNC_FRAME_BYTES_MAX) {
     throw new WnError('too_large', 'the configuration is too large for a backup', {
       safe: 'nothing was written',
-      hint: 'remove remotes that nobody needs: wn remote remove NAME',
+      hint: say`remove remotes that nobody needs: ${wn('remote remove', ['NAME'])}`,
     });
   }
   refuseLongMessages(replica);
@@ -113,7 +115,7 @@ export async function openBackup(chunks: AsyncIterable<Uint8Array>): Promise<Bac
     ),
     other: safeAndNext(
       'nothing was written',
-      'to make a backup: wn backup FILE; to read a bundle: wn unbundle FILE',
+      say`to make a backup: ${wn('backup', ['FILE'])}; to read a bundle: ${wn('unbundle', ['FILE'])}`,
     ),
   });
   const record = readRecord(buffer, start, SYNC_FRAME_BYTES_MAX);

@@ -11,10 +11,12 @@
  */
 import { concat, equalBytes, utf8 } from '../core/bytes.js';
 import { isDamagedDataError, WnError } from '../core/errors.js';
+import { elsewhere, wn } from '../core/hints/commandLine.js';
+import { unfinished } from '../core/hints/commandName.js';
 import { encodeRecord, RECORD_HEAD_BYTES, readRecord } from '../core/model/frame.js';
 import { PENDING_COMMITS_MAX, SYNC_FRAME_BYTES_MAX, SYNC_REJECTED_MAX } from '../core/limits.js';
 import { NEWEST_FORMAT } from '../core/model/op.js';
-import type { UserText } from '../core/phrase.js';
+import { say, type UserText } from '../core/phrase.js';
 import { digestWithGreetings, extendDigest, INITIAL_DIGEST } from './session/digest.js';
 import {
   decodeMessage,
@@ -113,7 +115,7 @@ export async function importBundle(
     const { added, blobs } = intake;
     const kept = added === 1 ? '1 commit' : `${added} commits`;
     throw new WnError('damage', `${error.message}; wn has kept ${kept} before that`, {
-      hint: 'copy the file again, then repeat wn unbundle; it adds only commits that are missing',
+      hint: say`copy the file again, then repeat ${unfinished('unbundle')}; it adds only commits that are missing`,
       details: { added, blobs },
       cause: error,
     });
@@ -129,7 +131,7 @@ async function* records(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
   let buffer = await readAtLeast(source, new Uint8Array(), MAGIC.byteLength);
   checkMagic(buffer.subarray(0, MAGIC.byteLength), 'bundle', {
     newer: 'unbundle it with the version of wn that made it, or a newer one',
-    other: 'to make a bundle: wn bundle FILE; to read a backup: wn restore-backup FILE DIR',
+    other: say`to make a bundle: ${wn('bundle', ['FILE'])}; to read a backup: ${wn('restore-backup', ['FILE', 'DIR'])}`,
   });
   let at = MAGIC.byteLength;
   for (;;) {
@@ -234,7 +236,7 @@ class Reader {
         'condition_not_met',
         'this bundle builds on commits that are missing here',
         {
-          hint: 'first unbundle the earlier bundle, or ask for one with everything: wn bundle FILE',
+          hint: say`first unbundle the earlier bundle, or ask for one with everything: ${elsewhere(wn('bundle', ['FILE']))}`,
         },
       );
     }

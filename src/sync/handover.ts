@@ -3,8 +3,10 @@
  * round trip. The dialler sends nothing else to a device that it hasn't admitted.
  */
 import { WnError, safeAndNext } from '../core/errors.js';
+import { wn } from '../core/hints/commandLine.js';
 import type { DeviceId, WorkspaceId } from '../core/model/ids.js';
 import { SYNC_UNPROVEN_FRAME_BYTES } from '../core/limits.js';
+import { say } from '../core/phrase.js';
 import type { Rng, SecureChannel, Clock } from '../core/ports.js';
 import type { SyncClockAndRng } from './driver.js';
 import {
@@ -133,7 +135,7 @@ function answererOf(
   if (message?.type === 'error' && message.code === 'protocol') {
     const hint = safeAndNext(
       'nothing was changed',
-      'update wn on the other side (see wn help update)',
+      say`update wn on the other side (see ${wn('help', ['update'])})`,
     );
     throw refusalError('version', 'wn on the other side is too old for this', hint);
   }

@@ -42,12 +42,13 @@ function textOf(node: Node): string {
 }
 
 /** What the program says, without its comments: strings, templates, and their sums. */
-function* textsIn(file: string): Iterable<string> {
+function* textsIn(file: string, skips?: (node: Node) => boolean): Iterable<string> {
   const text = readFileSync(file, 'utf8');
   if (!text.includes('wn ')) return;
   const source = ts.createSourceFile(file, text, ts.ScriptTarget.Latest);
   const found: string[] = [];
   const visit = (node: Node): void => {
+    if (skips?.(node)) return;
     const text = textOf(node);
     if (text.includes('wn ')) found.push(text);
     ts.forEachChild(node, visit);
@@ -71,29 +72,40 @@ async function faultIn(named: string, rest: string): Promise<string | null> {
 }
 
 /** Their commands are no hints that a user follows here, with these flags. */
-const WITH_VALUES_IN_STRINGS = [
+const WITH_COMMANDS_IN_STRINGS = [
   // Help texts, and usage errors, which name the command whose help to read.
   'src/cli/help/',
-  'src/cli/git/',
   'src/cli/unknownCommand.ts',
   'src/cli/usageError.ts',
-  // Peers send this hint, and `awaitedConflict` reads it.
+  'src/repo/config/setting.ts',
+  'src/repo/dataFiles.ts',
+  // Stored in files or commits.
+  'src/app/schedule/windowsTask.ts',
+  'src/app/tasks/setUp.ts',
+  'src/app/workspace/afterPurge.ts',
+  'src/caps/recovery.ts',
+  // Sent to peers.
+  'src/consensus/strong/draws.ts',
   'src/tree/hold/heldFiles.ts',
   // These only look like commands: what the board signs or hashes.
   'src/board/cards/strongEdits.ts',
   'src/board/serveBoard.ts',
 ];
 
-/** True if a value stands in place of a command's name, or follows the name and its flags. */
-function putsValueIntoCommand(text: string): boolean {
-  if (/(?:: |\b(?:run|with|see) )wn §|\bwn -C §/.test(text)) return true;
-  return [...text.matchAll(COMMAND)].some(([, named = '', rest = '']) => {
-    const [first = '', ...words] = (named + rest).split(' ');
-    if (!TABLE.ids.has(first) && TABLE.below(first).length === 0) return false;
-    if (TABLE.ids.has(`${first} ${words[0]}`)) words.shift();
-    const value = words.findIndex((word) => /^'?§|=§/.test(word));
-    return value >= 0 && words.slice(0, value).every((word) => /^[-.@A-Z\d]/.test(word));
-  });
+/** A command's help is in the static fields of its class, and in the descriptions of its flags. */
+function isHelp(node: Node): boolean {
+  if (ts.isPropertyDeclaration(node))
+    return node.modifiers?.some(({ kind }) => kind === ts.SyntaxKind.StaticKeyword) ?? false;
+  if (!ts.isPropertyAssignment(node) || !ts.isIdentifier(node.name)) return false;
+  return ['summary', 'description'].includes(node.name.text);
+}
+
+/** Also true if a value stands in place of the command's name. */
+function namesCommand(text: string): boolean {
+  if (/(?:: |\b(?:run|with|see) )wn §|\bwn -C /.test(text)) return true;
+  return [...text.matchAll(/(?<![\w./-]|\blet )wn ([a-z][a-z-]*)/g)].some(
+    ([, word = '']) => TABLE.ids.has(word) || TABLE.below(word).length > 0,
+  );
 }
 
 describe('cli: commands named in messages', function () {
@@ -121,25 +133,32 @@ describe('cli: commands named in messages', function () {
     assert.deepEqual(await faults(files('src', '.ts').flatMap((file) => [...textsIn(file)])), []);
   });
 
-  it('get their values through wn(), never in a string', () => {
+  it('are typed values, never strings', () => {
     const found = files('src', '.ts').flatMap((file) => {
       const name = relative(ROOT, file).replaceAll('\\', '/');
-      if (WITH_VALUES_IN_STRINGS.some((start) => name.startsWith(start))) return [];
-      return [...textsIn(file)].filter(putsValueIntoCommand).map((text) => `${name}: ${text}`);
+      if (WITH_COMMANDS_IN_STRINGS.some((start) => name.startsWith(start))) return [];
+      return [...textsIn(file, isHelp)].filter(namesCommand).map((text) => `${name}: ${text}`);
     });
     assert.deepEqual(found, []);
   });
 
-  it('are recognised if a string has a value in them', () => {
+  it('are recognised in a string', () => {
     const refused = [
       'run: wn commit §',
       'see wn tag --show § --strong',
       'wn job show §',
       'run wn § revoke §',
       'wn -C § pull',
+      'run wn sync in §',
+      '§: wn commit PATH',
+      'take an id from wn log',
     ];
-    const allowed = ['run wn sync in §', '§: wn commit PATH', 'wn § merges by older rules'];
-    assert.deepEqual([...refused, ...allowed].filter(putsValueIntoCommand), refused);
+    const allowed = [
+      'wn commits nothing',
+      'it doesn’t let wn list them',
+      'wn § merges by older rules',
+    ];
+    assert.deepEqual([...refused, ...allowed].filter(namesCommand), refused);
   });
 
   it('don’t compile with an unknown command or flag, or without an argument', () => {

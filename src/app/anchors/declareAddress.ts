@@ -95,7 +95,7 @@ export async function declareTicketAddresses(
     if (failure?.code === 'interrupted') throw failure;
     if (failure === null) continue;
     warnings.push(
-      `claims and numbers need ${pair.ledgerAddress}, because wn couldn’t declare ${url} as the same storage: ${failure.message}; if it is, and no mirror: ${secondAddressCommand(pair.ledgerAddress, url)}`,
+      say`claims and numbers need ${pair.ledgerAddress}, because wn couldn’t declare ${url} as the same storage: ${failure.message}; if it is, and no mirror: ${secondAddressCommand(pair.ledgerAddress, url)}`,
     );
   }
   return warnings;

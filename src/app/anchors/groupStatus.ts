@@ -1,5 +1,6 @@
 /** Shows the group as its members see it. Asks each member separately. */
 import { WnError, rethrowIfBug, messageAndHint, type AdviceWithRepair } from '../../core/errors.js';
+import { unfinished } from '../../core/hints/commandName.js';
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
 import type { GroupStatus, MemberStatus } from '../../consensus/driver/decider.js';
 import {
@@ -14,7 +15,7 @@ import { endpointOrNull } from '../remotes/endpoint.js';
 import { isDeviceRefused } from '../remotes/refusals.js';
 import { remoteStatuses } from '../remotes/remotes.js';
 import { probeRemote } from '../remotes/probe.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { shell, wn } from '../../core/hints/commandLine.js';
 import { named, say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { deviceIdAndName } from '../results/authorship.js';
@@ -215,7 +216,7 @@ async function whyKeyIsLocked(
   const key = await deviceKey(context, location).catch(rethrowIfBug);
   if (!(key instanceof WnError)) return null;
   if (key.code !== 'denied') throw key;
-  return { message: key.message, repair: key.hint ?? 'see wn help id' };
+  return { message: key.message, repair: key.wording.hint ?? say`see ${wn('help', ['id'])}` };
 }
 
 /** Null unless each remote that has admitted this device before refuses it now. A storage admits anybody. */
@@ -232,8 +233,7 @@ async function whyRefused(
     return null;
   return {
     message: 'each anchor refuses this device, so it was probably removed',
-    repair:
-      'for the way back: wn doctor; if the anchors have lost their data instead: wn help anchors',
+    repair: say`for the way back: ${wn('doctor')}; if the anchors have lost their data instead: ${wn('help', ['anchors'])}`,
   };
 }
 
@@ -277,7 +277,8 @@ function renewalOf(
   if (member === null) return {};
   return {
     renewal:
-      renewalByRecovery(repository, configuration) ?? say`${renewalCommand(member)} && wn sync`,
+      renewalByRecovery(repository, configuration) ??
+      shell`${renewalCommand(member)} && ${wn('sync')}`,
   };
 }
 
@@ -391,15 +392,14 @@ type MajorityState = 'answers' | 'silent' | 'gone';
 function rejoinGroupHint(majority: MajorityState, device: DeviceId): UserText {
   const first = {
     answers: wn('anchors remove', [named(showDevice(device))]),
-    silent:
-      'start the anchors that don’t answer, and look again; only if they are lost for good: wn anchors recover --skip 100',
-    gone: 'wn anchors recover --skip 100',
+    silent: say`start the anchors that don’t answer, and look again; only if they are lost for good: ${wn('anchors recover', { skip: '100' })}`,
+    gone: wn('anchors recover', { skip: '100' }),
   }[majority];
   const gap =
     majority === 'answers'
       ? ''
       : '; skip more numbers than jobs can have drawn since the last sync';
-  return say`${first}, then wn anchors add with its address${gap}`;
+  return say`${first}, then ${unfinished('anchors add')} with its address${gap}`;
 }
 
 function statusFromLedger(

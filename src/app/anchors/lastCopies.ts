@@ -5,7 +5,7 @@
  */
 import { WnError } from '../../core/errors.js';
 import { hasRoomFor } from '../../core/model/room.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { shell, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { missingChunkHashes, type BlobRef } from '../../repo/blobs/api.js';
 import { includesAll } from '../../repo/history/api.js';
@@ -62,7 +62,7 @@ export async function saveLastCopies(
       : source === null
         ? '; if its disk still exists, keep it, and once the anchor runs'
         : '; keep its data until this succeeds';
-    return say`${fact}${condition}: ${wn('remote add', ['removed', removed.address])} && ${wn('pull', ['removed'], { 'old-versions': true })} && ${wn('remote remove', ['removed'])}${remaining.length > 0 ? say` && ${wn('sync')}` : ''}`;
+    return say`${fact}${condition}: ${shell`${wn('remote add', ['removed', removed.address])} && ${wn('pull', ['removed'], { 'old-versions': true })}`} && ${wn('remote remove', ['removed'])}${remaining.length > 0 ? say` && ${wn('sync')}` : ''}`;
   }
 }
 

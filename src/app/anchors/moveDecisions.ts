@@ -12,7 +12,7 @@ import type { Member } from '../../consensus/strong/types.js';
 import { toHex, utf8 } from '../../core/bytes.js';
 import { withHint, WnError, rethrowIfBug } from '../../core/errors.js';
 import { FORMAT_WITH_MOVES } from '../../core/model/op.js';
-import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { elsewhere, shell, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -100,7 +100,7 @@ export async function letStorageDecide(
 export async function checkAllReadMoves(
   { context, repository }: ConsensusClient,
   force: boolean,
-): Promise<string[]> {
+): Promise<UserText[]> {
   const { outdated } = await checkAnchorsCanFollow(context, repository, FORMAT_WITH_MOVES, force);
   return outdated === undefined ? [] : [outdatedText(outdated)];
 }
@@ -111,7 +111,7 @@ export async function sendMove(
   remote: Remote,
 ): Promise<void> {
   await exchangeOrThrow(context, repository, remote).catch((error: unknown) => {
-    const hint = `${remote.name} decides once it has synced, so run: wn sync`;
+    const hint = say`${remote.name} decides once it has synced, so run: ${wn('sync')}`;
     throw withHint(rethrowIfBug(error), hint);
   });
 }
@@ -182,16 +182,16 @@ export async function tellFormerPlaces(
     if (error === null || isLost) return [];
     // A former anchor ceases to be a remote once others vote.
     const next = isWnUrl(url)
-      ? say`run this once it answers: ${wn('remote add', ['former', url])} && ${wn('sync', ['former'])} && ${wn('remote remove', ['former'])}`
-      : 'run wn sync once it answers';
+      ? say`run this once it answers: ${shell`${wn('remote add', ['former', url])} && ${wn('sync', ['former'])}`} && ${wn('remote remove', ['former'])}`
+      : say`run ${wn('sync')} once it answers`;
     return [
       say`couldn’t tell ${name} who decides now: ${error.message}; if members still use it, ${next}`,
     ];
   });
 }
 
-function renamedNote({ inPlaceOf = '' }: StorageRemote, address: string): string {
-  return `it continues the decisions of ${inPlaceOf}, which nobody may use any more; on other copies, run: ${elsewhere(wn('remote set-url', ['NAME', address]))}`;
+function renamedNote({ inPlaceOf = '' }: StorageRemote, address: string): UserText {
+  return say`it continues the decisions of ${inPlaceOf}, which nobody may use any more; on other copies, run: ${elsewhere(wn('remote set-url', ['NAME', address]))}`;
 }
 
 /**
@@ -291,7 +291,7 @@ async function moveFromStorage(
 function changedMeanwhile(): WnError {
   return new WnError('conflict', 'another device has changed who decides meanwhile', {
     safe: 'nothing was changed',
-    hint: 'see who does: wn anchors status',
+    hint: say`see who does: ${wn('anchors status')}`,
   });
 }
 

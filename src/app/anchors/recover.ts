@@ -8,6 +8,9 @@ import { LEDGER_CHECKPOINT_PATH } from '../../consensus/ledger/ledgerIndex.js';
 import { LEDGER_LOG_PATH } from '../../consensus/ledger/records.js';
 import { nonEmpty } from '../../core/collections.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { unfinished } from '../../core/hints/commandName.js';
+import { say } from '../../core/phrase.js';
 import { isUnanswered } from '../../core/retry.js';
 import { showId } from '../../core/model/ids.js';
 import { fieldAddressKey, type NumberWrite } from '../../consensus/strong/draws.js';
@@ -198,14 +201,14 @@ async function checkGroupIsLost(group: ConsensusClient, timeoutMs: number): Prom
     if (fault !== null && isDeviceRefused(fault)) {
       throw new WnError('denied', 'the anchors refuse this device, and may still decide', {
         safe: 'nothing was changed',
-        hint: 'if they have lost their data, stop them and run this again; if this device was removed: wn doctor',
+        hint: say`if they have lost their data, stop them and run this again; if this device was removed: ${wn('doctor')}`,
       });
     }
     if (fault !== null) throw fault;
   }
   throw new WnError('conflict', 'the group still decides: there is nothing to recover', {
     safe: 'nothing was changed',
-    hint: 'to replace a member: wn anchors add, then wn anchors remove',
+    hint: say`to replace a member: ${unfinished('anchors add')}, then ${unfinished('anchors remove')}`,
   });
 }
 
@@ -244,7 +247,7 @@ async function recoveryAuthority(
   if (file === undefined || holdsAnyCapability(replica)) return by;
   throw new WnError('denied', 'this device has no valid right here', {
     safe: 'nothing was changed',
-    hint: 'give it one first, with the same key: wn recover --key FILE',
+    hint: say`give it one first, with the same key: ${wn('recover', { key: 'FILE' })}`,
   });
 }
 
@@ -264,7 +267,7 @@ export async function followStorage(
   if (remote === null || fault === null) {
     throw new WnError('conflict', 'no storage has lost decisions that this copy has', {
       safe: 'nothing was changed',
-      hint: 'to see who decides: wn anchors status',
+      hint: say`to see who decides: ${wn('anchors status')}`,
     });
   }
   if (!isRolledBackStorage(fault)) throw fault;

@@ -4,6 +4,7 @@
  */
 import type { Member } from '../../consensus/strong/types.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { uploadCommand } from '../../node/ssh/remoteCommand.js';
@@ -134,7 +135,7 @@ async function seatAt(group: ConsensusClient, remote: Remote): ReturnType<typeof
     const how =
       remote.servePath === undefined
         ? say`: ${uploadCommand(remote.url)}`
-        : ' (see wn help update)';
+        : say` (see ${wn('help', ['update'])})`;
     throw new WnError(code, `the version of wn at ${remote.name} is too old to decide`, {
       safe: 'nothing was changed',
       hint: say`repeat this command after you have updated it${how}`,
@@ -146,7 +147,7 @@ async function seatAt(group: ConsensusClient, remote: Remote): ReturnType<typeof
 function sameDeviceError({ name }: Remote): WnError {
   return new WnError('usage', `the copy at ${name} has the key of this device`, {
     safe: 'nothing was changed',
-    hint: 'name a copy on another machine or account, made with: wn clone . HOST:DIR',
+    hint: say`name a copy on another machine or account, made with: ${wn('clone', ['.', 'HOST:DIR'])}`,
   });
 }
 
@@ -156,7 +157,7 @@ function lostSeatError(remote: Remote): WnError {
     `the copy at ${remote.name} was restored or made again after it began to decide`,
     {
       safe: 'nothing was changed',
-      hint: `it may have forgotten decisions, so ${decideAgainHint(remote)}`,
+      hint: say`it may have forgotten decisions, so ${decideAgainHint(remote)}`,
     },
   );
 }

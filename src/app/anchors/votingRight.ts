@@ -13,7 +13,9 @@ import { newKey, type RosterChange } from '../../caps/roster/changes.js';
 import { ANCHOR_RIGHTS } from '../../caps/roster/terms.js';
 import type { EntitledSigner } from '../../consensus/strong/deviceProof.js';
 import { WnError } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import type { DeviceId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { MemberAddress } from '../group/callMember.js';
 import type { ConsensusClient } from '../group/client.js';
@@ -61,7 +63,7 @@ export async function rightToVote(repository: Repository, device: DeviceId): Pro
       safe: 'nothing was changed',
       hint:
         howMemberGetsRight(replica, { act: RIGHT_BITS.admin }) ??
-        'ask another member: wn invite --act write,strong,admin,vote,delegate',
+        say`ask another member: ${elsewhere(wn('invite', { act: 'write,strong,admin,vote,delegate' }))}`,
     });
   }
   if (isKnown) return { chain: signedLinksOf(verified.chain), isNew: false };
@@ -119,7 +121,7 @@ export async function adminOf({ replica, signer }: Repository): Promise<Entitled
     safe: 'nothing was changed',
     hint:
       howMemberGetsRight(replica, { act: RIGHT_BITS.admin }) ??
-      'ask another member: wn invite --act write,strong,admin',
+      say`ask another member: ${elsewhere(wn('invite', { act: 'write,strong,admin' }))}`,
   });
 }
 

@@ -4,6 +4,7 @@
  */
 import { effectsOf } from '../../consensus/strong/outcome.js';
 import { WnError } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
@@ -85,7 +86,7 @@ async function forgetLostCommits(
   );
   await warn(
     'no voter or remote has some commits that were handed in, so your files lack them; ' +
-      'they arrive when their author runs wn sync',
+      `they arrive when their author runs ${commandName('sync')}`,
   );
 }
 

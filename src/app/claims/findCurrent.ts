@@ -109,7 +109,7 @@ async function fetchAll(context: Context, repository: Repository, warn: Warn): P
 }
 
 /** `failures` has a line for each remote that couldn't be fetched. */
-export async function warnOfMissingTasks(failures: readonly string[], warn: Warn): Promise<void> {
+export async function warnOfMissingTasks(failures: readonly UserText[], warn: Warn): Promise<void> {
   for (const failure of failures) {
     await warn(
       say`tasks may be missing, since fetching failed (${failure}); to try again: ${wn('pull')}`,

@@ -16,7 +16,7 @@ export function hidingConflictError(
   outcome?: string,
 ): WnError {
   const resolve = wn('conflicts', [workspacePath(path)]);
-  const how = repository === null ? `, in a copy: ${elsewhere(resolve)}` : say`: ${resolve}`;
+  const how = repository === null ? say`, in a copy: ${elsewhere(resolve)}` : say`: ${resolve}`;
   return new WnError('conflict', `a conflict in ${path} may hide ${HOLDERS_WORK}`, {
     hint: joinHints(outcome, say`resolve the conflict first${how}`),
   });

@@ -1,5 +1,6 @@
 /** Finds the fencing token of a command, and passes tokens on to other programs. */
 import { WnError } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
@@ -36,6 +37,6 @@ export function tokenInWorkspace(
   if (token === text && workspace !== undefined && workspace !== showId(ws)) return undefined;
   if (/^[1-9]\d{0,15}$/.test(text)) return Number(text);
   throw new WnError('usage', `WN_TOKEN is no token: ${text}`, {
-    hint: 'it is the number that wn claim printed; unset it to go on without a claim',
+    hint: `it is the number that ${commandName('claim')} printed; unset it to go on without a claim`,
   });
 }

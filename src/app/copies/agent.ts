@@ -2,7 +2,8 @@
 import { redeemTicket } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import { say } from '../../core/phrase.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Config } from '../../repo/config/api.js';
 import { endpointOf } from '../remotes/endpoint.js';
 import { pushStorageKeysForTicket } from '../remotes/pushForNewDevice.js';
@@ -49,7 +50,7 @@ export async function cloneForAgent(
   const from = folder === null ? null : repositoryLocationAt(folder);
   if (from === null) {
     throw new WnError('usage', `${address} is not a workspace in a folder on this machine`, {
-      hint: 'for a workspace on another machine, run wn member add NAME there and wn join here',
+      hint: say`for a workspace on another machine, run ${elsewhere(wn('member add', ['NAME']))} there and ${wn('join')} here`,
     });
   }
   const root = targetFolder(context, dir, as);
@@ -67,7 +68,7 @@ export async function cloneForAgent(
     const { end } = planDelegation(repository.replica, terms);
     return { ticket: await makeUncommittedTicket(repository, options), end };
   });
-  let warnings: readonly string[] = [];
+  let warnings: readonly UserText[] = [];
   // A named home keeps the key of a user without a home folder out of the agent's copy.
   const env = { ...context.env, WN_HOME: deviceHomeFolder(context.env) };
   const made = await createCopyFrom(
@@ -89,6 +90,6 @@ export async function cloneForAgent(
   );
   const copy = { ...end, ...made };
   if (warnings.length === 0) return copy;
-  const next = `to allow claims, run wn sync in ${from.root}, then in the new copy`;
+  const next = say`to allow claims, run ${elsewhere(wn('sync'))} in ${from.root}, then in the new copy`;
   return { ...copy, note: copy.note === undefined ? next : say`${copy.note}; ${next}` };
 }

@@ -4,7 +4,7 @@ import { createReadStream, createWriteStream, renameSync, rmSync, statSync } fro
 import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { WnError, adviceText } from '../../core/errors.js';
-import { joinTexts, type UserText } from '../../core/phrase.js';
+import { joinTexts, printText, type UserText } from '../../core/phrase.js';
 import { retryWhileHeld } from '../../node/disk/heldFiles.js';
 import { fsyncFolderSync } from '../../node/disk/durable.js';
 import { toFileError } from '../../node/disk/faults.js';
@@ -139,7 +139,7 @@ export async function importBundleFile(context: Context, name: string): Promise<
       replica,
       incomplete.filter((path) => lacksChunks(replica, path)),
     );
-    const forked = forks > 0 ? [{ why: TWO_HISTORIES_TEXT }] : [];
+    const forked = forks > 0 ? [{ why: printText(TWO_HISTORIES_TEXT) }] : [];
     const conflicts = countConflicts(replica);
     const quarantined = quarantineCountIfGrown(replica, voided);
     const early = [

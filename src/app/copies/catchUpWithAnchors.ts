@@ -1,7 +1,8 @@
 /** Brings a new clone up to date, since the copy that it came from may not have synced for long. */
 import { nonEmpty } from '../../core/collections.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
-import { joinTexts, type UserText } from '../../core/phrase.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { joinTexts, say, type UserText } from '../../core/phrase.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { deviceAt } from '../remotes/learnedRemotes.js';
 import { countWithNoun } from '../results/counted.js';
@@ -30,10 +31,11 @@ export async function catchUpWithAnchors<Result extends JoinResult>(
     const pulled = await exchangeWithRemotes(context, repository, anchors, 'pull', options).catch(
       rethrowIfBug,
     );
-    const withNote = (text: string): UserText => joinTexts([cloned.note ?? [], text].flat(), '; ');
+    const withNote = (text: UserText): UserText =>
+      joinTexts([cloned.note ?? [], text].flat(), '; ');
     if (pulled instanceof WnError || pulled.ends.every(({ error }) => error !== null)) {
       const { message } = pulled instanceof WnError ? pulled : pulled.ends[0]!.error!;
-      const text = `this copy may lack newer commits of the anchors (${message}); later, run there: wn sync`;
+      const text = say`this copy may lack newer commits of the anchors (${message}); later, run there: ${elsewhere(wn('sync'))}`;
       return { ...cloned, note: withNote(text) };
     }
     const received = pulled.ends.reduce((sum, end) => sum + end.received, 0);

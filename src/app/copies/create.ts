@@ -6,10 +6,11 @@ import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:f
 import { basename, dirname, join } from 'node:path';
 import { encodeRecoveryKey } from '../../caps/recovery.js';
 import { utf8 } from '../../core/bytes.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
 import { WnError, safeAndNext } from '../../core/errors.js';
 import { NAME_BYTES_MAX } from '../../core/limits.js';
-import type { UserText } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { ensureFolderDurably, removeEmptyFolders } from '../../node/disk/durable.js';
 import { ignoringSystemErrors, toFileError } from '../../node/disk/faults.js';
 import { gitDataAround, gitFolder, gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
@@ -78,7 +79,7 @@ export async function initWorkspace(
 ): Promise<CreatedWorkspace> {
   const root = resolveTyped(context.cwd, options.folder);
   // Nobody should answer a question about a folder that is then refused.
-  checkLocation(root, options.here, 'see: wn status');
+  checkLocation(root, options.here, say`see: ${wn('status')}`);
   isNonEmptyFolder(root);
   await confirmNesting(context, root, isConfirmed);
   return makeWorkspace(context, options);
@@ -145,8 +146,7 @@ export function checkLocation(
   advice: UserText,
 ): { readonly git: string | null; readonly there: RepositoryLocation | null } {
   if (madeRepositoryAt(root) !== null) {
-    const removed =
-      'its folder was removed, but its history is kept; to get its files back, run in this Git checkout: wn status';
+    const removed = say`its folder was removed, but its history is kept; to get its files back, run in this Git checkout: ${wn('status')}`;
     throw new WnError('exists', `${root} is a wn workspace already`, {
       safe: 'nothing was changed',
       hint: existsSync(root) ? advice : removed,
@@ -160,7 +160,7 @@ export function checkLocation(
   const top = existsSync(root) ? gitWorkTreeRoot(root) : gitWorkTreeRoot(dirname(root));
   if (top === root && !here) {
     throw new WnError('usage', 'this is the top of a Git work tree', {
-      hint: 'make a workspace of a folder in it (wn init work), or of all of it: wn init --here',
+      hint: say`make a workspace of a folder in it (${wn('init', ['work'])}), or of all of it: ${wn('init', { here: true })}`,
     });
   }
   const git = top === null ? null : gitFolder(top);
@@ -184,7 +184,7 @@ export async function prepareLocation(
   here: boolean,
   sandbox = false,
 ): Promise<NewLocation> {
-  const { git, there } = checkLocation(root, here, 'see: wn status');
+  const { git, there } = checkLocation(root, here, say`see: ${wn('status')}`);
   const made = makeRoot(root);
   const hadMarker = existsSync(join(root, FOLDER_MARKER));
   const discardFolders = (): void => {

@@ -2,7 +2,9 @@
 import { realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { WnError, rethrowIfBug, messageAndHint } from '../../core/errors.js';
-import type { UserText } from '../../core/phrase.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { unfinished } from '../../core/hints/commandName.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import { PublishedLink } from '../../node/disk/publishedLink.js';
@@ -63,7 +65,7 @@ function checkFitsAnchor(changes: Partial<Record<SettingName, SettingValue | nul
   if (!writesFiles && ofFiles.every((name) => changes[name] == null)) return;
   throw new WnError('usage', 'an anchor’s copy keeps all contents, and has no files', {
     safe: 'nothing was changed',
-    hint: 'use that setting in a copy of your own: wn clone',
+    hint: say`use that setting in a copy of your own: ${unfinished('clone')}`,
   });
 }
 
@@ -88,7 +90,7 @@ export function checkedLinkPath({ cwd }: Context, given: string, root: string | 
   const top = root === null ? null : realPathOf(root);
   if (top !== null && (isInside(top, real) || isInside(link.path, root ?? ''))) {
     throw new WnError('usage', `${link.path} and the workspace must not contain each other`, {
-      hint: 'the link wasn’t set; name a path outside of the workspace: wn config publish.link PATH',
+      hint: say`the link wasn’t set; name a path outside of the workspace: ${wn('config', ['publish.link', 'PATH'])}`,
     });
   }
   return link.path;

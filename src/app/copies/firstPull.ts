@@ -1,5 +1,7 @@
 /** Fills a new copy from the first of its sources that has the workspace. */
 import { assert, WnError, rethrowIfBug } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { isLastingLoginFailure } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/api.js';
 import { isRunner } from '../../repo/introduction.js';
@@ -155,7 +157,7 @@ function noSourceError(errors: readonly WnError[]): WnError {
   const reasons = [...new Set(errors.map(({ message }) => message))].join('; ');
   return new WnError('unreachable', `none of the ticket’s addresses works: ${reasons}`, {
     safe: 'nothing was changed',
-    hint: 'try again later; if the workspace has moved, name its new address: wn join TICKET --via ADDRESS',
+    hint: say`try again later; if the workspace has moved, name its new address: ${wn('join', ['TICKET'], { via: 'ADDRESS' })}`,
     details: errors[0]?.details ?? {},
   });
 }

@@ -3,6 +3,8 @@
  * become a local folder, and the user would believe that the server has a copy.
  */
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { SYSTEM } from '../../node/system/current.js';
 
@@ -21,6 +23,6 @@ export function checkIsFolder(text: string | undefined): void {
   if (text === undefined || !looksLikeAddress(text)) return;
   throw new WnError('usage', `${text} is an address, and this command needs a local folder`, {
     safe: 'nothing was changed',
-    hint: `for a folder of that name, write ${shellQuoteIfNeeded(`./${text}`)}; to copy a workspace to a host: wn clone FOLDER HOST:DIR`,
+    hint: say`for a folder of that name, write ${shellQuoteIfNeeded(`./${text}`)}; to copy a workspace to a host: ${wn('clone', ['FOLDER', 'HOST:DIR'])}`,
   });
 }

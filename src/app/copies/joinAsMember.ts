@@ -2,6 +2,7 @@
 import { isInvitation, type Ticket } from '../../caps/ticket.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { WnError, hasReason, nextStepOf } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import {
   readJoinCredentials,
@@ -18,7 +19,7 @@ import type { Context } from '../workspace/context.js';
 import type { RepositoryLocation } from '../workspace/location.js';
 import { createDiskPorts, type Repository } from '../workspace/repository.js';
 
-const ASK_AGAIN = 'ask for a new one: wn member invite NAME';
+const ASK_AGAIN = say`ask for a new one: ${elsewhere(wn('member invite', ['NAME']))}`;
 
 /** Enrols this device, and tells the others its name. The copy must have the workspace. */
 export async function enrolDevice(
@@ -43,7 +44,7 @@ export function checkNoRunner(ticket: Ticket, runnerName: string | undefined): v
     'this is an invitation for one device, not the secret of a CI system',
     {
       safe: 'nothing was changed',
-      hint: 'join without --as, or ask for such a secret: wn member add NAME --ci',
+      hint: say`join without --as, or ask for such a secret: ${elsewhere(wn('member add', ['NAME'], { ci: true }))}`,
     },
   );
 }
@@ -75,7 +76,7 @@ function inWordsOfInvitation(error: unknown): unknown {
   if (!(error instanceof WnError)) return error;
   if (isDeviceRefused(error)) {
     return new WnError('denied', 'this invitation was used already, or has been withdrawn', {
-      hint: `it works for one device; if you didn’t use it, tell its maker; ${ASK_AGAIN}`,
+      hint: say`it works for one device; if you didn’t use it, tell its maker; ${ASK_AGAIN}`,
       details: error.details,
       cause: error,
     });
@@ -86,8 +87,8 @@ function inWordsOfInvitation(error: unknown): unknown {
   const step = lasting instanceof WnError ? nextStepOf(lasting) : undefined;
   const next =
     step === undefined
-      ? 'run the same wn join again when the group can decide'
-      : say`${step}; then run the same wn join again`;
+      ? say`run the same ${wn('join')} again when the group can decide`
+      : say`${step}; then run the same ${wn('join')} again`;
   return new WnError(error.code, `this device is no member yet: ${error.message}`, {
     hint: say`what arrived is kept; ${next}`,
     details: error.details,

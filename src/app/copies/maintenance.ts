@@ -1,10 +1,11 @@
 /** Checks, repairs and packs a repository: `wn fsck`, `wn reindex` and `wn gc`. */
 import { nonEmpty } from '../../core/collections.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { logId, showId } from '../../core/model/ids.js';
 import { nullOn, rethrowIfBug, adviceText } from '../../core/errors.js';
 import { FORMAT_FOR_TEAMS, FORMAT_WITH_MOVES, FORMAT_WITH_PURGES } from '../../core/model/op.js';
 import { OVERWRITTEN_FILES_KEPT_MS } from '../../core/limits.js';
-import type { UserText } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import {
   acceptLoss,
   finishPurges,
@@ -316,7 +317,11 @@ async function treeProblems({ ports, history }: Replica): Promise<readonly LogPr
     (id) => history.find(id) !== null,
   );
   const files = [file ?? [], isPrivateRecordDamaged(ports.storage) ? PRIVATE_RECORD_PATH : []];
-  const problem = { offset: 0, what: TREE_DAMAGED, remedy: 'run: wn fsck --repair' };
+  const problem = {
+    offset: 0,
+    what: TREE_DAMAGED,
+    remedy: say`run: ${wn('fsck', { repair: true })}`,
+  };
   return files.flat().map((damaged) => ({ file: damaged, ...problem }));
 }
 

@@ -1,6 +1,8 @@
 /** `--without` and `wn config receive.without`: applies the setting, and says what it did. */
 import { WnError } from '../../core/errors.js';
-import type { UserText } from '../../core/phrase.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { commandName } from '../../core/hints/commandName.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { folderListText, normaliseFolder, type Config } from '../../repo/config/api.js';
 import { OmittedFolders, WITHOUT } from '../../repo/omittedFolders.js';
 import { omittedContents } from '../../repo/upkeep/api.js';
@@ -44,16 +46,17 @@ export async function omitInCopy(
 export async function updateOmittedFiles({ replica, work }: Repository): Promise<UserText[]> {
   const { incomplete, unwritten, waiting } = await work.updateFiles();
   const { view } = replica;
-  const notices = new OmittedFolders(replica).paths.flatMap((path) => {
+  const notices: UserText[] = new OmittedFolders(replica).paths.flatMap((path) => {
     if (view.entry(path)?.type !== 'folder')
-      return `the workspace has no folder ${path} yet; paths begin at its top, as wn list shows them`;
+      return `the workspace has no folder ${path} yet; paths begin at its top, as ${commandName('list')} shows them`;
     if (statOf(work.dir, path) === null) return [];
     return `${path} stays for now, with the files that are uncommitted, ignored or in use`;
   });
-  if (waiting.length + unwritten.length > 0) notices.push('some files wait; see: wn status');
+  if (waiting.length + unwritten.length > 0)
+    notices.push(say`some files wait; see: ${wn('status')}`);
   if ((await omittedContents(replica)).some((ref) => view.holdsBlob(ref)))
     notices.push(
-      'the history here still has their large files; to free that space: wn gc --old-versions 0',
+      say`the history here still has their large files; to free that space: ${wn('gc', { 'old-versions': '0' })}`,
     );
   return [...notices, ...missingContentNotes(replica, incomplete)];
 }

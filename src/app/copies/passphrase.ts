@@ -1,7 +1,9 @@
 /** `wn id --passphrase`: sets, changes or removes the passphrase of the device's key. */
 import { nextStepOf, rethrowIfBug, withHint, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { HOME_FILE_BYTES_MAX } from '../../core/limits.js';
-import { say } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import {
   isDeviceKeyProtected,
   lastingHomeFolder,
@@ -19,7 +21,7 @@ import { deviceKey, deviceKeyFolder } from '../workspace/repository.js';
 export interface PassphraseChange {
   readonly passphrase: 'set' | 'changed' | 'removed' | 'none';
   /** Present if nothing but a terminal can open the key now. */
-  readonly warning?: string;
+  readonly warning?: UserText;
 }
 
 export async function changePassphrase(
@@ -41,7 +43,9 @@ export async function changePassphrase(
   });
   if (!isWanted) return { key, passphrase: 'removed' };
   const failure = await keyFailureInBackground(context, location);
-  const warning = failure && `wn up and schedules can’t open the key yet; ${failure.hint ?? ''}`;
+  const warning =
+    failure &&
+    say`${commandName('up')} and schedules can’t open the key yet; ${failure.wording.hint ?? ''}`;
   return { key, passphrase: wasProtected ? 'changed' : 'set', ...(warning && { warning }) };
 }
 
@@ -61,7 +65,7 @@ async function newPassphrase(context: Context): Promise<string> {
   if (passphrase === '') {
     throw new WnError('usage', 'the new passphrase is empty', {
       safe: 'nothing was changed',
-      hint: 'type one, or give it on standard input; to remove the passphrase: wn id --no-passphrase',
+      hint: say`type one, or give it on standard input; to remove the passphrase: ${wn('id', { 'no-passphrase': true })}`,
     });
   }
   if (!isTyped || passphrase === (await prompter.secret(context, 'Repeat it:'))) return passphrase;

@@ -8,6 +8,7 @@ import type { SignedCap } from '../../caps/cap.js';
 import { redeemTicket, type Ticket } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
 import { assert, WnError, rethrowIfBug } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { showWallTime } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
 import { say, type UserText } from '../../core/phrase.js';
@@ -98,7 +99,7 @@ export async function findExistingCopy(
   if (there === null || replacesOther || (await workspaceAt(context, there)) === ws) return there;
   throw new WnError('exists', `${there.root} is a copy of another workspace`, {
     safe: 'nothing was changed',
-    hint: say`to make a copy of your own, name a new folder: wn join TICKET DIR; ${mergeIntoOtherHint(there.root, null)}`,
+    hint: say`to make a copy of your own, name a new folder: ${wn('join', ['TICKET', 'DIR'])}; ${mergeIntoOtherHint(there.root, null)}`,
   });
 }
 

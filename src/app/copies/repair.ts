@@ -1,5 +1,6 @@
 /** Fetches what damage has destroyed, for `wn fsck --repair`. It is a pull that writes no files. */
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { incompleteCommits } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { syncWithMember } from '../group/callMember.js';
@@ -100,7 +101,7 @@ async function anchorsOf({ context, shared }: ExchangeContext): Promise<readonly
   const members = await otherAnchors(shared.replica).catch(rethrowIfBug);
   if (members instanceof WnError || members.length === 0) {
     const error = new WnError('unreachable', 'this anchor knows no other anchor to ask', {
-      hint: 'start the anchor; the next wn sync of a device, or another anchor, then heals it',
+      hint: `start the anchor; the next ${commandName('sync')} of a device, or another anchor, then heals it`,
     });
     return [{ name: 'the group', pull: () => Promise.resolve(error) }];
   }

@@ -146,6 +146,6 @@ function gapsOfFailure(error: WnError): readonly Gap[] {
     kind,
     message,
   }));
-  const message = `the files may be out of date, because nothing was fetched: ${error.message}; later, run in the workspace: wn sync`;
+  const message = say`the files may be out of date, because nothing was fetched: ${error.message}; later, run in the workspace: ${wn('sync')}`;
   return refusal.length > 0 ? refusal : gapsOfKind('commits', [message]);
 }

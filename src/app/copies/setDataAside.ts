@@ -2,7 +2,9 @@
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
-import { joinTexts, type UserText } from '../../core/phrase.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { commandName } from '../../core/hints/commandName.js';
+import { joinTexts, say, type UserText } from '../../core/phrase.js';
 import { withFileErrors } from '../../node/disk/faults.js';
 import { readConfig, type Config } from '../../repo/config/api.js';
 import { withWriterLock } from '../../repo/lock.js';
@@ -24,9 +26,9 @@ export async function withDataSetAside<Made extends { readonly note?: UserText }
   const former = join(copy.root, FORMER_FOLDER);
   const aside = join(former, 'data');
   if (await isUpRunning(ports.storage)) {
-    throw new WnError('busy', `wn up syncs ${copy.root}`, {
+    throw new WnError('busy', `${commandName('up')} syncs ${copy.root}`, {
       safe: 'nothing was changed',
-      hint: 'first run there: wn down',
+      hint: say`first run there: ${elsewhere(wn('down'))}`,
     });
   }
   if (existsSync(aside)) {

@@ -1,7 +1,9 @@
 /** Finds a workspace in a storage, with the keys that a device or a ticket has to its files. */
 import { WnError, rethrowIfBug, safeAndNext } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import type { WorkspaceId } from '../../core/model/ids.js';
 import { STORAGE_LISTINGS_MAX } from '../../core/limits.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { FileStorage, StoredFile } from '../../core/ports.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import { retryBrokenLogin } from '../remotes/connect/logins.js';
@@ -53,7 +55,7 @@ export async function findWorkspaceInStorage(
     if (another === undefined) return { ...only, openedStorage };
     throw new WnError('usage', `this storage has ${found.length} workspaces of this device`, {
       safe: 'nothing was changed',
-      hint: `run ${inviteCommandFor(address)} in the one that you want, and here wn join TICKET`,
+      hint: say`run ${inviteCommandFor(address)} in the one that you want, and here ${wn('join', ['TICKET'])}`,
     });
   } catch (error) {
     await openedStorage.closeUnlessTaken();
@@ -98,19 +100,19 @@ async function findWorkspaces(
 }
 
 /** An invitation needs a decision, which a folder can't make. */
-function inviteCommandFor({ kind }: StorageAddress): string {
-  return kind === 'folder' ? 'wn invite' : 'wn member invite';
+function inviteCommandFor({ kind }: StorageAddress): UserText {
+  return kind === 'folder' ? wn('invite') : elsewhere(wn('member invite'));
 }
 
 function noKey(hasTicket: boolean, address: StorageAddress): WnError {
   const hint = hasTicket
     ? safeAndNext(
         'nothing was changed',
-        'run wn sync on the device that made the ticket, wait until its files have arrived, and join again',
+        say`run ${elsewhere(wn('sync'))} on the device that made the ticket, wait until its files have arrived, and join again`,
       )
     : safeAndNext(
         'nothing was changed',
-        `a new device joins with a ticket: run ${inviteCommandFor(address)} on another device, and here wn join TICKET`,
+        say`a new device joins with a ticket: run ${inviteCommandFor(address)} on another device, and here ${wn('join', ['TICKET'])}`,
       );
   return new WnError(
     'denied',

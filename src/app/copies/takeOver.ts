@@ -23,7 +23,7 @@ import { gapsOfKind, gapsOfRefusal, withGaps, withoutGapNotes } from '../remotes
 import { withRemote } from '../remotes/remotes.js';
 import { showDevice } from '../../core/model/ids.js';
 import { wn } from '../../core/hints/commandLine.js';
-import { say, type UserText } from '../../core/phrase.js';
+import { joinTexts, say, type UserText } from '../../core/phrase.js';
 import type { Context } from '../workspace/context.js';
 import { recordFormerOwner } from '../workspace/formerOwners.js';
 import type { RepositoryLocation } from '../workspace/location.js';
@@ -57,7 +57,7 @@ export async function needsTakeOver(
   if (wasCopied || !(await isOwner(contextAsDeviceOf(context, copy)))) return true;
   throw new WnError('exists', `${copy.root} is another device’s copy of this workspace`, {
     safe: 'nothing was changed',
-    hint: 'that device’s key is on this machine, in another WN_HOME; to make a copy of your own, name a new folder: wn join TICKET DIR',
+    hint: say`that device’s key is on this machine, in another WN_HOME; to make a copy of your own, name a new folder: ${wn('join', ['TICKET', 'DIR'])}`,
   });
 }
 
@@ -98,7 +98,7 @@ export function syncWithSources(
     const unsynced =
       failures.length < ends.length
         ? []
-        : [[...failures, 'nothing was fetched yet: wn sync'].join('; ')];
+        : [joinTexts([...failures, say`nothing was fetched yet: ${wn('sync')}`], '; ')];
     const refusals = ends.flatMap(({ name, error }) => gapsOfRefusal(name, error));
     return {
       commits: ends.reduce((sum, { received }) => sum + received, 0),

@@ -1,5 +1,7 @@
 /** Makes a backup or a bundle whole, or gives it the exit code 3. */
 import { EXIT } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { ChunksForFile } from './chunksForFile.js';
 import { type WithOldVersionsLeftOut, omittedContentsText } from '../results/oldVersions.js';
 import { partlyIfIncomplete } from '../results/refusedCommits.js';
@@ -52,7 +54,7 @@ export async function partlyIfDamaged<Result>(
   await examine(repository);
   const [loss] = dataLosses(repository.replica);
   const why = loss === undefined ? 'wn has met damage in this copy' : loss.message;
-  const message = `the file is written, but isn’t whole: ${why}; run wn sync, then repeat the command`;
+  const message = say`the file is written, but isn’t whole: ${why}; run ${wn('sync')}, then repeat the command`;
   return new ResultWithExitCode(result, EXIT.partly, message);
 }
 

@@ -11,8 +11,7 @@ import type { RefusedRelease, Rollout, RolloutAnswer, ServerResult } from './rol
 
 const NAMED_MAX = 3;
 
-export const BEHIND_EARLIER_VERSION =
-  'an earlier version of wn passes no reports on; update it (see wn help update)';
+export const BEHIND_EARLIER_VERSION = say`an earlier version of wn passes no reports on; update it (see ${wn('help', ['update'])})`;
 
 type WaitVerdict = 'delivered' | 'failed' | 'moved_on' | 'no_servers';
 

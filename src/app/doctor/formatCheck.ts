@@ -1,4 +1,6 @@
 /** Advises the upgrade to format 4 once commits take much space to name each other. */
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { commitsNewestFirst, frontierNow } from '../../repo/history/api.js';
 import type { Repository } from '../workspace/repository.js';
 import { mayUpgradeFormat } from '../workspace/upgradeFormat.js';
@@ -26,7 +28,7 @@ export function checkFormat({ replica }: Pick<Repository, 'replica'>): readonly 
   return [
     warning(
       `so many devices write here that a commit takes about ${bytes} bytes to name the commits before it`,
-      'once all devices and anchors run this version of wn, keep commits small: wn upgrade-format',
+      say`once all devices and anchors run this version of wn, keep commits small: ${wn('upgrade-format')}`,
     ),
   ];
 }

@@ -2,6 +2,8 @@
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { rethrowIfBug, tryOr, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
@@ -28,7 +30,7 @@ export async function checkKey(context: Context, here: Repository): Promise<read
     files.push(stored['WN_PASSPHRASE_FILE']);
     const failure = await keyFailureInBackground(context, location, withoutEndedAgent(stored));
     if (failure === null) continue;
-    const repair = say`${repairOf(failure, 'see wn help id')}; then: ${again}`;
+    const repair = say`${repairOf(failure, say`see ${wn('help', ['id'])}`)}; then: ${again}`;
     findings.push(problem(`for ${who}, ${failure.message}`, repair));
   }
   for (const file of new Set(files.flatMap((one) => (one ? resolve(one) : []))))
@@ -61,7 +63,11 @@ function backgroundRuns(context: Context, { location }: Repository): readonly Ba
       const [file, again] = [schedule.variables?.file, scheduleAgainCommand(schedule)];
       return file === undefined ? [] : { who: 'the schedule', file, again };
     }),
-    { who: 'the next start of wn up', file: loginVariablesFile(context.env, root), again: 'wn up' },
+    {
+      who: `the next start of ${commandName('up')}`,
+      file: loginVariablesFile(context.env, root),
+      again: wn('up'),
+    },
   ];
 }
 
@@ -70,8 +76,7 @@ function checkPassphraseFile(file: string, root: string): readonly Finding[] {
   if (stat?.isFile() !== true) return [];
   const what = `the passphrase file ${file}`;
   if (pathInside(root, file) !== null) {
-    const repair =
-      'move it out, and if it was committed, change the passphrase: wn id --passphrase';
+    const repair = say`move it out, and if it was committed, change the passphrase: ${wn('id', { passphrase: true })}`;
     return [warning(`${what} is in the workspace, which other devices can read`, repair)];
   }
   return isOpenToOthers(file, stat)

@@ -1,6 +1,7 @@
 /** The checks of `wn doctor` for the service of `wn up`, and for disks. */
+import { commandName } from '../../core/hints/commandName.js';
 import { sizeText } from '../../core/text/sizes.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say, named } from '../../core/phrase.js';
 import { freeDiskBytes, ROOM_BYTES_MIN } from '../../node/disk/room.js';
 import { isScrubOverdue, readScrubState } from '../../repo/upkeep/api.js';
@@ -15,7 +16,7 @@ const LOW_DISK_BYTES = 256 * 1024 * 1024;
 
 export async function checkService({ replica }: Repository): Promise<readonly Finding[]> {
   const state = await readUpState(replica);
-  return [ok(state === null ? 'wn up is off' : 'wn up runs')];
+  return [ok(state === null ? `${commandName('up')} is off` : `${commandName('up')} runs`)];
 }
 
 export function checkDisk(
@@ -24,12 +25,12 @@ export function checkDisk(
 ): readonly Finding[] {
   const freeBytes = Math.min(freeDiskBytes(location.root), freeDiskBytes(location.data));
   const drop = replica.config.remotes.some(({ url }) => !meansAllLanMembers(url))
-    ? 'to drop old versions that a remote keeps: wn gc --old-versions 30d'
-    : 'to see the largest files: wn stats';
+    ? say`to drop old versions that a remote keeps: ${wn('gc', { 'old-versions': '30d' })}`
+    : say`to see the largest files: ${wn('stats')}`;
   const repair =
     replica.ports.isBare === true
       ? 'free some space, or give the anchor a larger disk'
-      : `free some space; ${drop}`;
+      : say`free some space; ${drop}`;
   const findings = probes
     .filter(({ isDiskFull }) => isDiskFull)
     .map(({ name }) =>
@@ -39,7 +40,9 @@ export function checkDisk(
       ),
     );
   if (freeBytes < ROOM_BYTES_MIN)
-    findings.push(problem('the disk of this copy is full', 'free some space, then run: wn sync'));
+    findings.push(
+      problem('the disk of this copy is full', say`free some space, then run: ${wn('sync')}`),
+    );
   else if (freeBytes < LOW_DISK_BYTES)
     findings.push(warning(`the disk of this copy has only ${sizeText(freeBytes)} free`, repair));
   return orOk(findings, 'has room');
@@ -55,7 +58,7 @@ export function checkDamage(
     .map(({ name }) =>
       problem(
         `${name} has damaged data`,
-        say`to heal it, run here or on another device: ${wn('sync', [name])}; for details, run there: wn fsck`,
+        say`to heal it, run here or on another device: ${wn('sync', [name])}; for details, run there: ${elsewhere(wn('fsck'))}`,
       ),
     );
   for (const { name, damagedFiles = 0 } of probes) {
@@ -68,8 +71,7 @@ export function checkDamage(
   const state = readScrubState(ports.storage);
   if (state !== null && isScrubOverdue(state, ports.clock.wallMs())) {
     const due = 'a check for damage is due: some stored data wasn’t read for over a month';
-    const repair =
-      'to check it now: wn fsck --full; wn up and wn schedule do that in the background';
+    const repair = say`to check it now: ${wn('fsck', { full: true })}; ${commandName('up')} and ${commandName('schedule')} do that in the background`;
     return [...findings, warning(due, repair)];
   }
   // The doctor has just read all of a small copy, which needs no line.

@@ -3,8 +3,10 @@
  * by the newest rules that it knows, until somebody edits the file again.
  */
 import { groupBy, memoize } from '../../core/collections.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { MERGE_RULES, NEWEST_MERGE_RULES } from '../../core/model/op.js';
 import { showDevice } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import { VERSION } from '../../core/version.js';
 import { commitsNewestFirst, frontierNow } from '../../repo/history/api.js';
 import { nodeOpsInCommits } from '../../repo/past/api.js';
@@ -47,7 +49,7 @@ export function checkOlderMerges(
       program === undefined || program === VERSION
         ? 'unless it was updated since its last edit, its older wn merges by other rules'
         : `wn ${program} merges by older rules`;
-    const repair = `update wn at ${who} (see wn help update), and sync there; an edit of such a file here also gives all devices one text`;
+    const repair = say`update wn at ${who} (see ${wn('help', ['update'])}), and sync there; an edit of such a file here also gives all devices one text`;
     return warning(`${who} shows a different text in ${firstFew(paths)}: ${why}`, repair);
   });
 }

@@ -1,4 +1,5 @@
 /** Keeps `wn doctor` from showing one cause as many, or from blaming machines that it couldn't ask. */
+import { wn } from '../../core/hints/commandLine.js';
 import { explains, unsentCommits, type Diagnosis } from '../findings/diagnosis.js';
 import { repairOf } from '../findings/finding.js';
 import { remoteStatuses } from '../remotes/remotes.js';
@@ -54,7 +55,7 @@ async function withKeyAsCause(
     (each) => !isFailedCall(each) || !printText(each.message).endsWith(error.message),
   );
   if (rest.length === findings.length) return findings;
-  const cause = problem(error.message, repairOf(error, 'see wn help id'));
+  const cause = problem(error.message, repairOf(error, say`see ${wn('help', ['id'])}`));
   return [{ check: 'remotes', ...cause }, ...rest];
 }
 
@@ -65,7 +66,7 @@ function corrected(each: Findings[number], diagnosis: Diagnosis, unsent: number)
     if (check === 'files') return [{ ...each, message: 'all are committed' }];
     if (check !== 'commits' || unsent === 0) return [each];
     const message = `${countWithNoun(unsent, 'commit')} to send`;
-    const repair = `once a remote ${diagnosis.cause === 'access' ? 'admits this device' : 'answers'}: wn sync`;
+    const repair = say`once a remote ${diagnosis.cause === 'access' ? 'admits this device' : 'answers'}: ${wn('sync')}`;
     return [{ check, ...withKind('unsynced', warning(message, repair)) }];
   }
   if (check !== 'quorum' || !explains(diagnosis, each)) return [each];
@@ -83,8 +84,8 @@ function withDiagnosisFirst(findings: Findings, diagnosis: Diagnosis): Findings 
   const cause = (effects.some(({ level }) => level === 'problem') ? problem : warning)(
     message,
     repair
-      ? `${repair.purpose.toLowerCase()}: ${repair.command}`
-      : `${IF_OFFLINE}; otherwise, see what each remote says: wn doctor --all`,
+      ? say`${repair.purpose.toLowerCase()}: ${repair.command}`
+      : say`${IF_OFFLINE}; otherwise, see what each remote says: ${wn('doctor', { all: true })}`,
   );
   return [{ check: 'remotes', ...cause }, ...findings.filter((each) => !effects.includes(each))];
 }

@@ -2,6 +2,7 @@
 import { isMajorityOf } from '../../consensus/strong/configuration.js';
 import { RAFT_ELECTION_TICKS, STRONG_TICK_MS } from '../../consensus/limits.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { showDevice } from '../../core/model/ids.js';
 import { isOverloaded, sleep } from '../../core/retry.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
@@ -93,15 +94,15 @@ export async function voterFindings(
   if (needsRecovery) {
     const renewal = members.find((member) => member.renewal !== undefined)?.renewal;
     const repair =
-      renewal === undefined ? 'wn anchors recover' : say`${RENEWAL_BY_RECOVERY_TEXT}: ${renewal}`;
+      renewal === undefined ? wn('anchors recover') : say`${RENEWAL_BY_RECOVERY_TEXT}: ${renewal}`;
     return [noMajority('most voters have lost their right to vote', repair)];
   }
   const storage = members.find((member) => member.storage === true);
   if (storage?.problem !== undefined)
-    return [noMajority(`${STOPPED}: ${nameOf(storage)} decides, and can’t be used`, 'wn doctor')];
+    return [noMajority(`${STOPPED}: ${nameOf(storage)} decides, and can’t be used`, wn('doctor'))];
   const away = members.find(({ ssh, state }) => ssh === true && state === 'unreachable');
   if (away !== undefined) {
-    const repair = `repair the login to ${away.address}; if that copy was lost, restored or made again, ${decideAgainHint({ url: away.address })}`;
+    const repair = say`repair the login to ${away.address}; if that copy was lost, restored or made again, ${decideAgainHint({ url: away.address })}`;
     return [
       noMajority(
         say`${STOPPED}: ${nameOf(away)} decides, and can’t be used: ${away.problem ?? 'no answer'}`,
@@ -127,7 +128,9 @@ export async function voterFindings(
     );
   if (busy.length > 0) {
     const names = busy.map(nameOf).join(', ');
-    return [warning(`${count}; too busy to answer: ${names}`, 'run wn doctor again later')];
+    return [
+      warning(`${count}; too busy to answer: ${names}`, say`run ${wn('doctor')} again later`),
+    ];
   }
   // A remote may pass requests on to voters that this copy can't call.
   const passedOn = await new ConsensusClient(context, here).status(timeoutMs).catch(rethrowIfBug);
@@ -140,11 +143,13 @@ export async function voterFindings(
   const [founder] = voters.filter(({ address }) => address === '');
   const isOwnDevice = members.length === 1 && founder?.device === showDevice(here.replica.device);
   if (isOwnDevice && (await isFoundersFolder(here.replica.ports)))
-    return [noMajority(`${STOPPED}: ${LOST_VOTE_TEXT}`, 'wn anchors recover')];
-  const ifLost = isOwnDevice ? '; only if that copy is lost for good: wn anchors recover' : '';
+    return [noMajority(`${STOPPED}: ${LOST_VOTE_TEXT}`, wn('anchors recover'))];
+  const ifLost = isOwnDevice
+    ? say`; only if that copy is lost for good: ${wn('anchors recover')}`
+    : '';
   const repair = founder
     ? say`add or repair a remote that leads to ${nameOf(founder)}: ${wn('remote add', ['NAME', 'ADDRESS'])}; or let an anchor or a storage decide, by running there: ${elsewhere(wn('anchors add', ['ADDRESS']))}${ifLost}`
-    : 'more than half of the voters must run and reach each other; to see them: wn anchors status';
+    : say`more than half of the voters must run and reach each other; to see them: ${wn('anchors status')}`;
   // Many workspaces never need a decision.
   const finding = commit === 0 ? warning : problem;
   return [
@@ -163,7 +168,7 @@ function rollbackFindings(
   if (own <= decided && ahead === undefined) return [];
   const who = own > decided ? 'this copy' : ahead?.name;
   const message = `the voters lack decisions that ${who} has, as after a rollback`;
-  return [problem(message, `${COMPARE}: wn sync`)];
+  return [problem(message, say`${COMPARE}: ${wn('sync')}`)];
 }
 
 /**
@@ -231,7 +236,7 @@ function memberFindings(
     return [cannotVote(`${name} answers, but can’t vote: ${whyVoteless(member)}`, hint)];
   if (lacks !== undefined) {
     const connect = groupSize > 1 ? 'let the anchors reach each other, and ' : '';
-    const repair = `if that lasts, ${connect}run on the device that committed it: wn sync`;
+    const repair = say`if that lasts, ${connect}run on the device that committed it: ${elsewhere(wn('sync'))}`;
     return [warning(`${name} lacks ${anchorLagText(lacks)}`, repair)];
   }
   if (state !== 'unreachable' || address === '') return [];
@@ -239,11 +244,11 @@ function memberFindings(
     member.problem === undefined
       ? [
           `${name} doesn’t answer${remote ? '' : ` at ${address}`}`,
-          'start wn anchor there, or repair the network',
+          `start ${commandName('anchor')} there, or repair the network`,
         ]
       : [
           say`${name} counts as away: ${member.problem}`,
-          'check the disk there, then restart wn anchor',
+          `check the disk there, then restart ${commandName('anchor')}`,
         ];
   const repair = hasQuorum ? say`${start}; if it is lost for good: ${remove}` : start;
   return [cannotVote(what, repair, remote)];

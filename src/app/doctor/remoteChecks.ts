@@ -1,4 +1,5 @@
 /** The checks of `wn doctor` that judge the answers of the remotes. */
+import { commandName } from '../../core/hints/commandName.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import { showDevice } from '../../core/model/ids.js';
 import { VERSION } from '../../core/version.js';
@@ -30,7 +31,8 @@ export async function checkRemotes(
   probes: readonly RemoteProbe[],
 ): Promise<readonly Finding[]> {
   if (probes.length === 0) {
-    if ((await readUpState(replica)) !== null) return [ok('none; wn up looks for other devices')];
+    if ((await readUpState(replica)) !== null)
+      return [ok(`none; ${commandName('up')} looks for other devices`)];
     return [
       warning(
         'this copy has no remote',
@@ -63,7 +65,7 @@ function remoteFinding({ name, error }: RemoteProbe, isOffline: boolean): Findin
   if (isOverloaded(error)) return warning(say`${named(name)}: ${error.message}`, BUSY_REMOTE, name);
   // A device behind a relay is often off, and gets the commits as mail.
   const finding = isDeviceUnavailableError(error) ? warning : problem;
-  const repair = repairOf(error, 'check its machine, and its address: wn remote list');
+  const repair = repairOf(error, say`check its machine, and its address: ${wn('remote list')}`);
   const forget =
     error.code === 'unreachable' && !isOffline
       ? say`if it is gone for good: ${wn('remote remove', [name])}`
@@ -118,8 +120,8 @@ export function checkVersions(
     return warning(
       say`${named(name)} runs ${program === undefined ? 'an older wn' : `wn ${program}`}, and this device wn ${VERSION}`,
       isNewer
-        ? 'update wn on this machine (see wn help update)'
-        : `update wn at ${name} (see wn help update), restart it if it is a server, and sync with it`,
+        ? say`update wn on this machine (see ${wn('help', ['update'])})`
+        : say`update wn at ${name} (see ${wn('help', ['update'])}), restart it if it is a server, and sync with it`,
       name,
     );
   });

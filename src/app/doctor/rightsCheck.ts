@@ -4,7 +4,7 @@ import { isRunnerCap, type SignedCap } from '../../caps/cap.js';
 import { groupBy } from '../../core/collections.js';
 import { showDevice, showId } from '../../core/model/ids.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
-import { say, named } from '../../core/phrase.js';
+import { named, say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { THIS_DEVICE } from '../findings/historyFindings.js';
 import { inviteCommand, runnerTicketFindings } from '../findings/ticketFindings.js';
@@ -50,13 +50,13 @@ export async function checkRights(
     const { id, cap } = signed;
     const ends = `ends ${showEndAs(rightResult(replica, signed).expires ?? '')}`;
     // A ticket itself may also delegate, which its runners must not get.
-    const invite = `on a device that may invite, run: ${inviteCommand(replica, runnerTickets.get(id) ?? signed)}`;
+    const invite = say`on a device that may invite, run: ${inviteCommand(replica, runnerTickets.get(id) ?? signed)}`;
     const urgent = endsWithin(PROBLEM_DAYS, signed) ? problem : warning;
     const asMember = memberRepair(replica, signed, nowMs + WARNING_DAYS * DAY_MS);
     if (cap.aud === replica.device)
       return urgent(
         `the right of this device ${ends}`,
-        asMember ?? `${invite}; here: wn join TICKET, then wn sync`,
+        asMember ?? say`${invite}; here: ${wn('join', ['TICKET'])}, then ${wn('sync')}`,
         THIS_DEVICE,
       );
     if (runnerTickets.has(id)) {
@@ -70,7 +70,7 @@ export async function checkRights(
     return warning(
       say`the right of ${named(name)} ${ends}`,
       asMember ??
-        `${invite}; at ${name}: wn join TICKET, then wn sync; for an anchor instead: wn anchor allow TICKET --root DIR`,
+        say`${invite}; at ${name}: ${elsewhere(wn('join', ['TICKET']))}, then ${elsewhere(wn('sync'))}; for an anchor instead: ${elsewhere(wn('anchor allow', ['TICKET'], { root: 'DIR' }))}`,
       name,
     );
   });
@@ -79,7 +79,7 @@ export async function checkRights(
 }
 
 /** Null unless the holder belongs to a member. A ticket would leave the membership to expire. */
-function memberRepair({ authority }: Replica, { cap }: SignedCap, soonMs: number): string | null {
+function memberRepair({ authority }: Replica, { cap }: SignedCap, soonMs: number): UserText | null {
   const key = authority.roster.key(cap.aud);
   const member = key?.endedMs === null ? authority.roster.member(key.member) : null;
   if (member === null) return null;
@@ -87,9 +87,10 @@ function memberRepair({ authority }: Replica, { cap }: SignedCap, soonMs: number
   const renew = elsewhere(wn('member set', [name], { expires: '90d' }));
   const isEnding = (terms.exp ?? Infinity) < soonMs;
   if (kind === 'ci')
-    return `an admin runs: ${isEnding ? `${renew}, then ` : ''}${elsewhere(wn('member invite', [name], { out: 'FILE' }))}; give the runners the new secret`;
-  if (isEnding) return `an admin runs: ${renew}; then on each device of ${name}: wn sync`;
-  return `the role of ${name} stays; if that isn’t enough, an admin runs: ${elsewhere(wn('member set', [name], { role: 'ROLE' }))}`;
+    return say`an admin runs: ${isEnding ? say`${renew}, then ` : ''}${elsewhere(wn('member invite', [name], { out: 'FILE' }))}; give the runners the new secret`;
+  if (isEnding)
+    return say`an admin runs: ${renew}; then on each device of ${name}: ${elsewhere(wn('sync'))}`;
+  return say`the role of ${name} stays; if that isn’t enough, an admin runs: ${elsewhere(wn('member set', [name], { role: 'ROLE' }))}`;
 }
 
 /** True if another right allows as much for longer. A ticket doesn't renew a membership. */

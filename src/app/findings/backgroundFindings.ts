@@ -44,13 +44,13 @@ export function backgroundFindings(
   const isAlone = devices.every(({ connected, behind }) => !connected && behind !== 0);
   if (!hasRemotes && isAlone && devices.some(({ behind }) => behind !== null)) {
     const message = 'no other device is known to have the newest commits';
-    const repair = 'turn another device on; wn status says why it isn’t reached';
+    const repair = say`turn another device on; ${wn('status')} says why it isn’t reached`;
     found.push(finding('unsynced', { message, repair, line: null }));
   }
   if (up === 'stopped') {
     const message = 'this workspace should sync in the background, but doesn’t';
-    const line = `${message}; to start that again: wn up`;
-    found.push(finding('up_stopped', { message, repair: 'wn up', line }));
+    const line = say`${message}; to start that again: ${wn('up')}`;
+    found.push(finding('up_stopped', { message, repair: wn('up'), line }));
   }
   return found;
 }

@@ -1,7 +1,7 @@
 /** What keeps a copy that follows a tag or publishes from its state, and the edits that it has put aside. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { pathForShell } from '../../core/hints/commandLine.js';
+import { pathForShell, shell, wn } from '../../core/hints/commandLine.js';
 import { named, say } from '../../core/phrase.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
 import { PURGED_EDITS_FOLDER } from '../../tree/commit/purgedFiles.js';
@@ -20,12 +20,12 @@ export function deliveryFindings(
   const found: CopyFinding[] = [];
   const tagProblem = work.followed.problem;
   if (tagProblem !== null) {
-    const repair = repairOf(tagProblem, 'run: wn sync');
+    const repair = repairOf(tagProblem, say`run: ${wn('sync')}`);
     found.push(finding('tag_missing', { message: tagProblem.message, repair }));
   }
   const problem = tagProblem === null ? (publisher?.problem ?? null) : null;
   if (problem !== null) {
-    const repair = repairOf(problem, 'remove the cause, then run: wn sync');
+    const repair = repairOf(problem, say`remove the cause, then run: ${wn('sync')}`);
     const subject = publisher?.folder() ?? '';
     found.push(finding('unpublished', { subject, message: problem.message, repair }));
   }
@@ -35,7 +35,7 @@ export function deliveryFindings(
   if (times > 0) {
     const when = times === 1 ? '' : ` ${countWithNoun(times, 'time')}`;
     const message = `local edits were put aside${when}, in ${folder}`;
-    const repair = `take what you need, then delete that folder: rm -r ${pathForShell(folder)}`;
+    const repair = say`take what you need, then delete that folder: ${shell`rm -r ${pathForShell(folder)}`}`;
     found.push(finding('edits_aside', { message, repair }));
   }
   if (!replica.purges.isEmpty)
@@ -51,7 +51,7 @@ function purgedEditFindings(folder: string): CopyFinding[] {
   const files = entries?.filter((entry) => !entry.isDirectory()).length ?? 0;
   if (files === 0) return [];
   const message = say`your edits of ${countWithNoun(files, 'purged file')} are in ${named(folder)}`;
-  const repair = `take what you need, then delete that folder: rm -r ${pathForShell(folder)}`;
+  const repair = say`take what you need, then delete that folder: ${shell`rm -r ${pathForShell(folder)}`}`;
   return [finding('edits_aside', { subject: folder, message, repair })];
 }
 
@@ -61,7 +61,9 @@ function findingsBehindLink(publisher: Publisher): CopyFinding[] {
   const found: CopyFinding[] = [];
   if (damaged.length > 0) {
     const message = say`somebody has changed or removed ${firstFew(damaged, 3)} in ${named(subject)}`;
-    found.push(finding('published_damaged', { subject, message, repair: 'to repair it: wn sync' }));
+    found.push(
+      finding('published_damaged', { subject, message, repair: say`to repair it: ${wn('sync')}` }),
+    );
   }
   if (added.length > 0) {
     const message = say`somebody has added ${firstFew(added, 3)} to ${named(subject)}`;

@@ -1,5 +1,6 @@
 /** Compares the folder with the workspace: what a commit would leave out, and what isn't written yet. */
 import { nextStepOf, adviceOf } from '../../core/errors.js';
+import { unfinished } from '../../core/hints/commandName.js';
 import { INNER_REPOSITORY, repositoryFinder } from '../../core/innerRepository.js';
 import { named, say, type UserText } from '../../core/phrase.js';
 import { wn } from '../../core/hints/commandLine.js';
@@ -106,7 +107,7 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
       finding('ambiguous_move', {
         subject: path,
         message: say`${named(path)}: ${AMBIGUOUS}`,
-        repair: 'wn mv moves a file for certain',
+        repair: say`${unfinished('mv')} moves a file for certain`,
       }),
     ),
     ...invalid.filter(({ path }) => !refusedPaths.has(path)).map(invalidFinding),
@@ -120,23 +121,23 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
   ];
 }
 
-const LEFT_OUT_REPAIR = 'remove that cause and run wn commit, or name the path in .wnignore';
+const LEFT_OUT_REPAIR = say`remove that cause and run ${wn('commit')}, or name the path in .wnignore`;
 const AMBIGUOUS = 'could be any of several moved files, so wn takes it as new';
 
 function outsideCommitFinding(outside: PathOutsideCommit): CopyFinding {
   const { kind } = outside;
-  if (kind === 'denied') return pathFinding(kind, outside, 'wn request', ' can’t be committed: ');
+  if (kind === 'denied') return pathFinding(kind, outside, wn('request'), ' can’t be committed: ');
   return pathFinding(
     kind,
     outside,
-    kind === 'needs_strong' ? 'wn commit --strong' : LEFT_OUT_REPAIR,
+    kind === 'needs_strong' ? wn('commit', { strong: true }) : LEFT_OUT_REPAIR,
   );
 }
 
 function pathFinding(
   kind: FindingKind,
   skipped: SkippedPath,
-  repair: string,
+  repair: UserText,
   link = ': ',
 ): CopyFinding {
   const advice = adviceOf(skipped.why);
@@ -145,13 +146,13 @@ function pathFinding(
 }
 
 export function invalidFinding({ path, code, why }: FileWithInvalidFields): CopyFinding {
-  const repair = 'correct the file, then run: wn commit';
+  const repair = say`correct the file, then run: ${wn('commit')}`;
   return pathFinding('invalid', { path, why: `${code}: ${why}` }, repair);
 }
 
 function failedCommitFinding(failure: FailedCommit): CopyFinding {
   const message = `the last automatic commit failed: ${failure.message}`;
-  const repair = nextStepOf(failure) ?? 'to try it by hand: wn commit';
+  const repair = nextStepOf(failure) ?? say`to try it by hand: ${wn('commit')}`;
   return finding('commit_failed', { message, repair });
 }
 
@@ -167,14 +168,14 @@ function changeFindings(
   });
   if (heldBack === undefined) return [uncommitted];
   const message = `wn doesn’t commit this by itself: ${heldBack}`;
-  const repair = `if you meant it, run: ${CONFIRM_MASS_CHANGE}`;
+  const repair = say`if you meant it, run: ${CONFIRM_MASS_CHANGE}`;
   return [uncommitted, finding('held_back', { message, repair })];
 }
 
 function inUseFinding(skipped: SkippedPath): CopyFinding {
   const link = ': received changes wait, because ';
   const found = pathFinding('in_use', skipped, 'close the file in that program', link);
-  return { ...found, repair: say`${found.repair}, then run: wn sync` };
+  return { ...found, repair: say`${found.repair}, then run: ${wn('sync')}` };
 }
 
 function innerRepositoryFinding(folder: string): CopyFinding {
@@ -184,7 +185,7 @@ function innerRepositoryFinding(folder: string): CopyFinding {
 
 function retryHint({ replica, work }: Repository, path: string): UserText {
   if (work.followed.name !== null)
-    return 'drop the local changes that are in the way, then run: wn sync';
+    return say`drop the local changes that are in the way, then run: ${wn('sync')}`;
   return replica.author.mayChange ? say`to try again: ${wn('commit')}` : discardHint(path, false);
 }
 
@@ -208,7 +209,7 @@ function isNeverWritten({ replica }: Repository, path: string): boolean {
 
 function unfinishedUpdateFinding(paths: readonly string[]): CopyFinding {
   const message = `a clone or sync hasn’t finished writing ${firstFew(paths, NAMES_SHOWN)}`;
-  return finding('unwritten', { message, repair: 'if it was stopped, run: wn pull' });
+  return finding('unwritten', { message, repair: say`if it was stopped, run: ${wn('pull')}` });
 }
 
 function unwrittenFindings(repository: Repository, files: FilesStatus): readonly CopyFinding[] {
@@ -235,12 +236,12 @@ function unwrittenFindings(repository: Repository, files: FilesStatus): readonly
   const unwritten = (path: string): CopyFinding => {
     const reason = reasons.get(path);
     if (reason !== undefined)
-      return pathFinding('unwritten', reason, 'wn conflicts', ' can’t be updated yet: ');
+      return pathFinding('unwritten', reason, wn('conflicts'), ' can’t be updated yet: ');
     if (lacking.has(path)) {
       const message = say`${named(path)}: its newest content is not here yet`;
       const repair = isFull
         ? say`this disk is too full; free some space, then run: ${wn('sync')}`
-        : 'run wn sync with a copy that has it';
+        : say`run ${wn('sync')} with a copy that has it`;
       return finding('missing_content', { subject: path, message, repair });
     }
     const message = say`${named(path)}: received changes are not in the file yet`;

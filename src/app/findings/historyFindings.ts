@@ -6,7 +6,7 @@ import { longMessageAdvice } from '../../repo/upkeep/api.js';
 import { adviceText } from '../../core/errors.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import { hlcMs, showTime, showWallTime } from '../../core/model/hlc.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { elsewhere, shell, wn } from '../../core/hints/commandLine.js';
 import { named, say, type UserText } from '../../core/phrase.js';
 import { capAllowsFileChanges } from '../../repo/author.js';
 import type { Replica } from '../../repo/replica.js';
@@ -35,8 +35,7 @@ import { howMemberGetsRight } from '../../repo/rights/api.js';
 /** The subject of findings about this device's own right. */
 export const THIS_DEVICE = 'this device';
 
-export const CORRECT_CLOCK =
-  'correct the wrong clock (on Linux: timedatectl set-ntp true), then run in each copy on that machine: wn commit && wn sync';
+export const CORRECT_CLOCK = say`correct the wrong clock (on Linux: ${shell`timedatectl set-ntp true`}), then run in each copy on that machine: ${shell`${elsewhere(wn('commit'))} && ${elsewhere(wn('sync'))}`}`;
 const RIGHT_WARNING_MS = 2 * 86_400_000;
 
 export interface HistoryStatus {
@@ -103,14 +102,14 @@ export function historyFindings(
     replica.knownDamage.hasSuspects &&
     !found.some(({ kind, holdsWork }) => kind === 'damaged' && holdsWork)
   ) {
-    const repair = 'wn sync heals what it can; for details: wn fsck';
+    const repair = say`${wn('sync')} heals what it can; for details: ${wn('fsck')}`;
     found.push(finding('damaged', { message: 'wn has found damaged data in this copy', repair }));
   }
   const longMessage = longMessageAdvice(replica);
   if (longMessage !== null) found.push(finding('damaged', longMessage));
   if (group === null) {
     const message = 'the history of the workspace hasn’t arrived yet';
-    found.push(finding('no_history', { message, repair: 'to fetch it: wn sync' }));
+    found.push(finding('no_history', { message, repair: say`to fetch it: ${wn('sync')}` }));
   }
   for (const lacking of incompleteCommitsAdvice(incompleteCommits))
     found.push(findingOfAdvice('incomplete_commits', lacking));
@@ -127,7 +126,7 @@ export function historyFindings(
   found.push(...commitWaits(replica).map(waitFinding), ...clockFindings(replica, showTimeAs));
   if (unsettled > 0) {
     const message = `${countWithNoun(unsettled, 'strong request')} without an answer`;
-    const repair = 'wn commit --resume';
+    const repair = wn('commit', { resume: true });
     const line = say`${message}; to send it again: ${repair}; to drop it: ${wn('commit', { drop: true })}`;
     found.push(finding('unsettled', { message, repair, line }));
   }
@@ -176,8 +175,8 @@ function rightFindings(
         message: 'the right of this device has ended',
         repair:
           howMemberGetsRight(replica) ??
-          'ask a member for a ticket (wn invite), then run here: wn join TICKET, then wn sync',
-        line: 'this device can’t commit here any more, because its right has ended; ask for a new one: wn request',
+          say`ask a member for a ticket (${elsewhere(wn('invite'))}), then run here: ${wn('join', ['TICKET'])}, then ${wn('sync')}`,
+        line: say`this device can’t commit here any more, because its right has ended; ask for a new one: ${wn('request')}`,
       }),
     ];
   }
@@ -185,7 +184,7 @@ function rightFindings(
   if (until === null || Date.parse(until) >= replica.ports.clock.wallMs() + RIGHT_WARNING_MS)
     return [];
   const message = `this device may ${what} here until ${showTimeAs(until)}`;
-  const repair = 'to go on, ask for a new right in time: wn request';
+  const repair = say`to go on, ask for a new right in time: ${wn('request')}`;
   return [finding('right_ends', { subject, message, repair })];
 }
 
@@ -196,7 +195,7 @@ function waitFinding({
   isAbandoned,
   ...advice
 }: CommitWait): CopyFinding {
-  const found = findingOfAdvice(kind, advice, 'wn sync');
+  const found = findingOfAdvice(kind, advice, wn('sync'));
   const byAuthor = author && {
     subject: author.name,
     message: say`${named(author.name)} made ${countWithNoun(author.commits, 'commit')} with a time that is still in the future here`,
@@ -221,6 +220,6 @@ function clockFindings(
   if (hlcMs(own.stored.lastTime) <= nowMs + CLOCK_AHEAD_MAX_MS) return [];
   const newest = showTimeAs(showTime(own.stored.lastTime));
   const message = `this copy’s newest commit is from ${newest}, but this clock says ${showTimeAs(showWallTime(nowMs))}`;
-  const repair = 'correct this clock; if it is right, run: wn commit --trust-clock && wn sync';
+  const repair = say`correct this clock; if it is right, run: ${shell`${wn('commit', { 'trust-clock': true })} && ${wn('sync')}`}`;
   return [finding('clock_behind', { message, repair })];
 }

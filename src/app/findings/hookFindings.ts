@@ -1,4 +1,6 @@
 /** What the hooks of this copy refuse, or haven't done yet. */
+import { asTyped, shell, wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { distrustText, isDistrusted, REPORTED_WHEN_OFF } from '../../repo/trustedCommands.js';
 import { COMMIT_UNCHECKED, readRefusal } from '../workspace/checkHook.js';
 import type { Repository } from '../workspace/repository.js';
@@ -11,16 +13,16 @@ export function hookFindings(repository: Repository, isRefusing: boolean): reado
   const found = off.map((subject) => finding('hook_off', { subject, ...distrustText(subject) }));
   const refusal = isRefusing ? readRefusal(repository) : null;
   if (refusal !== null) {
-    const repair = `correct the files, then run: wn commit; to drop an edit: wn restore PATH --discard; to skip the check: ${COMMIT_UNCHECKED} wn commit`;
+    const repair = say`correct the files, then run: ${wn('commit')}; to drop an edit: ${wn('restore', [asTyped('PATH')], { discard: true })}; to skip the check: ${shell`${COMMIT_UNCHECKED} ${wn('commit')}`}`;
     found.push(finding('check_refused', { message: refusal, repair }));
   }
   const { failure } = arrivals;
   if (failure !== null) {
-    const repair = 'remove the cause, then run the hook again: wn sync';
+    const repair = say`remove the cause, then run the hook again: ${wn('sync')}`;
     found.push(finding('hook_failed', { message: failure, repair }));
   } else if (arrivals.isDue) {
     const message = 'hooks.arrived hasn’t finished for the last arrival';
-    const repair = 'once all files are written, wn sync runs it';
+    const repair = say`once all files are written, ${wn('sync')} runs it`;
     found.push(finding('hook_due', { message, repair }));
   }
   return found;

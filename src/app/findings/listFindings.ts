@@ -142,7 +142,7 @@ function privacyFinding(change: PrivacyChange): CopyFinding {
 
 function conflictsFinding(count: number): CopyFinding {
   const message = `${countWithNoun(count, 'conflict')} open`;
-  return finding('conflicts', { message, repair: 'see both versions: wn conflicts' });
+  return finding('conflicts', { message, repair: say`see both versions: ${wn('conflicts')}` });
 }
 
 /**

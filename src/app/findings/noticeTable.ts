@@ -246,7 +246,7 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
     sentences: each(({ path, looksLike }) => ({
       subject: path,
       message: say`committed ${named(path)}, which looks like ${looksLike}; every member can read it after a sync`,
-      repair: 'to erase it, see: wn purge --help',
+      repair: say`to erase it, see: ${wn('purge', { help: true })}`,
     })),
     // A delete leaves the secret in the history, and a purge clears the record.
     record: oncePerPath('secrets', () => () => true),

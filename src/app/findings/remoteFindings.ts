@@ -73,7 +73,7 @@ export function elsewhereFindings(
       const repair =
         tag === null
           ? FILE_TROUBLE_REPAIR
-          : say`wn status there shows the repair; for all servers: ${wn('tag', { show: true }, [tag])}`;
+          : say`${wn('status', { C: null })} there shows the repair; for all servers: ${wn('tag', { show: true }, [tag])}`;
       return found(name, failedServerText(server), repair, tag !== null);
     }),
   ];
@@ -91,7 +91,7 @@ function findingsOf(
   const sync = wn('sync', [subject]);
   if (refusedAt !== undefined) {
     const message = say`${named(subject)} refuses this device`;
-    const repair = say`ask for a new right: wn request; once you have it: ${sync}`;
+    const repair = say`ask for a new right: ${wn('request')}; once you have it: ${sync}`;
     return [finding('refused_device', { subject, message, repair, line: null })];
   }
   const found: CopyFinding[] = [];

@@ -1,4 +1,5 @@
 /** The remotes that have no room, for this copy's work or for that of another member. */
+import { wn } from '../../core/hints/commandLine.js';
 import type { FullRemote } from '../remotes/noRoom.js';
 import type { RemoteStatus } from '../remotes/remotes.js';
 import { finding, type CopyFinding } from './finding.js';
@@ -39,7 +40,7 @@ export function withRoomAsCause(found: CopyFinding, full: readonly FullRemote[])
   return {
     ...found,
     message,
-    repair: `make room at ${remote.name}, then run: wn sync`,
+    repair: say`make room at ${remote.name}, then run: ${wn('sync')}`,
     line: message,
   };
 }

@@ -11,8 +11,8 @@ import { decodeCapsOrNull } from '../../consensus/strong/authority.js';
 import { getOrInsert } from '../../core/collections.js';
 import { hlcMs, showWallTime } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
-import { elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
-import { say, named } from '../../core/phrase.js';
+import { elsewhere, shell, wn, workspacePath } from '../../core/hints/commandLine.js';
+import { named, say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastWrites, shortTime } from '../results/authorship.js';
 import { rightResult, widestCapOf } from '../results/capabilities.js';
@@ -56,7 +56,7 @@ export async function runnerTicketFindings(replica: Replica): Promise<readonly C
     if (uses.some((other) => isSuccessor(other, use) && mayReplace(other))) return [];
     const subject = showId(ticket.id);
     const renewal =
-      member && hasExpired(replica, member) ? `${elsewhere(renewalCommand(member))}, then ` : '';
+      member && hasExpired(replica, member) ? say`${elsewhere(renewalCommand(member))}, then ` : '';
     const repair =
       member === null
         ? say`on a device that may invite, run: ${inviteCommand(replica, runner)}; give the runners the new ticket, then end the old one: ${wn('cap revoke', [subject])}`
@@ -78,14 +78,14 @@ export function anchorTicketFindings(
   const member = expiredMemberOf(replica, device);
   const repair =
     member === null
-      ? `on a device that may invite, run: ${inviteCommand(replica, last)}; at ${name}: wn anchor allow TICKET --root DIR`
-      : `an admin runs: ${elsewhere(renewalCommand(member))} && wn sync`;
+      ? say`on a device that may invite, run: ${inviteCommand(replica, last)}; at ${name}: ${elsewhere(wn('anchor allow', ['TICKET'], { root: 'DIR' }))}`
+      : say`an admin runs: ${shell`${elsewhere(renewalCommand(member))} && ${elsewhere(wn('sync'))}`}`;
   const message = say`the ticket of ${named(name)} expired ${shortTime(showWallTime(endMs))}`;
   return [finding('ticket_expired', { subject: name, message, repair })];
 }
 
 /** The command that makes a ticket with the rights of `signed`. */
-export function inviteCommand(replica: Replica, signed: SignedCap): string {
+export function inviteCommand(replica: Replica, signed: SignedCap): UserText {
   const { path } = rightResult(replica, signed);
   const act = formatRights(signed.cap.act);
   return elsewhere(wn('invite', { act, path: path ? workspacePath(path) : null, expires: '90d' }));

@@ -17,12 +17,12 @@ import { deviceLabel } from '../results/authorship.js';
 import { openLedger } from '../workspace/ledger.js';
 import { hasVoidNotes } from '../workspace/voidRecord.js';
 import { finding, type CopyFinding } from './finding.js';
-import { named } from '../../core/phrase.js';
+import { named, type UserText } from '../../core/phrase.js';
 
 export interface VoidStatus {
   /** `holder` names a copy that has their content. */
   readonly decisions: readonly { readonly holder: string; readonly count: number }[];
-  readonly stopped: readonly { readonly message: string; readonly repair: string }[];
+  readonly stopped: readonly { readonly message: string; readonly repair: UserText }[];
 }
 
 /** Null if nobody needs to act. */

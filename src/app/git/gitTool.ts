@@ -3,9 +3,11 @@
  * git-mergetool--lib(1), knows how to call Meld, Vim and the others, and reads `mergetool.NAME.cmd`.
  */
 import { writeFileSync } from 'node:fs';
+import { shell, wn } from '../../core/hints/commandLine.js';
 import { onAbort } from '../../core/listeners.js';
 import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
+import { say } from '../../core/phrase.js';
 import { isExitByKey, withTerminal } from '../../core/terminal.js';
 import { FILE_MODE, writeFully } from '../../node/disk/durable.js';
 import { withOpenFile } from '../../node/disk/readFile.js';
@@ -31,8 +33,8 @@ export interface GitToolChoice {
 const UNKNOWN_TOOL_EXIT = 97;
 const OWN_COMMAND = 'command';
 const WITHOUT_TOOL = {
-  merge: 'to choose without a tool: wn conflicts',
-  diff: 'to print the changes: wn diff',
+  merge: say`to choose without a tool: ${wn('conflicts')}`,
+  diff: say`to print the changes: ${wn('diff')}`,
 };
 
 /** All names come as variables. Git runs the user's own command in a subshell, which has no traps. */
@@ -64,7 +66,7 @@ export class GitTool {
     if (!config.hasGit) {
       throw new WnError('not_found', `there is no program git here, which starts ${mode} tools`, {
         safe: 'nothing was changed',
-        hint: `install Git, or ${WITHOUT_TOOL[mode]}`,
+        hint: say`install Git, or ${WITHOUT_TOOL[mode]}`,
       });
     }
     if (command !== undefined) return new GitTool(context, config, choice, OWN_COMMAND);
@@ -74,7 +76,7 @@ export class GitTool {
       if (file == null) return setting?.value || undefined;
       throw new WnError('denied', `Git’s ${key} comes from ${file}, which others can change`, {
         safe: 'nothing was changed',
-        hint: `move the setting to a file outside of the workspace, or ${WITHOUT_TOOL[mode]}`,
+        hint: say`move the setting to a file outside of the workspace, or ${WITHOUT_TOOL[mode]}`,
       });
     };
     const sections = mode === 'diff' ? ['diff', 'merge'] : ['merge'];
@@ -88,7 +90,7 @@ export class GitTool {
     if (!name) {
       throw new WnError('usage', `no ${mode} tool is set up`, {
         safe: 'nothing was changed',
-        hint: `name one with --tool NAME, or for good: git config --global ${mode}.tool NAME; ${WITHOUT_TOOL[mode]}`,
+        hint: say`name one with --tool NAME, or for good: ${shell`git config --global ${mode}`}.tool NAME; ${WITHOUT_TOOL[mode]}`,
       });
     }
     for (const section of sections)

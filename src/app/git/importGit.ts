@@ -2,8 +2,9 @@
 import { lutimesSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { COMMIT_MESSAGE_BYTES_MAX } from '../../core/limits.js';
-import { printText, type UserText } from '../../core/phrase.js';
+import { printText, say, type UserText } from '../../core/phrase.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
 import { resolveTyped, pathInside } from '../../node/disk/nativePaths.js';
 import {
@@ -117,7 +118,7 @@ function defaultFolder(cwd: string, from: string): string {
   if (pathInside(gitWorkTreeRoot(source) ?? source, cwd) === null) return name;
   throw new WnError('usage', 'the new workspace would be inside the Git repository', {
     safe: 'nothing was imported',
-    hint: 'name a folder for it, as in wn import git . ../notes',
+    hint: say`name a folder for it, as in ${wn('import git', ['.', '../notes'])}`,
   });
 }
 
@@ -156,7 +157,7 @@ async function snapshotsOf(git: GitRepositoryReader, from: string): Promise<read
   if ((snapshots.at(-1)?.tree ?? null) !== null) return snapshots;
   throw new WnError('not_found', `Git’s current commit has no files in ${from}`, {
     safe: 'nothing was imported',
-    hint: 'to start without a history, run wn init in that folder',
+    hint: say`to start without a history, run ${elsewhere(wn('init'))} in that folder`,
   });
 }
 

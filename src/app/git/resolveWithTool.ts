@@ -10,7 +10,7 @@ import { groupBy } from '../../core/collections.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
-import { say, type UserText } from '../../core/phrase.js';
+import { isText, say, type UserText } from '../../core/phrase.js';
 import type { CommitOutcome } from '../../tree/commit/commitTypes.js';
 import { conflictsOfFile, listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
 import { resolveConflicts } from '../../tree/conflicts/resolve.js';
@@ -76,7 +76,9 @@ export async function resolveWithTool(
   if (inContent.length + inFiles.length === 0) {
     const what =
       all.length + disputes.length === 0 ? 'nothing to resolve' : 'no conflict within a file';
-    throw new WnError('not_found', `${what} at ${path || '.'}`, { hint: 'see: wn conflicts' });
+    throw new WnError('not_found', `${what} at ${path || '.'}`, {
+      hint: say`see: ${wn('conflicts')}`,
+    });
   }
   const tool = GitTool.find(context, location.root, { mode: 'merge', name: toolName });
   let [committed, resolved]: [CommitOutcome | null, number] = [null, 0];
@@ -116,7 +118,7 @@ async function resolveFile(
   if (node === undefined) return null;
   const shown = renderNode(replica, node, path);
   const versions = wholeVersions(replica, { node, path }, conflicts);
-  if (typeof versions === 'string') return { why: versions };
+  if (isText(versions)) return { why: versions };
   if (!replica.author.may(['write'], [node])) return { why: 'this device may not change it' };
   if (shown?.type !== 'file' || hashOnDisk(repository, path) !== shown.hash)
     return {
@@ -168,9 +170,9 @@ async function mergeInTool(
   const folder = fs.mkdtempSync(join(tmpdir(), 'wn-merge-'));
   const files = filesIn(folder, path);
   let isKept = false;
-  const keep = (why: string, isAborted = false): Unresolved => {
+  const keep = (why: UserText, isAborted = false): Unresolved => {
     isKept = true;
-    return { why: `${why}; what you saved is in ${files.MERGED}`, isAborted };
+    return { why: say`${why}; what you saved is in ${files.MERGED}`, isAborted };
   };
   try {
     const markers = writeVersions(files, versions, shown);

@@ -7,6 +7,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
 import { tryOr, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { FoldedState } from '../../repo/past/api.js';
 import type { ComparedFile, FileComparison } from '../../tree/history/compare.js';
 import { baseName } from '../../tree/paths/names.js';
@@ -44,7 +46,7 @@ export async function showInDiffTool(
     if (context.interruption.signal.aborted) throw interruptedError();
     if (exit >= FIRST_FATAL_EXIT || (trustsExit && exit !== 0)) {
       throw new WnError('failed', `the diff tool ended with ${exit}`, {
-        hint: 'no further file was opened; to print the changes: wn diff',
+        hint: say`no further file was opened; to print the changes: ${wn('diff')}`,
       });
     }
   };
@@ -100,7 +102,7 @@ function provide(
   const shown = node === undefined ? null : renderNode(state, node, path);
   if (shown === null || shown.type === 'folder') {
     throw new WnError('not_found', `this copy lacks that version of ${path}`, {
-      hint: 'to fetch it: wn show REV:PATH',
+      hint: say`to fetch it: ${wn('show', ['REV:PATH'])}`,
     });
   }
   writeForTool(target, shown.type === 'file' ? shown.pieces() : [utf8(shown.target)]);

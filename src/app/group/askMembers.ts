@@ -255,7 +255,7 @@ function noContacts(storages: readonly string[]): WnError {
  * lacks a right.
  */
 function notAdmitted(cause: WnError): WnError {
-  const { message, hint = 'ask a member for a right: wn request', details } = cause;
+  const { message, hint = say`ask a member for a right: ${wn('request')}`, details } = cause;
   return new WnError('denied', message, {
     safe: 'nothing was changed',
     hint,

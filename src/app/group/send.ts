@@ -6,7 +6,7 @@ import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { REDIAL_BACK_OFF } from '../../consensus/limits.js';
 import type { Effect, Expectation, SignedRequest } from '../../consensus/strong/types.js';
 import { hasCode, rethrowIfBug, WnError } from '../../core/errors.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { shell, wn } from '../../core/hints/commandLine.js';
 import { printText, say, type UserText } from '../../core/phrase.js';
 import { retry } from '../../core/retry.js';
 import { commitDeviceIntroduction, isSilentRunner } from '../../repo/introduction.js';
@@ -96,7 +96,7 @@ async function withInterruptHints(
   command.hintIfInterrupted =
     settled.outcome.outcome === 'accepted'
       ? printed(
-          say`the strong commit was made, so don’t repeat it; to finish it, run: ${wn('commit', { resume: true })} && ${wn('sync')}`,
+          say`the strong commit was made, so don’t repeat it; to finish it, run: ${shell`${wn('commit', { resume: true })} && ${wn('sync')}`}`,
         )
       : before;
   return settled;

@@ -7,6 +7,7 @@ import type { Configuration, Member } from '../../consensus/strong/types.js';
 import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Remote } from '../../repo/config/api.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
@@ -55,8 +56,8 @@ export async function noteDecidingSshRemote(
 }
 
 /** The commands that let the copy at `remote` decide again after it has lost its seat. */
-export function decideAgainHint({ url }: Pick<Remote, 'url'>): string {
-  return `run this where the workspace was made: wn anchors recover, then ${elsewhere(wn('anchors add', [url]))}`;
+export function decideAgainHint({ url }: Pick<Remote, 'url'>): UserText {
+  return say`run this where the workspace was made: ${elsewhere(wn('anchors recover'))}, then ${elsewhere(wn('anchors add', [url]))}`;
 }
 
 /**
@@ -75,7 +76,7 @@ export function cannotDecideError(
   if (lastDeviceAtRemote(replica.ports.storage, remote.name) === voter.device) {
     return new WnError('no_quorum', `${remote.name} answers, but can’t decide`, {
       safe: 'nothing was changed',
-      hint: `run wn sync, and try again; if that copy was restored or made again, ${decideAgainHint(remote)}`,
+      hint: say`run ${wn('sync')}, and try again; if that copy was restored or made again, ${decideAgainHint(remote)}`,
       cause,
     });
   }
@@ -88,7 +89,7 @@ export function cannotDecideError(
     `the consensus group can’t be reached: only ${name} decides, and ${remote.name} can’t reach it`,
     {
       safe: 'nothing was changed',
-      hint: `to let the copy at ${remote.name} decide for all devices, run this once on ${name}: ${elsewhere(wn('anchors add', [remote.url]))}`,
+      hint: say`to let the copy at ${remote.name} decide for all devices, run this once on ${name}: ${elsewhere(wn('anchors add', [remote.url]))}`,
       details: { reason: 'no_decider' },
       cause,
     },

@@ -4,6 +4,7 @@
  * ledger's lock until it stops. It stops by itself if a write fails, or if the group contradicts
  * its ledger.
  */
+import { unfinished } from '../../core/hints/commandName.js';
 import { say } from '../../core/phrase.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { WnError } from '../../core/errors.js';
@@ -499,7 +500,7 @@ export class Voter implements Decider {
   private async supersede(why: string, details = {}): Promise<void> {
     this.applier.cancel();
     const error = new WnError('conflict', why, {
-      hint: 'to let it vote again: wn anchors add',
+      hint: say`to let it vote again: ${unfinished('anchors add')}`,
       details,
     });
     await this.fail(isForkedError(error) ? forkedError('no_quorum') : error);

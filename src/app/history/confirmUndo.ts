@@ -1,4 +1,5 @@
 /** The question before an undo or redo that deletes most files. */
+import { wn } from '../../core/hints/commandLine.js';
 import type { Replica } from '../../repo/replica.js';
 import type { UndoOptions } from '../../tree/history/undo.js';
 import { shownMessageOf } from '../../tree/history/quotedMessages.js';
@@ -12,7 +13,7 @@ export function undoConfirmation(
   context: Context,
   replica: Replica,
   { yes, keep = false }: { readonly yes: boolean; readonly keep?: boolean },
-  wayBack: 'wn redo' | 'wn undo',
+  wayBack: 'redo' | 'undo',
 ): UndoOptions {
   if (yes || !context.interactive) return {};
   return {
@@ -20,13 +21,12 @@ export function undoConfirmation(
       const [subject = ''] = (shownMessageOf(replica, ref) ?? '').split('\n');
       const isNamed = subject !== '' && subject.length <= SUBJECT_CHARS_MAX;
       return confirmDeletion(context, replica, {
-        action:
-          wayBack === 'wn undo' ? 'This redo' : isNamed ? `Undoing "${subject}"` : 'This undo',
+        action: wayBack === 'undo' ? 'This redo' : isNamed ? `Undoing "${subject}"` : 'This undo',
         paths: ops.flatMap((op) =>
           op.op === 'delete' ? (replica.view.pathOf(op.node) ?? []) : [],
         ),
         ...(keep && { where: 'on every other device' }),
-        wayBack: keep ? 'wn commit' : wayBack,
+        wayBack: wn(keep ? 'commit' : wayBack),
       });
     },
   };

@@ -6,7 +6,7 @@ import { RIGHT_BITS, WRITE_RIGHTS } from '../../caps/acts.js';
 import { fromHex, toHex } from '../../core/bytes.js';
 import { orNull, withHint, WnError } from '../../core/errors.js';
 import { showId, type CapId } from '../../core/model/ids.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { register } from '../../crdt/register.js';
 import { pathKey } from '../../crdt/registry.js';
@@ -156,7 +156,7 @@ export function capForTags(replica: Replica, isStrong: boolean): CapId {
         act: WRITE_RIGHTS | RIGHT_BITS.execute | (isStrong ? RIGHT_BITS.strong : 0),
         inWholeWorkspace: true,
       }) ??
-      'servers deploy what a tag names, so ask for a ticket with that right: wn invite --act write,strong,execute',
+      say`servers deploy what a tag names, so ask for a ticket with that right: ${elsewhere(wn('invite', { act: 'write,strong,execute' }))}`,
     details: { reason: 'right_to_tag' },
   });
 }

@@ -3,6 +3,7 @@
  * commit on top. Here the list is sorted by time, so after a sync `HEAD` is often somebody else's.
  */
 import { orNull, WnError } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { stampTime, type Stamp } from '../../core/model/hlc.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { printText, say, type UserText } from '../../core/phrase.js';
@@ -289,7 +290,7 @@ async function concurrentWorkWarning(
     .map((commit) => labelText(commitLabel(replica, commit)));
   if (below.length === 0) return null;
   const { id, author } = commitLabel(replica, named);
-  return `this takes back work that wn log shows below ${id}, because ${author} didn’t have it then: ${firstFew(below, COMMITS_NAMED_MAX)}; HEAD and HEAD~N, unlike an id, keep all work below them`;
+  return `this takes back work that ${commandName('log')} shows below ${id}, because ${author} didn’t have it then: ${firstFew(below, COMMITS_NAMED_MAX)}; HEAD and HEAD~N, unlike an id, keep all work below them`;
 }
 
 /** The commits that the revision lacks, and that have changed the restored files. Newest first. */

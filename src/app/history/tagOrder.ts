@@ -4,6 +4,7 @@
  */
 import { nonEmpty } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { isTagName } from '../../core/text/tagName.js';
 import { say, joinTexts, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
@@ -88,7 +89,9 @@ async function confirmLeftOut(
   });
   const more = leftOut.length - lines.length;
   if (more > 0)
-    lines.push(`the same for ${countWithNoun(more, 'more path')}; to list all: wn status --all`);
+    lines.push(
+      say`the same for ${countWithNoun(more, 'more path')}; to list all: ${wn('status', { all: true })}`,
+    );
   for (const line of lines) await warnEvenIfQuiet(context, line);
   if (!context.interactive) return;
   if (await context.prompter.confirm(context, { text: 'Tag anyway', flag: '@' })) return;

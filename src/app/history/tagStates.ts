@@ -3,7 +3,7 @@ import { hasCode, WnError } from '../../core/errors.js';
 import { currentStateOf, stateAtMomentSync } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { isTagName, TAG_NAME_CHARS_MAX } from '../../core/text/tagName.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import {
   describeMoment,
@@ -51,7 +51,7 @@ export function commandForCommittedFiles(order: TagFlags): UserText {
 
 /** For a job whose tag would have open conflicts. `command` tags the files anyway. */
 export function openConflictsHint(command: UserText): UserText {
-  return say`in a copy, see wn conflicts, or tag the files as they are with ${command}`;
+  return say`in a copy, see ${elsewhere(wn('conflicts'))}, or tag the files as they are with ${command}`;
 }
 
 export interface StateOnDisk {
@@ -66,7 +66,7 @@ export interface StateOnDisk {
  */
 export function shownState(repository: Repository, order: TagFlags): Promise<StateOnDisk> {
   const { own, replica } = repository;
-  const refuse = (message: string, next: string): never => {
+  const refuse = (message: string, next: UserText): never => {
     throw new WnError('conflict', message, {
       safe: 'nothing was tagged',
       hint: say`${next}, or tag the committed files as they are with ${commandForCommittedFiles(order)}`,
@@ -77,20 +77,26 @@ export function shownState(repository: Repository, order: TagFlags): Promise<Sta
     const status = await own.status(undefined, treeState);
     const { changes } = status;
     if (changes.length > 0)
-      refuse(`${listed(changes.map(({ path }) => path))} uncommitted changes`, 'run wn commit');
+      refuse(
+        `${listed(changes.map(({ path }) => path))} uncommitted changes`,
+        say`run ${wn('commit')}`,
+      );
     const behind = [
       ...written.waiting,
       ...written.incomplete,
       ...written.unwritten.map(({ path }) => path),
     ];
     if (behind.length > 0)
-      refuse(`${listed(behind)} changes that aren’t on this disk`, 'see wn status');
+      refuse(`${listed(behind)} changes that aren’t on this disk`, say`see ${wn('status')}`);
     const followed = own.followed.name === null ? null : findTag(replica, own.followed.name);
     const outside = outsideCommit(repository, status);
     if (followed !== null) return { state: followed.state, ...outside };
     const conflicts = countConflicts(replica);
     if (conflicts > 0)
-      refuse(`the files have ${countWithNoun(conflicts, 'open conflict')}`, 'see wn conflicts');
+      refuse(
+        `the files have ${countWithNoun(conflicts, 'open conflict')}`,
+        say`see ${wn('conflicts')}`,
+      );
     await replica.flush(null);
     const now = currentStateOf(replica);
     const moment = { ...now, time: 0n, strong: null };

@@ -113,8 +113,7 @@ function lackingContent(
 ): readonly NotUndonePartResult[] {
   const { view } = replica;
   const omitted = new OmittedFolders(replica);
-  const why =
-    'the undo is committed, but the old content isn’t on this device; run wn sync with a copy that has it';
+  const why = say`the undo is committed, but the old content isn’t on this device; run ${wn('sync')} with a copy that has it`;
   return [...files].flatMap(([node, { path, change }]) => {
     const blob = change === 'deleted' || omitted.hasNode(node) ? null : view.blobOf(node);
     return blob === null || view.holdsBlob(blob) ? [] : [{ path, why }];

@@ -2,6 +2,8 @@
  * Lets changes pass once they are in the files. A commit shows in the index before the process that
  * has received it writes the files, and whoever hears of a change reads its file next.
  */
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { settingOf } from '../../repo/config/api.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { unwrittenPaths } from '../../tree/write/upToDate.js';
@@ -36,7 +38,9 @@ export class FileGate<Change extends { readonly path: string; readonly change: s
     this.held = new Map(all.filter(isHeld).map((each) => [`${each.change} ${each.path}`, each]));
     for (const [key, { path }] of this.held)
       if (!before.has(key))
-        await this.warn(`the command waits until ${path} is written; for the reason: wn status`);
+        await this.warn(
+          say`the command waits until ${path} is written; for the reason: ${wn('status')}`,
+        );
     return all.filter((each) => !isHeld(each));
   }
 

@@ -4,6 +4,8 @@
  * only if it refuses this device or can't be followed. Of several anchors, it usually follows one.
  */
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { sleep } from '../../core/retry.js';
 import { WakeableSleep } from '../../core/wakeUp.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -220,12 +222,12 @@ export class RemoteSupervisor {
       if (this.allFailed) this.lastFailed.abort();
       // With a single remote, the command itself ends with this error.
       if (this.followers.size < 2 && this.allFailed) return;
-      const { message, hint = 'see: wn sync' } = failure;
+      const { message, hint = say`see: ${wn('sync')}` } = failure;
       if (this.hasAlternative(name)) {
         this.retryAtMs.set(follower, this.context.clock.monotonicMs() + REFUSED_ANCHOR_PAUSE_MS);
         return follower.reportProblem(message, failure);
       }
-      await follower.reportProblem(`${message}; wn doesn’t try it again: ${hint}`, failure);
+      await follower.reportProblem(say`${message}; wn doesn’t try it again: ${hint}`, failure);
     }
   }
 
@@ -257,7 +259,7 @@ export class RemoteSupervisor {
     if (lost.length === 0) return;
     const count = `${lost.length} of ${this.followers.size} remotes`;
     const message = `${count} failed for good (${lost.join(', ')}); the others stayed connected`;
-    throw new WnError('partly', message, { hint: 'to see why, run: wn sync' });
+    throw new WnError('partly', message, { hint: say`to see why, run: ${wn('sync')}` });
   }
 }
 

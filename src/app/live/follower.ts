@@ -7,6 +7,7 @@ import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { onAbort } from '../../core/listeners.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { BackgroundTask } from '../../core/backgroundTask.js';
+import { printText, type UserText } from '../../core/phrase.js';
 import {
   backOffMs,
   isRefusedLogin,
@@ -78,7 +79,7 @@ export const NO_CHANGES = { sent: 0, received: 0, applied: 0, conflicts: 0 };
 export interface FollowReport extends Notices {
   readonly remote: string;
   /** A problem with the connection or with writing files, or refused commits. Else null. */
-  readonly error: string | null;
+  readonly error: UserText | null;
   readonly sent: number;
   readonly received: number;
   /** The number of files written or removed here. */
@@ -124,7 +125,7 @@ export class RemoteFollower {
   private checkedSeq = -1;
   private unreportedFiles: FileTrouble | null = null;
   private savingPeerFiles = Promise.resolve();
-  private unreportedRefusal: string | null = null;
+  private unreportedRefusal: UserText | null = null;
   /** Set while the remote has no room for files from here. */
   private noRoom: WnError | null = null;
   private peerRoom: PeerRoom | null = null;
@@ -218,8 +219,8 @@ export class RemoteFollower {
   }
 
   /** Reports why there is no connection: once, not at each attempt. */
-  async reportProblem(error: string, cause?: WnError): Promise<void> {
-    if (!this.problems.isChange('connection', error)) return;
+  async reportProblem(error: UserText, cause?: WnError): Promise<void> {
+    if (!this.problems.isChange('connection', printText(error))) return;
     await this.report({ remote: this.remote.name, ...NO_CHANGES, error }, cause);
   }
 
@@ -438,7 +439,7 @@ export class RemoteFollower {
   /** Has refused commits reported: once, not at each connection. */
   private noteRefused(refused: readonly RefusedCommits[]): void {
     const text = refusedCommitsText(refused);
-    if (text === null || !this.problems.isChange('refused', text)) return;
+    if (text === null || !this.problems.isChange('refused', printText(text))) return;
     this.unreportedRefusal = text;
     this.reporter.schedule();
   }

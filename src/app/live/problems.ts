@@ -1,6 +1,7 @@
 /** What doesn't work in a live workspace now. Background work sets a problem, and clears it again. */
 import type { WnError } from '../../core/errors.js';
 import { Listeners } from '../../core/listeners.js';
+import type { UserText } from '../../core/phrase.js';
 import type { Clock } from '../../core/ports.js';
 
 export type LiveProblemKind =
@@ -22,7 +23,7 @@ export interface LiveProblem {
   /** The path, remote or way that it concerns. Empty if it concerns the workspace. */
   readonly subject: string;
   readonly message: string;
-  readonly hint?: string;
+  readonly hint?: UserText;
   /** Present if `hooks.check` has refused the commit. */
   readonly isByCheck?: true;
   /** The wall clock's time since which the subject has had a problem of this kind. */

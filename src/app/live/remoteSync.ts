@@ -3,6 +3,7 @@
  * that wait for a job. `follow.ts` supervises the remotes; this file lists them, and turns their
  * failures into warnings and problems.
  */
+import { printText, printTextsIn, say, type UserText } from '../../core/phrase.js';
 import { isLastingLoginFailure } from '../../core/retry.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { UpkeepBudget } from '../../repo/upkeep/api.js';
@@ -29,17 +30,17 @@ const THIS_COPY = 'here';
 export class BackgroundRemoteSync {
   private readonly problems = new ProblemDeduplicator();
   /** The outcome of the last contact with each remote: an error, or null. */
-  private readonly errors = new Map<string, string | null>();
+  private readonly errors = new Map<string, UserText | null>();
   /** The remotes whose error is a refusal, for which no other remote makes up. */
   private readonly refusing = new Set<string>();
   /** The advice of a refused login. A sync by hand can ask for a passphrase, so it would show nothing. */
-  private readonly loginHints = new Map<string, string | undefined>();
+  private readonly loginHints = new Map<string, UserText | undefined>();
   private hasPolled = false;
 
   constructor(
     private readonly live: LiveWorkspace,
     /** Receives each problem with a remote once. */
-    private readonly warn: (text: string) => Promise<void>,
+    private readonly warn: (text: UserText) => Promise<void>,
     private readonly options: FollowOptions = {},
   ) {}
 
@@ -112,7 +113,7 @@ export class BackgroundRemoteSync {
       if (end.error?.code === 'busy' && this.hasPolled) continue;
       const refused = refusedCommitsText(refusedInExchange(repository.replica, end.name, end));
       const error = end.error ?? (refused === null ? undefined : new WnError('partly', refused));
-      await this.report(end.name, error?.message ?? null, error);
+      await this.report(end.name, error?.wording.message ?? null, error);
     }
     return result.ends.filter(({ error }) => error === null).map(({ name }) => name);
   }
@@ -147,10 +148,13 @@ export class BackgroundRemoteSync {
     }
   }
 
-  private async report(remote: string, error: string | null, cause?: WnError): Promise<void> {
-    const isChange = this.errors.get(remote) !== error;
+  private async report(remote: string, error: UserText | null, cause?: WnError): Promise<void> {
+    const isChange = printTextsIn(this.errors.get(remote)) !== printTextsIn(error);
     this.errors.set(remote, error);
-    this.loginHints.set(remote, cause && isLastingLoginFailure(cause) ? cause.hint : undefined);
+    this.loginHints.set(
+      remote,
+      cause && isLastingLoginFailure(cause) ? cause.wording.hint : undefined,
+    );
     const { repository } = this.live;
     const known = repository.replica.config.remotes.find(({ name }) => name === remote);
     const failed = known && cause && (await judgeFailure(repository, known, cause));
@@ -159,6 +163,7 @@ export class BackgroundRemoteSync {
     // Reads the remotes again, because a follower makes its last report after its removal.
     if (isChange) await this.remotes().then((all) => this.showProblems(all), rethrowIfBug);
     if (error === null) this.problems.clear(remote);
-    else if (this.problems.isNew(remote, error)) await this.warn(`${remote}: ${error}`);
+    else if (this.problems.isNew(remote, printText(error)))
+      await this.warn(say`${remote}: ${error}`);
   }
 }

@@ -6,6 +6,7 @@ import { WnError } from '../../core/errors.js';
 import { LIST_READY_TIMEOUT_MS, GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { showTime } from '../../core/model/hlc.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
+import { printText } from '../../core/phrase.js';
 import type { Frontier } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
@@ -150,7 +151,7 @@ async function fetchTasks(
   shared.announce();
   if (failures.length === 0) problems.clear('fetch');
   await warnOfMissingTasks(
-    failures.filter((failure) => problems.isNew('fetch', failure)),
+    failures.filter((failure) => problems.isNew('fetch', printText(failure))),
     warn,
   );
 }

@@ -8,7 +8,9 @@ import type { RosterMember } from '../../caps/roster/records.js';
 import { exceedsTerms, type MemberTerms } from '../../caps/roster/terms.js';
 import { nonEmpty } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import type { DeviceId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { unattendedKind } from '../group/roster/moreRights.js';
 import { votingDevices } from '../group/summary.js';
@@ -76,7 +78,7 @@ export async function changeMember(
   const { result, plan } = await endInRoster(context, repository, select, { ...options, confirm });
   if (result.stillListed)
     throw new WnError('no_quorum', 'the old secrets have ended, but nothing else was changed', {
-      hint: 'run the command again when the group can decide: wn anchors status',
+      hint: say`run the command again when the group can decide: ${wn('anchors status')}`,
     });
   const after = memberResult(replica, plan.after.member(member.number)!, plan.after);
   const isDone = result.vote === undefined && result.dryRun === undefined;
@@ -200,7 +202,7 @@ function withVote(name: string, terms: MemberTerms): MemberTerms {
     `${name} votes on strong commits, and so can’t be limited to a folder`,
     {
       safe: 'nothing was changed',
-      hint: 'first let others decide: wn anchors add ADDRESS, or wn anchors remove NAME',
+      hint: say`first let others decide: ${wn('anchors add', ['ADDRESS'])}, or ${wn('anchors remove', ['NAME'])}`,
     },
   );
 }
@@ -236,7 +238,7 @@ function oldSecretsOf({ authority }: Replica, member: RosterMember): readonly De
   if (member.kind !== 'ci') {
     throw new WnError('invalid', `${member.name} is no CI system, and so has no secrets`, {
       safe: 'nothing was changed',
-      hint: 'to shut out one of its devices: wn device revoke NAME',
+      hint: say`to shut out one of its devices: ${wn('device revoke', ['NAME'])}`,
     });
   }
   const secrets = authority.roster.keysOf(member).filter(({ kind }) => kind === 'ticket');

@@ -3,7 +3,9 @@ import { isDeepStrictEqual } from 'node:util';
 import type { RosterChange } from '../../caps/roster/changes.js';
 import type { RosterProposal } from '../../caps/roster/records.js';
 import { EXIT, WnError, rethrowIfBug } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { showId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import { isIdPrefix, type Frontier } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { ConsensusClient } from '../group/client.js';
@@ -156,7 +158,7 @@ export async function withdrawVote(
   if (proposal === undefined) {
     throw new WnError('not_found', `no open vote has the id ${id}`, {
       safe: 'nothing was changed',
-      hint: 'see the open votes: wn member list',
+      hint: say`see the open votes: ${wn('member list')}`,
     });
   }
   const { vote, command } = voteResult(replica, proposal);

@@ -1,5 +1,5 @@
 /** A new member's device asks the group to enrol it. So it must reach whatever decides. */
-import { wn } from '../../core/hints/commandLine.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import { loneRepositoryOf } from '../group/sshVoter.js';
@@ -49,7 +49,7 @@ export async function onlyFoldersWarning(
   if (!addresses.every((url) => storageAddressOf(url)?.kind === 'folder')) return [];
   if (loneRepositoryOf((await openLedger(replica)).state.configuration) === null) return [];
   return [
-    say`an invitation doesn’t work through a file: folder alone; instead run wn id on the new device, then here: ${wn('member invite', [member], { key: 'KEY' })}`,
+    say`an invitation doesn’t work through a file: folder alone; instead run ${elsewhere(wn('id'))} on the new device, then here: ${wn('member invite', [member], { key: 'KEY' })}`,
   ];
 }
 

@@ -1,4 +1,5 @@
 /** Finds out whether this device's right has expired, and who can renew it. */
+import type { UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { readFilesStatus } from '../findings/fileFindings.js';
 import { ownMember } from './names.js';
@@ -14,7 +15,7 @@ export interface ExpiredAccess {
   /** Who can run `command`. */
   readonly grantor: string;
   /** Gives the same right again. */
-  readonly command: string;
+  readonly command: UserText;
   /** The paths with changes that no remote has, whether committed or not. */
   readonly unsent: readonly string[];
 }

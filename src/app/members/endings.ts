@@ -7,6 +7,7 @@ import { nearestEnrolled } from '../../caps/attenuate.js';
 import type { SignedCap } from '../../caps/cap.js';
 import type { RosterChange } from '../../caps/roster/changes.js';
 import { hasCode, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { isUnanswered } from '../../core/retry.js';
 import { showTime } from '../../core/model/hlc.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
@@ -210,7 +211,7 @@ function unlessBehind<T>(silence: WnError | null, read: () => T): T {
     const message = `${silence.message}; as far as this copy knows, ${error.message}`;
     throw new WnError(silence.code, message, {
       safe: 'nothing was changed',
-      hint: 'run the command again when the group answers; to see who does: wn anchors status',
+      hint: say`run the command again when the group answers; to see who does: ${wn('anchors status')}`,
       details: silence.details,
     });
   }
@@ -274,6 +275,6 @@ async function checkGroupStays(
   if (advice === null) return;
   throw new WnError('invalid', 'too few voters would be left to decide on claims and members', {
     safe: 'nothing was changed',
-    hint: `first ${advice.steps}; with --force, ${advice.forced}`,
+    hint: say`first ${advice.steps}; with --force, ${advice.forced}`,
   });
 }

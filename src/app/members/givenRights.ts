@@ -37,7 +37,7 @@ function warningLines(member: string, given: readonly OtherRight[]): readonly Us
   return [
     `warning: this change at once ends the rights that ${member} has given: ${firstFew(given.map(holderText), NAMED_MAX)}; ` +
       `they rest on the present right of ${member}, which the change replaces; changing ${member} back won’t restore them`,
-    'sync those devices first, or their unsent commits go into quarantine, from where wn quarantine adopt COMMIT brings them back',
+    say`sync those devices first, or their unsent commits go into quarantine, from where ${wn('quarantine adopt', ['COMMIT'])} brings them back`,
     ...devices
       .slice(0, NAMED_MAX)
       .map(

@@ -99,21 +99,21 @@ export async function inviteDevice(
   if (member === null) {
     throw new WnError('denied', 'this device belongs to no member', {
       safe: 'nothing was changed',
-      hint: 'ask an admin for an invitation (wn member invite NAME), and use it here: wn join FILE',
+      hint: say`ask an admin for an invitation (${elsewhere(wn('member invite', ['NAME']))}), and use it here: ${wn('join', ['FILE'])}`,
     });
   }
   const { name, kind } = member;
   if (kind === 'anchor') {
     throw new WnError('invalid', `${name} is an anchor, which has only one device`, {
       safe: 'nothing was changed',
-      hint: 'to add another anchor: wn anchors add ADDRESS',
+      hint: say`to add another anchor: ${wn('anchors add', ['ADDRESS'])}`,
     });
   }
   // A key never lasts longer than its member, so the new one would be useless.
   if (hasExpired(replica, member)) {
     throw new WnError('expired', `the membership of ${name} has ended`, {
       safe: 'nothing was changed',
-      hint: `an admin renews it first: ${elsewhere(renewalCommand(member))}; then run this command again`,
+      hint: say`an admin renews it first: ${elsewhere(renewalCommand(member))}; then run this command again`,
     });
   }
   const changesFor: Admission['changesFor'] = (key) => [
@@ -188,7 +188,7 @@ async function admitKey(
   return {
     member: memberResult(replica, after.memberNamed(name)!, after),
     ...{ invitation: null, file: null, expires: null, device: showDevice(device) },
-    next: hasCopy ? 'wn sync' : wn('clone', [address]),
+    next: hasCopy ? wn('sync') : wn('clone', [address]),
     warnings: isSshKey && !hasCopy ? [IMPORT_KEY_HINT] : await beyondRoleWarning(replica, device),
     ...voteOf(replica, outcome),
   };

@@ -7,9 +7,10 @@ import { foldedName } from '../../caps/roster/records.js';
 import { ANCHOR_RIGHTS, type MemberKind, type MemberTerms } from '../../caps/roster/terms.js';
 import { groupBy, nonEmpty, slicesOf } from '../../core/collections.js';
 import { afterPartialChange, rethrowIfBug, WnError } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import { FORMAT_FOR_TEAMS } from '../../core/model/op.js';
-import type { UserText } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { isGuestTicket } from '../../repo/rights/api.js';
 import { unattendedKind } from '../group/roster/moreRights.js';
@@ -94,7 +95,7 @@ export async function moveOver(
   if (planned?.proposal) {
     throw new WnError('denied', 'the other owners must agree to a new device of an owner', {
       safe: 'nothing was changed',
-      hint: 'each of them runs: wn member invite NAME --key KEY',
+      hint: say`each of them runs: ${elsewhere(wn('member invite', ['NAME'], { key: 'KEY' }))}`,
     });
   }
   const outdated = await checkAnchorsCanFollow(
@@ -215,7 +216,7 @@ function changesFor(
     return changes.sort((a, b) => +(b.change === 'start') - +(a.change === 'start'));
   throw new WnError('denied', 'this device has no valid right, so it can’t be the first owner’s', {
     safe: 'nothing was changed',
-    hint: 'run it on the device that made the workspace, or first: wn recover --key FILE',
+    hint: say`run it on the device that made the workspace, or first: ${wn('recover', { key: 'FILE' })}`,
   });
 }
 
@@ -277,7 +278,7 @@ function namesGiven(
     if (why === null) return void names.set(device, name);
     throw new WnError('invalid', why, {
       safe: 'nothing was changed',
-      hint: 'see the devices: wn device list',
+      hint: say`see the devices: ${wn('device list')}`,
     });
   };
   if (own !== undefined && !replica.authority.roster.isStarted)

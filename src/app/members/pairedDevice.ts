@@ -3,7 +3,9 @@ import type { CapRequest } from '../../caps/request.js';
 import { newKey, type RosterChange } from '../../caps/roster/changes.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { showDevice, showId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { rightResult, widestCapOf } from '../results/capabilities.js';
 import type { DeviceGrant } from '../rights/grant.js';
@@ -19,8 +21,7 @@ export function ownPersonName(replica: Replica): string | null {
   return member?.kind === 'person' ? member.name : null;
 }
 
-export const OTHER_PERSON_NOTE =
-  'that person becomes no member, and the right ends with yours; to add a colleague: wn member add NAME';
+export const OTHER_PERSON_NOTE = say`that person becomes no member, and the right ends with yours; to add a colleague: ${wn('member add', ['NAME'])}`;
 
 /**
  * Asks a member at a terminal, because an own device gets the member's role. Null if nobody is asked.
@@ -37,7 +38,7 @@ export async function askWhoseDevice(
   if (replica.author.may(['delegate'], [])) return 'other';
   throw new WnError('denied', 'your role can’t let another person in', {
     safe: 'nothing was changed',
-    hint: 'ask an admin to run: wn member add NAME',
+    hint: say`ask an admin to run: ${elsewhere(wn('member add', ['NAME']))}`,
   });
 }
 

@@ -4,6 +4,7 @@ import { toHex } from '../../core/bytes.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { showDevice } from '../../core/model/ids.js';
 import { wn, elsewhere, type CommandFlags } from '../../core/hints/commandLine.js';
+import type { UserText } from '../../core/phrase.js';
 import { accessDiagnosis } from '../findings/diagnosis.js';
 import { remoteStatuses } from '../remotes/remotes.js';
 import { memberResult } from './list.js';
@@ -18,11 +19,11 @@ export interface RequestResult {
   readonly device: string;
   readonly name: string;
   /** Present if this device's right has expired: what another device runs to give it again. */
-  readonly renewal?: string;
+  readonly renewal?: UserText;
   /** Present if this device belongs to a member: what an admin runs to give it more. */
-  readonly promotion?: string;
+  readonly promotion?: UserText;
   /** Present if this device of a member seems to be removed: what an admin runs to invite it again. */
-  readonly invitation?: string;
+  readonly invitation?: UserText;
 }
 
 export async function requestRight(context: Context): Promise<RequestResult> {
@@ -44,7 +45,7 @@ async function answeringCommand(
   const member = ownMember(replica);
   if (member !== null) {
     const { state, self, role } = memberResult(replica, member);
-    const set = (flags: CommandFlags<'member set'>): string =>
+    const set = (flags: CommandFlags<'member set'>): UserText =>
       elsewhere(wn('member set', [member.name], flags));
     if (state === 'expired') return { renewal: set({ expires: '90d' }) };
     if (member.kind === 'person' && accessDiagnosis(repository, await remoteStatuses(replica))) {

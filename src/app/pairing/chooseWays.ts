@@ -1,5 +1,6 @@
 /** Chooses the ways for a pairing, from the user's flags and settings. */
 import { orNull, WnError } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { readDeviceSettings } from '../../node/deviceSettings.js';
 import type { RelayLocation } from '../../node/relay/relaySocket.js';
 import type { Config } from '../../repo/config/api.js';
@@ -49,7 +50,7 @@ function parseNamedRelay(address: string): RelayLocation {
   if (isRelayLocation(address)) return parseRelayLocation(address);
   throw new WnError('usage', `not the address of a relay: ${address}`, {
     safe: 'nothing was changed',
-    hint: 'give the address that wn relay prints, as wn+relay://HOST:PORT',
+    hint: `give the address that ${commandName('relay')} prints, as wn+relay://HOST:PORT`,
   });
 }
 

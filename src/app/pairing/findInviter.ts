@@ -3,8 +3,11 @@ import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { onAbort, whenAborted } from '../../core/listeners.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
+import { say } from '../../core/phrase.js';
 import { sleep } from '../../core/retry.js';
 import { createFileIfAbsent } from '../../node/disk/durable.js';
 import { readText } from '../../node/disk/readFile.js';
@@ -150,7 +153,7 @@ class InviterSearch<Result> {
 function wrongWordsError(triesLeft: number): WnError {
   const next =
     triesLeft === 0
-      ? 'no try is left; for new words, run wn pair again on the other device'
+      ? say`no try is left; for new words, run ${elsewhere(wn('pair'))} again on the other device`
       : `check the last two words; ${triesLeftText(triesLeft)}`;
   return new WnError('denied', 'the other device has different words', {
     safe: 'nothing was changed',
@@ -161,10 +164,10 @@ function wrongWordsError(triesLeft: number): WnError {
 
 function notFoundError(failures: readonly string[], ways: readonly MeetingWay[]): WnError {
   const why = failures.length === 0 ? '' : ` (${failures.join('; ')})`;
-  const further = ways.every(({ name }) => name === 'lan') ? `; ${NO_INTERNET_HINT}` : '';
+  const further = ways.every(({ name }) => name === 'lan') ? say`; ${NO_INTERNET_HINT}` : '';
   return new WnError('unreachable', `found no device that waits with these words${why}`, {
     safe: 'nothing was changed',
-    hint: `check the first two words, and that wn pair still runs on the other device${further}`,
+    hint: say`check the first two words, and that ${commandName('pair')} still runs on the other device${further}`,
   });
 }
 
@@ -190,6 +193,6 @@ async function countJoinerTry({ env, clock }: Context, place: string): Promise<n
   }
   throw new WnError('denied', 'this device has used its three tries for these words', {
     safe: 'nothing was changed',
-    hint: 'for new words, run wn pair again on the other device',
+    hint: say`for new words, run ${elsewhere(wn('pair'))} again on the other device`,
   });
 }

@@ -3,6 +3,8 @@
  * about the device or the workspace before it has proven the words.
  */
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
 import { PairingChannel } from '../../sync/pairing/channel.js';
 import {
@@ -142,13 +144,13 @@ export class PairingInvitation<Result> {
 function expiredError(): WnError {
   return new WnError('expired', 'nobody joined within 10 minutes', {
     safe: 'nothing was changed',
-    hint: 'for new words, run wn pair again',
+    hint: say`for new words, run ${wn('pair')} again`,
   });
 }
 
 function noTriesLeftError(): WnError {
   return new WnError('denied', 'nobody joined in three tries, so the words no longer work', {
     safe: 'nothing was changed',
-    hint: 'for new words, run wn pair again',
+    hint: say`for new words, run ${wn('pair')} again`,
   });
 }

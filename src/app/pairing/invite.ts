@@ -15,7 +15,7 @@ import { showWallTime } from '../../core/model/hlc.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { waitAtMost } from '../../core/retry.js';
 import { wn } from '../../core/hints/commandLine.js';
-import { say } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { Multiplexer } from '../../node/net/multiplexer.js';
 import type { PairingChannel } from '../../sync/pairing/channel.js';
 import { checkPairingProof, signPairing } from '../../sync/pairing/handshake.js';
@@ -51,7 +51,7 @@ export interface PairingOptions extends DelegationOptions {
   /** The workspace's name for the joiner. Null for its name here. */
   readonly name: string | null;
   /** Receives failed tries, and ways that don't work. */
-  readonly warn: (text: string) => void;
+  readonly warn: (text: UserText) => void;
   /** Called before the transfer, which the joiner could drag out to stay unseen. */
   readonly onGranted: (grant: DeviceGrant) => void;
 }
@@ -252,12 +252,12 @@ async function serveSessions(
 
 function noWayError(failures: readonly string[], { ways, member }: PairingOptions): WnError {
   const next = ways.every(({ name }) => name === 'lan')
-    ? `${NO_INTERNET_HINT}; or name a relay with wn pair --relay ADDRESS`
-    : 'check the network, name a relay with wn pair --relay ADDRESS';
+    ? say`${NO_INTERNET_HINT}; or name a relay with ${wn('pair', { relay: 'ADDRESS' })}`
+    : say`check the network, name a relay with ${wn('pair', { relay: 'ADDRESS' })}`;
   const why = failures.length === 0 ? '' : ` (${failures.join('; ')})`;
   const byFile =
     member === null
-      ? 'an invitation with wn member invite'
+      ? say`an invitation with ${wn('member invite')}`
       : say`an invitation with ${wn('member invite', [member])}`;
   return new WnError('unreachable', `no other device can reach this one${why}`, {
     safe: 'nothing was changed',

@@ -1,4 +1,5 @@
 /** The joiner's side of a pairing: gets its right, fetches the workspace, and keeps the way there. */
+import { commandName, unfinished } from '../../core/hints/commandName.js';
 import { countFiles } from '../results/fileCount.js';
 import { orNull, withHint, WnError, rethrowIfBug } from '../../core/errors.js';
 import { CHANNEL_LINGER_MS } from '../../core/limits.js';
@@ -6,7 +7,7 @@ import { signerFromSeed } from '../../core/model/crypto.js';
 import { showDevice, showId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { waitAtMost } from '../../core/retry.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { Connection } from '../../node/net/connection.js';
 import { Multiplexer } from '../../node/net/multiplexer.js';
@@ -214,13 +215,17 @@ async function keepWays(
 
 /** `wn pull` would need a device that listens, and `wn pair` has stopped. */
 function withPairAgainHint(error: unknown, root: string): WnError {
-  const hint = say`what arrived is kept; run wn pair again on the other device, and here: ${wn('join', ['WORDS', root])}`;
+  const hint = say`what arrived is kept; run ${elsewhere(wn('pair'))} again on the other device, and here: ${wn('join', ['WORDS', root])}`;
   return withHint(rethrowIfBug(error), hint);
 }
 
 function sameDeviceError(): WnError {
-  return new WnError('usage', 'wn pair runs on this same device, which is a member already', {
-    safe: 'nothing was changed',
-    hint: 'run wn join on the other device, or make a second copy here with wn clone',
-  });
+  return new WnError(
+    'usage',
+    `${commandName('pair')} runs on this same device, which is a member already`,
+    {
+      safe: 'nothing was changed',
+      hint: say`run ${elsewhere(wn('join'))} on the other device, or make a second copy here with ${unfinished('clone')}`,
+    },
+  );
 }

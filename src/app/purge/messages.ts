@@ -3,8 +3,10 @@
  * a purged file, and their stored quotes.
  */
 import { orNull, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import type { Commit } from '../../core/model/commit.js';
 import type { CommitId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import { namesInHistory, readableCommits } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { RevokedChange } from '../../repo/upkeep/api.js';
@@ -28,7 +30,7 @@ export async function selectMessage(replica: Replica, revision: string): Promise
   if (keys.length === 0) {
     throw new WnError('not_found', `${revision} names no commit with a message`, {
       safe: 'nothing was changed',
-      hint: 'see wn log',
+      hint: say`see ${wn('log')}`,
     });
   }
   const quoted = named

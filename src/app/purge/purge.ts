@@ -1,10 +1,11 @@
 /** `wn purge`: finds what to erase, asks, has the group decide, erases here, and tells the remotes. */
 import { utf8 } from '../../core/bytes.js';
 import { WnError, rethrowIfBug, joinHints } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Remote } from '../../repo/config/api.js';
 import { FORMAT_WITH_PURGES } from '../../core/model/op.js';
-import type { UserText } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { findDamagedCommits } from '../../repo/upkeep/api.js';
 import { LEAVES_FILES, ownOrderPath } from '../../tree/commit/purgedFiles.js';
@@ -166,7 +167,7 @@ function checkMayPurge(replica: Replica): void {
   if (mayPurge(replica)) return;
   throw new WnError('denied', 'this device has no right to purge', {
     safe: 'nothing was changed',
-    hint: 'run the command on the device that made the workspace, or ask for the rights write,strong,purge: wn request',
+    hint: say`run the command on the device that made the workspace, or ask for the rights write,strong,purge: ${wn('request')}`,
   });
 }
 

@@ -28,7 +28,7 @@ export function findNodes(replica: Replica, path: string, keeps: boolean): reado
   if (path === '') {
     throw new WnError('usage', 'the whole workspace can’t be purged', {
       safe: 'nothing was changed',
-      hint: 'name a file or folder, or start a new workspace without the history: wn init --fresh; then delete the other copies',
+      hint: say`name a file or folder, or start a new workspace without the history: ${wn('init', { fresh: true })}; then delete the other copies`,
     });
   }
   const all = index.nodes();
@@ -98,7 +98,7 @@ function nothingAt(replica: Replica, path: string): WnError {
   if (moved === undefined || replica.purges.scope.nodes.has(moved)) {
     return new WnError('not_found', `no commit here has ${path}`, {
       safe: 'nothing was changed',
-      hint: 'a file that was never committed needs no purge; to see earlier purges: wn purge --status',
+      hint: say`a file that was never committed needs no purge; to see earlier purges: ${wn('purge', { status: true })}`,
     });
   }
   const now = lastKnownPath(replica.view, moved);

@@ -3,7 +3,7 @@ import { RIGHT_BITS } from '../../caps/acts.js';
 import { isRunnerCap } from '../../caps/cap.js';
 import { showWallTime } from '../../core/model/hlc.js';
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { Remote } from '../../repo/config/api.js';
 import { includesOrder } from '../../repo/purge/api.js';
@@ -46,12 +46,12 @@ export interface PurgeStatus {
     readonly erased: boolean;
     readonly revoked: boolean;
     /** Present if the device has erased its history, and has or may have something else left. */
-    readonly note?: string;
+    readonly note?: UserText;
   }[];
   readonly remotes: readonly {
     readonly name: string;
     readonly erased: boolean;
-    readonly note?: string;
+    readonly note?: UserText;
   }[];
   /** Present if there may be copies of runners, which don't report. */
   readonly runners?: true;
@@ -61,13 +61,12 @@ export interface PurgeStatus {
   readonly note?: UserText;
 }
 
-const DAMAGE_NOTE = 'damage there may keep it from erasing; run there: wn fsck --repair';
-const PARTLY_NOTE =
-  'has erased its history, but has edits or copies of the files; to list them, run there: wn purge --status';
+const DAMAGE_NOTE = say`damage there may keep it from erasing; run there: ${elsewhere(wn('fsck', { repair: true }))}`;
+const PARTLY_NOTE = say`has erased its history, but has edits or copies of the files; to list them, run there: ${elsewhere(wn('purge', { status: true }))}`;
 const UNCHECKED_NOTE =
   'reported by an earlier version, which may keep edits in .wn/purges/edits and .wn/aside';
 const LATE_NOTE = 'may have edits of purged files that came late';
-const STORAGE_DAMAGE_NOTE = 'damaged files there may have purged content; see: wn status';
+const STORAGE_DAMAGE_NOTE = say`damaged files there may have purged content; see: ${wn('status')}`;
 const ERASING_NOTE = 'it has the purge, but hasn’t finished it';
 const GIT_NOTE = 'the host keeps replaced commits until it prunes them';
 
@@ -98,7 +97,7 @@ export async function purgeStatus(
   const reportOf = (device: DeviceId) => erasureReportOf(replica, device, newest);
   // Every place may have got the same late edits, and only a further order erases them.
   const isLate = await hasLateContent(replica);
-  const stateOf = (device: DeviceId): { erased: boolean; note?: string } => {
+  const stateOf = (device: DeviceId): { erased: boolean; note?: UserText } => {
     const first = reportOf(device);
     const last = first && erasureReportOf(replica, device, replica.purges.all.at(-1)!);
     if (first === null) return { erased: false };
@@ -162,15 +161,17 @@ async function remoteState(
 async function leftHere(repository: Repository, isLate: boolean): Promise<readonly UserText[]> {
   const { replica } = repository;
   const next = mayPurge(replica)
-    ? 'run: wn sync'
-    : 'run wn sync, then the same on a device that may purge';
+    ? say`run: ${wn('sync')}`
+    : say`run ${wn('sync')}, then the same on a device that may purge`;
   const where = mayPurge(replica) ? '' : ' on a device that may purge';
   const waits = replica.purges.isDue('logs') && replica.knownDamage.lacksCommits;
   const losses = waits ? dataLosses(replica).filter(({ kind }) => kind === 'commits') : [];
   if (losses.length > 0)
-    return losses.map((loss) => `the purged history, because ${damageText(loss)}`);
+    return losses.map((loss) => say`the purged history, because ${damageText(loss)}`);
   return [
-    ...(isLate ? [`hidden content of purged files, such as changes that came late; ${next}`] : []),
+    ...(isLate
+      ? [say`hidden content of purged files, such as changes that came late; ${next}`]
+      : []),
     ...(await purgeLeftovers(repository)).map(({ text }) => text),
     ...stillQuotedMessages(replica).map(
       (id) =>

@@ -25,7 +25,7 @@ export function catchUpWithRemotes(
   repository: Repository,
   withinMs: number,
   shared?: SharedReplica,
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   return exchangeWithAll(context, repository, 'pull', withinMs, { shared });
 }
 
@@ -34,7 +34,7 @@ export function catchUpBeforeRefresh(
   context: Context,
   repository: Repository,
   withinMs: number,
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   const except = decidingRemoteOf(repository)?.name;
   return exchangeWithAll(context, repository, 'pull', withinMs, { except });
 }
@@ -93,7 +93,7 @@ async function exchangeWithAll(
   mode: 'pull' | 'push',
   withinMs: number,
   options: CatchUpOptions = {},
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   const more = { connectMs: withinMs, ...options };
   return failureLines(await exchangeUnattended(context, repository, mode, withinMs, more));
 }
@@ -143,7 +143,7 @@ async function exchangeUnattended(
   return done;
 }
 
-function failureLines(done: ExchangeResult | WnError | null): readonly string[] {
+function failureLines(done: ExchangeResult | WnError | null): readonly UserText[] {
   if (done === null) return [];
   if (done instanceof WnError) return [done.message];
   const failures = done.ends.flatMap(({ name, error, coveredBy }) => {

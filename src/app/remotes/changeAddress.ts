@@ -1,5 +1,8 @@
 /** Gives a remote the address that a user has typed. */
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { unfinished } from '../../core/hints/commandName.js';
+import { say } from '../../core/phrase.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import {
@@ -51,7 +54,7 @@ export async function changeAddress(
   if (old == null) {
     throw new WnError('not_found', `no remote is named ${name}`, {
       safe: 'nothing was changed',
-      hint: 'see wn remote list, or add it: wn remote add',
+      hint: say`see ${wn('remote list')}, or add it: ${unfinished('remote add')}`,
     });
   }
   const url = completeAddress(context, repository, typed);

@@ -1,5 +1,6 @@
 /** Finds the remote of the storage that decides, and says what to do if its slots are wrong. */
 import { hasCode, orNull, WnError } from '../../core/errors.js';
+import { unfinished } from '../../core/hints/commandName.js';
 import { isLastingLoginFailure } from '../../core/retry.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
@@ -86,11 +87,11 @@ export function newAddressHint(name: string): UserText {
   return say`if it has a new address: ${wn('remote set-url', [name, 'ADDRESS'])}, and once, as an administrator: ${elsewhere(wn('anchors add', [name]))}`;
 }
 
-export function secondAddressCommand(deciding: string, second: string): string {
+export function secondAddressCommand(deciding: string, second: string): UserText {
   return elsewhere(wn('anchors add', [deciding], { also: second }));
 }
 
-const GO_ON = 'wn anchors recover, then wn anchors add';
+const GO_ON = say`${wn('anchors recover')}, then ${unfinished('anchors add')}`;
 
 /** The error for a storage that can't decide for this copy now. */
 export function slotLogError(name: string, state: Exclude<SlotLogState, 'current'>): WnError {
@@ -111,13 +112,13 @@ export function slotLogError(name: string, state: Exclude<SlotLogState, 'current
     case 'damaged':
       return new WnError('no_quorum', `a decision in ${name} is damaged`, {
         safe: 'nothing was changed',
-        hint: `run wn sync on the devices that have made or seen that decision, then here; if none is left, go on without it: ${GO_ON} ${name}`,
+        hint: say`run ${elsewhere(wn('sync'))} on the devices that have made or seen that decision, then here; if none is left, go on without it: ${GO_ON} ${name}`,
         details,
       });
     case 'absent':
       return new WnError('no_quorum', `${name} decides, but its decisions aren’t there`, {
         safe: 'nothing was changed',
-        hint: say`${newAddressHint(name)}; if they were deleted, put them back, or see: wn help anchors`,
+        hint: say`${newAddressHint(name)}; if they were deleted, put them back, or see: ${wn('help', ['anchors'])}`,
         details: { reason: 'slots_lost' },
       });
     case 'lost':
@@ -126,7 +127,7 @@ export function slotLogError(name: string, state: Exclude<SlotLogState, 'current
         `${name} has lost decisions that this copy has seen: a file was deleted, a push was forced, or an older state was restored`,
         {
           safe: 'nothing was changed',
-          hint: `if only one file is gone, wn sync stores it again; otherwise put the newer state back, or go on from this copy: ${GO_ON} ${name}; to drop those decisions here instead: wn anchors recover --follow-storage`,
+          hint: say`if only one file is gone, ${wn('sync')} stores it again; otherwise put the newer state back, or go on from this copy: ${GO_ON} ${name}; to drop those decisions here instead: ${wn('anchors recover', { 'follow-storage': true })}`,
           details: { ...details, rolledBack: true },
         },
       );

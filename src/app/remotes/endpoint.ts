@@ -4,7 +4,9 @@
  * the kind. So a new kind needs its syntax in `connect/address.ts`, and one more entry in `KINDS`.
  */
 import { assert, orNull, rethrowIfBug, WnError } from '../../core/errors.js';
+import { commandName, unfinished } from '../../core/hints/commandName.js';
 import type { DeviceId, WorkspaceId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import type { Connection } from '../../node/net/connection.js';
 import type { DialOptions } from '../../node/net/tcp.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
@@ -161,7 +163,7 @@ const KINDS: {
 
   up: (address, remote) =>
     streamRecord(remote, {
-      description: 'a device to which wn up is linked',
+      description: `a device to which ${commandName('up')} is linked`,
       isQuiet: true,
       open: async (context, _config, options) => dialUpLink(context, address, options),
     }),
@@ -231,7 +233,7 @@ function streamRecord(remote: Remote, kind: StreamKind): KindRecord {
 function otherWorkspace({ name }: Remote): WnError {
   return new WnError('unreachable', `the address of ${name} is of another workspace`, {
     safe: 'nothing was exchanged',
-    hint: 'change the address with: wn remote add',
+    hint: say`change the address with: ${unfinished('remote add')}`,
   });
 }
 

@@ -4,6 +4,7 @@
  * those that lack it.
  */
 import { rethrowIfBug, adviceText } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
 import { advertisedLogHeads } from '../../repo/runs.js';
 import { commitDeviceIntroduction, isSilentRunner } from '../../repo/introduction.js';
@@ -15,7 +16,7 @@ import type { Context } from '../workspace/context.js';
 import { FileUpdater, type FileUpdateTotals } from '../workspace/fileUpdater.js';
 import { exchangeWithLan, nameLanOutcomes, type LanOptions } from './lan.js';
 import { mapConcurrent } from '../../core/pool.js';
-import { uniqueTexts, type UserText } from '../../core/phrase.js';
+import { say, uniqueTexts, type UserText } from '../../core/phrase.js';
 import { countMissingCommits, loadMissingKeySince, readConfiguredRemotes } from './remotes.js';
 import {
   sumRemoteOutcomes,
@@ -243,7 +244,7 @@ function excuseSlowClocks(
   for (const name of holding) {
     gaps.delete(name);
     warnings.push(
-      `${name} holds back commits that other anchors have taken; to check its clock: wn doctor`,
+      say`${name} holds back commits that other anchors have taken; to check its clock: ${wn('doctor')}`,
     );
   }
 }

@@ -3,6 +3,7 @@
  * retries end, and leaves mail if the device is offline. `exchangeAll.ts` does this for several
  * remotes, and writes the files here.
  */
+import { say } from '../../core/phrase.js';
 import { AboutRemote } from './gaps.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import {
@@ -192,7 +193,7 @@ async function trySession(
     const report = await runSession(exchange, endpoint, mode);
     const { sent, received, bytes, ms, error, peerHave: holds, rejected, rejectedByPeer } = report;
     const warning = forkOrRollbackWarning(report);
-    if (warning !== null) exchange.warnings.push(`${name}: ${warning}`);
+    if (warning !== null) exchange.warnings.push(say`${name}: ${warning}`);
     const [strongIndex, files] = [report.peerStrongIndex ?? 0, report.peerFiles];
     const { peerDeclined: declined, sentRanges } = report;
     const counts = { sent, sentRanges, received, bytes, ms: Math.round(ms) };

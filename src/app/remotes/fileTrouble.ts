@@ -2,6 +2,7 @@
  * The paths that the other side of a session couldn't write, and whether its hook fails. Only that
  * side's peers hear this. What servers report to everybody is in `delivery/`.
  */
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
@@ -22,7 +23,7 @@ import type { Repository } from '../workspace/repository.js';
 const FOLDER = 'remotes/trouble';
 const SERVERS_NAMED_MAX = 3;
 
-export const FILE_TROUBLE_REPAIR = 'wn status in that copy shows the repair; then sync again';
+export const FILE_TROUBLE_REPAIR = say`${elsewhere(wn('status'))} in that copy shows the repair; then sync again`;
 
 export interface TroubledPeer {
   readonly device: DeviceId;

@@ -3,6 +3,8 @@
  * Also repeats it after either side has found or healed damage, which changes what it can send.
  */
 import { adviceText } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { BAD_SIGNATURE, forkedRanges, waitingMovedLogs } from '../../repo/history/api.js';
 import { frontierOfLogHeads } from '../../repo/runs.js';
 import { checkOwnSignature } from '../../repo/upkeep/api.js';
@@ -22,8 +24,7 @@ const ROUNDS_MAX = 6;
 const REPAIRED_TEXT =
   'this device was restored from a backup or cloned, or has built on one that was; wn has kept both lines of work';
 const PEER_HEALED_TEXT = 'this sync has healed damage there; if that happens again, check its disk';
-const PEER_DAMAGED_TEXT =
-  'it has damaged data that this sync couldn’t heal, and may lack commits or files; for details, run there: wn fsck';
+const PEER_DAMAGED_TEXT = say`it has damaged data that this sync couldn’t heal, and may lack commits or files; for details, run there: ${elsewhere(wn('fsck'))}`;
 
 export async function exchangeAndRepairForks(
   exchange: ExchangeContext,
@@ -70,7 +71,7 @@ export async function exchangeAndRepairForks(
     }
     const isPeerDamaged = peerDamage === 'known' || peerDamage === 'found';
     if (report.ok && report.peer !== null) await savePeerDamage(shared, endpoint, isPeerDamaged);
-    if (isPeerDamaged) warnings.push(`${endpoint.remote.name}: ${PEER_DAMAGED_TEXT}`);
+    if (isPeerDamaged) warnings.push(say`${endpoint.remote.name}: ${PEER_DAMAGED_TEXT}`);
     else if (wasPeerDamaged && report.ok)
       warnings.push(`${endpoint.remote.name}: ${PEER_HEALED_TEXT}`);
     if (isOpen)

@@ -2,9 +2,11 @@
 import { RIGHT_BITS } from '../../caps/acts.js';
 import { nonEmpty } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { CONNECT_MS, REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { FORMAT_WITH_PURGES } from '../../core/model/op.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { mapConcurrent } from '../../core/pool.js';
 import { repositoryFormat, type Remote } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -67,14 +69,14 @@ export async function checkAnchorsCanFollow(
     `this moves the workspace to format ${format} for good, but an earlier wn that can’t read it runs at ${firstFew(anchors, NAMED_MAX)}${others}`,
     {
       safe: 'nothing was changed',
-      hint: 'update wn there (see wn help update), and run this again; with --force, they can neither sync nor vote until they are updated',
+      hint: say`update wn there (see ${wn('help', ['update'])}), and run this again; with --force, they can neither sync nor vote until they are updated`,
       details: { anchors, devices },
     },
   );
 }
 
-export function outdatedText(outdated: readonly string[]): string {
-  return `an earlier wn, which can’t read the new format, last ran at ${firstFew(outdated, NAMED_MAX)}; update it there: wn help update`;
+export function outdatedText(outdated: readonly string[]): UserText {
+  return say`an earlier wn, which can’t read the new format, last ran at ${firstFew(outdated, NAMED_MAX)}; update it there: ${wn('help', ['update'])}`;
 }
 
 /** The members of the group, and the remotes that are servers. A purge must reach every remote. */

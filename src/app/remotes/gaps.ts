@@ -7,6 +7,7 @@ import { DENY_MESSAGES } from '../../caps/reasons.js';
 import { isTicketCap } from '../../caps/cap.js';
 import type { Ticket } from '../../caps/ticket.js';
 import { EXIT, adviceText, joinHints, type ExitCode, type WnError } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { Phrase, say, printText, type UserText, type Invocation } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { UnreadFile } from '../../sync/storage/exchangeFiles.js';
@@ -108,12 +109,11 @@ function concernsOwnWork({ kind }: Gap): boolean {
   return kind === 'right' || kind === 'void' || kind === 'room';
 }
 
-const SYNC_ELSEWHERE = 'run wn sync on the other devices, then here';
+const SYNC_ELSEWHERE = say`run ${elsewhere(wn('sync'))} on the other devices, then here`;
 
-const NO_HISTORY =
-  'none of the workspace’s history has arrived; run wn sync on a device that has it, then here';
+const NO_HISTORY = say`none of the workspace’s history has arrived; run ${elsewhere(wn('sync'))} on a device that has it, then here`;
 
-const STORAGE_GAP_HINT = `if another program carries its files, wait for that; otherwise ${SYNC_ELSEWHERE}`;
+const STORAGE_GAP_HINT = say`if another program carries its files, wait for that; otherwise ${SYNC_ELSEWHERE}`;
 
 /** The gaps that the unread files of a storage leave. */
 export function gapsOfStorage(
@@ -123,35 +123,37 @@ export function gapsOfStorage(
 ): readonly Gap[] {
   // A device that is only joining can't know what the others have, so it must not give data up.
   const hasWritten = author.log !== null && history.log(author.log) !== null;
-  const lastResort = hasWritten ? `; if no device has the data: ${ACCEPT_LOSS}` : '';
-  const gapOf = (why: UnreadFile['why'], kind: GapKind, text: (first: string) => string): Gap[] => {
+  const lastResort = hasWritten ? say`; if no device has the data: ${ACCEPT_LOSS}` : '';
+  const gapOf = (
+    why: UnreadFile['why'],
+    kind: GapKind,
+    text: (first: string) => UserText,
+  ): Gap[] => {
     const files = unread.filter((file) => file.why === why);
     const count = countWithNoun(files.length, 'file');
     return files.slice(0, 1).map(({ name }) => {
-      return { kind, remote, message: new AboutRemote(remote, `${count} there ${text(name)}`) };
+      return { kind, remote, message: new AboutRemote(remote, say`${count} there ${text(name)}`) };
     });
   };
   return [
-    ...gapOf('locked', 'key', () => `can’t be read without a newer key; ${MISSING_KEY_HINT}`),
+    ...gapOf('locked', 'key', () => say`can’t be read without a newer key; ${MISSING_KEY_HINT}`),
     ...gapOf(
       'damaged',
       'files',
       (first) =>
-        `can’t be opened: not whole yet, damaged or swapped (${first}); ${STORAGE_GAP_HINT}${lastResort}`,
+        say`can’t be opened: not whole yet, damaged or swapped (${first}); ${STORAGE_GAP_HINT}${lastResort}`,
     ),
     ...gapOf(
       'missing',
       'files',
-      () => `can’t be used, because files are missing; ${STORAGE_GAP_HINT}`,
+      () => say`can’t be used, because files are missing; ${STORAGE_GAP_HINT}`,
     ),
   ];
 }
 
 /** An anchor that follows the leader learns of each decision a moment after the device that asked. */
 export function gapOfLag(remote: string, commits: number): Gap {
-  const message =
-    `${remote} holds back ${countWithNoun(commits, 'commit')} from here until it learns of the group’s newest decisions; ` +
-    'that usually takes a moment; to check: wn doctor';
+  const message = say`${remote} holds back ${countWithNoun(commits, 'commit')} from here until it learns of the group’s newest decisions; that usually takes a moment; to check: ${wn('doctor')}`;
   return { kind: 'decision', remote, message };
 }
 
@@ -188,7 +190,7 @@ export function gapsOfInvitation({ authority }: Replica, { caps }: Ticket): read
   const issued = caps[caps.findLastIndex(({ cap }) => !isTicketCap(cap)) + 1];
   if (issued === undefined || authority.signedCap(issued.id) !== null) return [];
   return gapsOfKind('commits', [
-    'commits from before the ticket was made haven’t arrived; run wn sync on the device that made it, then here',
+    say`commits from before the ticket was made haven’t arrived; run ${elsewhere(wn('sync'))} on the device that made it, then here`,
   ]);
 }
 
@@ -211,7 +213,7 @@ export function gapsOfRight(replica: Replica): readonly Gap[] {
   });
   const message = say`this device’s right ${isRevoked ? 'was revoked' : 'has expired'}, so the others accept no new work from it; ${
     howMemberGetsRight(replica) ??
-    'ask a member for a new ticket (wn invite), and run here: wn join TICKET'
+    say`ask a member for a new ticket (${elsewhere(wn('invite'))}), and run here: ${wn('join', ['TICKET'])}`
   }`;
   return hasLeft ? [] : gapsOfKind('right', [message]);
 }
@@ -226,9 +228,7 @@ export function gapsOfRefusal(remote: string, error: WnError | null): readonly G
 /** This copy's changes that a revocation has made void, and that no member has adopted. */
 export function gapsOfVoidChanges(replica: Replica): readonly Gap[] {
   const { length } = quarantineOf(replica).waiting.filter(({ log }) => log === replica.author.log);
-  const message =
-    `no copy accepts ${countWithNoun(length, 'change')} made here with a revoked right; ` +
-    'a member can adopt such work; see: wn quarantine list';
+  const message = say`no copy accepts ${countWithNoun(length, 'change')} made here with a revoked right; a member can adopt such work; see: ${wn('quarantine list')}`;
   return gapsOfKind('void', length > 0 ? [message] : []);
 }
 

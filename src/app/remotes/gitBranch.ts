@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
+import { say } from '../../core/phrase.js';
 import { readText } from '../../node/disk/readFile.js';
 import { gitOutputOrNull, gitFolder, gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import type { CommitOutcome, CommitOptions, WorkCopy } from '../../tree/commit/workCopy.js';
@@ -130,7 +131,7 @@ async function commitBesideSwitch(
 ): Promise<CommitOutcome> {
   const errorAfter = (done: string): WnError =>
     new WnError('mass_change', message, {
-      hint: `${done}; switch back, or commit these changes for everybody: ${CONFIRM_MASS_CHANGE}`,
+      hint: say`${done}; switch back, or commit these changes for everybody: ${CONFIRM_MASS_CHANGE}`,
     });
   if (options.automatic !== true) throw errorAfter('nothing was committed');
   const under = byUser.filter((path) => matchesPathFilter(path, options.under));

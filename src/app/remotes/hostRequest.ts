@@ -16,9 +16,11 @@ import {
 } from '../../core/encoding/canonical.js';
 import { cachedFromHex, toHex, utf8 } from '../../core/bytes.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import type { WorkspaceId } from '../../core/model/ids.js';
 import { CAP_DEPTH_MAX, NAME_BYTES_MAX, SYNC_UNPROVEN_FRAME_BYTES } from '../../core/limits.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
+import { say } from '../../core/phrase.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
 import { decodeCap, encodeCap, type SignedCap } from '../../caps/cap.js';
 import { isSignedByIssuer } from '../../caps/attenuate.js';
@@ -65,7 +67,7 @@ function decodeSeat(frame: Uint8Array): Seat {
 function notOwner(): WnError {
   return new WnError('denied', 'that anchor accepts new workspaces only from its owners', {
     safe: 'nothing was changed',
-    hint: 'let an owner run this, or add this device (wn id) to owners in its anchor.json; without that setting, run there: wn anchor owner KEY --root DIR',
+    hint: say`let an owner run this, or add this device (${wn('id')}) to owners in its anchor.json; without that setting, run there: ${elsewhere(wn('anchor owner', ['KEY'], { root: 'DIR' }))}`,
   });
 }
 

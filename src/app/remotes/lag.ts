@@ -1,4 +1,6 @@
 /** Describes how far this copy is ahead of or behind its remotes, without contacting them. */
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { timeAgoText, countWithNoun } from '../results/counted.js';
 import { shortTime } from '../results/authorship.js';
 import type { RemoteStatus } from './remotes.js';
@@ -8,9 +10,7 @@ import { newAnchorHintSuffix } from './advice.js';
  * The hint for a device that lacks a key to a storage. It names two causes, because a revoked
  * device can't read its revocation there: to that device, the key just seems not to have arrived.
  */
-export const MISSING_KEY_HINT =
-  'run wn sync on another device, then here; if that doesn’t help, this device may have been revoked; ' +
-  'ask for a new right: wn request';
+export const MISSING_KEY_HINT = say`run ${elsewhere(wn('sync'))} on another device, then here; if that doesn’t help, this device may have been revoked; ask for a new right: ${wn('request')}`;
 
 /** The time since the last successful exchange. Infinite for a remote that was never reached. */
 export function msSinceLastExchange({ lastOkAt }: RemoteStatus, nowMs: number): number {
@@ -23,13 +23,13 @@ export function isMissingKeyTolerated(lockedAt: string, nowMs: number, forMs: nu
 }
 
 /** The missing commits and the time of the last exchange, for people. */
-export function remoteStatusText(remote: RemoteStatus, nowMs: number, time = shortTime): string {
+export function remoteStatusText(remote: RemoteStatus, nowMs: number, time = shortTime): UserText {
   const { name, ahead, behind, lastOkAt, refusedAt, lockedAt } = remote;
   if (lockedAt !== undefined) {
-    return `${name}: this device can’t read part of it since ${time(lockedAt)}, ${countWithNoun(ahead, 'commit')} to send; ${MISSING_KEY_HINT}`;
+    return say`${name}: this device can’t read part of it since ${time(lockedAt)}, ${countWithNoun(ahead, 'commit')} to send; ${MISSING_KEY_HINT}`;
   }
   if (refusedAt !== undefined) {
-    return `${name}: refuses this device since ${time(refusedAt)}, ${countWithNoun(ahead, 'commit')} to send; ask for a new right: wn request${newAnchorHintSuffix(remote)}`;
+    return say`${name}: refuses this device since ${time(refusedAt)}, ${countWithNoun(ahead, 'commit')} to send; ask for a new right: ${wn('request')}${newAnchorHintSuffix(remote)}`;
   }
   if (lastOkAt === null) return `${name}: never reached, ${countWithNoun(ahead, 'commit')} to send`;
   const since = timeAgoText(msSinceLastExchange(remote, nowMs));

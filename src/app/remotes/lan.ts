@@ -3,6 +3,7 @@
  * `connect/lanMembers.ts` finds and connects to them.
  */
 import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { settingOf, type Remote } from '../../repo/config/api.js';
 import { showLanAddress } from './connect/address.js';
@@ -86,7 +87,7 @@ export async function nameLanOutcomes(
 
 export function noMemberFound(): WnError {
   return new WnError('unreachable', 'no member of this workspace answers in the local network', {
-    hint: 'is wn serve --lan running on another device, in the same network?',
+    hint: `is ${commandName('serve')} --lan running on another device, in the same network?`,
     details: { reason: 'no_connection' },
   });
 }

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { WnError } from '../../core/errors.js';
+import { say } from '../../core/phrase.js';
 import { withFileErrors } from '../../node/disk/faults.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import { gitDataAround, gitFolder } from '../../node/workDir/gitCheckout.js';
@@ -54,7 +55,7 @@ function checkNotGitData(folder: string): void {
   if (git === null) return;
   throw new WnError('usage', `${git} is a Git repository, not a plain folder`, {
     safe: 'nothing was changed',
-    hint: `to sync through its branches, ${gitFolderAdvice(git)}`,
+    hint: say`to sync through its branches, ${gitFolderAdvice(git)}`,
   });
 }
 

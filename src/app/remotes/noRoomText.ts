@@ -1,6 +1,7 @@
 /** Says what a remote has no room for, which files take the space, and how to go on. */
 import { posix } from 'node:path';
 import { groupBy } from '../../core/collections.js';
+import { unfinished } from '../../core/hints/commandName.js';
 import { sizeText } from '../../core/text/sizes.js';
 import { wn, elsewhere, workspacePath } from '../../core/hints/commandLine.js';
 import { say, joinTexts, type UserText } from '../../core/phrase.js';
@@ -38,10 +39,10 @@ export interface Shortage extends SpaceUse {
   readonly waits: 'content' | 'commits' | null;
 }
 
-const CURES: Readonly<Record<Shortage['cause'], string>> = {
+const CURES: Readonly<Record<Shortage['cause'], UserText>> = {
   disk: 'free space there and sync again',
   quota: 'have the quota raised and sync again',
-  mailbox: 'sync again once the device is back; or carry the commits there in a file: wn bundle',
+  mailbox: say`sync again once the device is back; or carry the commits there in a file: ${unfinished('bundle')}`,
 };
 
 export function shortageWording(

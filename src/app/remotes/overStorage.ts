@@ -5,6 +5,7 @@
 import { signerFromSeed } from '../../core/model/crypto.js';
 import { fromHex, toHex } from '../../core/bytes.js';
 import { assert, WnError, rethrowIfBug, messageAndHint } from '../../core/errors.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Clock, FileStorage } from '../../core/ports.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -142,7 +143,7 @@ async function exchangeInTurn(
       gaps.set(remote.name, found);
     const others = { ...outcome.troubles };
     for (const { why } of unread) others[why === 'missing' ? 'late' : why] = 0;
-    warnings.push(...warningsAbout(others).map((warning) => `${remote.name}: ${warning}`));
+    warnings.push(...warningsAbout(others).map((warning) => say`${remote.name}: ${warning}`));
     await reportHealing(exchange, remote.name, outcome);
     if (isFirstExchange && outcome.error === null && mayListAll(address, context.interactive))
       await warnOfOtherWorkspaces(context, here, remote.name, opened);
@@ -306,9 +307,9 @@ function measured(
 }
 
 /** Warnings about files in the storage that couldn't be used. They leave this copy as it is. */
-function warningsAbout({ gone, damaged, late, locked }: UnusableFileCounts): readonly string[] {
-  const of = (count: number, text: string): readonly string[] =>
-    count === 0 ? [] : [`${countWithNoun(count, 'file')} there ${text}`];
+function warningsAbout({ gone, damaged, late, locked }: UnusableFileCounts): readonly UserText[] {
+  const of = (count: number, text: UserText): readonly UserText[] =>
+    count === 0 ? [] : [say`${countWithNoun(count, 'file')} there ${text}`];
   return [
     ...of(
       gone,
@@ -321,7 +322,7 @@ function warningsAbout({ gone, damaged, late, locked }: UnusableFileCounts): rea
     ),
     ...of(
       locked,
-      `${locked === 1 ? 'is' : 'are'} sealed with a key that this device lacks; ${MISSING_KEY_HINT}`,
+      say`${locked === 1 ? 'is' : 'are'} sealed with a key that this device lacks; ${MISSING_KEY_HINT}`,
     ),
   ];
 }

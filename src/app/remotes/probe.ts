@@ -1,4 +1,5 @@
 /** Finds out whether a remote answers and admits this device, without exchanging any commit. */
+import { commandName } from '../../core/hints/commandName.js';
 import { timeLimitClock } from '../../core/terminal.js';
 import { retryBrokenLogin } from './connect/logins.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
@@ -170,7 +171,7 @@ async function askProgram(
   try {
     await channel.send(encodeMessage(aboutThisSide(clock)));
     for (const frame of log?.frames ?? []) await channel.send(frame);
-    const text = 'wn doctor has only checked the connection';
+    const text = `${commandName('doctor')} has only checked the connection`;
     await channel.send(encodeMessage({ type: 'error', code: 'interrupted', text }));
     let isDamaged = false;
     for await (const frame of channel.frames()) {

@@ -1,4 +1,6 @@
 /** Prepares the places from which a new device will fetch its copy. */
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
@@ -18,7 +20,7 @@ export function pushStorageKeysForTicket(
   context: Context,
   repository: Repository,
   addresses: readonly string[],
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   return pushTo(context, repository, storagesAmong(repository, addresses));
 }
 
@@ -28,7 +30,7 @@ export async function pushCommitsForTicket(
   repository: Repository,
   addresses: readonly string[],
   noun: 'ticket' | 'invitation' = 'ticket',
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   const storages = storagesAmong(repository, addresses);
   const hosts = (await currentRemotes(repository.replica)).filter(
     ({ url }) => addresses.includes(url) && !storages.some((storage) => storage.url === url),
@@ -48,14 +50,14 @@ async function pushTo(
   remotes: readonly Remote[],
   noun = 'ticket',
   options: ExchangeOptions = {},
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   if (remotes.length === 0) return [];
   const { ends } = await exchangeWithRemotes(context, repository, remotes, 'push', options);
   return ends.flatMap(({ name, error, coveredBy }) =>
     error === null || coveredBy !== undefined
       ? []
       : [
-          `run wn sync before the ${noun} is used, because ${name} wasn’t reached: ${error.message}`,
+          say`run ${wn('sync')} before the ${noun} is used, because ${name} wasn’t reached: ${error.message}`,
         ],
   );
 }

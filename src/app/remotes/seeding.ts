@@ -3,6 +3,8 @@
  * after their exchange, which shows whether they lack any: a remote that has everything must not fill
  * this disk.
  */
+import { wn } from '../../core/hints/commandLine.js';
+import { joinTexts, printTextsIn, say, type UserText } from '../../core/phrase.js';
 import { missingChunkHashes, type BlobRef } from '../../repo/blobs/api.js';
 import type { Remote } from '../../repo/config/api.js';
 import { oldVersionsNotHere, omittedContents } from '../../repo/upkeep/api.js';
@@ -62,20 +64,27 @@ async function seed(
   const isFinal = failed.length === 0;
   const lacksOmitted = (await shared.read(() => omittedContents(replica))).some(isMissed);
   const omitted = lacksOmitted ? await shared.read(() => omittedContentsText(replica)) : null;
-  const problemWith = (next: string): string =>
-    [
-      ...(length === 0 ? [] : [`${name} lacks ${oldVersionsText(length)}${next}`]),
-      ...(omitted === null ? [] : [`${name} lacks ${omitted}; sync it with a copy that has them`]),
-    ].join('; ');
+  const problemWith = (next: UserText): UserText =>
+    joinTexts(
+      [
+        ...(length === 0 ? [] : [say`${name} lacks ${oldVersionsText(length)}${next}`]),
+        ...(omitted === null
+          ? []
+          : [`${name} lacks ${omitted}; sync it with a copy that has them`]),
+      ],
+      '; ',
+    );
   const problemWithout = problemWith(
-    `, which no other remote has; add one that does, then run ${FETCH_OLD_VERSIONS} and wn sync`,
+    say`, which no other remote has; add one that does, then run ${FETCH_OLD_VERSIONS} and ${wn('sync')}`,
   );
   const problem = isFinal
     ? problemWithout
-    : problemWith(` (${failuresText(failed)}); run wn sync again when that remote is in reach`);
+    : problemWith(
+        say` (${failuresText(failed)}); run ${wn('sync')} again when that remote is in reach`,
+      );
   const awaited = { remotes: failed.map((each) => each.name), problemWithout };
   const state = { ...after, problem, isFinal, awaited };
-  await saveSeedingState(replica, name, problem === '' ? null : state);
+  await saveSeedingState(replica, name, problem === '' ? null : printTextsIn(state));
   if (missed !== undefined && problem !== '') exchange.warnings.push(problem);
   return pushed;
 }

@@ -3,9 +3,10 @@
  * folder gives up its history, and joins the other workspace with its files.
  */
 import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import type { FileStorage } from '../../core/ports.js';
 import { wn, elsewhere } from '../../core/hints/commandLine.js';
-import { say } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { keyFilesIn, workspaceFolderName } from '../../sync/storage/names.js';
 import { notice, type Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
@@ -17,12 +18,12 @@ export interface CloneSource {
 }
 
 /** `source` is null if the other workspace needs a ticket. */
-export function mergeIntoOtherHint(root: string, source: CloneSource | null): string {
+export function mergeIntoOtherHint(root: string, source: CloneSource | null): UserText {
   const command =
     source === null
       ? wn('join', ['TICKET', root], { fresh: true })
       : wn('clone', [source.address, root], { grant: source.grant, fresh: true });
-  return `each wn init makes a separate workspace; to merge your files into the other one: ${elsewhere(command)}`;
+  return say`each ${commandName('init')} makes a separate workspace; to merge your files into the other one: ${elsewhere(command)}`;
 }
 
 /**

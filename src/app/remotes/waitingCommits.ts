@@ -3,7 +3,7 @@
  * the list of findings shows them (`findings/historyFindings.ts`).
  */
 import type { Advice } from '../../core/errors.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { deviceLabel } from '../results/authorship.js';
@@ -27,7 +27,7 @@ export function commitWaits(replica: Replica): readonly CommitWait[] {
   const waits = pending > 0 ? pendingWaits(replica, pending) : [];
   if (held === 0) return waits;
   const message = `${countWithNoun(held, 'commit')} can’t be read by this version of wn`;
-  const repair = 'update it (see wn help update)';
+  const repair = say`update it (see ${wn('help', ['update'])})`;
   return [...waits, { kind: 'needs_newer_wn', message, repair, isAbandoned: false }];
 }
 
@@ -51,7 +51,7 @@ function pendingWaits(replica: Replica, pending: number): readonly CommitWait[] 
   const other = logs.find(({ dev }) => dev !== replica.device);
   const name = other && deviceLabel(replica, other.dev);
   const message = `${countWithNoun(pending - remade, 'commit')} waiting for earlier commits, or for their time to come`;
-  const repair = say`run wn sync on the other devices, then here${
+  const repair = say`run ${elsewhere(wn('sync'))} on the other devices, then here${
     name === undefined ? '' : say`; if ${name} is gone for good: ${wn('device revoke', [name])}`
   }`;
   return [...waits, { kind: 'pending', message, repair, isUnexplained: true, isAbandoned }];

@@ -1,6 +1,8 @@
 /** Resolves the NAME of `--author`, so that it means the same in `wn log`, `wn undo` and `wn audit`. */
 import { orNull, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import { frontierNow } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { memberBehind } from './memberNames.js';
@@ -58,9 +60,9 @@ export function devicesOfAuthor(
   const shown = devices.map((device) => memberBehind(replica, device)?.name ?? nameOf(device));
   const names = [...new Set(shown)].sort();
   const more = names.length - NAMES_IN_HINT_MAX;
-  const rest = more > 0 ? `, and ${more} more; see wn device list` : '';
+  const rest = more > 0 ? say`, and ${more} more; see ${wn('device list')}` : '';
   const what = among === 'all' ? 'is known here' : 'has written here';
   throw new WnError('not_found', `no device named ${name} ${what}`, {
-    hint: `there are: ${names.slice(0, NAMES_IN_HINT_MAX).join(', ')}${rest}`,
+    hint: say`there are: ${names.slice(0, NAMES_IN_HINT_MAX).join(', ')}${rest}`,
   });
 }

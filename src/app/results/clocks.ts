@@ -2,6 +2,7 @@
  * Explains wrong clocks to people: which commits wait for their time, here or at a remote, and what
  * to do. `tree/commit/clockAhead.ts` repairs commits from a clock that was ahead.
  */
+import { shell, wn } from '../../core/hints/commandLine.js';
 import { hlcMs } from '../../core/model/hlc.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
@@ -63,20 +64,19 @@ export function commitsWaitingForTime(replica: Replica): FutureCommitsReport {
 export function futureCommitWarnings(
   replica: Replica,
   early: readonly FutureCommitsOfDevice[],
-): readonly string[] {
+): readonly UserText[] {
   const unborn = early.length > 0 ? futureGenesisWarning(replica) : null;
   if (unborn !== null) return [unborn];
   const now = timeText(replica.ports.clock.wallMs());
   return early.map(({ device, name, commits, untilMs }) => {
     const until = timeText(untilMs);
     return device === replica.device
-      ? `${countWithNoun(commits, 'commit')} made here while the clock was ahead would count only from ${until} on; to send them now: ${AGAIN}`
-      : `${countWithNoun(commits, 'commit')} of ${name} will count only from ${until} on, by this clock (${now}); ` +
-          `if the clock there is ahead, correct it, then run there: ${AGAIN}`;
+      ? say`${countWithNoun(commits, 'commit')} made here while the clock was ahead would count only from ${until} on; to send them now: ${AGAIN}`
+      : say`${countWithNoun(commits, 'commit')} of ${name} will count only from ${until} on, by this clock (${now}); if the clock there is ahead, correct it, then run there: ${AGAIN}`;
   });
 }
 
-const AGAIN = 'wn commit && wn sync';
+const AGAIN = shell`${wn('commit')} && ${wn('sync')}`;
 
 /**
  * The device's name for a warning. A device publishes its name in its first commit, which may
@@ -89,11 +89,8 @@ function nameOf({ authority, history, fold }: Replica, device: DeviceId, first: 
 }
 
 /** Warns a user whose commits the remote holds back. The protocol doesn't say for which reason. */
-export function heldBackWarning(remote: string, commits: number, nowMs: number): string {
-  return (
-    `${remote} holds back ${countWithNoun(commits, 'commit')} from here: their time hasn’t come there, earlier commits are missing, or it refused them. ` +
-    `If this clock is ahead (${timeText(nowMs)}), correct it, then run here: ${AGAIN}`
-  );
+export function heldBackWarning(remote: string, commits: number, nowMs: number): UserText {
+  return say`${remote} holds back ${countWithNoun(commits, 'commit')} from here: their time hasn’t come there, earlier commits are missing, or it refused them. If this clock is ahead (${timeText(nowMs)}), correct it, then run here: ${AGAIN}`;
 }
 
 /** Warns a user whose clock and that of the remote disagree. */
@@ -101,7 +98,7 @@ export function clockSkewWarning(remote: string, aheadMs: number): UserText {
   const skew = clockSkewText(remote, aheadMs);
   return aheadMs > 0
     ? say`${skew}: your commits count elsewhere only when the other clock reaches their time. Correct the wrong clock, then run here: ${AGAIN}`
-    : say`${skew}: commits of others count here only when this clock reaches their time. Correct the wrong clock, then run: wn sync`;
+    : say`${skew}: commits of others count here only when this clock reaches their time. Correct the wrong clock, then run: ${wn('sync')}`;
 }
 
 export function clockSkewText(remote: UserText, aheadMs: number): UserText {

@@ -3,6 +3,7 @@ import { decodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { wn, elsewhere } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { HealedCounts, OtherDamage } from '../../repo/damage/record.js';
 import type { Replica } from '../../repo/replica.js';
 import { remoteStatePath } from '../../sync/remoteFiles.js';
@@ -12,8 +13,8 @@ import { deviceLabel } from './authorship.js';
 
 const NAMES_SHOWN = 10;
 
-export const ACCEPT_LOSS = 'wn fsck --repair --accept-loss';
-const REPAIR = `run wn sync with a copy that has the data; if no copy or backup has it: ${ACCEPT_LOSS}`;
+export const ACCEPT_LOSS = wn('fsck', { repair: true, 'accept-loss': true });
+const REPAIR = say`run ${wn('sync')} with a copy that has the data; if no copy or backup has it: ${ACCEPT_LOSS}`;
 
 export interface DataLoss extends OtherDamage {
   readonly kind: 'commits' | 'content';
@@ -66,12 +67,12 @@ export function damageOfStorages({
 export function storageDamage(remote: string, files: number): OtherDamage {
   return {
     message: `${remote}: ${countWithNoun(files, 'file')} there ${files === 1 ? 'is' : 'are'} damaged or missing`,
-    repair: `run ${elsewhere(wn('sync', [remote]))} on the devices that have the data; if none has it: ${ACCEPT_LOSS}`,
+    repair: say`run ${elsewhere(wn('sync', [remote]))} on the devices that have the data; if none has it: ${ACCEPT_LOSS}`,
   };
 }
 
-export function damageText({ message, repair }: OtherDamage): string {
-  return `${message}; ${repair}`;
+export function damageText({ message, repair }: OtherDamage): UserText {
+  return say`${message}; ${repair}`;
 }
 
 export function healedText({ commits, chunks, others, storages = {} }: HealedCounts): string {

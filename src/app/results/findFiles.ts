@@ -3,6 +3,8 @@
  * status=todo`. Without words it finds all files.
  */
 import { orNull, tryOr, WnError, rethrowIfBug } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { parseSchema } from '../../tree/fields/parseSchema.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { candidatesBelow } from '../../tree/query/candidates.js';
@@ -22,7 +24,7 @@ import type { Repository } from '../workspace/repository.js';
 export interface FileSearch {
   readonly found: readonly QueryableFile[];
   /** Lines about files that the query may have missed, and about tasks that can never become ready. */
-  warnings(): Promise<readonly string[]>;
+  warnings(): Promise<readonly UserText[]>;
 }
 
 const WARNINGS_SHOWN = 3;
@@ -48,21 +50,24 @@ export function search(
     const warning = warningOf?.(item);
     if (warning) unordered.push(warning);
   }
-  const warnings = async (): Promise<readonly string[]> => {
+  const warnings = async (): Promise<readonly UserText[]> => {
     const [file, ...files] = await filesWithBadFrontMatter(repository, { top, query });
-    const others = files.length === 0 ? '' : `; wn status names ${files.length} more`;
+    const others = files.length === 0 ? '' : say`; ${wn('status')} names ${files.length} more`;
     return [
-      ...firstOf(readiness.deadEnds(), 'problems; to see the tasks: wn list blocked'),
+      ...firstOf(readiness.deadEnds(), say`problems; to see the tasks: ${wn('list', ['blocked'])}`),
       ...firstOf(unordered, 'files'),
-      ...(file ? [`the query may have missed ${file.path}: ${file.why}${others}`] : []),
+      ...(file ? [say`the query may have missed ${file.path}: ${file.why}${others}`] : []),
     ];
   };
   return { found, warnings };
 }
 
-function firstOf(lines: readonly string[], rest: string): readonly string[] {
+function firstOf(lines: readonly string[], rest: UserText): readonly UserText[] {
   if (lines.length <= WARNINGS_SHOWN + 1) return lines;
-  return [...lines.slice(0, WARNINGS_SHOWN), `${lines.length - WARNINGS_SHOWN} more such ${rest}`];
+  return [
+    ...lines.slice(0, WARNINGS_SHOWN),
+    say`${lines.length - WARNINGS_SHOWN} more such ${rest}`,
+  ];
 }
 
 /**

@@ -1,5 +1,7 @@
 /** Says when a new right ends. No capability outlasts the one from which it comes. */
 import type { SignedCap } from '../../caps/cap.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { shortTime } from './authorship.js';
 import { showTimeOrNull } from './capabilities.js';
 
@@ -32,15 +34,12 @@ export function grantEndText(
   what: string,
   { expires, endsEarly }: GrantEnd,
   time: (iso: string) => string = shortTime,
-): string {
+): UserText {
   if (expires === null) return `${what} has no end`;
   if (endsEarly === undefined) return `${what} ends ${time(expires)}`;
   const when =
     endsEarly.asked === null
       ? `doesn’t last for ever: it ends ${time(expires)}`
       : `ends ${time(expires)}, earlier than asked`;
-  return (
-    `${what} ${when}, because ${endsEarly.why}; ` +
-    'for a longer one, run the same command on a device whose right lasts longer (wn cap list)'
-  );
+  return say`${what} ${when}, because ${endsEarly.why}; for a longer one, run the same command on a device whose right lasts longer (${wn('cap list')})`;
 }

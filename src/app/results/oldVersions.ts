@@ -1,10 +1,12 @@
 /** Tells the user about old versions of large files that this copy has left to its remotes. */
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { oldVersionsNotHere, omittedContents } from '../../repo/upkeep/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { countWithNoun } from './counted.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 
-export const FETCH_OLD_VERSIONS = 'wn pull --old-versions';
+export const FETCH_OLD_VERSIONS = wn('pull', { 'old-versions': true });
 
 export const ANCHOR_KEEPS_ALL = 'this is an anchor’s copy, and devices rely on it for old versions';
 
@@ -39,10 +41,10 @@ export async function contentsNotHereText(replica: Replica): Promise<string | nu
 }
 
 /** For a new copy. */
-export async function oldVersionsNotes(replica: Replica, remote: string): Promise<string[]> {
+export async function oldVersionsNotes(replica: Replica, remote: string): Promise<UserText[]> {
   const { length } = await oldVersionsNotHere(replica);
   if (length === 0) return [];
   return [
-    `this copy leaves ${oldVersionsText(length)} at ${remote}, and fetches from there on demand; to keep everything here: ${FETCH_OLD_VERSIONS}`,
+    say`this copy leaves ${oldVersionsText(length)} at ${remote}, and fetches from there on demand; to keep everything here: ${FETCH_OLD_VERSIONS}`,
   ];
 }

@@ -19,6 +19,6 @@ export function openConflictsText(
 }
 
 /** For a job that reads with `--ticket`. */
-export function disputedReadText(path: string): string {
-  return `wn: ${path} has a conflict, so this version may lack changes; to choose, run in a copy: ${elsewhere(wn('conflicts', [workspacePath(path)]))}`;
+export function disputedReadText(path: string): UserText {
+  return say`wn: ${path} has a conflict, so this version may lack changes; to choose, run in a copy: ${elsewhere(wn('conflicts', [workspacePath(path)]))}`;
 }

@@ -2,11 +2,13 @@
  * Names the commits that a copy refused, and those that it stores without their content. Every way
  * in reports through this file: exchanges, bundles, backups, mail and the servers' logs.
  */
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { unfinished } from '../../core/hints/commandName.js';
 import { LONG_MESSAGE_REFUSAL } from '../../core/model/commit.js';
 import { groupBy } from '../../core/collections.js';
 import { WnError, type Advice, adviceText } from '../../core/errors.js';
 import { logId, showId } from '../../core/model/ids.js';
-import { say, type UserText } from '../../core/phrase.js';
+import { joinTexts, say, uniqueTexts, type UserText } from '../../core/phrase.js';
 import {
   BAD_SIGNATURE,
   FORK_REFUSAL,
@@ -34,7 +36,7 @@ export interface RefusedCommits {
   /** That commit, and those of its log that can't be stored without it. */
   readonly count: number;
   readonly why: string;
-  readonly hint: string;
+  readonly hint: UserText;
 }
 
 export interface WithRefusedCommits {
@@ -46,8 +48,8 @@ export const REFUSED_COMMITS_SHAPE =
   'refusedCommits?: [{from, by, commit, device, deviceName, seq, count, why, hint}]';
 
 const HERE = 'here';
-const FORK_HINT = 'run wn sync on the device that made it, then on the others';
-const LONG_MESSAGE_HINT = 'update wn on the device that made it, and run there: wn fsck --repair';
+const FORK_HINT = say`run ${elsewhere(wn('sync'))} on the device that made it, then on the others`;
+const LONG_MESSAGE_HINT = say`update wn on the device that made it, and run there: ${elsewhere(wn('fsck', { repair: true }))}`;
 const SHOWN_MAX = 10;
 
 /** What this copy refused from a source. Leaves out commits that have arrived whole since. */
@@ -62,9 +64,9 @@ export function refusedHere(
       (why === FORK_REFUSAL && replica.history.find(at.id ?? '') === null) ||
       !holdsWhole(replica.history, { log: logId(at.dev, at.epoch), seq: at.seq }),
   );
-  const hint = 'get it from its author or another copy: wn sync, or wn unbundle with a new bundle';
+  const hint = say`get it from its author or another copy: ${wn('sync')}, or ${unfinished('unbundle')} with a new bundle`;
   const hints = new Map([
-    [BAD_SIGNATURE, `${hint}; the refused bytes are in .wn/damage/refused`],
+    [BAD_SIGNATURE, say`${hint}; the refused bytes are in .wn/damage/refused`],
     [LONG_MESSAGE_REFUSAL, LONG_MESSAGE_HINT],
   ]);
   return byLog(replica, lacking).map((each) => ({
@@ -79,7 +81,7 @@ export function refusedInExchange(
   remote: string,
   { rejected, rejectedByPeer }: Record<'rejected' | 'rejectedByPeer', readonly RejectedRun[]>,
 ): readonly RefusedCommits[] {
-  const hint = 'it stays here; check this copy for damage: wn fsck --full';
+  const hint = say`it stays here; check this copy for damage: ${wn('fsck', { full: true })}`;
   return [
     ...refusedHere(replica, remote, rejected),
     ...byLog(replica, rejectedByPeer).map((each) => ({ from: HERE, by: remote, hint, ...each })),
@@ -118,12 +120,12 @@ export function withRefusedCommits(all: readonly RefusedCommits[]): WithRefusedC
 export function refusedCommitsText(
   all: readonly RefusedCommits[] = [],
   withHints = true,
-): string | null {
+): UserText | null {
   if (all.length === 0) return null;
   const shown = all.slice(0, SHOWN_MAX);
   const more = all.length > SHOWN_MAX ? [`and commits of ${all.length - SHOWN_MAX} more logs`] : [];
-  const hints = new Set(withHints ? shown.map(({ hint }) => hint) : []);
-  return [...shown.map(refusalText), ...more, ...hints].join('; ');
+  const hints = uniqueTexts(withHints ? shown.map(({ hint }) => hint) : []);
+  return joinTexts([...shown.map(refusalText), ...more, ...hints], '; ');
 }
 
 function refusalText(refused: RefusedCommits): string {
@@ -168,7 +170,7 @@ export function incompleteCommitsAdvice(ids: readonly string[] = []): readonly A
   if (ids.length === 0) return [];
   const shown = ids.map((id) => id.slice(0, 10));
   const message = `this copy lacks the content of commit ${firstFew(shown, 1)}, so files may lack changes, and that part of the history isn’t passed on`;
-  return [{ message, repair: 'run wn sync with a copy that has it' }];
+  return [{ message, repair: say`run ${wn('sync')} with a copy that has it` }];
 }
 
 /** Warnings about signed content that this copy lacks: that of commits, and that of these files. */
@@ -180,8 +182,8 @@ export function missingContentNotes(
   if (paths.length === 0) return commits;
   const files =
     chunkPlanOf(replica) === null
-      ? `the newest content of ${firstFew(paths, 1)} is not here yet; run wn sync with a copy that has it`
-      : `this disk is too full for ${firstFew(paths)}; free some space and sync again, or leave a folder out of this copy: wn config receive.without FOLDER`;
+      ? say`the newest content of ${firstFew(paths, 1)} is not here yet; run ${wn('sync')} with a copy that has it`
+      : say`this disk is too full for ${firstFew(paths)}; free some space and sync again, or leave a folder out of this copy: ${wn('config', ['receive.without', 'FOLDER'])}`;
   return [...commits, files];
 }
 

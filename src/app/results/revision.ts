@@ -6,6 +6,7 @@
  * of `wn log`, with the present files.
  */
 import { orNull, WnError } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { hlcFromMs, type Hlc } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
 import {
@@ -87,8 +88,7 @@ const WORDS_AGO = /^(\d{1,9}) (second|minute|hour|day|week)s? ago$/;
 const CLOCK = /(?<![\d+-])\d\d?:\d\d(:\d\d([.,]\d)?)?/;
 const COUNTER_MAX = 0xffff;
 const HLC_MAX = 2n ** 64n - 1n;
-const HINT =
-  'write a tag, a commit id, @, @~3, a stamp as wn log --json prints it, 2026-11-20T10:00Z, "tuesday 12:00" or "2h ago"';
+const HINT = `write a tag, a commit id, @, @~3, a stamp as ${commandName('log')} --json prints it, 2026-11-20T10:00Z, "tuesday 12:00" or "2h ago"`;
 
 /**
  * Throws `usage` if the text isn't a REV, `not_found` if this copy lacks it, `invalid` if it is
@@ -118,7 +118,7 @@ export async function resolveRevision(
   const known = await resolveGitName(replica, text, nowMs);
   if (known !== null) return known;
   if (!isIdPrefix(text)) {
-    const hint = isTagName(text) ? `${HINT}; ${TAGS_HINT}` : HINT;
+    const hint = isTagName(text) ? say`${HINT}; ${TAGS_HINT}` : HINT;
     throw new WnError('usage', `not a revision: ${text}`, { hint });
   }
   const commit = commitByPrefix(history, text);
@@ -131,7 +131,7 @@ export async function resolveRevision(
   if (tagged !== null) return atTag(replica, tagged);
   throw new WnError('not_found', `no commit here begins with ${text}`, {
     details: { reason: 'unknown_commit' },
-    hint: 'see wn log; to fetch commits made elsewhere, run: wn sync',
+    hint: say`see ${wn('log')}; to fetch commits made elsewhere, run: ${wn('sync')}`,
   });
 }
 
@@ -156,7 +156,9 @@ async function resolveAncestor(replica: Replica, text: string, nowMs: number): P
   const base = await resolveRevision(replica, start, nowMs);
   const ancestor = steps === 0 ? base : stepBack(replica, base, steps);
   if (ancestor !== null) return { ...ancestor, ...(base.remote && { remote: base.remote }) };
-  throw new WnError('not_found', `no commit here is ${text}`, { hint: 'take an id from wn log' });
+  throw new WnError('not_found', `no commit here is ${text}`, {
+    hint: say`take an id from ${wn('log')}`,
+  });
 }
 
 function stepBack(replica: Replica, base: Revision, steps: number): Revision | null {
@@ -235,7 +237,7 @@ export function findStrongCommitById({ strong }: Replica, word: string): StrongC
   return isIdPrefix(word) ? strong.history.commitByPrefix(word) : null;
 }
 
-const TAGS_HINT = 'wn tag lists the tags, and wn sync fetches those made elsewhere';
+const TAGS_HINT = say`${wn('tag')} lists the tags, and ${wn('sync')} fetches those made elsewhere`;
 
 export function noSuchTag(name: string): WnError {
   return new WnError('not_found', `there is no tag ${name}`, { hint: TAGS_HINT });
@@ -310,7 +312,7 @@ function ownRevision(replica: Replica, steps: string | undefined): Revision {
     'not_found',
     `this device has no ${countWithNoun(Number(steps), 'commit')} before its newest`,
     {
-      hint: 'see wn log',
+      hint: say`see ${wn('log')}`,
     },
   );
 }

@@ -5,8 +5,10 @@
  */
 import { groupBy, lowerBound, mergeSorted } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { stampLog, stampTime, type Hlc, type Stamp } from '../../core/model/hlc.js';
 import { type DeviceId, type LogId, type NodeId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import {
   countCommitsBeyond,
   frontierNow,
@@ -327,7 +329,7 @@ function nodesAt(replica: Replica, path: string): readonly NodeId[] {
   const nodes = nodesUnder(replica, path);
   if (nodes.length > 0 || path === '') return nodes;
   throw new WnError('not_found', `nothing is or was at ${path} in this workspace`, {
-    hint: 'a new file is known once it is committed: wn commit',
+    hint: say`a new file is known once it is committed: ${wn('commit')}`,
   });
 }
 

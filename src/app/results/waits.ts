@@ -1,5 +1,7 @@
 /** Explains why commits that have arrived don't show yet. */
 import type { Advice } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { devicesAwaitedByMoves } from '../../repo/moveBranch.js';
 import type { Replica } from '../../repo/replica.js';
 import { deviceLabel, shortTime } from './authorship.js';
@@ -11,7 +13,7 @@ export function entryWaitWarnings({ intake }: Replica): readonly Advice[] {
   const until = shortTime(new Date(untilMs).toISOString());
   const message =
     'some commits don’t show yet, because this copy lacks a decision of the group that their author had seen';
-  return [{ message, repair: `to fetch it: wn sync; otherwise they show after ${until}` }];
+  return [{ message, repair: say`to fetch it: ${wn('sync')}; otherwise they show after ${until}` }];
 }
 
 /** Says for which devices the repair of a fork waits. */
@@ -22,6 +24,6 @@ export function waitingMoveWarnings(replica: Replica): readonly Advice[] {
   if (names.length === 0) return [];
   const message =
     'a device was restored from a backup or cloned, and one of its two lines of work waits';
-  const repair = `nothing is lost; run wn sync on ${names.join(', ')}, then here; if such a device is gone, see --fresh in wn join --help`;
+  const repair = say`nothing is lost; run ${elsewhere(wn('sync'))} on ${names.join(', ')}, then here; if such a device is gone, see --fresh in ${wn('join', { help: true })}`;
   return [{ message, repair }];
 }

@@ -1,8 +1,10 @@
 /** Finds the worknodes that a path meant in a period, also if they have moved or gone since. */
 import type { RightName } from '../../caps/acts.js';
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { hlcFromMs, hlcMs, stamp, stampTime, type Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import { frontierAtTime } from '../../repo/history/api.js';
 import { stateAtMoment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -71,7 +73,7 @@ export async function findAuditedPath(
   const latest = view.entry(path)?.node ?? former.at(path).at(-1);
   if (latest === undefined) {
     throw new WnError('not_found', `nothing is or was at ${path} in this workspace`, {
-      hint: 'to see who could create it, name its folder; for deleted files, see wn list --deleted',
+      hint: say`to see who could create it, name its folder; for deleted files, see ${wn('list', { deleted: true })}`,
     });
   }
   if (existed(latest)) return answer('elsewhere', [latest], lastKnownPath(end, latest));

@@ -1,8 +1,10 @@
 /** Shows capabilities with the chains that they depend on. */
 import type { SignedCap } from '../../caps/cap.js';
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import { CAP_DEPTH_MAX } from '../../core/limits.js';
+import { say } from '../../core/phrase.js';
 import { isIdPrefix, requireUnambiguousMatch } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { sortedPage, type Page, type PageOptions, type SortKey } from '../results/paging.js';
@@ -98,7 +100,7 @@ export function explainCap(replica: Replica, word: string | null): CapWithChain 
   if (signed === null) {
     throw new WnError('not_found', 'this copy knows of no right that this device ever had', {
       safe: 'nothing was changed',
-      hint: 'get newer commits with wn pull, or see who has one: wn cap list',
+      hint: say`get newer commits with ${wn('pull')}, or see who has one: ${wn('cap list')}`,
     });
   }
   const holders = new CapHolderLookup(replica);
@@ -114,7 +116,7 @@ export function capByPrefix(replica: Replica, word: string): SignedCap {
   if (one !== undefined) return one.signed;
   throw new WnError('not_found', `no capability here has an id that begins with ${word}`, {
     safe: 'nothing was changed',
-    hint: 'their ids: wn cap list',
+    hint: say`their ids: ${wn('cap list')}`,
   });
 }
 

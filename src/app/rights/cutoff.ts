@@ -1,6 +1,7 @@
 /** Turns the value of `--since` into the commits that a revocation leaves valid. */
 import type { SignedCap } from '../../caps/cap.js';
 import { nullOn, withHint, WnError, joinHints } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { LogId } from '../../core/model/ids.js';
 import { say } from '../../core/phrase.js';
@@ -44,7 +45,7 @@ function refuseCutoff(error: unknown): never {
   if (!(error instanceof WnError)) throw error;
   throw withHint(
     error,
-    joinHints(WITHOUT_SINCE_HINT, say`for --since, ${error.wording.hint ?? 'see wn log'}`),
+    joinHints(WITHOUT_SINCE_HINT, say`for --since, ${error.wording.hint ?? say`see ${wn('log')}`}`),
   );
 }
 
@@ -91,6 +92,6 @@ function seenBy(
   const genesis = history.find(replica.ws);
   if (genesis !== null && time < history.lastTimeOf(genesis)) return history.frontierOf(genesis);
   throw new WnError('not_found', 'this copy doesn’t know which commits it had at that time', {
-    hint: say`${WITHOUT_SINCE_HINT}; for --since, name a commit instead (wn log)`,
+    hint: say`${WITHOUT_SINCE_HINT}; for --since, name a commit instead (${wn('log')})`,
   });
 }

@@ -10,6 +10,7 @@ import {
 import type { SignedCap } from '../../caps/cap.js';
 import { DENY_MESSAGES } from '../../caps/reasons.js';
 import { WnError } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
@@ -78,7 +79,7 @@ export function planDelegation(replica: Replica, options: DelegationOptions): De
     throw new WnError('denied', 'this device has no valid right here', {
       hint:
         howMemberGetsRight(replica) ??
-        'ask another member for a ticket (wn invite) and use it here: wn join TICKET',
+        say`ask another member for a ticket (${elsewhere(wn('invite'))}) and use it here: ${wn('join', ['TICKET'])}`,
     });
   }
   const asMember = hasRights(own.cap.act, RIGHT_BITS.delegate)

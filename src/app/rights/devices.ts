@@ -1,4 +1,6 @@
 /** Lists the devices of a workspace, and renames this one. */
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { lastWrites } from '../results/authorship.js';
 import { isRunnerCap, isTicketCap, type SignedCap } from '../../caps/cap.js';
 import { groupBy, nonEmpty } from '../../core/collections.js';
@@ -164,7 +166,7 @@ export async function renameDevice(
   if (capsInForce(replica).some(isTaken)) {
     throw new WnError('exists', `another device here is called ${name}`, {
       safe: 'nothing was changed',
-      hint: 'take another name, or see whose it is: wn device list',
+      hint: say`take another name, or see whose it is: ${wn('device list')}`,
     });
   }
   const message = `rename device ${holder.deviceName ?? ''} to ${name}`;

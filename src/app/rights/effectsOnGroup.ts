@@ -3,8 +3,11 @@
  * Strong commits stay valid, and claims last until somebody releases them.
  */
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { unfinished } from '../../core/hints/commandName.js';
 import { hlcMs, showTime, type Hlc } from '../../core/model/hlc.js';
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { giveUpSeat, seatOf, takeFounderSeat } from '../../repo/strong/api.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
@@ -33,9 +36,9 @@ export interface ClaimOfRevokedDevice {
 /** Advice for the user if a revocation would leave the group without a majority. */
 export interface LostMajorityAdvice {
   /** The steps that keep a majority. */
-  readonly steps: string;
+  readonly steps: UserText;
   /** The consequence of `--force`. */
-  readonly forced: string;
+  readonly forced: UserText;
 }
 
 /**
@@ -62,21 +65,23 @@ export async function adviceIfMajorityLost(
   const isReplaced = configuration.voters.every(
     ({ device, address }) => device === founder && address === '',
   );
-  const adding = 'add another voter (wn anchors add ADDRESS)';
+  const adding = say`add another voter (${wn('anchors add', ['ADDRESS'])})`;
   return {
-    steps: isReplaced ? adding : `${adding} and remove this one (wn anchors remove)`,
+    steps: isReplaced
+      ? adding
+      : say`${adding} and remove this one (${unfinished('anchors remove')})`,
     forced: consequenceOfForce(replica, founder !== undefined && after.has(founder)),
   };
 }
 
 /** Only the founder, or somebody with the recovery key, can recover a group. */
-function consequenceOfForce({ authority }: Replica, founderStays: boolean): string {
-  const recovering = 'you need wn anchors recover afterwards';
+function consequenceOfForce({ authority }: Replica, founderStays: boolean): UserText {
+  const recovering = say`you need ${wn('anchors recover')} afterwards`;
   const numbers = ', and numbers that jobs drew last can go out twice unless you give it --skip';
-  if (founderStays) return recovering + numbers;
+  if (founderStays) return say`${recovering}${numbers}`;
   return authority.recoveryKey === null
     ? 'nobody can claim or make strong commits, because this workspace has no recovery key'
-    : `${recovering}, with the recovery key (--key FILE)${numbers}`;
+    : say`${recovering}, with the recovery key (--key FILE)${numbers}`;
 }
 
 /** Strong commits by these devices after a time. No revocation undoes them. */

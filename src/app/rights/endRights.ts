@@ -1,8 +1,10 @@
 /** The one way to end rights: fetch, plan, preview, commit, send. */
 import { nonEmpty } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { showHlc } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import { lacksAuthorisedMajority } from '../anchors/groupStatus.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import { whyNotInForce } from '../results/capabilities.js';
@@ -168,7 +170,7 @@ export async function retireOwnDevice(
       `${countWithNoun(left, 'change')} would stay uncommitted for ever`,
       {
         safe: 'nothing was changed',
-        hint: 'commit first (wn commit), or add --force to leave them as files',
+        hint: say`commit first (${wn('commit')}), or add --force to leave them as files`,
       },
     );
   }

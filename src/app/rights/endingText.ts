@@ -77,31 +77,31 @@ function stayingLines(
     ),
     ...atMost(remaining, (cap) =>
       cap.kind === 'ticket'
-        ? `the ticket that it joined with stays, and lets anybody join again; its maker or an administrator can end it: ${elsewhere(wn('cap revoke', [cap.cap.slice(0, 10)]))}`
+        ? say`the ticket that it joined with stays, and lets anybody join again; its maker or an administrator can end it: ${elsewhere(wn('cap revoke', [cap.cap.slice(0, 10)]))}`
         : `stays: ${holderText(cap)}, ${rightText(cap, time)}`,
     ),
   ];
 }
 
 /** The person who loses a right may have one of these, too. */
-function unknownLines({ unknown = [] }: RevokeResult): readonly string[] {
+function unknownLines({ unknown = [] }: RevokeResult): readonly UserText[] {
   const devices = [...new Set(unknown.filter(({ kind }) => kind === 'device').map(holderText))];
   const tickets = unknown
     .filter(({ kind }) => kind === 'ticket')
     .map(({ cap }) => cap.slice(0, 10));
-  const line = (names: readonly string[], what: string, command: string): readonly string[] =>
+  const line = (names: readonly string[], what: string, command: UserText): readonly UserText[] =>
     names.length === 0
       ? []
       : [
-          `${what}: ${firstFew(names, NAMES_MAX)}; ${names.length > NAMES_MAX ? 'to see all: wn member list; ' : ''}to end one: ${command}`,
+          say`${what}: ${firstFew(names, NAMES_MAX)}; ${names.length > NAMES_MAX ? say`to see all: ${wn('member list')}; ` : ''}to end one: ${command}`,
         ];
   return [
     ...line(
       devices,
       'devices of no member stay, and wn can’t know who has them',
-      'wn device revoke NAME',
+      wn('device revoke', ['NAME']),
     ),
-    ...line(tickets, 'tickets stay, and wn can’t know who has them', 'wn cap revoke ID'),
+    ...line(tickets, 'tickets stay, and wn can’t know who has them', wn('cap revoke', ['ID'])),
   ];
 }
 
@@ -125,10 +125,10 @@ function workLines(
     const names = firstFew(unreached.map(({ name }) => name));
     const wayBack = dryRun
       ? 'to avoid that, run this when they answer'
-      : 'wn quarantine adopt COMMIT brings such work back';
+      : say`${wn('quarantine adopt', ['COMMIT'])} brings such work back`;
     lines.push(
       `nothing was fetched from ${names} (${first.why})`,
-      `work under these rights that this copy lacks ${dryRun ? 'would become' : 'becomes'} void, and leaves the files of others; ${wayBack}`,
+      say`work under these rights that this copy lacks ${dryRun ? 'would become' : 'becomes'} void, and leaves the files of others; ${wayBack}`,
     );
   }
   return lines;
@@ -156,7 +156,7 @@ function voidedEarlierLines({ voidedEarlier = [] }: RevokeResult): readonly User
   return [
     'these are stamped before that point, but void, because a thief can set the clock back:',
     ...ids.map((id, at) => `  ${id} ${firstFew(voidedEarlier[at]!.paths)}`),
-    ...(more > 0 ? [`  and ${more} more in wn quarantine list`] : []),
+    ...(more > 0 ? [say`  and ${more} more in ${wn('quarantine list')}`] : []),
     say`check each with ${wn('show', ['COMMIT'])}; to bring them back: ${wn('quarantine adopt', [...ids])}`,
   ];
 }

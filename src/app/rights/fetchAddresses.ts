@@ -65,7 +65,9 @@ export function adviceOnAddresses(
   const [first = ''] = addresses;
   if (addresses.length > 1) return [];
   if (isSshAddress(first, location.root))
-    return [`whoever joins must log in by SSH at ${first}; for somebody who can’t, use: wn pair`];
+    return [
+      say`whoever joins must log in by SSH at ${first}; for somebody who can’t, use: ${wn('pair')}`,
+    ];
   const [remote] = replica.config.remotes;
   return first === location.root && remote !== undefined
     ? [say`for a ticket that leads to ${remote.url}: ${wn('invite', { via: remote.name })}`]

@@ -9,10 +9,11 @@ import { encodeSignedCap } from '../../caps/cap.js';
 import { DENY_MESSAGES } from '../../caps/reasons.js';
 import type { CapRequest } from '../../caps/request.js';
 import { WnError } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
 import { CAP_DEPTH_MAX } from '../../core/limits.js';
 import { wn, elsewhere, workspacePath, type CommandFlags } from '../../core/hints/commandLine.js';
-import { say, type UserText } from '../../core/phrase.js';
+import { printText, say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { checkMoreRights } from '../group/roster/moreRights.js';
 import { beyondRoleWarning } from './otherRights.js';
@@ -38,7 +39,7 @@ export interface DeviceGrant extends RightResult, GrantEnd {
 export interface GrantResult extends DeviceGrant {
   readonly addresses: readonly string[];
   /** The command to run on that device. */
-  readonly next: string;
+  readonly next: UserText;
   readonly warnings: readonly UserText[];
 }
 
@@ -52,7 +53,7 @@ export async function grantRequestedRights(
   if (request.device === replica.device) {
     throw new WnError('usage', 'this device made that request itself', {
       safe: 'nothing was changed',
-      hint: 'give the line to somebody who may invite others: wn cap grant LINE',
+      hint: say`give the line to somebody who may invite others: ${elsewhere(wn('cap grant', ['LINE']))}`,
     });
   }
   const { terms } = planDelegation(replica, options);
@@ -68,7 +69,7 @@ export async function grantRequestedRights(
     ...granted,
     addresses,
     // A known device has a copy already, so it only needs to sync.
-    next: isNew ? elsewhere(wn('clone', [addresses[0] ?? ''])) : 'wn sync',
+    next: isNew ? elsewhere(wn('clone', [addresses[0] ?? ''])) : elsewhere(wn('sync')),
     warnings: [
       ...(isNew ? warnings : otherTermsWarning(granted, former)),
       ...(await beyondRoleWarning(replica, request.device)),
@@ -106,13 +107,17 @@ function flagsOfRight({ act, path }: RightResult): GrantFlags {
 export function adviceAfterGrant(
   { replica, location }: Repository,
   { addresses, next }: GrantResult,
-): readonly string[] {
+): readonly UserText[] {
   const names = replica.config.remotes.map(({ name }) => name);
   if (names.length === 0) return [];
   if (addresses[0] === location.root)
-    return [`if that device syncs through ${firstFew(names)}, first send the right there: wn sync`];
+    return [
+      say`if that device syncs through ${firstFew(names)}, first send the right there: ${wn('sync')}`,
+    ];
   // This copy doesn't know a device that has joined since its last sync.
-  return next === 'wn sync' ? [] : ['if that device has a copy already, it only runs: wn sync'];
+  return printText(next) === commandName('sync')
+    ? []
+    : [say`if that device has a copy already, it only runs: ${elsewhere(wn('sync'))}`];
 }
 
 /** Commits a capability for a device's own key. Throws `denied`. */

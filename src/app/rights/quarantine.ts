@@ -4,8 +4,10 @@
  */
 import { nonEmpty } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { hlcToHex } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import { commitsInRange, type CommitRef } from '../../repo/history/api.js';
 import { nodeOpsInCommits, stateWithVerdicts } from '../../repo/past/api.js';
 import { type RevokedChange } from '../../repo/upkeep/api.js';
@@ -172,13 +174,13 @@ function changeOf(
   if (adopted.some(isIn)) {
     throw new WnError('invalid', `${name} is adopted already`, {
       safe: 'nothing was changed',
-      hint: 'wn log names the commit that did it, and wn undo takes that back',
+      hint: say`${wn('log')} names the commit that did it, and ${wn('undo')} takes that back`,
     });
   }
   const why =
     record?.state === 'live' ? 'it counts' : 'it is void for another reason than a revoked right';
   throw new WnError('invalid', `${name} can’t be adopted: ${why}`, {
     safe: 'nothing was changed',
-    hint: 'see wn quarantine list, and for what else is void: wn audit',
+    hint: say`see ${wn('quarantine list')}, and for what else is void: ${wn('audit')}`,
   });
 }

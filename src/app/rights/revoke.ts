@@ -10,7 +10,7 @@ import { orNull, WnError, safeAndNext } from '../../core/errors.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
-import { say, joinTexts } from '../../core/phrase.js';
+import { joinTexts, say, type UserText } from '../../core/phrase.js';
 import type { Draft } from '../../repo/draft.js';
 import { requireUnambiguousMatch, type Frontier } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -84,7 +84,7 @@ export async function planRevocation(
     const more = flags.length > 0 ? `add ${flags.join(' or ')}` : 'give --since an earlier time';
     throw new WnError('invalid', `there is nothing to revoke: ${what} has no right here`, {
       safe: 'nothing was changed',
-      hint: `to revoke more, ${more}; to see all rights: wn cap list`,
+      hint: say`to revoke more, ${more}; to see all rights: ${wn('cap list')}`,
     });
   }
   // This error takes precedence over the checks below.
@@ -98,12 +98,12 @@ export async function planRevocation(
   // Scripts must be able to leave a workspace that has never had a claim or a strong commit, so
   // they get a warning instead of an error.
   if (replica.strong.index === 0 && !context.interactive) {
-    await notice(context, `no voter is left once this device has gone: ${undecided.forced}`);
+    await notice(context, say`no voter is left once this device has gone: ${undecided.forced}`);
     return ending;
   }
   throw new WnError('invalid', 'too few voters would be left to decide claims and strong commits', {
     safe: 'nothing was changed',
-    hint: `first ${undecided.steps}; with --force, ${undecided.forced}`,
+    hint: say`first ${undecided.steps}; with --force, ${undecided.forced}`,
   });
 }
 
@@ -143,11 +143,12 @@ function notAllowed(
       ending.mayRevoke(signed, by),
   );
   const names = new Set(able.map(({ cap }) => holderText(holders.show(cap.aud))));
-  const ways = names.size === 0 ? [] : [firstFew([...names])];
+  const ways: UserText[] = names.size === 0 ? [] : [firstFew([...names])];
   if (replica.authority.recoveryKey !== null) {
-    ways.push('anybody with the recovery key (wn recover --key FILE)');
+    ways.push(say`anybody with the recovery key (${wn('recover', { key: 'FILE' })})`);
   }
-  const who = ways.join(', ') || 'only that device itself, with wn device retire';
+  const who =
+    joinTexts(ways, ', ') || say`only that device itself, with ${elsewhere(wn('device retire'))}`;
   const first = new RevocationPlan(replica, [signed], null).mayEnd(signed)
     ? say`${WITHOUT_SINCE_HINT}; who may use --since`
     : safeAndNext('nothing was changed', 'who may');
@@ -177,10 +178,10 @@ function checkAdminRemains(
     : [wn('invite', { act: rightsOfSuccessor(own), expires: '0' }), 'TICKET'];
   const steps = [
     say`invite another one (${invite})`,
-    `let it join (${elsewhere(wn('join', [file]))}) and sync with this device`,
+    say`let it join (${elsewhere(wn('join', [file]))}) and sync with this device`,
     ...(undecided === null ? [] : [undecided.steps]),
   ];
-  const forced = `${who} can invite others${undecided === null ? '' : `, and ${undecided.forced}`}`;
+  const forced = say`${who} can invite others${undecided === null ? '' : say`, and ${undecided.forced}`}`;
   throw new WnError('invalid', 'no administrator of this workspace would be left', {
     safe: 'nothing was changed',
     hint: say`first ${joinTexts(steps, ', then ')}; or add --force: then ${forced}`,
@@ -255,7 +256,7 @@ export function findDeviceByNameOrId(replica: Replica, word: string): DeviceId {
   if (anchor !== undefined) return anchor;
   throw new WnError('not_found', `no device here is called ${word}`, {
     safe: 'nothing was changed',
-    hint: 'give a name or an id as they stand in wn device list; wn pull fetches newer ones',
+    hint: say`give a name or an id as they stand in ${wn('device list')}; ${wn('pull')} fetches newer ones`,
   });
 }
 

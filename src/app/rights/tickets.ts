@@ -28,7 +28,10 @@ export { encodeTicket };
 /** The default lifetime of a ticket. */
 export const DEFAULT_TICKET_LIFETIME_MS = 7 * 86_400_000;
 
-const OTHER_FILE = safeAndNext('nothing was changed', 'name another file: wn invite --out FILE');
+const OTHER_FILE = safeAndNext(
+  'nothing was changed',
+  say`name another file: ${wn('invite', { out: 'FILE' })}`,
+);
 
 export interface TicketOptions extends DelegationOptions {
   readonly via: readonly string[];

@@ -1,6 +1,7 @@
 /** What a CI job can ask of a workspace without a copy. `open.ts` chooses who answers. */
 import { WnError } from '../../core/errors.js';
 import { wn, elsewhere } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { ClaimConflicts } from '../claims/claimConflicts.js';
 import type { ClaimResult, LeaseOptions } from '../claims/claims.js';
 import type { Warn } from '../claims/findCurrent.js';
@@ -88,6 +89,6 @@ export interface RunnerAccess {
 export function needsCopyError(what: string): WnError {
   return new WnError('usage', `${what} needs a copy of the workspace, and --ticket makes none`, {
     safe: 'nothing was changed',
-    hint: `make a copy: ${elsewhere(wn('join', ['TICKET', 'DIR'], { as: 'ci' }))}; then run the command there, without --ticket`,
+    hint: say`make a copy: ${elsewhere(wn('join', ['TICKET', 'DIR'], { as: 'ci' }))}; then run the command there, without --ticket`,
   });
 }

@@ -303,7 +303,7 @@ export class AnchorAccess implements RunnerAccess {
         `no anchor of the ticket answers: ${why}`,
         {
           safe: 'nothing was changed',
-          hint: `try again later; if all anchors have moved, ask for a new ticket: ${newTicketCommand(this.runner)}`,
+          hint: say`try again later; if all anchors have moved, ask for a new ticket: ${newTicketCommand(this.runner)}`,
           cause,
         },
       );

@@ -10,6 +10,7 @@ import { utf8 } from '../../core/bytes.js';
 import { WnError, safeAndNext } from '../../core/errors.js';
 import { hash, signerFromSeed, type Signer } from '../../core/model/crypto.js';
 import { wn, elsewhere } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { capAllowsTags } from '../../repo/tags/api.js';
 import { checkDeviceName } from '../rights/devices.js';
 import type { Context } from '../workspace/context.js';
@@ -74,18 +75,18 @@ export function requireRightToTag(runner: Runner, isStrong: boolean): void {
   const right = capAllowsTags(cap) ? 'strong' : 'execute';
   throw new WnError('denied', `the ticket lacks the right ${right} in the whole workspace`, {
     safe: 'nothing was changed',
-    hint: `servers deploy what a tag names, so make a ticket with that right: ${newTicketCommand(runner, 'write,strong,execute')}`,
+    hint: say`servers deploy what a tag names, so make a ticket with that right: ${newTicketCommand(runner, 'write,strong,execute')}`,
     details: { reason: 'right_to_tag' },
   });
 }
 
 /** How to replace the runner's ticket, with these rights if given. A member's secret comes from the list of members. */
-export function newTicketCommand({ ticket }: Runner, act?: string): string {
+export function newTicketCommand({ ticket }: Runner, act?: string): UserText {
   if (leafOf(ticket.caps).cap.isMember !== true) return elsewhere(wn('invite', { act }));
   const wanted = ticket.act | (act === undefined ? 0 : parseRights(act));
   const set =
     wanted === ticket.act
       ? ''
-      : `${elsewhere(wn('member set', ['NAME'], { act: formatRights(wanted) }))}, then `;
-  return `${set}wn member invite NAME --out FILE`;
+      : say`${elsewhere(wn('member set', ['NAME'], { act: formatRights(wanted) }))}, then `;
+  return say`${set}${elsewhere(wn('member invite', ['NAME'], { out: 'FILE' }))}`;
 }

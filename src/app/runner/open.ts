@@ -3,7 +3,7 @@ import { CLAIM_AGAIN } from '../group/requests/refusals.js';
 import { stopReasonOf } from '../../consensus/strong/draws.js';
 import { WnError, safeAndNext } from '../../core/errors.js';
 import { retry, isRefusedLogin } from '../../core/retry.js';
-import type { UserText } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { EXCHANGE_RETRY_POLICY } from '../remotes/exchangeOne.js';
 import { notice, type Context } from '../workspace/context.js';
 import type { RunnerAccess } from './access.js';
@@ -106,7 +106,7 @@ function wordedForRunner(runner: Runner, error: WnError): WnError {
   // A storage's refusal of the login has its own advice, and so has the right to tag.
   if (code === 'denied' && !isRefusedLogin(error) && details['reason'] !== 'right_to_tag') {
     const text = details['reason'] === 'right' ? 'the ticket lacks the right for that' : message;
-    const next = `if the ticket is revoked or has too few rights, make a new one: ${newTicketCommand(runner, 'write,strong')}`;
+    const next = say`if the ticket is revoked or has too few rights, make a new one: ${newTicketCommand(runner, 'write,strong')}`;
     return reworded(text, safeAndNext('nothing was changed', next));
   }
   // An anchor's hint lacks the job's flags.

@@ -304,7 +304,7 @@ export class TemporaryCopy implements RunnerAccess {
     if (takers.length > 0) return this.confirmStored(takers, timeoutMs);
     const cause = ends.find(({ error }) => error !== null)?.error;
     const why = cause?.message ?? refusedCommitsText(refusedCommits) ?? 'no remote has taken it';
-    return new WnError(cause?.code ?? 'denied', `the change wasn’t stored: ${why}`, {
+    return new WnError(cause?.code ?? 'denied', say`the change wasn’t stored: ${why}`, {
       hint: 'a job without a copy keeps nothing; run the command again',
       cause,
     });
@@ -392,7 +392,7 @@ function incompleteCopyError(
     {
       hint: joinHints(
         hint,
-        `if the ticket’s address is the same storage and no mirror, an administrator can declare that: ${secondAddressCommand(deciding, url)}`,
+        say`if the ticket’s address is the same storage and no mirror, an administrator can declare that: ${secondAddressCommand(deciding, url)}`,
       ),
     },
   );

@@ -6,8 +6,11 @@ import type { Ledger } from '../../consensus/ledger/ledger.js';
 import { encodeRequest } from '../../consensus/strong/request.js';
 import type { Action, Expectation } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
+import { asTyped, wn } from '../../core/hints/commandLine.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { nextHlc } from '../../core/model/hlc.js';
 import { logId, type DeviceId, type LogId, type NodeId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import { Draft, type OpSink } from '../../repo/draft.js';
 import { newestStrongDependency, type FoldedClaim } from '../../repo/fold/api.js';
 import { depsOfChange, frontierNow, type Frontier } from '../../repo/history/api.js';
@@ -240,8 +243,16 @@ export class RunnerPlanner {
     if (node !== null && claim?.owner === this.device) return { node, claim };
     const [message, next, reason] =
       claim === null
-        ? ['is over', 'claim it again if it is free: wn claim PATH', 'fenced']
-        : ['belongs to another device', 'give the same --ticket and --as as to wn claim', 'owner'];
+        ? [
+            'is over',
+            say`claim it again if it is free: ${wn('claim', [asTyped('PATH')])}`,
+            'fenced',
+          ]
+        : [
+            'belongs to another device',
+            `give the same --ticket and --as as to ${commandName('claim')}`,
+            'owner',
+          ];
     throw new WnError('fenced', `the claim with token ${token} ${message}`, {
       safe: 'nothing was changed',
       hint: next,

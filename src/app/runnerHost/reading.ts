@@ -2,6 +2,7 @@
 import { posix } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -68,7 +69,7 @@ export function fileForRunner(
     return { hash: shown.hash, size: target.byteLength, pieces: () => [target] };
   }
   throw new WnError('not_found', `not a file, or not all of it is there: ${path || '.'}`, {
-    hint: 'wn show without --raw says what is there; the device that added a file sends its content with wn sync',
+    hint: `${commandName('show')} without --raw says what is there; the device that added a file sends its content with ${commandName('sync')}`,
     details: state.view.blobOf(node) === null ? {} : { missing: true },
   });
 }

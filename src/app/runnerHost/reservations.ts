@@ -9,10 +9,12 @@ import { toHex, utf8 } from '../../core/bytes.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { hex, list, record, uint, type Decoded } from '../../core/encoding/codec.js';
 import { orNull, WnError } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { hash } from '../../core/model/crypto.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath } from '../../core/model/op.js';
 import { namePlaceholderId } from '../../core/model/strong.js';
+import { say } from '../../core/phrase.js';
 import { register } from '../../crdt/register.js';
 import { pathKey } from '../../crdt/registry.js';
 import type { Replica } from '../../repo/replica.js';
@@ -141,6 +143,6 @@ export function requireOnlyFileAt({ view }: Replica, path: string): void {
   const isFile = view.entry(path)?.type === 'file';
   if (!isFile || view.namedIn(parentPath(path), baseName(path)).length < 2) return;
   throw new WnError('partly', `the file is stored, but somebody else has added ${path}, too`, {
-    hint: 'both texts are kept, so don’t repeat the command; in a copy, see: wn conflicts',
+    hint: say`both texts are kept, so don’t repeat the command; in a copy, see: ${elsewhere(wn('conflicts'))}`,
   });
 }

@@ -1,5 +1,6 @@
 /** Resolves a job's revisions and lists its tags, in an anchor or in the job's temporary copy. */
 import { WnError } from '../../core/errors.js';
+import { say } from '../../core/phrase.js';
 import { isTagName } from '../../core/text/tagName.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { isIdPrefix } from '../../repo/history/api.js';
@@ -23,7 +24,7 @@ async function revisionForRunner(replica: Replica, text: string): Promise<Revisi
   }
   throw new WnError('usage', `with --ticket, a revision is a tag, an id or HEAD, not: ${text}`, {
     safe: 'nothing was changed',
-    hint: 'for other revisions, make a copy: wn join TICKET DIR --as ci',
+    hint: say`for other revisions, make a copy: ${wn('join', ['TICKET', 'DIR'], { as: 'ci' })}`,
   });
 }
 

@@ -5,6 +5,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { WnError, orNull } from '../../core/errors.js';
+import { shell } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { splitWords } from '../../core/text/shellWords.js';
 import { userHomeFolder } from '../../node/home.js';
 import { cronLine, parseCronLine, rewriteCronLine, type CronLine } from './cronLine.js';
@@ -110,7 +112,7 @@ function stoppedDaemon(env: Env): ScheduleObstacle | null {
   const hasSystemd = existsSync('/run/systemd/system');
   return {
     message: 'the cron daemon isn’t running, so the schedule doesn’t sync',
-    repair: `sudo ${hasSystemd ? `systemctl enable --now ${name}` : pathOf(name)}`,
+    repair: shell`sudo ${hasSystemd ? `systemctl enable --now ${name}` : pathOf(name)}`,
   };
 }
 
@@ -124,7 +126,7 @@ function cronIds(env: Env, folder: string | null): readonly string[] {
  * A new line takes the place of the old one, since settings such as MAILTO apply to the lines below
  * them. Throws `usage` if cron can't express the interval or accept a path.
  */
-function installCron(env: Env, plan: SchedulePlan): readonly string[] {
+function installCron(env: Env, plan: SchedulePlan): readonly UserText[] {
   const table = readTable(env).split('\n');
   if (table.at(-1) !== '') table.push('');
   const [old, ...copies] = linesOf(env, table, plan.id);
@@ -138,7 +140,7 @@ function installCron(env: Env, plan: SchedulePlan): readonly string[] {
   ];
 }
 
-function notesOnEdits(old: CronLine, rewritten: string | null): readonly string[] {
+function notesOnEdits(old: CronLine, rewritten: string | null): readonly UserText[] {
   if (rewritten === null)
     return [`couldn’t keep your changes to the crontab’s line, which was: ${old.text}`];
   const { usersTimes, afterMark } = old;
@@ -148,7 +150,7 @@ function notesOnEdits(old: CronLine, rewritten: string | null): readonly string[
       ? `the new interval replaces your times ${usersTimes}; the rest of your changes to the crontab’s line stays`
       : 'kept your changes to the crontab’s line',
     ...(/^(\d?>|[&|;])/.test(afterMark)
-      ? [`${afterMark} has no effect after the # in that line; to move it: crontab -e`]
+      ? [say`${afterMark} has no effect after the # in that line; to move it: ${shell`crontab -e`}`]
       : []),
   ];
 }
@@ -200,7 +202,7 @@ function writeTable(env: Env, table: string): void {
   if (status !== 0) throw refused(stderr);
   if (readTable(env) === table) return;
   throw new WnError('failed', 'crontab did not keep what was written', {
-    hint: 'see what is there (crontab -l), or take a timer: --using systemd',
+    hint: say`see what is there (${shell`crontab -l`}), or take a timer: --using systemd`,
   });
 }
 

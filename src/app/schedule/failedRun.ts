@@ -1,6 +1,7 @@
 /** Remembers why the last scheduled run failed, since nobody may read its output. */
 import { statSync } from 'node:fs';
 import { orNull, tryOr } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { openDiskStorage } from '../../node/disk/storage.js';
 import { repairOf } from '../findings/finding.js';
 import { timeAgoText } from '../results/counted.js';
@@ -65,7 +66,7 @@ export async function lastRunFailure(
   const when = timeAgoText(context.clock.wallMs() - atMs);
   return {
     message: `the last scheduled sync failed ${when}: ${remote ? `${remote}: ` : ''}${message}`,
-    repair: repairOf(failure, 'wn doctor'),
+    repair: repairOf(failure, wn('doctor')),
     ...(remote !== undefined && { remote }),
   };
 }

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { orNull, tryOr, WnError } from '../../core/errors.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { Context } from '../workspace/context.js';
 import {
@@ -23,7 +23,8 @@ export function checkScheduledFolder(context: Context, variablesFile: string | n
   if (exists && variablesFile === null) return;
   if (scheduledLocation(context, variablesFile) !== null) return;
   const moved = variablesFile && renamedHint(context, basename(variablesFile, '.json'));
-  const again = moved || 'if you have moved it, run wn schedule at its new place';
+  const again =
+    moved || say`if you have moved it, run ${elsewhere(wn('schedule'))} at its new place`;
   throw new WnError(
     exists ? 'no_repository' : 'usage',
     `the schedule can’t sync ${cwd}, because ${exists ? 'it is no workspace any more' : 'that folder is gone'}`,

@@ -1,4 +1,5 @@
 /** Finds out whether a new schedule will sync, also after a logout, while its user is still there. */
+import { wn } from '../../core/hints/commandLine.js';
 import { repairOf } from '../findings/finding.js';
 import type { Context } from '../workspace/context.js';
 import { rethrowIfBug } from '../../core/errors.js';
@@ -24,7 +25,7 @@ export async function checkNewSchedule(context: Context): Promise<readonly Sched
   } catch (thrown) {
     const error = rethrowIfBug(thrown);
     const message = `scheduled runs can’t open this copy: ${error.message}`;
-    return [{ message, repair: repairOf(error, 'wn doctor') }];
+    return [{ message, repair: repairOf(error, wn('doctor')) }];
   }
   const [schedule] = readSchedules(context, here.location);
   if (schedule === undefined) return [];

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { WnError } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { SCHEDULE_EVERY_MS_MAX, SCHEDULE_EVERY_MS_MIN } from '../../core/limits.js';
 import type { Clock } from '../../core/ports.js';
 import type { UserText } from '../../core/phrase.js';
@@ -48,7 +49,7 @@ export interface SchedulerProgram {
   obstacle?(env: Env): ScheduleObstacle | null;
 }
 
-type InstallNote = string | readonly string[] | void;
+type InstallNote = UserText | readonly UserText[] | void;
 
 export interface ScheduledLaunch {
   /** Node.js and the script of `wn`. */
@@ -142,7 +143,7 @@ export function scheduleName(id: string): string {
 /** The job for a scheduler that can't add a random delay itself. */
 export function jobOfPlan({ id, folder, words, jitterMs, env, log }: SchedulePlan): SystemJob {
   const jitter = jitterMs === 0 ? [] : ['--jitter', showDuration(jitterMs)];
-  const description = `wn sync of ${folder}`;
+  const description = `${commandName('sync')} of ${folder}`;
   return { name: scheduleName(id), description, words: [...words, ...jitter], env, log };
 }
 

@@ -1,5 +1,7 @@
 /** Schedules and the service of `wn up` have no terminal, so a protected key needs a command or a file. */
 import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { isDeviceKeyProtected } from '../../node/home.js';
 import { withoutQuestions, type Context } from '../workspace/context.js';
 import type { RepositoryLocation } from '../workspace/location.js';
@@ -28,7 +30,7 @@ export async function checkKeyOpensInBackground(
   const failure = await keyFailureInBackground(context, location);
   if (failure === null) return;
   throw new WnError(failure.code, `in the background, ${failure.message}`, {
-    hint: failure.wording.hint ?? 'see: wn help id',
+    hint: failure.wording.hint ?? say`see: ${wn('help', ['id'])}`,
     safe: 'nothing was set up',
   });
 }

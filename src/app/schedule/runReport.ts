@@ -1,7 +1,9 @@
 /** Chooses what a quiet run prints. Cron mails all output, so a failure that lasts is printed once. */
 import { toHex, utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { sha256 } from '../../core/model/crypto.js';
+import { say } from '../../core/phrase.js';
 import { finding, type CopyFinding } from '../findings/finding.js';
 import { noticesIn } from '../findings/presentNotices.js';
 import type { Context } from '../workspace/context.js';
@@ -54,7 +56,7 @@ export async function reportOfRun(
 function lostVariablesProblems(context: Context, file: string | null): readonly RunProblem[] {
   if (file === null || !areVariablesLost(context, file)) return [];
   const message = `${file} is gone, so scheduled runs lack the variables for their logins`;
-  const repair = 'to store them again, run wn schedule as you did before';
+  const repair = say`to store them again, run ${wn('schedule')} as you did before`;
   return [{ ...finding('schedule_stopped', { message, repair }), cause: '' }];
 }
 

@@ -71,7 +71,7 @@ export interface ScheduleListResult {
   /** The variables that a new schedule has left out, because their values expire. */
   readonly notKept: readonly string[];
   /** What else has changed on this machine, such as the user's edits of the crontab's line. */
-  readonly notes: readonly string[];
+  readonly notes: readonly UserText[];
 }
 
 /** Replaces the previous schedule. Throws `usage`, `no_repository` or `failed`. */

@@ -104,7 +104,7 @@ export function vanishedEntry({ env }: Context, { location }: Repository): Sched
   if (!existsSync(variablesFile(env, scheduleId(location))) || !hasScheduler(env)) return null;
   return {
     message: 'the schedule doesn’t sync, because its entry was deleted from the scheduler',
-    repair: 'run wn schedule as you did before; if you want no schedule: wn schedule --remove',
+    repair: say`run ${wn('schedule')} as you did before; if you want no schedule: ${wn('schedule', { remove: true })}`,
   };
 }
 

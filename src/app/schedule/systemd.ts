@@ -4,6 +4,8 @@
  */
 import { existsSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { shell } from '../../core/hints/commandLine.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { readText } from '../../node/disk/readFile.js';
 import { userConfigDir } from '../../node/home.js';
 import {
@@ -29,7 +31,7 @@ import {
   type SystemJob,
 } from './systemJob.js';
 import { writeIfChanged } from './variables.js';
-import { say } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 
 const SPAN = /^# wn-schedule every=(\S+) jitter=(\S+)$/m;
 
@@ -81,7 +83,7 @@ function timerLaunch(env: Env, id: string): ScheduledLaunch | null {
 }
 
 /** Writes the units. Starts the timer if systemd is running. */
-async function installTimer(env: Env, plan: SchedulePlan): Promise<string | undefined> {
+async function installTimer(env: Env, plan: SchedulePlan): Promise<UserText | undefined> {
   const name = scheduleName(plan.id);
   await writeIfChanged(unitFile(env, `${name}.service`), serviceUnit(plan));
   await writeIfChanged(unitFile(env, `${name}.timer`), timerUnit(plan));
@@ -113,17 +115,17 @@ function endsAtLogout(env: Env): ScheduleObstacle | null {
   if (/^Linger=yes$/m.test(stdout ?? '')) return null;
   return {
     message: 'it syncs only while you are logged in',
-    repair: `sudo loginctl enable-linger ${userId()}`,
+    repair: shell`sudo loginctl enable-linger ${userId()}`,
     isAfterLogout: true,
   };
 }
 
 /** Returns a note if it has turned lingering on. Some systems allow that only to root. */
-function lingerIfHeadless(env: Env): string | undefined {
+function lingerIfHeadless(env: Env): UserText | undefined {
   if (endsAtLogout(env) === null) return undefined;
   const { status } = runTool(env, 'loginctl', ['--no-ask-password', 'enable-linger', userId()]);
   return status === 0
-    ? 'your services now also run while you are logged out; to undo that: loginctl disable-linger'
+    ? say`your services now also run while you are logged out; to undo that: ${shell`loginctl disable-linger`}`
     : undefined;
 }
 
@@ -188,7 +190,7 @@ export function timerUnit({ folder, everyMs, jitterMs }: SchedulePlan): string {
   return [
     `# wn-schedule every=${showDuration(everyMs)} jitter=${showDuration(jitterMs)}`,
     '[Unit]',
-    `Description=wn sync of ${escaped(folder)}, every ${showDuration(everyMs)}`,
+    `Description=${commandName('sync')} of ${escaped(folder)}, every ${showDuration(everyMs)}`,
     'Documentation=man:wn-schedule(1)',
     '',
     '[Timer]',

@@ -9,6 +9,8 @@ import { delimiter, dirname, isAbsolute, join, resolve } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
 import { parseJson } from '../../core/encoding/json.js';
 import { tryOr, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { ensureFolder, replaceFileAtomically } from '../../node/disk/durable.js';
 import { toFileError } from '../../node/disk/faults.js';
 import { readSettingsFile } from '../../node/disk/readFile.js';
@@ -174,7 +176,7 @@ export function withStoredVariables(context: Context, file: string): Context {
   if (stored === null) {
     throw new WnError('invalid', `the schedule’s variables can’t be read from ${file}`, {
       safe: 'nothing was synced',
-      hint: 'to store them again, run wn schedule as you did before',
+      hint: say`to store them again, run ${wn('schedule')} as you did before`,
     });
   }
   const variables = withoutEndedAgent(stored);

@@ -7,8 +7,10 @@ import { closeSync, openSync, statSync, type Stats } from 'node:fs';
 import { decodeTicket, redeemTicket, type Ticket } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
+import { shell } from '../../core/hints/commandLine.js';
 import { showWallTime } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import { loadNativeCalls } from '../../node/disk/nativeCalls.js';
 import type { Context } from '../workspace/context.js';
 import { AnchorFolder } from './anchorFolder.js';
@@ -39,7 +41,7 @@ export async function allowWorkspace(
   if (owner === undefined) {
     throw new WnError('not_found', `there is no folder ${root}`, {
       safe: 'nothing was changed',
-      hint: 'give the --root of the anchor, or make a new folder: mkdir -m 700 DIR',
+      hint: say`give the --root of the anchor, or make a new folder: ${shell`mkdir -m 700 DIR`}`,
     });
   }
   return asOwner(root, owner, () => addByTicket(context, new AnchorFolder(root), ticket));

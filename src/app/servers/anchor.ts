@@ -4,7 +4,9 @@
  */
 import { toHex } from '../../core/bytes.js';
 import { nullOn, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import { every } from '../../core/retry.js';
 import type { DhtAccess } from '../../node/dht/access.js';
 import type { DhtListenOptions } from '../../node/dht/dht.js';
@@ -249,7 +251,7 @@ function requireDht(context: Context): DhtAccess {
   if (access !== null) return access;
   throw new WnError('usage', '--dht needs your yes to the public DHT, or a private DHT', {
     safe: 'nothing is served',
-    hint: 'set WN_DHT=HOST:PORT, or run: wn config discovery.internet true',
+    hint: say`set WN_DHT=HOST:PORT, or run: ${wn('config', ['discovery.internet', 'true'])}`,
   });
 }
 

@@ -6,6 +6,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { orNull, WnError } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { parseDevice, parseId, type DeviceId, type WorkspaceId } from '../../core/model/ids.js';
 import { parseSshPublicKey } from '../../node/sshPublicKey.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
@@ -150,7 +151,10 @@ function sizesByWorkspace(file: string, value: unknown): AnchorConfig['quotas'] 
   const entries = Object.entries(value).map(([id, bytes]) => {
     const workspace = orNull(() => parseId(id));
     if (workspace?.length !== WORKSPACE_ID_HEX_CHARS)
-      throw bad(file, `${id} in quotas is no whole id of a workspace, as wn anchor list prints it`);
+      throw bad(
+        file,
+        `${id} in quotas is no whole id of a workspace, as ${commandName('anchor list')} prints it`,
+      );
     return [workspace, size(file, `the quota of ${id}`, bytes)] as const;
   });
   return new Map(entries);

@@ -14,6 +14,7 @@ import { closeSync, existsSync, mkdirSync, openSync, readdirSync, rmSync, statSy
 import { basename, join } from 'node:path';
 import { toHex, utf8 } from '../../core/bytes.js';
 import { orNull, tryOr, WnError } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import {
   parseDevice,
   parseId,
@@ -63,7 +64,7 @@ export class AnchorFolder {
       throw toFileError(error, file);
     });
     if (unlock !== null) return unlock;
-    throw new WnError('busy', `another wn anchor runs with ${this.root}`, {
+    throw new WnError('busy', `another ${commandName('anchor')} runs with ${this.root}`, {
       safe: 'nothing was changed, and that one goes on',
       hint: 'stop it first, or give another --root',
     });

@@ -15,6 +15,7 @@ import {
 } from '../../core/limits.js';
 import { signerFromSeed, type Signer } from '../../core/model/crypto.js';
 import { showDevice, showId, type DeviceId, type WorkspaceId } from '../../core/model/ids.js';
+import { printText, say } from '../../core/phrase.js';
 import type { SecureChannel } from '../../core/ports.js';
 import type { NamedDeviceKey } from '../../node/home.js';
 import type { AnchorMetrics } from '../../node/net/metrics.js';
@@ -365,8 +366,8 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
       case 'cannot_open':
         return this.log.error('failed', { workspace, why: describeError(result.error) });
       case 'unknown_workspace': {
-        const next = `if this anchor should host the workspace, ${ALLOW_HOSTING_HINT}`;
-        return this.logRefusal('workspace', { ...who, next });
+        const next = say`if this anchor should host the workspace, ${ALLOW_HOSTING_HINT}`;
+        return this.logRefusal('workspace', { ...who, next: printText(next) });
       }
       case 'call': {
         if (result.error === null) return;

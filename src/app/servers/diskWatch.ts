@@ -1,6 +1,8 @@
 /** Notices that an anchor can't store. Logs when its disk becomes full, and when it has room again. */
 import { accessSync, constants } from 'node:fs';
 import { isOutOfDescriptors, orNull, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { printText, say } from '../../core/phrase.js';
 import type { Clock } from '../../core/ports.js';
 import { FsyncError } from '../../node/disk/durable.js';
 import { errnoOf, withFileErrors } from '../../node/disk/faults.js';
@@ -86,9 +88,8 @@ export class DiskWatch {
     const isFull = freeBytes < Math.max(afterFailure, this.freeBytesMin());
     if (isFull && !this.wasFull) {
       const why = 'the disk is full; nothing that was acknowledged is lost';
-      const next =
-        'free some space, and the anchor goes on by itself; to see what takes it: wn anchor list --root DIR';
-      this.log.error('disk_full', { root, freeBytes, why, next });
+      const next = say`free some space, and the anchor goes on by itself; to see what takes it: ${wn('anchor list', { root: 'DIR' })}`;
+      this.log.error('disk_full', { root, freeBytes, why, next: printText(next) });
     }
     if (this.wasFull && !isFull) this.log.info('disk_has_room', { root, freeBytes });
     this.wasFull = isFull;

@@ -14,6 +14,8 @@ import type {
 import { unknownOutcomeError } from '../../consensus/driver/waiters.js';
 import type { Attestation, FreshnessInquiry, SignedRequest } from '../../consensus/strong/types.js';
 import { hasCode, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { sleep } from '../../core/retry.js';
 import { voterRemotes } from '../group/contacts.js';
 import { checkReceivedRequests } from '../group/requests/rights.js';
@@ -93,7 +95,7 @@ export class AnchorGuestRoute implements Decider {
     if (voterRemotes(repository, configuration).length > 0) return this.otherVoters;
     throw new WnError('no_quorum', 'this anchor doesn’t vote, and knows no anchor that does', {
       safe: 'nothing was changed',
-      hint: 'to see who decides: wn anchors status; to let this anchor vote: wn anchors add ADDRESS',
+      hint: say`to see who decides: ${wn('anchors status')}; to let this anchor vote: ${wn('anchors add', ['ADDRESS'])}`,
     });
   }
 
@@ -123,7 +125,7 @@ async function confirmMajority(decider: Decider, options: CallOptions): Promise<
     if (!hasCode(cause, 'no_quorum')) throw cause;
     throw new WnError('no_quorum', 'too few anchors answer to decide this', {
       safe: 'nothing was changed',
-      hint: 'try again later; to see who answers: wn anchors status',
+      hint: say`try again later; to see who answers: ${wn('anchors status')}`,
       cause,
     });
   });

@@ -5,7 +5,10 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { nullOn, orNull, WnError, safeAndNext } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { parseDevice, showDevice, showId, type WorkspaceId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import { sleep } from '../../core/retry.js';
 import { openDiskStorage } from '../../node/disk/storage.js';
 import { diskSpaceAt, folderBytes, updateAnchorSpareFile } from '../../node/disk/room.js';
@@ -107,7 +110,7 @@ export function showOrSetOwner(
       if (device === null) {
         throw new WnError('usage', `${key} isn’t the key of a device`, {
           safe: 'nothing was changed',
-          hint: 'give the did:key:… that wn id prints on the new owner’s device',
+          hint: say`give the did:key:… that ${elsewhere(wn('id'))} prints on the new owner’s device`,
         });
       }
       if (config.owners !== null) {
@@ -166,7 +169,7 @@ function inAnchorFolder<T>(
   if (!existsSync(folder.home)) {
     throw new WnError('not_found', `no anchor has run in ${folder.root}`, {
       safe: 'nothing was changed',
-      hint: 'give the --root of wn anchor, as a user who may read it',
+      hint: `give the --root of ${commandName('anchor')}, as a user who may read it`,
     });
   }
   return asOwner(folder.root, statSync(folder.root), () => work(folder));
@@ -197,7 +200,10 @@ function findWorkspace(folder: AnchorFolder, given: string): WorkspaceId {
   const byId = all.filter((id) => isPrefix && showId(id).startsWith(given.toLowerCase()));
   const [found, other] = byId.length > 0 ? byId : all.filter((id) => nameOf(folder, id) === given);
   if (found !== undefined && other === undefined) return found;
-  const hint = safeAndNext('nothing was changed', 'give an id from: wn anchor list --root DIR');
+  const hint = safeAndNext(
+    'nothing was changed',
+    say`give an id from: ${wn('anchor list', { root: 'DIR' })}`,
+  );
   throw found === undefined
     ? new WnError('not_found', `this anchor hosts no workspace ${given}`, { hint })
     : new WnError('usage', `${given} names several workspaces`, { hint });

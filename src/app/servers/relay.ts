@@ -2,7 +2,9 @@
 import { join } from 'node:path';
 import type { SecureContext } from 'node:tls';
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { RELAY_DRAIN_MS } from '../../core/limits.js';
+import { say } from '../../core/phrase.js';
 import { every } from '../../core/retry.js';
 import type { PrivateDhtOptions } from '../../node/dht/privateDht.js';
 import { ensureFolderDurably } from '../../node/disk/durable.js';
@@ -108,7 +110,7 @@ async function openBoxes(context: Context, root: string | undefined): Promise<Ma
   const unlock = await storage.lock('lock');
   if (unlock === null) {
     throw new WnError('busy', `another relay keeps its mailboxes in ${folder}`, {
-      hint: 'give each its own: wn relay --root DIR',
+      hint: say`give each its own: ${wn('relay', { root: 'DIR' })}`,
     });
   }
   for (const file of await storage.temporaryFiles()) await storage.remove(file);

@@ -10,6 +10,7 @@ import { overrideChannel } from '../../core/channels.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { onAbort } from '../../core/listeners.js';
 import { showDevice, type DeviceId, type WorkspaceId } from '../../core/model/ids.js';
+import { printTextsIn } from '../../core/phrase.js';
 import type { SecureChannel } from '../../core/ports.js';
 import type { CommitRun } from '../../repo/history/api.js';
 import { CheckpointStore, peerCheckpointPath } from '../../sync/checkpointStore.js';
@@ -195,7 +196,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       // The sync session also refuses the kinds of call that this host doesn't take.
       const report = await this.exchange(workspace, greeting.channel, caller, 'answer');
       const problem = await shared.read(() => sessionProblem(shared.replica, report));
-      return { kind: 'exchange', report, problem };
+      return { kind: 'exchange', report, problem: printTextsIn(problem) };
     } finally {
       workspace.release();
     }

@@ -7,8 +7,10 @@
  */
 import { getOrInsert } from '../../core/collections.js';
 import { hasCode, isBadSector, isOutOfDescriptors, WnError } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
+import { printText } from '../../core/phrase.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { isWriteBlocked, sleep } from '../../core/retry.js';
 import { FsyncError } from '../../node/disk/durable.js';
@@ -210,7 +212,7 @@ export class AnchorVoters {
       return log.warn('votes_lost', {
         workspace,
         why: 'its data was put back from a snapshot',
-        next: 'it votes again once all other members have answered it; if that lasts, on a member: wn anchors status',
+        next: `it votes again once all other members have answered it; if that lasts, on a member: ${commandName('anchors status')}`,
       });
     }
     log.warn('votes_lost', {
@@ -271,7 +273,7 @@ export class AnchorVoters {
     this.options.log.error('cannot_vote', {
       workspace: showId(ws),
       why: 'its data was copied, restored or made anew after it began to vote, so it may have forgotten its votes',
-      next: 'on a member, to see what to type: wn anchors status',
+      next: `on a member, to see what to type: ${commandName('anchors status')}`,
     });
   }
 
@@ -346,7 +348,11 @@ export class AnchorVoters {
     if (this.stopping.signal.aborted) return;
     // `damageWatch.ts` logs damage.
     if (isForkedError(error) && known?.isForked !== true)
-      log.error('forked', { workspace: showId(workspace), why: FORKED_TEXT, next: FORKED_REPAIR });
+      log.error('forked', {
+        workspace: showId(workspace),
+        why: FORKED_TEXT,
+        next: printText(FORKED_REPAIR),
+      });
     const restart = (): void => void this.look(workspace).catch(onError);
     this.waiting.set(workspace, {
       isForked: isForkedError(error),

@@ -5,6 +5,7 @@
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { erasedEntries } from '../../consensus/purge/eraseLedger.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { hasUnerasedCommits } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
@@ -62,6 +63,6 @@ export async function purgeNotesAfterExchange(
   const group = mode === 'sync' && new ConsensusClient(context, repository);
   const result = group && (await purgeLateContent(group, STRONG_TIMEOUT_MS).catch(rethrowIfBug));
   if (!(result instanceof WnError)) return [];
-  const failure = `edits of a purged file have arrived; they are hidden, and the next wn sync tries again to erase them: ${result.message}`;
+  const failure = `edits of a purged file have arrived; they are hidden, and the next ${commandName('sync')} tries again to erase them: ${result.message}`;
   return [failure];
 }

@@ -119,7 +119,7 @@ export async function settleVoidDecisions(
   return [
     ...own.map(({ count }) => say`${voidDecisionsText('this copy', count)}; ${VOID_REPAIR}`),
     ...(raised instanceof WnError ? [] : raised.map(raisedText)),
-    ...stopped.map((number) => `${drawsStoppedText(replica, number)}; ${RAISE_REPAIR}`),
+    ...stopped.map((number) => say`${drawsStoppedText(replica, number)}; ${RAISE_REPAIR}`),
   ];
 }
 

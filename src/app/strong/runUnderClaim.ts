@@ -1,7 +1,7 @@
 /** Runs the command of `wn claim -- COMMAND`, and hands its work in. A `LeaseKeeper` keeps the claim. */
 import { join } from 'node:path';
 import { orNull, WnError, rethrowIfBug, type ExitCode } from '../../core/errors.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { shell, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
@@ -171,7 +171,7 @@ class ClaimEnding {
     if (commitFault !== null) {
       const isHeld = commitFault.code !== 'fenced';
       const next = isHeld
-        ? say`while the claim lasts: ${wn('commit', { token })} && ${wn('release', { token })}; later: `
+        ? say`while the claim lasts: ${shell`${wn('commit', { token })} && ${wn('release', { token })}`}; later: `
         : 'to send them: ';
       const message = `the command succeeded, but its changes aren’t committed: ${commitFault.message}`;
       throw new WnError(commitFault.code, message, {

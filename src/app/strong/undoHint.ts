@@ -4,6 +4,7 @@
  */
 import { isLowering, type NumberWrite } from '../../consensus/strong/draws.js';
 import { WnError, joinHints, safeAndNext } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { showHlc } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
 import { asTyped, wn, workspacePath, type PathArgument } from '../../core/hints/commandLine.js';
@@ -61,10 +62,14 @@ export async function refuseUndoOfStrongCommit(
       hint: joinHints(safeAndNext('nothing was changed'), further),
     });
   }
-  throw new WnError('invalid', `${id} is a strong commit, which wn undo can’t take back`, {
-    safe: 'nothing was changed',
-    hint: joinHints(await undoAdvice(repository, commit), further),
-  });
+  throw new WnError(
+    'invalid',
+    `${id} is a strong commit, which ${commandName('undo')} can’t take back`,
+    {
+      safe: 'nothing was changed',
+      hint: joinHints(await undoAdvice(repository, commit), further),
+    },
+  );
 }
 
 function name({ id }: { readonly id: string }): string {

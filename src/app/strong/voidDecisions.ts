@@ -11,6 +11,7 @@ import {
 } from '../../consensus/strong/request.js';
 import type { Request } from '../../consensus/strong/types.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { payloadsIn } from '../../core/model/frame.js';
 import { showTime } from '../../core/model/hlc.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
@@ -44,7 +45,7 @@ import { isContentWrite, mergeVoidContent, type VoidRequest } from './voidTexts.
 export const VOID_ID_CHARS = 10;
 
 const ONLY_DRAWS = 'it has only draws';
-const NOTHING_TO_REPEAT = 'a draw needs no repeat, because wn sync raises its counter';
+const NOTHING_TO_REPEAT = `a draw needs no repeat, because ${commandName('sync')} raises its counter`;
 const COPY_BY_HAND = 'copy what you need into that file, but leave its counters as they are';
 
 export interface VoidChange {

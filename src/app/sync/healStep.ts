@@ -1,5 +1,6 @@
 /** The parts of a sync that concern damage. The exchange itself brings the lost data back. */
 import { isDamagedDataError, WnError } from '../../core/errors.js';
+import { say } from '../../core/phrase.js';
 import type { Remote } from '../../repo/config/api.js';
 import { SharedReplica } from '../../sync/shared.js';
 import type { ExchangeResult } from '../remotes/exchangeAll.js';
@@ -74,7 +75,7 @@ export function withDamageReport({ replica }: Repository, result: ExchangeResult
   // A session ends with this as its error. A storage or a bundle has no session.
   const isUntold = isForked(replica) && !result.ends.some(({ error }) => isForkedError(error));
   const fork = isUntold
-    ? [{ kind: 'decision' as const, message: `${FORKED_TEXT}; ${FORKED_REPAIR}` }]
+    ? [{ kind: 'decision' as const, message: say`${FORKED_TEXT}; ${FORKED_REPAIR}` }]
     : [];
   return { ...result, ...withGaps([...losses, ...lost, ...fork, ...(result.gaps ?? [])]) };
 }

@@ -1,6 +1,7 @@
 /** Checks that `wn pull --old-versions` has got them all, because the user may wipe the remote next. */
 import { EXIT } from '../../core/errors.js';
-import { joinTexts } from '../../core/phrase.js';
+import { shell, wn } from '../../core/hints/commandLine.js';
+import { joinTexts, say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { chunkPlanOf, missingOldVersions } from '../../repo/upkeep/api.js';
 import { FETCH_OLD_VERSIONS, oldVersionsText } from '../results/oldVersions.js';
@@ -15,7 +16,7 @@ export async function partlyIfOldVersionsMissing(
   const { length } = await missingOldVersions(replica);
   if (length === 0) return pulled;
   const result = resultOf(pulled);
-  const lack = `this copy still lacks ${oldVersionsText(length)}${causeAndCure(replica, result)}`;
+  const lack = say`this copy still lacks ${oldVersionsText(length)}${causeAndCure(replica, result)}`;
   if (!(pulled instanceof ResultWithExitCode))
     return new ResultWithExitCode(result, EXIT.partly, lack);
   return new ResultWithExitCode(
@@ -25,7 +26,7 @@ export async function partlyIfOldVersionsMissing(
   );
 }
 
-function causeAndCure(replica: Replica, { remotes }: SyncResult): string {
+function causeAndCure(replica: Replica, { remotes }: SyncResult): UserText {
   if (chunkPlanOf(replica) !== null)
     return ', because this disk is too full; keep the data of your remotes, free some space here, and repeat the command';
   if (remotes.some(({ ok }) => !ok))
@@ -34,6 +35,6 @@ function causeAndCure(replica: Replica, { remotes }: SyncResult): string {
     (remote) => !remotes.some(({ name }) => name === remote.name),
   );
   return others.length > 0 && remotes.length > 0
-    ? `; to ask the other remotes, too: ${FETCH_OLD_VERSIONS}`
-    : ', which no remote has; find a copy or storage with the whole history, then run: wn remote add NAME ADDRESS && wn pull --old-versions';
+    ? say`; to ask the other remotes, too: ${FETCH_OLD_VERSIONS}`
+    : say`, which no remote has; find a copy or storage with the whole history, then run: ${shell`${wn('remote add', ['NAME', 'ADDRESS'])} && ${wn('pull', { 'old-versions': true })}`}`;
 }

@@ -1,6 +1,7 @@
 /** The last step of a sync: builds its result, and chooses the exit code. */
 import { nonEmpty } from '../../core/collections.js';
 import { EXIT, WnError, joinHints, messageAndHint } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { isRetryable } from '../../core/retry.js';
 import { joinTexts, say, type UserText } from '../../core/phrase.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -279,8 +280,8 @@ function withExitCode(
   if (undelivered !== null)
     return new ResultWithExitCode(result, EXIT.conditionNotMet, undelivered);
   if (!failOnConflict || result.conflicts === 0) return result;
-  const open = `${countWithNoun(result.conflicts, 'conflict')} open: see wn conflicts`;
-  return new ResultWithExitCode(result, EXIT.conditionNotMet, `${open}; the rest is done`);
+  const open = say`${countWithNoun(result.conflicts, 'conflict')} open: see ${wn('conflicts')}`;
+  return new ResultWithExitCode(result, EXIT.conditionNotMet, say`${open}; the rest is done`);
 }
 
 async function resultOf(

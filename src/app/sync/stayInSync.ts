@@ -1,5 +1,6 @@
 /** Runs `wn sync --follow`. */
 import { WnError, messageAndHint } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import type { Remote } from '../../repo/config/api.js';
 import { RemoteSupervisor } from '../live/follow.js';
 import type { Context } from '../workspace/context.js';
@@ -15,7 +16,7 @@ import { endpointOrNull } from '../remotes/endpoint.js';
 import { warnOfUndelivered } from '../remotes/fileTrouble.js';
 import { presentNotices, untoldNotices } from '../findings/presentNotices.js';
 import { semaphore } from '../../core/pool.js';
-import { printText, type UserText } from '../../core/phrase.js';
+import { printText, say, type UserText } from '../../core/phrase.js';
 import { invocationOf } from '../workspace/invocation.js';
 import { chooseRemotes, isWanted, NO_REMOTE } from './chooseRemotes.js';
 import { commitBeforeExchange } from './commitStep.js';
@@ -47,9 +48,9 @@ export async function stayInSync(
   const warn = (text: UserText): Promise<void> =>
     context.stderr.write(`${escapeTerminal(printText(text, invocationOf(context)))}\n`);
   if (options.commit !== null && !commitsSaves)
-    await warn('under a claim, wn commits only once; for later changes, run wn commit');
+    await warn(say`under a claim, wn commits only once; for later changes, run ${wn('commit')}`);
   await withLiveWorkspace(context, repository, (live) => {
-    const tell = (text: string): void =>
+    const tell = (text: UserText): void =>
       void warn(text).catch((error: unknown) => live.fail(error));
     watchDamage(live, tell);
     watchVoidDecisions(live, tell);

@@ -46,7 +46,7 @@ export interface TaskClosed extends TaskChanged {
   readonly refused?: readonly SkippedPath[];
 }
 
-export const UNSENT_TEXT = 'no remote has this change yet; to send it: wn sync';
+export const UNSENT_TEXT = say`no remote has this change yet; to send it: ${wn('sync')}`;
 
 export async function addTask(
   context: Context,

@@ -1,5 +1,7 @@
 /** Finds tasks for the commands on tasks and for `wn mcp`, and describes them briefly. */
 import { orNull, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { toJson } from '../../tree/fields/field.js';
 import { STATUS } from '../../tree/fields/taskRules.js';
@@ -64,7 +66,7 @@ export function taskNamed(repository: Repository, word: string): Task {
   if (task !== null) return task;
   throw new WnError('not_found', `there is no task ${shellQuoteIfNeeded(word)}`, {
     safe: 'nothing was changed',
-    hint: 'see wn list; a new file is known once it is committed',
+    hint: say`see ${wn('list')}; a new file is known once it is committed`,
   });
 }
 

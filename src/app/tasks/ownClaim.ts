@@ -1,7 +1,9 @@
 /** Finds the claim under which `wn note` and `wn close` work, so that nobody has to type a token. */
 import { STRONG_LEASE_MS_DEFAULT } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import type { NodeId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { TaskReadiness } from '../../tree/tasks/readiness.js';
 import type { Task } from '../../tree/tasks/references.js';
@@ -65,7 +67,7 @@ export async function chooseTask(
     const taker = holderName(repository, task.node, last);
     throw new WnError('fenced', `your claim on ${task.path} ran out, and ${taker} took the task`, {
       safe: 'nothing was changed',
-      hint: 'take another: wn claim --next ready',
+      hint: say`take another: ${wn('claim', { next: 'ready' })}`,
     });
   }
   const held = claimOn(replica, task.node);
@@ -102,6 +104,6 @@ function onlyOne({ view }: Replica, claims: readonly { readonly node: NodeId }[]
     task === undefined ? 'have claimed no task' : `have claimed ${others.length + 1} tasks`;
   throw new WnError('usage', `you ${why}`, {
     safe: 'nothing was changed',
-    hint: 'name the task by its path; to see the claims: wn list claimed',
+    hint: say`name the task by its path; to see the claims: ${wn('list', ['claimed'])}`,
   });
 }

@@ -2,13 +2,14 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
+import { printText } from '../../core/phrase.js';
 import { ensureFolder, replaceFileAtomically } from '../../node/disk/durable.js';
 import { readSettingsFile } from '../../node/disk/readFile.js';
 import { resolveTyped, relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import { gitFolder, gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import { declareTypes } from '../../tree/fields/declareTypes.js';
 import { STATUS } from '../../tree/fields/taskRules.js';
-import { elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import type { Context } from '../workspace/context.js';
 import {
   findRepositoryOrNull,
@@ -96,13 +97,13 @@ description: Take, note and finish the tasks of this project with wn. Use when a
 function howToAdd(where: string, { prefix, type }: ReturnType<typeof placeOfNewTasks>): string {
   const { id = null, blockedBy = 'blocked_by' } = type?.task ?? {};
   const command = (name: string, flags: string): string =>
-    `\`${elsewhere(wn('new', [workspacePath(where + name)]))} ${flags}--body "text"\``;
+    `\`${printText(wn('new', [workspacePath(where + name)]))} ${flags}--body "text"\``;
   const waits = (blocker: string): string =>
     `with \`--set ${blockedBy}+=${blocker}\` if it must wait.`;
   if (id === null) return `${command(`${prefix}NAME.md`, '')}, ${waits('PATH')}`;
   const start = prefix || 'task-';
   const fields = `--set ${id}=${start.toUpperCase()}NUMBER --set title="title" `;
-  return `${command(`${start}NUMBER - NAME.md`, fields)}, ${waits('ID')} NUMBER is one more than the highest in \`${elsewhere(wn('list', { fields: id, limit: 0 }))}\`.`;
+  return `${command(`${start}NUMBER - NAME.md`, fields)}, ${waits('ID')} NUMBER is one more than the highest in \`${printText(wn('list', { fields: id, limit: 0 }))}\`.`;
 }
 
 function instructions(where: string, adding: string): string {

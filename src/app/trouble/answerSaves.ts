@@ -1,5 +1,7 @@
 /** Carries out the answers about saves that lacked received changes. */
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { CommitOutcome } from '../../tree/commit/commitTypes.js';
 import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
@@ -41,7 +43,7 @@ export async function answerStaleSaves(
   if (notes.length + uncommitted.length === 0) {
     throw new WnError('not_found', `there is no stale save to ${answer} at ${under || '.'}`, {
       safe: 'nothing was changed',
-      hint: 'to list them: wn conflicts',
+      hint: say`to list them: ${wn('conflicts')}`,
     });
   }
   const changesFile = ({ kind }: StaleSaveNote): boolean =>

@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { isDataFile } from '../../crdt/merge/data/mergeData.js';
 import { deviceNameOrShortKey, shortTime } from '../results/authorship.js';
 import { inItsLine, type ConflictResult, type LosingValue } from '../results/conflict.js';
@@ -232,7 +233,7 @@ function lostVersions({ kind, path, lost, place }: ConflictResult): readonly str
       `The other version, by ${author(side)}:`,
       block(
         isWholeFile
-          ? `${valueText(side.value)}; to get them: ${command}`
+          ? say`${valueText(side.value)}; to get them: ${command}`
           : inItsLine(place, side.value),
       ),
     ];

@@ -1,8 +1,9 @@
 /** Shows each conflict and each lasting problem once on the desktop. */
 import { basename } from 'node:path';
 import { adviceText, rethrowIfBug, messageAndHint, type WnError } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import type { Storage } from '../../core/ports.js';
-import { printText } from '../../core/phrase.js';
+import { joinTexts, printText, say, type UserText } from '../../core/phrase.js';
 import { settingOf } from '../../repo/config/api.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import { CONFLICTS_FILE } from '../../tree/scan/ignore.js';
@@ -116,7 +117,9 @@ export async function notifyOfProblems(
     await writeJsonCache(storage, `problems-${source}.json`, record).catch(rethrowIfBug);
   const texts = due.map(notificationText);
   const shown =
-    texts.length > AT_ONCE_MAX ? [`${texts[0]} (and ${texts.length - 1} more problems)`] : texts;
+    texts.length > AT_ONCE_MAX
+      ? [say`${texts[0]!} (and ${texts.length - 1} more problems)`]
+      : texts;
   for (const text of shown) await notify(context, repository, text);
   return record;
 }
@@ -147,7 +150,9 @@ export class OutageNotifier {
     this.isNotified = true;
     const why =
       code === 'no_repository'
-        ? `${root} is gone; syncing goes on when it is back; if you have moved it, run wn up at its new place`
+        ? printText(
+            say`${root} is gone; syncing goes on when it is back; if you have moved it, run ${elsewhere(wn('up'))} at its new place`,
+          )
         : messageAndHint({ message, hint });
     void context.notify(
       `wn: ${basename(root)}`,
@@ -183,16 +188,16 @@ const LEADS: Partial<Record<LiveProblem['kind'], (subject: string) => string>> =
   remote: (name) => `Syncing with ${name} keeps failing`,
 };
 
-function notificationText({ kind, subject, message, hint }: LiveProblem): string {
+function notificationText({ kind, subject, message, hint }: LiveProblem): UserText {
   const page = kind === 'held_back' ? `or answer in ${CONFLICTS_FILE}` : [];
-  return `${LEADS[kind]?.(subject)}: ${[message, hint ?? [], page].flat().join('; ')}`;
+  return say`${LEADS[kind]?.(subject) ?? subject}: ${joinTexts([message, hint ?? [], page].flat(), '; ')}`;
 }
 
 export async function notify(
   context: Context,
   { replica, location }: Repository,
-  text: string,
+  text: UserText,
 ): Promise<void> {
   if (!settingOf(replica.config, 'notify.desktop')) return;
-  await context.notify(`wn: ${basename(location.root)}`, text, context.env);
+  await context.notify(`wn: ${basename(location.root)}`, printText(text), context.env);
 }

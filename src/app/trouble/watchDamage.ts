@@ -1,4 +1,5 @@
 /** Reads a live workspace's data again, a slice each hour. Its syncs do the healing. */
+import { joinTexts, printText, type UserText } from '../../core/phrase.js';
 import { SCRUB_INTERVAL_MS, UpkeepBudget } from '../../repo/upkeep/api.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
 import { damageOfCopy, damageText, healedText } from '../results/damage.js';
@@ -8,7 +9,7 @@ import { checkForDamage, DAMAGE_LOOK_MS, logHealing } from '../workspace/healing
 /** Damage that another device heals within this time needs nobody's attention. */
 const NOTIFY_AFTER_MS = 10 * 60_000;
 
-export function watchDamage(live: LiveWorkspace, log: (text: string) => void): void {
+export function watchDamage(live: LiveWorkspace, log: (text: UserText) => void): void {
   const { context, repository, shared, signal } = live;
   const { clock } = context;
   const { replica, work } = repository;
@@ -26,9 +27,12 @@ export function watchDamage(live: LiveWorkspace, log: (text: string) => void): v
       log(healedText(healed));
       live.files.schedule();
     });
-    const text = (await live.read(() => damageOfCopy(replica))).map(damageText).join('; ');
-    if (text !== known.text) {
-      known = { text, notifyAtMs: text === '' ? Infinity : clock.monotonicMs() + NOTIFY_AFTER_MS };
+    const text = joinTexts((await live.read(() => damageOfCopy(replica))).map(damageText), '; ');
+    if (printText(text) !== known.text) {
+      known = {
+        text: printText(text),
+        notifyAtMs: text === '' ? Infinity : clock.monotonicMs() + NOTIFY_AFTER_MS,
+      };
       if (text !== '') log(text);
     }
     if (clock.monotonicMs() >= known.notifyAtMs) {

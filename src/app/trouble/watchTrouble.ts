@@ -1,7 +1,8 @@
 /** Keeps the conflicts file and the notifications of a live workspace current. */
 import type { BackgroundTask } from '../../core/backgroundTask.js';
 import { adviceText, orNull, WnError, rethrowIfBug } from '../../core/errors.js';
-import { printText } from '../../core/phrase.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { printText, say, type UserText } from '../../core/phrase.js';
 import { privacyChanges, privacyAdvice } from '../../tree/commit/privacyChanges.js';
 import { conflictsOfFile, listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
 import { CONFLICTS_FILE } from '../../tree/scan/ignore.js';
@@ -121,7 +122,7 @@ export function watchTakenOut(live: LiveWorkspace, log: (text: string) => unknow
 }
 
 /** Tells the user at the desktop, and by `log`, when a save has changed the private bit of a stored path. */
-export function watchPrivacyChanges(live: LiveWorkspace, log: (text: string) => unknown): void {
+export function watchPrivacyChanges(live: LiveWorkspace, log: (text: UserText) => unknown): void {
   const { context, repository } = live;
   let reported = new Set(privacyChanges(repository.replica).map(({ path }) => path));
   const task = live.start(async () => {
@@ -129,8 +130,8 @@ export function watchPrivacyChanges(live: LiveWorkspace, log: (text: string) => 
     const [first, ...others] = paths.filter(({ path }) => !reported.has(path));
     reported = new Set(paths.map(({ path }) => path));
     if (first === undefined) return undefined;
-    const more = others.length > 0 ? `; wn status lists ${others.length} more` : '';
-    const text = printText(adviceText(privacyAdvice(first))) + more;
+    const more = others.length > 0 ? say`; ${wn('status')} lists ${others.length} more` : '';
+    const text = say`${printText(adviceText(privacyAdvice(first)))}${more}`;
     await log(text);
     await notify(context, repository, text);
     return undefined;

@@ -1,4 +1,7 @@
 /** Ends `wn up` for a workspace that this device has left. */
+import { wn } from '../../core/hints/commandLine.js';
+import { commandName } from '../../core/hints/commandName.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { sleep } from '../../core/retry.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
@@ -9,9 +12,8 @@ const TELL_DEVICES_MS = 3_000;
 const JUST_NOW_MS = 1_000;
 const LOOK_MS = 100;
 
-const ENDED = 'wn up has told the connected devices, and no longer syncs this workspace';
-const STILL_UP =
-  'no other device is connected, so wn up goes on until you run wn down; do that after one was online';
+const ENDED = `${commandName('up')} has told the connected devices, and no longer syncs this workspace`;
+const STILL_UP = say`no other device is connected, so ${commandName('up')} goes on until you run ${wn('down')}; do that after one was online`;
 
 /**
  * Gives `wn up` a moment to tell the connected devices, and then takes the workspace down. It stays
@@ -20,7 +22,7 @@ const STILL_UP =
 export async function takeDownAfterLeaving(
   context: Context,
   repository: Repository,
-): Promise<string | null> {
+): Promise<UserText | null> {
   const { clock } = context;
   const untilMs = clock.monotonicMs() + TELL_DEVICES_MS;
   const sinceMs = clock.wallMs() - JUST_NOW_MS;

@@ -1,4 +1,5 @@
 /** A folder that goes up syncs files of any kind: the preview before the question, and the setting. */
+import { asTyped, wn } from '../../core/hints/commandLine.js';
 import { sizeText } from '../../core/text/sizes.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
@@ -53,7 +54,9 @@ export function previewFolder(context: Context): readonly UserText[] {
     `to sync: ${countWithNoun(files.length, 'file')}, ${sizeText(bytes)}`,
     ...shown.map(({ path, why }) => say`${path} stays behind: ${why}`),
     ...(more > 0
-      ? [`… and ${countWithNoun(more, 'more path')}; later, wn status PATH says why`]
+      ? [
+          say`… and ${countWithNoun(more, 'more path')}; later, ${wn('status', [asTyped('PATH')])} says why`,
+        ]
       : []),
   ];
 }

@@ -1,5 +1,7 @@
 /** What `wn up` does in the background beside syncing: purges, starting points, and warnings. */
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { advertisedLogHeads } from '../../repo/runs.js';
 import { UpkeepBudget } from '../../repo/upkeep/api.js';
@@ -87,6 +89,6 @@ export function isolationProblem(
     return null;
   const name = replica.authority.deviceOf(last.device).name ?? 'the other device';
   const message = `${name} was last seen more than a day ago`;
-  const hint = 'turn it on while this device is on; wn status says why it isn’t reached';
+  const hint = say`turn it on while this device is on; ${wn('status')} says why it isn’t reached`;
   return { kind: 'isolated', subject: '', message, hint, sinceMs: nowMs };
 }

@@ -4,8 +4,11 @@
  */
 import { toHex } from '../../core/bytes.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { SERVE_DRAIN_MS } from '../../core/limits.js';
 import type { DeviceId, WorkspaceId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { backOffMs, type BackOff } from '../../core/retry.js';
 import { WakeableSleep } from '../../core/wakeUp.js';
@@ -71,8 +74,8 @@ interface Slot {
  */
 export async function runUpProcess(context: Context, options: UpProcessOptions): Promise<void> {
   const registry = new UpRegistry(context);
-  const taken = new WnError('busy', 'wn up runs already for this device', {
-    hint: 'to add this workspace to that process, run: wn up',
+  const taken = new WnError('busy', `${commandName('up')} runs already for this device`, {
+    hint: say`to add this workspace to that process, run: ${wn('up')}`,
   });
   const unlock = await lockForUp(context, () => registry.lock(), taken);
   const limited = { ...context, bandwidth: bandwidthOfUp(context) };

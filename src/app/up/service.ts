@@ -13,9 +13,10 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { commandName } from '../../core/hints/commandName.js';
 import { sleep } from '../../core/retry.js';
 import { wn } from '../../core/hints/commandLine.js';
-import type { UserText } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { ensureFolder } from '../../node/disk/durable.js';
 import { deviceHomeFolder, upLogFile } from '../../node/home.js';
 import { isStandalone } from '../../node/standalone.js';
@@ -53,8 +54,7 @@ type ManagerName = keyof typeof MANAGERS;
 
 const UPGRADE_CHECK_MS = 5_000;
 const LOG_BYTES_MAX = 1024 * 1024;
-const DETACHED_NOTE =
-  'no service could be started here, so syncing ends when this machine restarts; then run wn up again';
+const DETACHED_NOTE = say`no service could be started here, so syncing ends when this machine restarts; then run ${wn('up')} again`;
 
 export interface InstalledService {
   readonly kind: ManagerName | 'detached';
@@ -66,7 +66,7 @@ export interface InstalledService {
 export async function installService({ env, clock }: Context): Promise<InstalledService> {
   const job: SystemJob = {
     name: serviceName(env),
-    description: 'wn up: syncs workspaces in the background',
+    description: `${commandName('up')}: syncs workspaces in the background`,
     words: [...wnProgram(env), 'up', '--service'],
     env: startVariables(env),
     log: upLogFile(env),
@@ -144,12 +144,15 @@ export function loginVariablesFile(env: Env, root: string): string {
  * Stores the shell's variables for the logins of the workspace in `root`. Each workspace has its
  * own. Returns a warning if some can't be kept.
  */
-export async function storeLoginVariables({ env }: Context, root: string): Promise<string | null> {
+export async function storeLoginVariables(
+  { env }: Context,
+  root: string,
+): Promise<UserText | null> {
   await storeVariables(env, loginVariablesFile(env, root));
   const names = expiringVariables(env).join(', ');
   return names === ''
     ? null
-    : `wn doesn’t keep ${names}, because these keys expire; for a bucket, set AWS_PROFILE and run wn up again`;
+    : say`wn doesn’t keep ${names}, because these keys expire; for a bucket, set AWS_PROFILE and run ${wn('up')} again`;
 }
 
 export function forgetLoginVariables({ env }: Context, root: string): void {

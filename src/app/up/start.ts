@@ -1,9 +1,11 @@
 /** `wn up` and `wn down`: change the list of workspaces, and wait until the process has followed. */
 import { WnError, receivedHint, rethrowIfBug } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { checkOwner } from '../../node/disk/trustedRoot.js';
 import { sleep } from '../../core/retry.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
-import { say, type UserText } from '../../core/phrase.js';
+import { printText, say, type UserText } from '../../core/phrase.js';
 import { readConfig } from '../../repo/config/api.js';
 import { makeWorkspace } from '../copies/create.js';
 import { prepareForNotesPrograms } from '../copies/notesPrograms.js';
@@ -36,6 +38,7 @@ import {
 import { forgetUpState } from '../live/upState.js';
 import { previewFolder } from './allFiles.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
+import { invocationOf } from '../workspace/invocation.js';
 
 const LOOK_MS = 50;
 /** After an upgrade, opening a large workspace may include rebuilding its index. */
@@ -75,7 +78,8 @@ export async function findOrOfferWorkspace(
   const isOffered = interactive && !env['WN_DIR'] && findRepositoryOrNull(cwd, env) === null;
   if (isOffered) for (const line of previewFolder(context)) await note(line);
   const text = `${cwd} is no workspace yet. Make it one, and sync these files`;
-  if (!isOffered || !(await prompter.confirm(context, { text, flag: 'wn init' })))
+  const flag = printText(wn('init'), invocationOf(context));
+  if (!isOffered || !(await prompter.confirm(context, { text, flag })))
     return migrateOutOfWorktree(findRepository(cwd, env));
   const options = { folder: '.', noRecoveryKey: false, here: false };
   const { location, recoveryKey } = await makeWorkspace(context, options);
@@ -102,10 +106,14 @@ export async function bringUp(
   if (!isForeground) await checkKeyOpensInBackground(context, location);
   await askAboutInternet(context);
   if (isForeground && listen !== undefined) {
-    throw new WnError('busy', 'wn up --foreground runs, and keeps the address that it was given', {
-      safe: 'nothing was changed',
-      hint: 'leave out --listen, or stop that process first',
-    });
+    throw new WnError(
+      'busy',
+      `${commandName('up')} --foreground runs, and keeps the address that it was given`,
+      {
+        safe: 'nothing was changed',
+        hint: 'leave out --listen, or stop that process first',
+      },
+    );
   }
   const listenBefore = await registry.listenAddress();
   const registration = registry.registrationOf(location.root);
@@ -157,7 +165,8 @@ async function setUpLogins(
 
 /** The first line that `wn up` prints. */
 export function upText({ name, service }: UpResult): string {
-  if (service === 'foreground') return `${name} syncs while wn up --foreground runs.`;
+  if (service === 'foreground')
+    return `${name} syncs while ${commandName('up')} --foreground runs.`;
   return `${name} syncs in the background${service === 'detached' ? '' : ', also after a restart'}.`;
 }
 
@@ -186,7 +195,7 @@ async function untilOpened(
     if (interruption.signal.aborted) throw interruptedError();
   }
   throw new WnError('failed', 'the background process doesn’t start', {
-    hint: `your files are unchanged; to see why, run wn up --foreground, or read its log: ${serviceLogText(context, kind)}`,
+    hint: say`your files are unchanged; to see why, run ${wn('up', { foreground: true })}, or read its log: ${serviceLogText(context, kind)}`,
   });
 }
 

@@ -2,8 +2,10 @@
 import { statSync } from 'node:fs';
 import { BackgroundTask } from '../../core/backgroundTask.js';
 import { WnError, rethrowIfBug, messageAndHint } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { commandName } from '../../core/hints/commandName.js';
 import type { SecureChannel } from '../../core/ports.js';
-import { printText } from '../../core/phrase.js';
+import { printText, say } from '../../core/phrase.js';
 import type { HostPort } from '../../node/net/tcp.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { WayName } from '../live/followSessions.js';
@@ -213,8 +215,8 @@ export class UpWorkspace {
     }).start();
     watchPurges(live);
     watchTakenOut(live, options.log);
-    watchPrivacyChanges(live, options.log);
-    watchDamage(live, options.log);
+    watchPrivacyChanges(live, (text) => options.log(printText(text)));
+    watchDamage(live, (text) => options.log(printText(text)));
     watchVoidDecisions(live, options.log);
     leaveStartingPoints(live);
     await this.saveState();
@@ -293,9 +295,9 @@ export class UpWorkspace {
 function lockWorkspace(context: Context, { replica, location }: Repository): Promise<() => void> {
   const taken = new WnError(
     'busy',
-    `wn up of another WN_HOME or user syncs ${location.root} already`,
+    `${commandName('up')} of another WN_HOME or user syncs ${location.root} already`,
     {
-      hint: 'to sync it from here instead, first run wn down there',
+      hint: say`to sync it from here instead, first run ${elsewhere(wn('down'))} there`,
     },
   );
   return lockForUp(context, () => replica.ports.storage.lock(UP_LOCK_PATH), taken);

@@ -13,7 +13,7 @@ import { utf8 } from '../../core/bytes.js';
 import { WnError, rethrowIfBug, messageAndHint } from '../../core/errors.js';
 import type { Storage } from '../../core/ports.js';
 import { pathForShell } from '../../core/hints/commandLine.js';
-import { printText } from '../../core/phrase.js';
+import { printText, type UserText } from '../../core/phrase.js';
 import { PURGED_IN_HOOK, type PurgedNames } from '../../repo/purge/api.js';
 import { distrustText, isDistrusted } from '../../repo/trustedCommands.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
@@ -42,7 +42,12 @@ export interface Publisher {
   /** Also repairs damage. Calls `Arrivals.note` before each switch. Returns why it couldn't. */
   publish(exclusive: Exclusive, retries: boolean): Promise<WnError | null>;
   /** Why the newest state isn't shown. Null if it is. `wasTried` is false before any attempt. */
-  readonly problem: (PublishProblem & { readonly wasTried: boolean }) | null;
+  readonly problem:
+    | (Omit<PublishProblem, 'hint'> & {
+        readonly hint?: UserText | undefined;
+        readonly wasTried: boolean;
+      })
+    | null;
   /** The folders of states that may have purged files. `isInUse` is false for an earlier link. */
   foldersBeforePurge(): readonly { readonly folder: string; readonly isInUse: boolean }[];
   /** Runs `hooks.arrived`, and records what it builds in the published folder. */

@@ -5,6 +5,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { createFileIfAbsent } from '../../node/disk/durable.js';
 import { deviceHomeFolder, deviceKeyFiles, hasDeviceKey } from '../../node/home.js';
 import type { ReplicaPorts } from '../../repo/replica.js';
@@ -52,6 +54,6 @@ export async function restoreCarriedKey(
 export function unreachableHomeError(known: string): WnError {
   return new WnError('unreadable', `this copy’s key is in ${known}, but HOME doesn’t lead there`, {
     safe: 'nothing was changed',
-    hint: 'set WN_HOME to that folder; if the key is lost, set WN_HOME to a new folder, and join again here: wn join TICKET .',
+    hint: say`set WN_HOME to that folder; if the key is lost, set WN_HOME to a new folder, and join again here: ${wn('join', ['TICKET', '.'])}`,
   });
 }

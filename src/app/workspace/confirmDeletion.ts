@@ -1,8 +1,11 @@
 /** Asks the user at a terminal before a command deletes most of the files. */
 import { WnError } from '../../core/errors.js';
+import { asTyped, wn } from '../../core/hints/commandLine.js';
+import { printText, say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { UncommittedChange } from '../../tree/scan/uncommitted.js';
 import { messageLine, type Context } from './context.js';
+import { invocationOf } from './invocation.js';
 
 /** The loss of one or two files is plain to see, even if they are most of the workspace. */
 const FILES_MIN = 3;
@@ -15,9 +18,9 @@ export interface PlannedDeletion {
   /** Default: here and on every device. */
   readonly where?: string;
   /** The command that brings the files back. */
-  readonly wayBack: string;
+  readonly wayBack: UserText;
   /** The error's message after a no. */
-  readonly refusal?: string;
+  readonly refusal?: UserText;
 }
 
 /** Only call this if `context.interactive`. Throws `mass_change` unless the user agrees. */
@@ -39,7 +42,10 @@ export async function confirmDeletion(
   if (length < FILES_MIN || length * 2 <= files.length) return;
   const warning = `${action} deletes ${length} of ${files.length} files, ${where}.`;
   await context.stderr.write(messageLine(context.stderr, warning));
-  const question = { text: `${wayBack} brings them back. Go on`, flag: '--yes' };
+  const question = {
+    text: printText(say`${wayBack} brings them back. Go on`, invocationOf(context)),
+    flag: '--yes',
+  };
   if (await context.prompter.confirm(context, question)) return;
   throw new WnError('mass_change', refusal);
 }
@@ -54,7 +60,7 @@ export function confirmCommittedDeletion(
     action: 'This commit',
     paths: changes.flatMap(({ path, change }) => (change === 'deleted' ? path : [])),
     where: 'on every device',
-    wayBack: 'wn undo',
-    refusal: 'nothing was committed; to have a file back: wn restore PATH',
+    wayBack: wn('undo'),
+    refusal: say`nothing was committed; to have a file back: ${wn('restore', [asTyped('PATH')])}`,
   });
 }

@@ -2,8 +2,11 @@
 import { join } from 'node:path';
 import { decodeCapRequest } from '../../caps/request.js';
 import { WnError, safeAndNext } from '../../core/errors.js';
+import { shell } from '../../core/hints/commandLine.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { whyBadPublicKey } from '../../core/model/crypto.js';
 import { parseDevice, showDevice, type DeviceId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
 import { readRegularFile } from '../../node/disk/readFile.js';
 import { cleanDeviceName, userHomeFolder } from '../../node/home.js';
@@ -22,8 +25,7 @@ export interface DeviceKeyArgument {
   readonly isSshKey: boolean;
 }
 
-export const IMPORT_KEY_HINT =
-  'that device must first use its SSH key as its own: wn id --import ~/.ssh/id_ed25519';
+export const IMPORT_KEY_HINT = say`that device must first use its SSH key as its own: ${shell`${commandName('id')} --import ~/.ssh/id_ed25519`}`;
 
 /**
  * For commands that give a device a right. Takes the text itself, a file with it, or `-`. Throws
@@ -37,7 +39,7 @@ export async function readDeviceKeyArgument(
   if (key !== null) return key;
   const hint = safeAndNext(
     'nothing was changed',
-    'give the line that wn request printed, an SSH public key, a file with either, or -',
+    `give the line that ${commandName('request')} printed, an SSH public key, a file with either, or -`,
   );
   const { text } = await readTextArgument(context, argument, 'wn-request-', hint);
   return keyIn(text.slice(0, KEY_FILE_BYTES_MAX)) ?? { ...decodeCapRequest(text), isSshKey: false };

@@ -3,6 +3,7 @@
  * are bugs in wn: they become `internal`, with a hint on how to report them.
  */
 import { WnError, joinHints } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { sizeText } from '../../core/text/sizes.js';
 import { errnoOf, toFileError } from '../../node/disk/faults.js';
 import { diskSpaceAt } from '../../node/disk/room.js';
@@ -34,7 +35,7 @@ export function withSpaceToFree(error: WnError, folder: string): WnError {
   if (error.code !== 'disk_full' || errnoOf(error.cause) !== 'ENOSPC') return error;
   const { freeBytes, reserveBytes } = diskSpaceAt(folder);
   if (freeBytes >= reserveBytes) return error;
-  const enough = `${sizeText(reserveBytes - freeBytes)} is enough for wn purge and wn gc`;
+  const enough = `${sizeText(reserveBytes - freeBytes)} is enough for ${commandName('purge')} and ${commandName('gc')}`;
   const { code, wording, details, cause } = error;
   return new WnError(code, wording.message, {
     hint: joinHints(wording.hint, enough),

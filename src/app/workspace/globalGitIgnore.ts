@@ -3,6 +3,8 @@
  * devices, and is written for source code. But it may name private files, so wn warns of those.
  */
 import { orNull } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { WorkDir } from '../../core/ports.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { unusedGlobalIgnoreFile } from '../../node/workDir/gitRules.js';
@@ -32,7 +34,7 @@ export async function warnOfGloballyIgnored(
     `to keep such files on this device: (echo; cat ${file}) >> ${own}`,
     ...(when === 'before'
       ? []
-      : ['to erase a committed file from the history, see: wn help purge']),
+      : [say`to erase a committed file from the history, see: ${wn('help', ['purge'])}`]),
   ];
   for (const line of lines) await notice({ ...context, quiet: false }, line);
 }

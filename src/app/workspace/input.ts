@@ -4,12 +4,13 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { extractPastedWord } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import type { Context } from './context.js';
 import { STDIN_BYTES_MAX } from '../../core/limits.js';
 import { interruptedError } from './failure.js';
 import { forbidRepeating } from './repeatAction.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
-import type { UserText } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 export interface TextArgument {
@@ -20,9 +21,15 @@ export interface TextArgument {
 
 /** The kinds of text that users paste into commands, by prefix: each with its name and a hint. */
 const KINDS = {
-  'wn-ticket-': ['a ticket', 'use it on the device that is to join: wn join TICKET'],
-  'wn-request-': ['a request', 'a member who may invite others answers it: wn cap grant LINE'],
-  'wn-receipt-': ['a receipt', 'to check it: wn verify FILE'],
+  'wn-ticket-': [
+    'a ticket',
+    say`use it on the device that is to join: ${elsewhere(wn('join', ['TICKET']))}`,
+  ],
+  'wn-request-': [
+    'a request',
+    say`a member who may invite others answers it: ${elsewhere(wn('cap grant', ['LINE']))}`,
+  ],
+  'wn-receipt-': ['a receipt', say`to check it: ${wn('verify', ['FILE'])}`],
 } as const;
 
 /**

@@ -3,7 +3,9 @@ import { Ledger } from '../../consensus/ledger/ledger.js';
 import { isLedgerDamage, LEDGER_LOG_PATH } from '../../consensus/ledger/records.js';
 import { genesisOf } from '../../consensus/strong/group.js';
 import { unlessBadSector, WnError, rethrowIfBug } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { readRecord } from '../../core/model/frame.js';
+import { say } from '../../core/phrase.js';
 import type { LogProblem } from '../../repo/log/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ScrubParts } from '../../repo/upkeep/api.js';
@@ -97,7 +99,12 @@ async function verifyLedger(replica: Replica, first?: number, last?: number): Pr
 export async function checkLedger(replica: Replica, full: boolean): Promise<readonly LogProblem[]> {
   const { genesis, ports } = replica;
   const problem = (what: string, offset = 0): readonly LogProblem[] => [
-    { file: LEDGER_LOG_PATH, offset, what, remedy: 'to fetch it from another copy: wn sync' },
+    {
+      file: LEDGER_LOG_PATH,
+      offset,
+      what,
+      remedy: say`to fetch it from another copy: ${wn('sync')}`,
+    },
   ];
   if (!hasLedger(replica)) return [];
   await verifyLedger(replica);

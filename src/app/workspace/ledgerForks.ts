@@ -19,9 +19,11 @@ import type { StrongState } from '../../consensus/strong/state.js';
 import type { Configuration } from '../../consensus/strong/types.js';
 import { concat } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { STRONG_BRANCHES_MAX } from '../../core/limits.js';
 import { hashHex } from '../../core/model/crypto.js';
 import { encodeRecord, payloadsIn } from '../../core/model/frame.js';
+import { say } from '../../core/phrase.js';
 import { groupLabel, isNotedAsForked, noteForked } from '../../repo/strong/api.js';
 import type { Replica } from '../../repo/replica.js';
 
@@ -30,8 +32,7 @@ const NAME_HASH_CHARS = 16;
 
 export const FORKED_TEXT =
   'the decisions have forked: voters were rolled back, and have decided differently since';
-export const FORKED_REPAIR =
-  'sync the other devices, then run on the one that made the workspace: wn anchors recover';
+export const FORKED_REPAIR = say`sync the other devices, then run on the one that made the workspace: ${elsewhere(wn('anchors recover'))}`;
 
 export function isForked({ ports, strong }: Replica): boolean {
   return strong.index > 0 && isNotedAsForked(ports, strong);
@@ -41,7 +42,7 @@ export function isForked({ ports, strong }: Replica): boolean {
 export function forkedError(code: 'damage' | 'no_quorum'): WnError {
   const safe = code === 'damage' ? 'wn keeps what has arrived' : 'nothing was changed';
   return new WnError(code, FORKED_TEXT, {
-    hint: `${safe}; ${FORKED_REPAIR}`,
+    hint: say`${safe}; ${FORKED_REPAIR}`,
     details: { reason: 'forked_decisions' },
   });
 }

@@ -10,7 +10,9 @@
 import { dirname } from 'node:path';
 import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import { WnError, rethrowIfBug, receivedHint } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { showId } from '../../core/model/ids.js';
+import { joinTexts, say } from '../../core/phrase.js';
 import { toFileError } from '../../node/disk/faults.js';
 import { PublishedLink, type DraftFolder } from '../../node/disk/publishedLink.js';
 import { holdsConflicts, settingOf } from '../../repo/config/api.js';
@@ -85,7 +87,7 @@ export class LinkPublisher implements Publisher {
     if (record?.key === key && record.folder === this.link.current())
       return record.problem && { ...record.problem, wasTried: true };
     const message = `${this.folder()} may not have the newest state yet`;
-    return { message, hint: 'run: wn sync', wasTried: false };
+    return { message, hint: say`run: ${wn('sync')}`, wasTried: false };
   }
 
   async publish(exclusive: Exclusive, retries: boolean): Promise<WnError | null> {
@@ -297,7 +299,7 @@ export class LinkPublisher implements Publisher {
     const changed = hasHook(copy, 'check') ? draft.changedFile() : undefined;
     if (changed === undefined) return;
     throw new WnError('failed', `${changed} was changed while hooks.check ran`, {
-      hint: 'the check must not change files while WN_CHECK is publish; correct it, then run: wn sync',
+      hint: say`the check must not change files while WN_CHECK is publish; correct it, then run: ${wn('sync')}`,
     });
   }
 
@@ -374,14 +376,14 @@ function notPublishedError(
 ): WnError {
   const remedy =
     tag === null
-      ? 'correct the files or roll back, then run: wn sync'
-      : `move the tag ${tag} to a state that passes, then run: wn sync`;
+      ? say`correct the files or roll back, then run: ${wn('sync')}`
+      : say`move the tag ${tag} to a state that passes, then run: ${wn('sync')}`;
   const isInUnit = code === 'read_only' && env['INVOCATION_ID'] !== undefined;
   const hints = isInUnit
     ? [`add ${dirname(link.path)} to ReadWritePaths in this service’s systemd unit`]
     : [hint ?? [], code === 'check_failed' ? remedy : []].flat();
   return new WnError(code, `${link.path} wasn’t switched${to}: ${message}`, {
-    ...(hints.length > 0 && { hint: hints.join('; ') }),
+    ...(hints.length > 0 && { hint: joinTexts(hints, '; ') }),
     details,
   });
 }

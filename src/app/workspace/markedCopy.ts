@@ -182,7 +182,7 @@ export class MarkedCopy extends WorkCopy {
     if (this.wasRemoved) {
       const message =
         'the folder was removed or cleaned, so its missing files don’t count as deleted';
-      return skippedPath('.', { message, repair: 'to write them again: wn status' });
+      return skippedPath('.', { message, repair: say`to write them again: ${wn('status')}` });
     }
     // Git would have removed the folder with its last file, but for the marker.
     const isLeftByGit =

@@ -1,7 +1,10 @@
 /** Lists the files of a state, and writes them into a new folder. Nothing here yields, so it reads one state. */
 import { utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { unfinished } from '../../core/hints/commandName.js';
 import { hasher } from '../../core/model/crypto.js';
+import { say } from '../../core/phrase.js';
 import { versionOf, type FolderList } from '../../node/disk/publishedFolder.js';
 import type { DraftFolder } from '../../node/disk/publishedLink.js';
 import { frontierNow } from '../../repo/history/api.js';
@@ -35,7 +38,7 @@ function renderWhole(state: FoldedState, entry: Pick<ViewEntry, 'path' | 'node'>
   const shown = renderNode(state, node, path);
   if (shown === null) {
     throw new WnError('not_found', `the content of ${path} isn’t here yet`, {
-      hint: 'run wn sync with a copy that has it',
+      hint: say`run ${wn('sync')} with a copy that has it`,
     });
   }
   const isBadLink =
@@ -43,7 +46,7 @@ function renderWhole(state: FoldedState, entry: Pick<ViewEntry, 'path' | 'node'>
     (!linkStaysInWorkspace(path, shown.target) || whyBadLinkTarget(shown.target) !== null);
   if (!isBadLink && whyUnsafePath(path) === null) return shown;
   throw new WnError('invalid', `${path} has a name or a link target that wn doesn’t write`, {
-    hint: 'remove it in a copy that may write, with wn rm',
+    hint: say`remove it in a copy that may write, with ${elsewhere(unfinished('rm'))}`,
   });
 }
 
@@ -53,7 +56,7 @@ export function checkChangesAreWhole({ history }: Replica): void {
     const record = history.record({ log, seq });
     if (record?.part !== true || record.state !== 'live') continue;
     throw new WnError('not_found', 'only a part of a large commit has arrived', {
-      hint: 'run wn sync with a copy that has all of it',
+      hint: say`run ${wn('sync')} with a copy that has all of it`,
     });
   }
 }

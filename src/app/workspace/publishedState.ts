@@ -2,6 +2,7 @@
 import { WnError } from '../../core/errors.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import { elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { FolderList } from '../../node/disk/publishedFolder.js';
 import { liveOpLocationsOnNode } from '../../repo/fold/api.js';
 import { includes } from '../../repo/history/api.js';
@@ -64,7 +65,7 @@ export function undisputedState(
   const [now, disputes] = [currentStateOf(replica), openDisputes(replica)];
   if (disputes[0] === undefined) return withFiles(replica, now);
   const refusal = new WnError('conflict', `${disputes[0].path} has a conflict`, {
-    hint: `decide in a copy that may write: ${elsewhere(wn('conflicts', [workspacePath(disputes[0].path)]))}`,
+    hint: say`decide in a copy that may write: ${elsewhere(wn('conflicts', [workspacePath(disputes[0].path)]))}`,
   });
   if (shown === undefined || !isInHistory(replica, shown)) throw refusal;
   const held = nodesToHold(replica, disputes, publishedFilesOf(replica, shown));

@@ -1,6 +1,8 @@
 /** The places of a copy that may still have something of a purged file, though its history is erased. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { editsOfPurgedFiles, isLedgerDue } from '../../repo/upkeep/api.js';
 import type { Arrivals } from './arrivals.js';
@@ -17,7 +19,7 @@ export interface CopyWithPurges {
 
 export interface PurgeLeftover {
   /** Follows "this copy still has", and ends with the next step. */
-  readonly text: string;
+  readonly text: UserText;
   /** False if `wn` removes it by itself, at the latest in the next sync. */
   readonly needsUser: boolean;
 }
@@ -25,18 +27,24 @@ export interface PurgeLeftover {
 export async function purgeLeftovers(copy: CopyWithPurges): Promise<readonly PurgeLeftover[]> {
   const { replica, location, arrivals } = copy;
   const left: PurgeLeftover[] = [];
-  const add = (text: string, needsUser: boolean): void => void left.push({ text, needsUser });
-  if (replica.purges.isDue('logs')) add('the purged history; run: wn sync', false);
+  const add = (text: UserText, needsUser: boolean): void => void left.push({ text, needsUser });
+  if (replica.purges.isDue('logs')) add(say`the purged history; run: ${wn('sync')}`, false);
   else if (replica.purges.isDue('files') && replica.ports.isBare !== true)
-    add('the purged files, or notes on them; run: wn sync', false);
-  if (isLedgerDue(replica)) add('entries of the strong log on purged files; run: wn sync', false);
+    add(say`the purged files, or notes on them; run: ${wn('sync')}`, false);
+  if (isLedgerDue(replica))
+    add(say`entries of the strong log on purged files; run: ${wn('sync')}`, false);
   if (hasPurgedConflicts(replica))
-    add('a conflict of a purged file in the conflicts file; run: wn sync', false);
+    add(say`a conflict of a purged file in the conflicts file; run: ${wn('sync')}`, false);
   if (arrivals.hasPurgedPaths) {
     const { failure } = arrivals;
     const next =
-      failure === null ? 'run: wn sync' : `${failure}; repair the hook, and run: wn sync`;
-    add(`the names of purged files, which hooks.arrived has yet to get; ${next}`, failure !== null);
+      failure === null
+        ? say`run: ${wn('sync')}`
+        : say`${failure}; repair the hook, and run: ${wn('sync')}`;
+    add(
+      say`the names of purged files, which hooks.arrived has yet to get; ${next}`,
+      failure !== null,
+    );
   }
   for (const path of await editsOfPurgedFiles(replica.ports.storage)) {
     const file = join(location.data, path);
@@ -45,8 +53,10 @@ export async function purgeLeftovers(copy: CopyWithPurges): Promise<readonly Pur
   for (const { folder, isInUse } of arrivals.publisher?.foldersBeforePurge() ?? []) {
     const problem = isInUse ? arrivals.publisher!.problem : null;
     const why = problem?.wasTried === true ? `${problem.message}; ` : '';
-    const next = isInUse ? `${why}${problem?.hint ?? 'run: wn sync'}` : 'delete that folder';
-    add(`files that were published before the purge, in ${folder}; ${next}`, !isInUse || !!why);
+    const next = isInUse
+      ? say`${why}${problem?.hint ?? say`run: ${wn('sync')}`}`
+      : 'delete that folder';
+    add(say`files that were published before the purge, in ${folder}; ${next}`, !isInUse || !!why);
   }
   const former = join(location.root, FORMER_FOLDER);
   if (existsSync(former))

@@ -9,6 +9,7 @@ import type { Decider } from '../../consensus/driver/decider.js';
 import { utf8 } from '../../core/bytes.js';
 import { signerFromSeed, type Signer } from '../../core/model/crypto.js';
 import { hasCode, nullOn, WnError, safeAndNext } from '../../core/errors.js';
+import { printText, say, type UserText } from '../../core/phrase.js';
 import type { DiamondTypes } from '../../crdt/text/diamond.js';
 import { nodeDeflate } from '../../node/deflate.js';
 import { deviceMark } from '../../node/deviceMark.js';
@@ -81,7 +82,7 @@ import {
 } from './location.js';
 import { pathInside, relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import { NO_PROGRESS } from '../../core/progress.js';
-import { pathForShell } from '../../core/hints/commandLine.js';
+import { pathForShell, wn } from '../../core/hints/commandLine.js';
 import { cutHistoryError } from '../../repo/damage/record.js';
 import { openReplica } from '../../repo/openReplica.js';
 import { openDiskRoom } from '../../node/disk/room.js';
@@ -187,7 +188,7 @@ export class Repository implements RepositorySession {
       throw new WnError('not_found', `nothing is at ${argument}`, {
         hint:
           hintForRevision(argument) ??
-          safeAndNext('nothing was changed', 'see wn list and wn status'),
+          safeAndNext('nothing was changed', say`see ${wn('list')} and ${wn('status')}`),
       });
     }
     return paths;
@@ -391,11 +392,20 @@ export interface DiskPorts extends ReplicaPorts {
 }
 
 type DiskContext = Pick<Context, 'clock' | 'rng' | 'progress' | 'watchWrite'> &
-  Partial<Pick<Context, 'stderr' | 'quiet' | 'userEnv'>>;
+  Partial<Pick<Context, 'stderr' | 'quiet' | 'userEnv' | 'directory'>>;
 
 /** `home` is the device's home, for copies that write logs of their own. */
 export function createDiskPorts(
-  { clock, rng, progress = NO_PROGRESS, stderr, quiet, watchWrite, userEnv }: DiskContext,
+  {
+    clock,
+    rng,
+    progress = NO_PROGRESS,
+    stderr,
+    quiet,
+    watchWrite,
+    userEnv,
+    directory,
+  }: DiskContext,
   location: RepositoryLocation,
   home?: () => string,
 ): DiskPorts {
@@ -424,7 +434,8 @@ export function createDiskPorts(
       return openKeyValue(index, isWritableAsOwner(data));
     },
     onRepair: (message) => {
-      if (quiet !== true) void stderr?.write(`${message}\n`).catch(() => undefined);
+      const text = printText(message, { directory });
+      if (quiet !== true) void stderr?.write(`${text}\n`).catch(() => undefined);
     },
     indexFiles: {
       commitsPerCopy: COMMITS_PER_INDEX_COPY,
@@ -571,7 +582,7 @@ export function deviceKeyIn(
 }
 
 /** A hint for arguments that look like a Git revision but were taken for a path or id. */
-function hintForRevision(word: string): string | undefined {
+function hintForRevision(word: string): UserText | undefined {
   if (!/^(?:HEAD|@|[\w/]+~\d*$)/.test(word)) return undefined;
-  return '@ is the newest state, and @~3 the one before the last three commits of this device: wn diff --from @~3, wn show PATH --at @~3';
+  return say`@ is the newest state, and @~3 the one before the last three commits of this device: ${wn('diff', { from: '@~3' })}, ${wn('show', ['PATH'], { at: '@~3' })}`;
 }

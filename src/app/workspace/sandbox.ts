@@ -5,6 +5,7 @@
 import { closeSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { withHint, WnError } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
@@ -78,6 +79,6 @@ export async function moveDataBesideFiles(from: RepositoryLocation): Promise<Rep
   if (moved !== null) return moved;
   throw new WnError('busy', 'another process is using this workspace', {
     safe: 'nothing was changed',
-    hint: 'end wn up, wn mcp and wn serve, then try again',
+    hint: `end ${commandName('up')}, ${commandName('mcp')} and ${commandName('serve')}, then try again`,
   });
 }

@@ -1,5 +1,7 @@
 /** Gets the passphrase of a protected key: from the user's command or file, or else at the terminal. */
 import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { canAskNow, withTerminal } from '../../core/terminal.js';
 import type { DeviceKeyPair, LockedKey } from '../../node/opensshKey.js';
 import { passphraseCommandOf } from '../../node/deviceSettings.js';
@@ -11,8 +13,7 @@ import { interruptedError } from './failure.js';
 const COMMAND_MS = 60_000;
 const TRIES_MAX = 3;
 
-export const SET_PASSPHRASE_COMMAND =
-  'name a command that prints it: wn config key.passphraseCommand COMMAND';
+export const SET_PASSPHRASE_COMMAND = say`name a command that prints it: ${wn('config', ['key.passphraseCommand', 'COMMAND'])}`;
 
 /** A process unlocks each key once. Throws `denied`, or `not_found` for a missing file. */
 export function unlockKey(context: Context, locked: LockedKey): Promise<DeviceKeyPair> {
@@ -36,7 +37,7 @@ async function unlock(context: Context, locked: LockedKey): Promise<DeviceKeyPai
     throw (
       stored ??
       new WnError('denied', 'the device key is encrypted and there is no passphrase', {
-        hint: `a schedule or a script can’t ask for it; put the passphrase in a file and name the file in WN_PASSPHRASE_FILE, or ${SET_PASSPHRASE_COMMAND}`,
+        hint: say`a schedule or a script can’t ask for it; put the passphrase in a file and name the file in WN_PASSPHRASE_FILE, or ${SET_PASSPHRASE_COMMAND}`,
       })
     );
   }
@@ -56,11 +57,14 @@ async function unlockByCommandOrFile(
 ): Promise<DeviceKeyPair | null> {
   const { WN_PASSPHRASE_FILE: file, WN_PASSPHRASE_COMMAND: variable } = context.env;
   const line = passphraseCommandOf(context.env);
-  let [passphrase, hint] = ['', 'correct the file that WN_PASSPHRASE_FILE names'];
+  let [passphrase, hint]: [string, UserText] = [
+    '',
+    'correct the file that WN_PASSPHRASE_FILE names',
+  ];
   if (line !== '') {
     hint = variable
       ? 'correct WN_PASSPHRASE_COMMAND or unset it'
-      : `check the key store, or ${SET_PASSPHRASE_COMMAND}`;
+      : say`check the key store, or ${SET_PASSPHRASE_COMMAND}`;
     passphrase = await passphraseFromCommand(context, line, hint);
   } else if (file) passphrase = readPassphraseFile(file);
   else return null;
@@ -72,7 +76,7 @@ async function unlockByCommandOrFile(
 async function passphraseFromCommand(
   context: Context,
   line: string,
-  hint: string,
+  hint: UserText,
 ): Promise<string> {
   const { env, clock, interruption } = context;
   const mayAsk = canAskNow(context);
@@ -87,7 +91,7 @@ async function passphraseFromCommand(
   throw new WnError('denied', message, { hint });
 }
 
-function wrongPassphrase(hint: string): WnError {
+function wrongPassphrase(hint: UserText): WnError {
   return new WnError('denied', 'the device key could not be decrypted: wrong passphrase?', {
     hint,
   });

@@ -1,6 +1,8 @@
 /** The roster while a request changes it. Nothing here checks a right; `rules.ts` does. */
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import type { CapId, DeviceId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import { RIGHT_BITS } from '../acts.js';
 import { capCovers } from '../attenuate.js';
 import { capId, encodeCap, ticketNonce, type Cap, type SignedCap } from '../cap.js';
@@ -37,7 +39,7 @@ export interface RosterRequest {
 export function rosterRefusal(
   code: 'denied' | 'invalid' | 'exists' | 'not_found' | 'too_large',
   message: string,
-  next = 'see all members: wn member list',
+  next = say`see all members: ${wn('member list')}`,
 ): WnError {
   return new WnError(code, message, { safe: 'nothing was changed', hint: next });
 }

@@ -3,10 +3,12 @@
  * rules, so they can't change within a version. Commands run them first, to sign the new
  * capabilities and to explain a refusal.
  */
+import { wn } from '../../core/hints/commandLine.js';
 import { hashEncoded } from '../../core/model/crypto.js';
 import { encodeCanonical } from '../../core/encoding/canonical.js';
 import { toHex } from '../../core/bytes.js';
 import type { CapId, DeviceId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import { RIGHT_BITS } from '../acts.js';
 import { isSignedByIssuer, isWithinScope } from '../attenuate.js';
 import { decodeCap, type SignedCap } from '../cap.js';
@@ -111,8 +113,8 @@ interface Actor {
 
 const TOO_MANY = 'these are too many changes at once';
 const FEWER = 'make them one after the other';
-const ADD_OWNER = 'first make another person an owner: wn member set NAME --role owner';
-const ASK_OWNER = 'ask an owner to do it; wn member list shows them';
+const ADD_OWNER = say`first make another person an owner: ${wn('member set', ['NAME'], { role: 'owner' })}`;
+const ASK_OWNER = say`ask an owner to do it; ${wn('member list')} shows them`;
 
 function actorOf(roster: Roster, [first]: readonly RosterChange[], request: RosterRequest): Actor {
   const { by, roots } = request;
@@ -125,7 +127,7 @@ function actorOf(roster: Roster, [first]: readonly RosterChange[], request: Rost
       : rosterRefusal(
           'not_found',
           'this workspace has no members yet',
-          'begin with: wn member init',
+          say`begin with: ${wn('member init')}`,
         );
   }
   if (!roster.isStarted) {
@@ -194,7 +196,7 @@ class RosterRules {
     throw rosterRefusal(
       'not_found',
       `${name} was removed`,
-      'add a member with: wn member add NAME',
+      say`add a member with: ${wn('member add', ['NAME'])}`,
     );
   }
 
@@ -445,5 +447,6 @@ class RosterRules {
 function checkTerms(kind: MemberKind, terms: MemberTerms, { roots }: RosterRequest): void {
   const isHere = isWithinScope(terms.scope, roots[0]!.cap.scope);
   const why = isHere ? whyTermsInvalid(kind, terms) : 'that folder is of another workspace';
-  if (why !== null) throw rosterRefusal('invalid', why, 'see the roles: wn help member add');
+  if (why !== null)
+    throw rosterRefusal('invalid', why, say`see the roles: ${wn('help', ['member'])} add`);
 }

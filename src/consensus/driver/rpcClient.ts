@@ -3,6 +3,8 @@
  * device answers them in order. A timeout closes the channel, because a late reply would be mistaken
  * for the next call's. A request that was sent but got no reply has an unknown outcome.
  */
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { STOP_REASONS, STOP_TEXTS } from '../strong/draws.js';
 import { batches } from '../../core/collections.js';
 import { WnError, safeAndNext, type ErrorCode } from '../../core/errors.js';
@@ -193,7 +195,7 @@ const NO_EFFECT_CODES: readonly ErrorCode[] = [
 
 const MISSING_RIGHT_HINT = safeAndNext(
   'nothing was changed',
-  'wn cap list shows this device’s rights; claims need strong: ask a member for a ticket (wn invite --act write,strong) and use it here (wn join TICKET)',
+  say`${wn('cap list')} shows this device’s rights; claims need strong: ask a member for a ticket (${elsewhere(wn('invite', { act: 'write,strong' }))}) and use it here (${wn('join', ['TICKET'])})`,
 );
 
 function refused(code: string, text: string): WnError {

@@ -7,6 +7,7 @@
 import type { Signer } from '../../core/model/crypto.js';
 import { equalBytes } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
+import { say } from '../../core/phrase.js';
 import { REPLACE_VOTER_HINT } from '../raft/log.js';
 import type { RaftEntry, Index, Term } from '../raft/types.js';
 import { signVote, whyInvalidCertificate, mayVoteFor, type Ballot } from '../strong/certificate.js';
@@ -173,7 +174,7 @@ function disagreement(index: Index): WnError {
     'damage',
     `a majority has certified another outcome than this voter computed, up to entry ${index}; this voter has stopped`,
     {
-      hint: `run the same version of wn on all voters; if they already do, ${REPLACE_VOTER_HINT}`,
+      hint: say`run the same version of wn on all voters; if they already do, ${REPLACE_VOTER_HINT}`,
       details: { index },
     },
   );

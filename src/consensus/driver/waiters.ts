@@ -1,5 +1,7 @@
 /** Callers that wait for the outcome of their requests. */
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { Clock } from '../../core/ports.js';
 import type { Index } from '../raft/types.js';
 import type { SettledEntry } from '../ledger/ledgerIndex.js';
@@ -81,7 +83,7 @@ export class OutcomeWaiters {
 
 export function unknownOutcomeError(cause?: unknown): WnError {
   return new WnError('unknown_outcome', 'no majority has answered in time', {
-    hint: 'the request may still be accepted; to finish it, run: wn commit --resume',
+    hint: say`the request may still be accepted; to finish it, run: ${wn('commit', { resume: true })}`,
     ...(cause !== undefined && { cause }),
   });
 }

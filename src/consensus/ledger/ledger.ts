@@ -4,10 +4,12 @@
  * two certificates contradict each other, both are kept as evidence.
  */
 import { concat, equalBytes } from '../../core/bytes.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { encodeRecord } from '../../core/model/frame.js';
 import { hashHex } from '../../core/model/crypto.js';
 import { assert, nullOn, WnError } from '../../core/errors.js';
 import { STRONG_RECEIVED_BYTES_MAX } from '../../core/limits.js';
+import { say } from '../../core/phrase.js';
 import { STRONG_CHECKPOINT_ENTRIES } from '../limits.js';
 import { hlcMs } from '../../core/model/hlc.js';
 import type { Storage } from '../../core/ports.js';
@@ -577,7 +579,7 @@ export class Ledger {
       'damage',
       'voters have signed two different strong logs: the one here and the one that was received; nothing was changed',
       {
-        hint: `stop strong commits, and keep both certificates: .wn/${path}; see who votes: wn anchors status; ${FORKED_LEDGER_HINT}`,
+        hint: say`stop strong commits, and keep both certificates: .wn/${path}; see who votes: ${wn('anchors status')}; ${FORKED_LEDGER_HINT}`,
         details: { evidence: path },
       },
     );

@@ -12,8 +12,10 @@ import {
   encodeCanonical,
 } from '../../core/encoding/canonical.js';
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { encodeRecord, readRecord, RECORD_HEAD_BYTES } from '../../core/model/frame.js';
 import { DAMAGE_SCAN_BYTES_MAX } from '../../core/limits.js';
+import { say } from '../../core/phrase.js';
 import { STRONG_ENTRY_BYTES_MAX } from '../limits.js';
 import type { Path, Storage } from '../../core/ports.js';
 import { isInterruptedAppend } from '../../core/model/tornTail.js';
@@ -170,7 +172,7 @@ export function isLedgerDamage(error: unknown): boolean {
 export function ledgerDamageError(at: number, what: string, cause?: unknown): WnError {
   const message = `${LEDGER_LOG_PATH} at byte ${at}: ${what}; nothing was changed`;
   return new WnError('damage', message, {
-    hint: 'to fetch those decisions from another copy: wn sync',
+    hint: say`to fetch those decisions from another copy: ${wn('sync')}`,
     details: { file: LEDGER_LOG_PATH, offset: at },
     cause,
   });

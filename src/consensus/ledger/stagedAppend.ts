@@ -8,7 +8,9 @@
  */
 import { concat, equalBytes } from '../../core/bytes.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { encodeRecord } from '../../core/model/frame.js';
+import { say } from '../../core/phrase.js';
 import { whyInvalidCertificate } from '../strong/certificate.js';
 import { evaluate, type Evaluation } from '../strong/evaluate.js';
 import { storageOf } from '../strong/configuration.js';
@@ -233,8 +235,7 @@ function readPayload(payload: Uint8Array): StoredLedgerRecord {
 }
 
 /** Hint for the user when a copy's ledger and its voter's ledger have different entries. */
-export const FORKED_LEDGER_HINT =
-  'if a voter was rolled back, the decisions have forked: run wn sync, which names the repair if both sides have a current wn';
+export const FORKED_LEDGER_HINT = say`if a voter was rolled back, the decisions have forked: run ${wn('sync')}, which names the repair if both sides have a current wn`;
 
 export function isRefusedRecordsError(error: unknown): boolean {
   return error instanceof WnError && error.details['reason'] === 'strong_log';
@@ -246,7 +247,7 @@ export function refusedRecordsError(why: string, cause?: unknown): WnError {
     'invalid',
     `wn refused records of the strong log: ${why}; nothing was changed`,
     {
-      hint: `sync with another remote; this one may be damaged or dishonest; ${FORKED_LEDGER_HINT}`,
+      hint: say`sync with another remote; this one may be damaged or dishonest; ${FORKED_LEDGER_HINT}`,
       details: { reason: 'strong_log' },
       cause,
     },

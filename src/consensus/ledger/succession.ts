@@ -4,10 +4,12 @@
  * by this are kept in a file.
  */
 import { concat, toHex } from '../../core/bytes.js';
+import { wn } from '../../core/hints/commandLine.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { assert, WnError } from '../../core/errors.js';
 import { encodeRecord, payloadsIn } from '../../core/model/frame.js';
 import { mappedStorage } from '../../core/mappedStorage.js';
+import { say } from '../../core/phrase.js';
 import type { Path, Storage } from '../../core/ports.js';
 import { compareSuccessions } from '../../core/model/successions.js';
 import { chainedHash, earliestEntryTime, evaluate } from '../strong/evaluate.js';
@@ -189,7 +191,7 @@ function takesBackControl({ state }: Ledger, other: Ledger, shared: number): boo
 function usurpationError(): WnError {
   const message = 'the other side follows a recovery that would undo a change of the owners';
   return new WnError('invalid', `${message}; wn keeps the decisions that are here`, {
-    hint: 'that copy must join again in a new folder; if the group is really lost, run here: wn anchors recover --key FILE',
+    hint: say`that copy must join again in a new folder; if the group is really lost, run here: ${wn('anchors recover', { key: 'FILE' })}`,
   });
 }
 

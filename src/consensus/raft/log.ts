@@ -3,13 +3,14 @@
  * applied <= committed <= lastIndex.
  */
 import { assert, WnError } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { entriesSize, entrySize, limitSize, type EntryId } from './entries.js';
 import type { RaftEntry, Index, LogStorage, Snapshot, Term } from './types.js';
 import { Unstable } from './unstable.js';
 
 /** Hint for errors after which a voter must be replaced. How depends on whether a majority is left. */
-export const REPLACE_VOTER_HINT =
-  'replace this voter by an anchor with a new --root; wn anchors status on a member says how';
+export const REPLACE_VOTER_HINT = say`replace this voter by an anchor with a new --root; ${elsewhere(wn('anchors status'))} on a member says how`;
 
 /** Details of an error that says that a voter has lost entries which it had confirmed. */
 export const LOST_ENTRIES_ERROR_DETAILS = { forgotten: true } as const;
@@ -155,7 +156,7 @@ export class RaftLog {
       throw damaged(
         `entry ${index} is committed, but this member, which had confirmed it, has lost all after ` +
           `${this.lastIndex()}`,
-        `the others have these entries; ${REPLACE_VOTER_HINT}`,
+        say`the others have these entries; ${REPLACE_VOTER_HINT}`,
         LOST_ENTRIES_ERROR_DETAILS,
       );
     }
@@ -191,6 +192,6 @@ export class RaftLog {
 }
 
 /** A disk has lost acknowledged data, so this member must stop. */
-function damaged(what: string, hint: string, details = {}): WnError {
+function damaged(what: string, hint: UserText, details = {}): WnError {
   return new WnError('damage', `${what}; nothing was changed`, { hint, details });
 }

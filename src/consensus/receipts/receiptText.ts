@@ -22,6 +22,8 @@ import {
 } from '../../core/encoding/codec.js';
 import { WnError } from '../../core/errors.js';
 import { decodeLine, encodeLine, type MailedLineFormat } from '../../core/encoding/mailedLine.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { STRONG_RECEIPT_BYTES_MAX } from '../limits.js';
 import { CERTIFICATE_CODEC } from '../strong/certificate.js';
 import { ENTRY_FIELD_CODECS } from '../strong/entry.js';
@@ -112,7 +114,7 @@ export function encodeReceipt({ fresh, ...receipt }: Receipt): string {
       'too_large',
       `the receipt would have ${payload.byteLength} bytes, which is too long`,
       {
-        hint: 'the commit counts without it; to ask the group itself: wn show --strong PATH',
+        hint: say`the commit counts without it; to ask the group itself: ${wn('show', { strong: true }, ['PATH'])}`,
       },
     );
   }
@@ -143,7 +145,7 @@ export function decodeReceipt(text: string): Receipt {
 
 function newer(): WnError {
   return new WnError('unknown_format', 'the receipt was made by a newer wn', {
-    hint: 'update wn on this machine, then verify it again (see wn help update)',
+    hint: say`update wn on this machine, then verify it again (see ${wn('help', ['update'])})`,
   });
 }
 

@@ -14,11 +14,13 @@ import {
 } from '../../core/encoding/canonical.js';
 import { equalBytes, cachedFromHex, cachedToHex, toHex } from '../../core/bytes.js';
 import { bytes, id, list, record, uint, validated, type Codec } from '../../core/encoding/codec.js';
+import { asTyped, wn } from '../../core/hints/commandLine.js';
 import { ALGORITHM_SUITE_ID, decodeHlc } from '../../core/model/commit.js';
 import { hash, verify, type Signer } from '../../core/model/crypto.js';
 import { assert, orNull, WnError } from '../../core/errors.js';
 import { nodeId, type DeviceId, type NodeId } from '../../core/model/ids.js';
 import { CREATION_CHAIN_IDS_MAX } from '../../core/limits.js';
+import { say } from '../../core/phrase.js';
 import {
   STRONG_ACTIONS_MAX,
   STRONG_EXPECTATIONS_MAX,
@@ -77,7 +79,9 @@ export function encodeRequest(request: Request): Uint8Array {
     throw new WnError(
       'too_large',
       `a strong commit can change up to ${STRONG_ACTIONS_MAX} things, not ${count}; nothing was sent`,
-      { hint: 'commit fewer files at once: wn commit --strong PATH' },
+      {
+        hint: say`commit fewer files at once: ${wn('commit', { strong: true }, [asTyped('PATH')])}`,
+      },
     );
   }
   const bytes = encodeCanonical([
@@ -99,7 +103,7 @@ export function encodeRequest(request: Request): Uint8Array {
       'too_large',
       `the request has ${bytes.byteLength} bytes, over the limit of ${STRONG_REQUEST_BYTES_MAX}; nothing was sent`,
       {
-        hint: 'commit fewer files at once: wn commit --strong PATH; write a long text to its file first',
+        hint: say`commit fewer files at once: ${wn('commit', { strong: true }, [asTyped('PATH')])}; write a long text to its file first`,
       },
     );
   }

@@ -3,6 +3,7 @@
  * can make one. So no code reaches the public DHT unless the device's settings say yes.
  */
 import { WnError } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import type { Environment } from '../../core/ports.js';
 import { readDeviceSettings } from '../deviceSettings.js';
 import type { HostPort } from '../net/tcp.js';
@@ -49,6 +50,6 @@ function parseNode(text: string): HostPort {
     return { host, port: Number(port) };
   }
   throw new WnError('usage', `WN_DHT is not the address of a DHT: ${text}`, {
-    hint: 'give the HOST:PORT that wn relay --dht prints, with a name or an IPv4 address',
+    hint: `give the HOST:PORT that ${commandName('relay')} --dht prints, with a name or an IPv4 address`,
   });
 }

@@ -1,8 +1,9 @@
 /** Says in plain words why the DHT gave no connection. */
 import { WnError } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 
-export const USE_A_RELAY =
-  'to use a relay, run on each device: wn config discovery.relay wn+relay://HOST:PORT';
+export const USE_A_RELAY = say`to use a relay, run on each device: ${elsewhere(wn('config', ['discovery.relay', 'wn+relay://HOST:PORT']))}`;
 
 export function silentDhtError(dhtName: string): WnError {
   const message = `${dhtName} doesn’t answer: this device is offline, or its network blocks UDP`;
@@ -23,18 +24,18 @@ export function dialError(dhtName: string, code: string | undefined): WnError {
       return unreachable(
         'no_path',
         'it is online, but both routers choose random ports, which prevents a direct connection',
-        `turn on UPnP or NAT-PMP at one of the routers; ${USE_A_RELAY}`,
+        say`turn on UPnP or NAT-PMP at one of the routers; ${USE_A_RELAY}`,
       );
     default:
       return unreachable(
         'no_path',
         'it is online, but the routers let no direct connection through',
-        `the next try may succeed; ${USE_A_RELAY}`,
+        say`the next try may succeed; ${USE_A_RELAY}`,
       );
   }
 }
 
-function unreachable(reason: string, message: string, remedy: string): WnError {
+function unreachable(reason: string, message: string, remedy: UserText): WnError {
   return new WnError('unreachable', message, {
     safe: 'nothing was exchanged',
     hint: remedy,

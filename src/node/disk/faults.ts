@@ -4,6 +4,8 @@
  * checks `errnoOf` first.
  */
 import { nullIfThrows, WnError, type ErrorCode, type WnErrorOptions } from '../../core/errors.js';
+import { shell, wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { SYSTEM } from '../system/current.js';
 
 const SYSTEM_CODE = /^E[A-Z0-9]+$/;
@@ -54,7 +56,7 @@ export function ignoringSystemErrors<T>(step: () => T): T | undefined {
 interface Fault {
   readonly code: ErrorCode;
   readonly message: (path: string) => string;
-  readonly hint?: string;
+  readonly hint?: UserText;
 }
 
 /** Advice for a disk that takes no writes. */
@@ -74,12 +76,12 @@ const overQuota: Fault = {
 const noPermission: Fault = {
   code: 'unreadable',
   message: (path) => `no permission for '${path}'; nothing was changed`,
-  hint: 'see its owner and mode with `ls -ld`',
+  hint: say`see its owner and mode with \`${shell`ls -ld`}\``,
 };
 /** A wrong owner or mode would give EACCES. */
 const noConsent: Fault = {
   ...noPermission,
-  hint: 'allow node, or your terminal, to use the folder in System Settings > Privacy & Security > Files & Folders; or see with `ls -ldO` whether the file is locked',
+  hint: say`allow node, or your terminal, to use the folder in System Settings > Privacy & Security > Files & Folders; or see with \`${shell`ls -ldO`}\` whether the file is locked`,
 };
 const tooManyFiles: Fault = {
   code: 'failed',
@@ -102,7 +104,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   EIO: {
     code: 'unreadable',
     message: (path) => `the disk failed at '${path}'`,
-    hint: 'check the disk; `wn fsck` shows what is damaged',
+    hint: say`check the disk; \`${wn('fsck')}\` shows what is damaged`,
   },
   ELOOP: { code: 'unreadable', message: (path) => `'${path}' is a symlink, which isn’t followed` },
   ENAMETOOLONG: { code: 'invalid', message: (path) => `the name of '${path}' is too long` },

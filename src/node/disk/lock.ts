@@ -8,6 +8,7 @@
 import * as fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { assert, hasReason, WnError } from '../../core/errors.js';
+import { say } from '../../core/phrase.js';
 import { FILE_MODE } from './durable.js';
 import { errnoOf } from './faults.js';
 import { withFlockFallback, type LockCalls } from './flockProgram.js';
@@ -53,7 +54,7 @@ function noLocksError(path: string, error: unknown): WnError {
   return new WnError('busy', `can’t write here: this file system has no locks for '${path}'`, {
     hint:
       errnoOf(error) === 'EINVAL'
-        ? `on a kernel this old, wn needs the program flock (util-linux or BusyBox); until then, ${READ_HERE}`
+        ? say`on a kernel this old, wn needs the program flock (util-linux or BusyBox); until then, ${READ_HERE}`
         : READ_HERE,
     details: { reason: 'no_locks', errno: errnoOf(error) },
     cause: error,

@@ -7,14 +7,13 @@ import { realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
+import { unfinished } from '../../core/hints/commandName.js';
 import { say } from '../../core/phrase.js';
 import { SYSTEM } from '../system/current.js';
 import { ignoringSystemErrors } from './faults.js';
 import { pathInside } from './nativePaths.js';
 
-export const READ_HERE =
-  'reading works from here; write in a copy on a disk of this machine (wn clone), and take changes ' +
-  'along as files: wn bundle, wn unbundle';
+export const READ_HERE = say`reading works from here; write in a copy on a disk of this machine (${unfinished('clone')}), and take changes along as files: ${unfinished('bundle')}, ${unfinished('unbundle')}`;
 
 /** The folders where the user says that no other machine writes. Asked only on a network drive. */
 type OwnFolders = () => readonly string[] | 'all';

@@ -4,6 +4,8 @@
  * checks whether the folder may be trusted.
  */
 import * as fs from 'node:fs';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { crc32 } from './crc32.js';
 import { getOrInsert } from '../../core/collections.js';
 import { tryOr, WnError } from '../../core/errors.js';
@@ -303,7 +305,7 @@ class DiskStorage implements NodeStorage {
       'failed',
       'the disk failed to store a write; everything acknowledged before is safe, ' +
         'and this process writes nothing more',
-      { hint: 'check the disk, then run `wn fsck`', cause: error },
+      { hint: say`check the disk, then run \`${wn('fsck')}\``, cause: error },
     );
     return this.#poison;
   }

@@ -4,6 +4,7 @@
  */
 import { createServer, type Socket } from 'node:net';
 import { WnError, safeAndNext } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { CONNECT_MS } from '../../core/limits.js';
 import { whenAborted } from '../../core/listeners.js';
 import type { SecureChannel } from '../../core/ports.js';
@@ -48,7 +49,7 @@ export function noConnectionError(
   reason: string,
   hint: UserText = safeAndNext(
     'nothing was exchanged',
-    'does wn serve or wn anchor run there, and does a firewall let it through?',
+    `does ${commandName('serve')} or ${commandName('anchor')} run there, and does a firewall let it through?`,
   ),
 ): WnError {
   return new WnError('unreachable', `no connection to ${host}, port ${port}: ${reason}`, {

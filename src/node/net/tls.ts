@@ -5,6 +5,7 @@ import { isIP, type Socket } from 'node:net';
 import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { tryOr, WnError } from '../../core/errors.js';
 import { SSH_HANDSHAKE_TIMEOUT_MS } from '../../core/limits.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { toFileError } from '../disk/faults.js';
 import { startAnswerTimer } from './answerTimer.js';
 
@@ -42,7 +43,7 @@ export interface TlsClientOptions {
   /** If there are any, the server needs one of these keys: in PEM or DER, or as `sha256//BASE64`. */
   readonly pins?: readonly (string | Buffer)[];
   /** Another way to trust an authority, besides the variable of Node.js. */
-  readonly authorityHint?: string;
+  readonly authorityHint?: UserText;
 }
 
 /**
@@ -108,14 +109,14 @@ function isPinned(key: KeyObject | undefined, pin: string | Buffer): boolean {
   return tryOr(false, () => pin.equals(der) || createPublicKey(pin).equals(key));
 }
 
-function noTls(host: string, cause: NodeJS.ErrnoException, authorityHint?: string): WnError {
+function noTls(host: string, cause: NodeJS.ErrnoException, authorityHint?: UserText): WnError {
   const { code = '', message } = cause;
-  const [why, remedy] = FAULTS.find(([codes]) => codes.test(code))?.slice(1) ?? [message];
+  const [, why = message, remedy] = FAULTS.find(([codes]) => codes.test(code)) ?? [];
   const other =
-    authorityHint !== undefined && UNKNOWN_ISSUER.test(code) ? `; or ${authorityHint}` : '';
-  const hint = remedy === undefined ? '' : `; ${remedy}${other}`;
+    authorityHint !== undefined && UNKNOWN_ISSUER.test(code) ? say`; or ${authorityHint}` : '';
+  const hint = remedy === undefined ? '' : say`; ${remedy}${other}`;
   return new WnError('unreachable', `no TLS with ${host}: ${why ?? message}`, {
-    hint: `nothing was exchanged${hint}`,
+    hint: say`nothing was exchanged${hint}`,
     details: { reason: 'no_tls' },
     cause,
   });

@@ -4,6 +4,7 @@
  */
 import type { Duplex } from 'node:stream';
 import { WnError } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { RELAY_ANSWER_MS, RELAY_MESSAGE_BYTES_MAX } from '../../core/limits.js';
 import type { RelayConnection } from '../../sync/relay/client.js';
 import { dialViaProxyIfSet } from '../net/proxy.js';
@@ -55,7 +56,7 @@ export class RelaySocket implements RelayConnection {
         this.close();
         throw new WnError('unreachable', 'the relay does not answer', {
           safe: 'nothing was exchanged',
-          hint: 'does wn relay run there?',
+          hint: `does ${commandName('relay')} run there?`,
           details: { reason: 'no_answer' },
         });
       }

@@ -3,9 +3,10 @@
  * whether a person must act, and `details.brokenLogin` that another attempt may work at once.
  */
 import { WnError, safeAndNext } from '../../core/errors.js';
+import { shell, wn } from '../../core/hints/commandLine.js';
 import { DEAD_LOGIN_REASON, LOGIN_REFUSED_REASON } from '../../core/retry.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
-import type { UserText } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { judgeLastMessage } from './lastMessage.js';
 import { stderrSuffix } from './remoteCommand.js';
 import { byHand, type SshTarget, type SystemSshSettings } from './sshArguments.js';
@@ -49,7 +50,7 @@ export function sshFailedError(
   }
   const unasked =
     reason === LOGIN_REFUSED_REASON && !couldAsk
-      ? 'nobody could be asked for a passphrase or password; if the login needs one, load a key with ssh-add (without an agent, first: eval $(ssh-agent)); for background syncs, then repeat wn up or wn schedule; '
+      ? say`nobody could be asked for a passphrase or password; if the login needs one, load a key with ssh-add (without an agent, first: ${shell`eval $(ssh-agent)`}); for background syncs, then repeat ${wn('up')} or ${wn('schedule')}; `
       : '';
   const command = setting === undefined ? '' : `, with the command in ${setting}`;
   return new WnError('unreachable', `ssh can’t reach ${host}${stderrSuffix(stderr)}`, {
@@ -58,7 +59,7 @@ export function sshFailedError(
         ? hostKeyHint(target, before)
         : safeAndNext(
             'nothing was exchanged',
-            `${unasked}try by hand${command}: ${byHand(target)}`,
+            say`${unasked}try by hand${command}: ${byHand(target)}`,
           ),
     details,
   });
@@ -117,7 +118,7 @@ function hostKeyHint(target: SshTarget, why: string): UserText {
   return / has changed and you | was revoked and you | revoked by file /.test(why)
     ? safeAndNext(
         'nothing was exchanged',
-        `if the host’s key was changed by its owner, remove the old one: ssh-keygen -R ${shellQuoteIfNeeded(known)}`,
+        say`if the host’s key was changed by its owner, remove the old one: ${shell`ssh-keygen -R ${shellQuoteIfNeeded(known)}`}`,
       )
     : safeAndNext(
         'nothing was exchanged',

@@ -8,7 +8,9 @@
  */
 import { batches, getOrInsert } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
+import { shell } from '../../core/hints/commandLine.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
+import { say } from '../../core/phrase.js';
 import type {
   CacheFile,
   ConditionalWrites,
@@ -397,7 +399,7 @@ export class GitStorage implements FileStorage {
       'invalid',
       `the Git server leaves out parts of ${this.branchPrefix}/${incomplete[0]?.[0]}`,
       {
-        hint: 'nothing was changed here; run the same command again, or run git fsck on the server',
+        hint: say`nothing was changed here; run the same command again, or run ${shell`git fsck`} on the server`,
       },
     );
   }

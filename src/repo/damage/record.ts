@@ -9,9 +9,11 @@
 import { equalBytes, utf8 } from '../../core/bytes.js';
 import { parseJson } from '../../core/encoding/json.js';
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { Listeners } from '../../core/listeners.js';
 import type { Commit } from '../../core/model/commit.js';
 import { logId, type LogId, type NodeId } from '../../core/model/ids.js';
+import { printTextsIn, say, type UserText } from '../../core/phrase.js';
 import type { Path, Storage } from '../../core/ports.js';
 import type { LogKey } from '../log/segment.js';
 
@@ -41,7 +43,7 @@ export interface CutLog extends LogKey {
 /** Damage that another part of wn has found, and clears again. */
 export interface OtherDamage {
   readonly message: string;
-  readonly repair: string;
+  readonly repair: UserText;
 }
 
 export interface HealedCounts {
@@ -170,7 +172,9 @@ export class KnownDamage {
   /** Null clears the subject's damage. */
   setOther(subject: string, damage: OtherDamage | null): Promise<void> {
     const { [subject]: _, ...others } = this.state.others;
-    return this.update({ others: damage === null ? others : { ...others, [subject]: damage } });
+    return this.update({
+      others: damage === null ? others : { ...others, [subject]: printTextsIn(damage) },
+    });
   }
 
   /** `name` goes into the sentence "healed damage in this copy: …". */
@@ -212,8 +216,7 @@ export class KnownDamage {
   }
 }
 
-export const CUT_HISTORY_HINT =
-  'your files are untouched; run wn sync with a copy that has it; if that doesn’t help: wn fsck --repair';
+export const CUT_HISTORY_HINT = say`your files are untouched; run ${wn('sync')} with a copy that has it; if that doesn’t help: ${wn('fsck', { repair: true })}`;
 
 export function cutHistoryError(): WnError {
   return new WnError('damage', 'a part of this copy’s history is damaged, and not back yet', {

@@ -1,6 +1,7 @@
 /** The commits stored here, by id and by position. `causality.ts` has the past of each. */
 import { getOrInsert, pushTo, RecentCache, setBounded } from '../../core/collections.js';
 import { decodeCanonical } from '../../core/encoding/canonical.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { lastOpTime, type Commit } from '../../core/model/commit.js';
 import { assert, WnError } from '../../core/errors.js';
 import {
@@ -11,6 +12,7 @@ import {
 } from '../../core/model/frame.js';
 import { stamp, type Stamp } from '../../core/model/hlc.js';
 import type { CapId, CommitId, DeviceId, LogId, WorkspaceId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import {
   capCitedAt,
   citedCapRanges,
@@ -342,7 +344,7 @@ export class History {
     const commit = decodePayload(this.store.payload(log, record.position), this.place(at));
     if (commit.id !== record.id) {
       throw new WnError('damage', `commit ${at.seq} of log ${at.log} is not what was stored`, {
-        hint: 'run: wn fsck --repair',
+        hint: say`run: ${wn('fsck', { repair: true })}`,
       });
     }
     return commit;

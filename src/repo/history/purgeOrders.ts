@@ -12,6 +12,7 @@ import { pushTo } from '../../core/collections.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { bytes, hex, record, uint, type Decoded } from '../../core/encoding/codec.js';
 import { assert, orNull, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { encodeRecord, readRecord } from '../../core/model/frame.js';
 import { FORMAT_WITH_PURGES } from '../../core/model/op.js';
 import {
@@ -21,6 +22,7 @@ import {
   standInHash,
   type PurgeScope,
 } from '../../core/model/purge.js';
+import { say } from '../../core/phrase.js';
 import type { Storage } from '../../core/ports.js';
 import { raiseRepositoryFormat } from '../config/configFiles.js';
 
@@ -166,7 +168,7 @@ export async function removeOrders(storage: Storage): Promise<void> {
 
 function damaged(file: string): WnError {
   return new WnError('damage', `the record of a purge (${file}) is damaged; nothing was changed`, {
-    hint: 'to fetch it again: wn fsck --repair',
+    hint: say`to fetch it again: ${wn('fsck', { repair: true })}`,
     details: { file },
   });
 }

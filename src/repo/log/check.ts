@@ -3,25 +3,26 @@
  * from a log's first commit to its last. Reads each file once, holds one segment in memory, and
  * changes nothing. The caller checks signatures and authority in `inspect`.
  */
+import { wn } from '../../core/hints/commandLine.js';
 import type { Commit } from '../../core/model/commit.js';
 import { rethrowIfBug } from '../../core/errors.js';
 import { decodePayload, type FramePosition } from '../../core/model/frame.js';
 import type { CommitId, WorkspaceId } from '../../core/model/ids.js';
 import { LOG_PROBLEMS_MAX } from '../../core/limits.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Path } from '../../core/ports.js';
 import type { ScannedCommit, LogDamage, ScannedSegmentStart } from './scan.js';
 import { nextFramePosition, type LogKey, type LogOffset } from './segment.js';
 import type { LogStore } from './store.js';
 
-export const REPAIR_REMEDY =
-  'run: wn fsck --repair (it fetches what is damaged again from a remote)';
+export const REPAIR_REMEDY = say`run: ${wn('fsck', { repair: true })} (it fetches what is damaged again from a remote)`;
 
 export interface LogProblem {
   readonly file: Path;
   /** Offset in the file. 0 if the problem concerns the whole file. */
   readonly offset: number;
   readonly what: string;
-  readonly remedy: string;
+  readonly remedy: UserText;
 }
 
 interface Head extends LogKey {

@@ -5,6 +5,7 @@
  */
 import { setBounded } from '../../core/collections.js';
 import { isBadSector, WnError, orNull } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { readRecord } from '../../core/model/frame.js';
 import {
   BLOCK_CACHE_BYTES,
@@ -12,6 +13,7 @@ import {
   SEALED_HEAD_BYTES_MAX,
   SEALED_HEADS_CACHED_MAX,
 } from '../../core/limits.js';
+import { say } from '../../core/phrase.js';
 import type { Deflate, Path, Storage } from '../../core/ports.js';
 import { inflateBlock, readSealedSegmentHeader, type SealedSegmentHeader } from './sealed.js';
 import {
@@ -207,8 +209,7 @@ function stretchFrom(
 }
 
 /** For a reader that has met damage in a log or chunk. */
-export const DAMAGE_HINT =
-  'run wn sync with a copy that has the data, then this command again; for details: wn fsck';
+export const DAMAGE_HINT = say`run ${wn('sync')} with a copy that has the data, then this command again; for details: ${wn('fsck')}`;
 
 export function damage(file: Path, offset: number, what: string, hint = DAMAGE_HINT): WnError {
   const message = `${file} at byte ${offset}: ${what}; nothing else was touched`;

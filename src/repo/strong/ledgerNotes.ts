@@ -6,7 +6,9 @@
  *   strong/reached/entries-GROUP.INDEX
  *   strong/reached/forked-GROUP.1
  */
+import { wn } from '../../core/hints/commandLine.js';
 import type { Succession } from '../../core/model/successions.js';
+import { say } from '../../core/phrase.js';
 import type { CopyLocation } from './seat.js';
 
 type Ports = Pick<CopyLocation, 'reached'>;
@@ -20,8 +22,7 @@ interface LogEnd {
 /** Details of an error that ends once the ledger is whole again. */
 export const LEDGER_DAMAGE_DETAILS = { reason: 'lost_decisions' } as const;
 
-export const LOST_DECISIONS_REPAIR =
-  'to fetch the decisions from another copy: wn sync; only if no copy has them: wn anchors recover';
+export const LOST_DECISIONS_REPAIR = say`to fetch the decisions from another copy: ${wn('sync')}; only if no copy has them: ${wn('anchors recover')}`;
 
 const GROUP_CHARS = 16;
 

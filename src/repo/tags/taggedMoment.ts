@@ -5,8 +5,10 @@
  */
 import { equalBytes } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { changesWorknodes } from '../../core/model/commit.js';
 import type { LogId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import { restampedLogs, shiftOfEpoch } from '../fold/restampedLogs.js';
 import { includes, type Frontier } from '../history/frontier.js';
 import type { CommitRef, History } from '../history/history.js';
@@ -49,7 +51,7 @@ export function momentOfState(replica: ReplicaState, state: TagState, what: stri
   if (index > 0 && strong.history.requestAt(index) !== request) {
     throw new WnError('not_found', `${what} has a strong commit that a recovery has dropped`, {
       safe: 'nothing was changed',
-      hint: 'tag another state: wn tag --force NAME',
+      hint: say`tag another state: ${wn('tag', { force: true }, ['NAME'])}`,
     });
   }
   const verdicts = verdictsThatChanged(replica, frontier, state.voided);
@@ -67,7 +69,7 @@ export function momentOfState(replica: ReplicaState, state: TagState, what: stri
 function notAllHere(message: string): WnError {
   return new WnError('not_found', message, {
     safe: 'nothing was changed',
-    hint: 'fetch them: wn sync',
+    hint: say`fetch them: ${wn('sync')}`,
   });
 }
 

@@ -1,7 +1,9 @@
 /** Gives up the data that no copy can bring back, so that the workspace can go on without it. */
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { encodePayload } from '../../core/model/frame.js';
 import { logId, type LogId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import { commitsInRange } from '../history/change.js';
 import { commitKey } from '../history/history.js';
 import { stageSegments } from '../log/rewrite.js';
@@ -48,7 +50,7 @@ function refuseWithoutGenesis({ history, knownDamage, ws }: Replica): void {
   );
   if (at !== null && (!isLost || knownDamage.replacements.has(commitKey(at)))) return;
   throw new WnError('damage', 'the workspace’s first commit is lost, and all others rest on it', {
-    hint: 'your files are untouched; to start a new workspace with them: wn init --fresh',
+    hint: say`your files are untouched; to start a new workspace with them: ${wn('init', { fresh: true })}`,
   });
 }
 

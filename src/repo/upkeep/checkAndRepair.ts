@@ -1,8 +1,10 @@
 /** Maintenance of a repository: checking and packing. Neither changes the workspace's content. */
+import { wn } from '../../core/hints/commandLine.js';
 import { verifyCommit, type Commit } from '../../core/model/commit.js';
 import { nullOn, orNull, rethrowIfBug, WnError } from '../../core/errors.js';
 import { logId, showId, type CommitId } from '../../core/model/ids.js';
 import { LOG_PROBLEMS_MAX, OVERWRITTEN_FILES_BYTES_MAX } from '../../core/limits.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Path } from '../../core/ports.js';
 import { checkLogs, REPAIR_REMEDY, type LogCheckResult, type LogProblem } from '../log/check.js';
 import { logFolder, type LogKey } from '../log/segment.js';
@@ -151,7 +153,12 @@ async function checkIndexedLogs(
     onProgress: (commits) => replica.progress.step('checking', commits, history.commitCount()),
   });
   const differing = (logs: Iterable<LogKey>, what: string): readonly LogProblem[] =>
-    [...logs].map((log) => ({ file: logFolder(log), offset: 0, what, remedy: 'wn fsck --repair' }));
+    [...logs].map((log) => ({
+      file: logFolder(log),
+      offset: 0,
+      what,
+      remedy: wn('fsck', { repair: true }),
+    }));
   const ofEnds = [
     ...differing(unseen.values(), 'the index knows commits that the log does not have'),
     ...differing(unindexed(replica, check), 'the log has commits that the index does not know'),
@@ -188,7 +195,7 @@ function nameSuspects(replica: Replica, problems: readonly LogProblem[]): void {
   }
 }
 
-const INCOMPLETE_REMEDY = 'run wn sync with a copy that has it, or: wn fsck --repair';
+const INCOMPLETE_REMEDY = say`run ${wn('sync')} with a copy that has it, or: ${wn('fsck', { repair: true })}`;
 
 function incompleteProblems({ history }: Replica): readonly LogProblem[] {
   return incompleteCommits(history)
@@ -237,7 +244,7 @@ function whyCommitInvalid(replica: Replica, commit: Commit): string | null {
 }
 
 const CHUNK_GONE = 'a chunk of a committed file is gone';
-const CHUNK_REMEDY = 'wn fsck --full --repair';
+const CHUNK_REMEDY = wn('fsck', { full: true, repair: true });
 
 /** Finds chunks whose files are gone. No sync asks for them, because they had arrived. */
 async function lostChunks(replica: Replica): Promise<readonly LogProblem[]> {
@@ -298,10 +305,10 @@ export interface CompactionResult {
   readonly bytesAfter: number;
   /** The bytes that nothing referred to. */
   readonly freed: number;
-  readonly note?: string;
+  readonly note?: UserText;
 }
 
-const CHUNKS_STAY = 'unused chunks stay while a part of the history can’t be read; run: wn fsck';
+const CHUNKS_STAY = say`unused chunks stay while a part of the history can’t be read; run: ${wn('fsck')}`;
 
 /**
  * Sweeps, deletes old saved files, and compresses ("seals") the index and every tail of at least

@@ -1,6 +1,7 @@
 /** Sends and receives the messages of a pairing, each within a time limit. */
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { WnError } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Clock, SecureChannel } from '../../core/ports.js';
 import { channelWithReplay } from '../session/readHello.js';
@@ -42,7 +43,7 @@ export class PairingChannel {
     if (message.type === 'refused' && type === 'granted') {
       throw new WnError('denied', `the other device gave no right: ${message.why}`, {
         safe: 'nothing was changed',
-        hint: 'see what wn pair printed there',
+        hint: `see what ${commandName('pair')} printed there`,
       });
     }
     throw new WnError('invalid', `expected the message ${type}, but got ${message.type}`);

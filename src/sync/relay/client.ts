@@ -3,6 +3,7 @@
  * any byte stream; `src/node` opens it.
  */
 import { equalBytes, fromHex } from '../../core/bytes.js';
+import { commandName } from '../../core/hints/commandName.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { hasReason, WnError } from '../../core/errors.js';
 import { RELAY_UNPROVEN_BYTES_MAX } from '../../core/limits.js';
@@ -151,7 +152,7 @@ const REFUSALS: Readonly<Record<string, readonly [why: string, reason: string]>>
 };
 
 export function notARelayError(): WnError {
-  return new WnError('unreachable', 'no wn relay answers at this address', {
+  return new WnError('unreachable', `no ${commandName('relay')} answers at this address`, {
     safe: 'nothing was exchanged',
     hint: 'check the host and the port in its address',
     details: { reason: 'not_a_relay' },

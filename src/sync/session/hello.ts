@@ -2,10 +2,12 @@
  * HELLO messages: identity, versions and rights. Peers are admitted only here, with the verdict of
  * `SyncStoreQueries.admit`.
  */
+import { wn } from '../../core/hints/commandLine.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { SYNC_CREDENTIAL_BYTES_MAX } from '../../core/limits.js';
 import { assert, WnError } from '../../core/errors.js';
 import { FORMAT_FOR_TEAMS, FORMAT_WITH_MOVES, FORMAT_WITH_PURGES } from '../../core/model/op.js';
+import { say } from '../../core/phrase.js';
 import {
   ANY_WORKSPACE,
   FIRST_VERSION_FOR_TEAMS,
@@ -115,7 +117,7 @@ export function admitAndPickVersion(
     throw refusalError(
       'version',
       `this device now uses version ${version} of the protocol, but used ${spoken} before`,
-      'update wn on that device (see wn help update)',
+      say`update wn on that device (see ${wn('help', ['update'])})`,
     );
   }
   return version;

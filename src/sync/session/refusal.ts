@@ -9,7 +9,8 @@ import {
   safeAndNext,
   type ErrorCode,
 } from '../../core/errors.js';
-import type { UserText } from '../../core/phrase.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { MessageOf, RefusalCode } from './frames.js';
 
 export const RESUME_HINT = safeAndNext(
@@ -17,7 +18,7 @@ export const RESUME_HINT = safeAndNext(
   'to continue, run the command again',
 );
 
-export const UPDATE_HINT = 'update wn on the side that has the older one (see wn help update)';
+export const UPDATE_HINT = say`update wn on the side that has the older one (see ${wn('help', ['update'])})`;
 
 export const REPAIRING_TEXT = 'a device was restored or cloned, so the sync begins again';
 
@@ -26,8 +27,7 @@ const MEND = safeAndNext(
   'fix this on the other side, then run the command again',
 );
 
-const TICKET =
-  'ask a member for a ticket (wn invite) and use it here (wn join TICKET), or send that member the line that wn request prints';
+const TICKET = say`ask a member for a ticket (${elsewhere(wn('invite'))}) and use it here (${wn('join', ['TICKET'])}), or send that member the line that ${wn('request')} prints`;
 
 const CODE: Partial<Record<RefusalCode, ErrorCode>> = {
   denied: 'denied',
@@ -119,8 +119,7 @@ export const NO_GREETING_TEXT = 'no greeting in time';
 /** The start of the peer's text when it refuses strong log records, which has no own code. */
 export const OF_STRONG_LOG = 'wn refused records of the strong log';
 
-const FORKED =
-  'if a voter was rolled back, the decisions have forked: update wn on the other side, then run wn sync, which names the repair';
+const FORKED = say`if a voter was rolled back, the decisions have forked: update wn on the other side, then run ${wn('sync')}, which names the repair`;
 
 /** Creates the error for a session that the peer ended, with the peer's text. */
 export function refusedByPeerError(kind: RefusalCode, text: string): WnError {

@@ -5,7 +5,7 @@
 import { memoize } from '../../core/collections.js';
 import { orNull, type Advice } from '../../core/errors.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
-import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { shell, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, named } from '../../core/phrase.js';
 import { parentPath } from '../paths/names.js';
 import type { TreeEntries } from '../snapshot/entries.js';
@@ -55,6 +55,6 @@ export function closedPathAdvice({ path, mode }: ClosedPath): Advice {
   const file = workspacePath(path);
   return {
     message: say`${named(path)} has the mode ${mode}, which doesn’t sync: on other machines and after a restore, every account can read it`,
-    repair: say`to make it private everywhere: chmod go-rwx ${file} && ${wn('commit', [file])}`,
+    repair: say`to make it private everywhere: ${shell`chmod go-rwx ${file} && ${wn('commit', [file])}`}`,
   };
 }

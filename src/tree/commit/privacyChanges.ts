@@ -8,7 +8,7 @@ import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import type { Storage } from '../../core/ports.js';
-import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { shell, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, named, type UserText } from '../../core/phrase.js';
 import { isOwned } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -64,7 +64,7 @@ export function privacyChanges({ ports, view }: Replica): readonly PrivacyChange
       if (path === null || isPrivateNode(view, node) !== isPrivate) return [];
       const file = workspacePath(path);
       const strong = isOwned(view.record(node).strong, [ATTRIBUTE.private]);
-      const hint = say`chmod ${isPrivate ? 'go+rX' : 'go-rwx'} ${file} && ${wn('commit', { strong }, [file])}`;
+      const hint = shell`chmod ${isPrivate ? 'go+rX' : 'go-rwx'} ${file} && ${wn('commit', { strong }, [file])}`;
       return { path, isPrivate, hint };
     })
     .sort(byPath);

@@ -42,6 +42,6 @@ export function refusesDamagedText(
   { node, path, base }: TreeEntry,
 ): boolean {
   if (base === null || unlessDamaged(() => replica.view.text(node)) !== null) return false;
-  refused.push({ path, why: `its last version is damaged here; ${DAMAGE_HINT}` });
+  refused.push({ path, why: say`its last version is damaged here; ${DAMAGE_HINT}` });
   return true;
 }

@@ -5,6 +5,7 @@
 import { groupBy } from '../../core/collections.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
+import { isText } from '../../core/phrase.js';
 import { decodeText } from '../../core/text/textForm.js';
 import { lineReplacements } from '../../crdt/merge/common/merged.js';
 import { commitOfStamp, includes } from '../../repo/history/api.js';
@@ -111,7 +112,7 @@ function outcomesOf(
     typeof whole === 'string'
       ? [...groupBy(conflicts, authorOf).values()].map((own) => wholeVersions(replica, file, own))
       : [whole];
-  return all.flatMap((each) => (typeof each === 'string' ? [] : [each.mine, each.theirs]));
+  return all.flatMap((each) => (isText(each) ? [] : [each.mine, each.theirs]));
 }
 
 function sizeOf(changes: readonly TakenBackLines[]): number {

@@ -7,6 +7,7 @@
  */
 import { groupBy } from '../../core/collections.js';
 import { WnError, safeAndNext } from '../../core/errors.js';
+import { unfinished } from '../../core/hints/commandName.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
@@ -230,7 +231,9 @@ function checkMatches(
   conflicts: readonly Conflict[],
 ): void {
   if (conflicts.length === 0) {
-    throw new WnError('not_found', `nothing to resolve at ${path}`, { hint: 'see: wn conflicts' });
+    throw new WnError('not_found', `nothing to resolve at ${path}`, {
+      hint: say`see: ${wn('conflicts')}`,
+    });
   }
   if (take === 'value' && conflicts.length > 1) {
     throw new WnError(
@@ -455,7 +458,7 @@ function moveOps(
   if (makesCycle(node, target.parent, (id) => view.record(id).placed)) {
     throw new WnError('invalid', `${path} would be inside itself`, {
       safe: 'nothing was changed',
-      hint: `move ${baseName(view.pathOf(target.parent) ?? 'that folder')} out of it first: wn mv`,
+      hint: say`move ${baseName(view.pathOf(target.parent) ?? 'that folder')} out of it first: ${unfinished('mv')}`,
     });
   }
   return [{ op: 'place', node, parent: target.parent, name: target.name }];

@@ -3,9 +3,11 @@
  * `theirs` both have all that merged, so they differ only where somebody has to decide.
  */
 import { bufferOf } from '../../core/bytes.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import type { Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { decodeText, encodeText } from '../../core/text/textForm.js';
 import { withFinalNewline } from '../../crdt/diff/lines.js';
 import { applyTextReplacements, lineReplacements } from '../../crdt/merge/common/merged.js';
@@ -53,12 +55,13 @@ export function wholeVersions(
   replica: Replica,
   file: { readonly node: NodeId; readonly path: string },
   conflicts: readonly ContentConflict[],
-): WholeVersions | string {
+): WholeVersions | UserText {
   if (hasThirdVersion(conflicts))
     return 'it has more than two versions of one place, and a merge tool shows two';
   const mine = sideOf(replica, file, conflicts, 'mine');
   const theirs = sideOf(replica, file, conflicts, 'theirs');
-  if (mine === null || theirs === null) return 'not all of its content is here; try after: wn sync';
+  if (mine === null || theirs === null)
+    return say`not all of its content is here; try after: ${wn('sync')}`;
   const writes = new Set(conflicts.flatMap((conflict) => writesOf(replica, conflict)));
   return { base: baseOf(replica, file, [...writes]), mine, theirs };
 }

@@ -140,7 +140,7 @@ export async function giveUpDisks({ mounts }: WorkDir, under?: readonly string[]
   if (under === undefined) {
     throw new WnError('usage', '--disk-gone needs the path at which the disk was mounted', {
       safe: 'nothing was committed',
-      hint: 'to see which disks are away: wn status',
+      hint: say`to see which disks are away: ${wn('status')}`,
     });
   }
   const disks = mounts?.guard;
@@ -150,7 +150,7 @@ export async function giveUpDisks({ mounts }: WorkDir, under?: readonly string[]
     `no disk is away at ${under.map((path) => path || '.').join(', ')}`,
     {
       safe: 'nothing was committed',
-      hint: 'to see which disks are away: wn status',
+      hint: say`to see which disks are away: ${wn('status')}`,
     },
   );
 }

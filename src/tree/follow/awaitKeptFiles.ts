@@ -7,7 +7,7 @@ import type { Replica } from '../../repo/replica.js';
 import { findTag, keepingOrders } from '../../repo/tags/api.js';
 import type { SkippedPath } from '../paths/names.js';
 import type { TreeState } from '../snapshot/state.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 
 /** Earlier versions never send the record, and without a tag no move can end the wait. */
@@ -32,6 +32,6 @@ export function awaitedKeptFiles(
   const release = tag === null ? '' : say`${wn('tag', { force: true }, [tag])}, `;
   return {
     path: '.',
-    why: say`the files that a purge keeps haven’t arrived, so all files wait; if that lasts, run on the device that purged: wn commit, ${release}wn sync`,
+    why: say`the files that a purge keeps haven’t arrived, so all files wait; if that lasts, run on the device that purged: ${elsewhere(wn('commit'))}, ${release}${elsewhere(wn('sync'))}`,
   };
 }

@@ -10,7 +10,7 @@ import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checke
 import { WnError } from '../../core/errors.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import { sha256 } from '../../core/model/crypto.js';
-import { elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
+import { asTyped, elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { VERSION } from '../../core/version.js';
 import type { BlobRef } from '../../repo/blobs/api.js';
@@ -146,7 +146,7 @@ export class FollowedTag {
     if (this.name === null) return;
     throw new WnError('usage', `this copy shows only what the tag ${this.name} names`, {
       safe: 'nothing was changed',
-      hint: 'do this in another copy and move the tag there, or drop an edit here: wn restore PATH --discard',
+      hint: say`do this in another copy and move the tag there, or drop an edit here: ${wn('restore', [asTyped('PATH')], { discard: true })}`,
     });
   }
 }
@@ -166,7 +166,7 @@ export function dropHint(shown: Replica, path: string): UserText {
 
 function missingTagError(name: string): WnError {
   return new WnError('not_found', `this copy follows the tag ${name}, which isn’t set`, {
-    hint: `in a copy that has the wanted files, run ${elsewhere(wn('tag', [name]))} and wn sync; then sync here`,
+    hint: say`in a copy that has the wanted files, run ${elsewhere(wn('tag', [name]))} and ${elsewhere(wn('sync'))}; then sync here`,
   });
 }
 

@@ -1,5 +1,6 @@
 /** Brings the folder of a copy that follows a tag to the tagged state: all files, or none. */
 import { WnError, messageAndHint } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { INNER_REPOSITORY } from '../../core/innerRepository.js';
 import { say } from '../../core/phrase.js';
 import { markFollowing } from '../../repo/config/api.js';
@@ -17,7 +18,7 @@ import { saveUnwrittenRecord } from '../write/unwrittenRecord.js';
 import { dropHint, replicaShowing, type FollowedTag } from './followedTag.js';
 import { noteWrite } from './writtenMove.js';
 
-const PUT_ASIDE_HINT = 'to have wn put such changes aside: wn config receive.localEdits aside';
+const PUT_ASIDE_HINT = say`to have wn put such changes aside: ${wn('config', ['receive.localEdits', 'aside'])}`;
 
 /** Call it under the writer lock. */
 export async function writeTagged(

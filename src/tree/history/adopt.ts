@@ -165,7 +165,7 @@ function whyNotAdoptable(
   if (![...blobRefsInOps(groups)].every((ref) => view.holdsBlob(ref))) {
     return new WnError('not_found', `not all content of ${name} is here`, {
       safe: 'nothing was changed',
-      hint: 'first run wn pull --old-versions, or ask for a bundle from the device that made it',
+      hint: say`first run ${wn('pull', { 'old-versions': true })}, or ask for a bundle from the device that made it`,
     });
   }
   for (const { node, op } of nodeOpsInCommits(replica, commitsInRange(change))) {

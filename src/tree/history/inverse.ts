@@ -4,12 +4,14 @@
  * `inverseMoves.ts` do the rest. Parts that others have changed since stay, and are reported.
  */
 import { groupBy } from '../../core/collections.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { unfinished } from '../../core/hints/commandName.js';
 import { stampedOps } from '../../core/model/commit.js';
 import { stampTime } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { isModifiedTimesOp } from '../../core/model/modifiedTimes.js';
 import { ATTRIBUTE, type FieldPath, type Op } from '../../core/model/op.js';
-import type { UserText } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { pathKey } from '../../crdt/registry.js';
 import type { Placement } from '../../crdt/tree.js';
 import {
@@ -120,13 +122,13 @@ export function inverseOf(
 
 /** Reports that undo can't reopen a resolved delete or move conflict, and what to run instead. */
 function reportSettled(taking: InverseState): void {
-  const ways: Partial<Record<Op['op'], string>> = {
-    revive: 'to delete the file: wn rm',
-    place: 'to rename the file: wn mv',
+  const ways: Partial<Record<Op['op'], UserText>> = {
+    revive: say`to delete the file: ${unfinished('rm')}`,
+    place: say`to rename the file: ${unfinished('mv')}`,
   };
   for (const { op, node, ref } of taking.changes) {
     const way = taking.isCancelled(ref) ? undefined : ways[op.op];
-    if (way !== undefined) taking.parts.report(node, `this decision can’t be undone; ${way}`);
+    if (way !== undefined) taking.parts.report(node, say`this decision can’t be undone; ${way}`);
   }
 }
 
@@ -394,7 +396,7 @@ function placesForTakenNames({
     if (!leaving.has(node)) ops.push({ op: 'place', node, parent, name });
     parts.report(
       rival.node,
-      'another file has this name now; the old one is beside it, see wn conflicts',
+      say`another file has this name now; the old one is beside it, see ${wn('conflicts')}`,
     );
   }
   return ops;

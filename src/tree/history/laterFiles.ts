@@ -2,6 +2,8 @@
  * What an exact restore removes: the files and folders that the restored state didn't have. Only
  * committed content goes, so that `wn undo` brings all of it back.
  */
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { WorkDir } from '../../core/ports.js';
 import type { FoldedState } from '../../repo/past/api.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
@@ -51,7 +53,7 @@ export function undeletedLaterFiles(
 ): readonly SkippedPath[] {
   const omitted = new OmittedFolders(replica);
   const paths = new Set(reported.map(({ path }) => path));
-  const why = 'its deletion isn’t committed, so other copies keep it; see wn status';
+  const why = say`its deletion isn’t committed, so other copies keep it; see ${wn('status')}`;
   return laterEntries(replica, past, top)
     .filter((entry) => entry.type !== 'folder' && !omitted.has(entry))
     .filter(({ path }) => !isAtOrBelow(path, paths))

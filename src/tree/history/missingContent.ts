@@ -1,5 +1,7 @@
 /** Explains why a restore can't write a file whose content isn't in this copy. */
+import { wn } from '../../core/hints/commandLine.js';
 import type { NodeId } from '../../core/model/ids.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
@@ -17,17 +19,17 @@ export function skippedAsMissing(
 ): SkippedPath {
   return {
     path,
-    why: `not all of its content is here; ${missingContentHint(replica, past, node)}`,
+    why: say`not all of its content is here; ${missingContentHint(replica, past, node)}`,
   };
 }
 
 /** The next step. In a copy that leaves old versions out, the restore has already asked the remotes. */
-export function missingContentHint(replica: Replica, past: FoldedState, node: NodeId): string {
+export function missingContentHint(replica: Replica, past: FoldedState, node: NodeId): UserText {
   const { view, config } = replica;
   const isCurrent =
     view.record(node).shown && view.blobOf(node)?.hash === past.view.blobOf(node)?.hash;
-  if (isCurrent) return 'try after: wn sync';
+  if (isCurrent) return say`try after: ${wn('sync')}`;
   return config.oldVersionsUpToMs === undefined
-    ? 'to fetch it, or to learn why that fails: wn pull --old-versions'
-    : 'no remote has it; add a copy or storage that does, and try again: wn remote add NAME ADDRESS';
+    ? say`to fetch it, or to learn why that fails: ${wn('pull', { 'old-versions': true })}`
+    : say`no remote has it; add a copy or storage that does, and try again: ${wn('remote add', ['NAME', 'ADDRESS'])}`;
 }

@@ -9,10 +9,11 @@
  * file that comes back. So after damage is repaired, the same command works.
  */
 import { withHint, WnError } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { forEachPiece, stepAfterPiece } from '../../core/progress.js';
 import type { WorkDir, WriteOptions } from '../../core/ports.js';
 import type { CommitId } from '../../core/model/ids.js';
-import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { asTyped, shell, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, isText, type UserText } from '../../core/phrase.js';
 import type { OpSink } from '../../repo/draft.js';
 import { stateAtMoment, type FoldedState, type Moment } from '../../repo/past/api.js';
@@ -165,7 +166,7 @@ function requireWholeState(
 
 function noFilesError(done: string): WnError {
   return new WnError('not_found', 'the workspace had no files then', {
-    hint: `${done}; choose another time or a commit from: wn log`,
+    hint: say`${done}; choose another time or a commit from: ${wn('log')}`,
   });
 }
 
@@ -359,7 +360,8 @@ function nextStep(
   if (code === 'clock') return say`once the clocks agree: ${wn('commit')}`;
   if (code !== 'denied') return null;
   return (
-    howMemberGetsRight(replica) ?? 'ask a member with that right for a ticket: wn invite --act …'
+    howMemberGetsRight(replica) ??
+    say`ask a member with that right for a ticket: ${shell`${commandName('invite')} --act …`}`
   );
 }
 
@@ -385,7 +387,7 @@ function entriesAt({ view }: FoldedState, path: string): readonly ViewEntry[] {
   if (entry === null && path !== '') {
     throw new WnError('not_found', `there was nothing at ${path} then`, {
       safe: 'nothing was changed',
-      hint: 'wn log PATH tells when it was there',
+      hint: say`${wn('log', [asTyped('PATH')])} tells when it was there`,
     });
   }
   const below = entry === null || entry.type === 'folder' ? [...view.walk(path)] : [];

@@ -4,6 +4,8 @@
  */
 import { utf8 } from '../../core/bytes.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { asTyped, wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { WorkDir, WriteOptions } from '../../core/ports.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { nodeAt, type WorkCopy } from '../commit/workCopy.js';
@@ -59,7 +61,7 @@ export async function readSavedVersion(work: WorkCopy, path: string): Promise<Sa
   const entry = work.shown.view.entry(path);
   if (bytes === null || entry === null) {
     throw new WnError('not_found', `no replaced version of ${path || '.'} is kept`, {
-      hint: 'what was committed comes back with: wn restore PATH --at REV',
+      hint: say`what was committed comes back with: ${wn('restore', [asTyped('PATH')], { at: 'REV' })}`,
     });
   }
   // A pull writes no note, since it saves an edit only when it brings changes to that file.

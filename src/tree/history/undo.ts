@@ -117,7 +117,7 @@ async function commitInverse(
     if (target.ref.log !== ref.log || target.ref.seq !== ref.seq) {
       throw new WnError('busy', 'another wn process has just committed here', {
         safe: 'nothing was changed',
-        hint: 'look at wn log, and run the command again',
+        hint: say`look at ${wn('log')}, and run the command again`,
       });
     }
     const commits = target.run ?? commitsOfChange(replica.history, ref);
@@ -139,8 +139,11 @@ function targetOf(replica: Replica, wished: CommitRef | null, kind: 'change' | '
   if (wished !== null) return { ref: checkedTarget(replica, wished) };
   const [what, hint] =
     kind === 'change'
-      ? ['undo', 'to take back another commit, name it: wn undo COMMIT; see wn log']
-      : ['redo', 'a redo takes back the newest undo; see wn log'];
+      ? [
+          'undo',
+          say`to take back another commit, name it: ${wn('undo', ['COMMIT'])}; see ${wn('log')}`,
+        ]
+      : ['redo', say`a redo takes back the newest undo; see ${wn('log')}`];
   const message = `nothing to ${what}: this device has no ${kind} to take back`;
   throw new WnError('not_found', message, { hint });
 }
@@ -172,7 +175,7 @@ function runTargetOf(replica: Replica, within: CommitRef): Target {
 function alreadyUndone({ record }: CommitRefWithRecord): WnError {
   return new WnError('invalid', `${shortCommitId(record.id)} is undone already`, {
     safe: 'nothing was changed',
-    hint: 'to have it back: wn redo, or wn undo the commit that undid it',
+    hint: say`to have it back: ${wn('redo')}, or ${wn('undo')} the commit that undid it`,
   });
 }
 

@@ -4,7 +4,9 @@
  */
 import { bufferOf, utf8 } from '../../core/bytes.js';
 import { orNull, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import type { NodeId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import type { OuterIgnoreFile, Storage } from '../../core/ports.js';
 import { isAtOrBelow } from '../paths/names.js';
 
@@ -65,7 +67,7 @@ export function readPrivateRecord(storage: Storage): PrivateRecord {
   } catch {
     throw new WnError('damage', `the list of files that stay on this device is damaged`, {
       safe: 'nothing was committed',
-      hint: 'to keep all that is uncommitted on this device until you name it: wn fsck --repair',
+      hint: say`to keep all that is uncommitted on this device until you name it: ${wn('fsck', { repair: true })}`,
       details: { file: PRIVATE_RECORD_PATH },
     });
   }

@@ -3,6 +3,8 @@
  * committed. Corrects the tree state so that `materialise.ts` brings older files up to date.
  */
 import { orNull } from '../../core/errors.js';
+import { asTyped, wn } from '../../core/hints/commandLine.js';
+import { joinTexts, say, type UserText } from '../../core/phrase.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import { keepApart, type RenamedLocalFile } from '../commit/adoptFiles.js';
 import { findChanges } from '../commit/findChanges.js';
@@ -67,7 +69,8 @@ async function compare(input: RestoredFolder): Promise<void> {
   const lines = describe(older, clashing, moved);
   if (lines.length > 0)
     replica.ports.onRepair?.(
-      ['this folder was copied or restored, so wn has compared it with the history', ...lines].join(
+      joinTexts(
+        ['this folder was copied or restored, so wn has compared it with the history', ...lines],
         '\n  ',
       ),
     );
@@ -137,17 +140,17 @@ function describe(
   older: OlderFiles,
   clashing: readonly RenamedLocalFile[],
   moved: readonly MovedEdit[],
-): readonly string[] {
+): readonly UserText[] {
   const homes = moved.filter(({ isHome }) => isHome);
   const homePaths = new Set(homes.map(({ kept }) => kept));
   const isListed = (path: string): boolean => !homePaths.has(path);
   const pathOf = ({ path }: { readonly path: string }): string => path;
   const merged = older.edited.filter((edit) => edit.merged !== null);
-  const groups: readonly (readonly [string, readonly string[], string?])[] = [
+  const groups: readonly (readonly [string, readonly string[], UserText?])[] = [
     [
       'updated, because the copy had an older version',
       older.outdated.map(({ item }) => item.path).filter(isListed),
-      'to go back to that version, see wn log PATH, and run: wn restore PATH --at COMMIT',
+      say`to go back to that version, see ${wn('log', [asTyped('PATH')])}, and run: ${wn('restore', [asTyped('PATH')], { at: 'COMMIT' })}`,
     ],
     [
       'written again, because the copy seems older than these',
@@ -160,7 +163,7 @@ function describe(
     [
       'removed, because they were deleted or moved after the copy was made',
       older.leftOver.map(pathOf),
-      'to get a deleted one back: wn restore PATH',
+      say`to get a deleted one back: ${wn('restore', [asTyped('PATH')])}`,
     ],
     ['merged, because you had edited an older version', merged.map(({ item }) => item.path)],
     [
@@ -179,7 +182,7 @@ function describe(
     [
       'taken as your own edit or delete',
       older.doubtful,
-      'if you made none, run wn restore PATH --discard before the commit, or wn undo after it',
+      say`if you made none, run ${wn('restore', [asTyped('PATH')], { discard: true })} before the commit, or ${wn('undo')} after it`,
     ],
   ];
   return groups.flatMap(([what, paths, hint]) => {
@@ -187,6 +190,6 @@ function describe(
     const more =
       paths.length > PATHS_SHOWN_MAX ? ` and ${paths.length - PATHS_SHOWN_MAX} more` : '';
     const names = paths.slice(0, PATHS_SHOWN_MAX).map(escapeTerminal).join(', ');
-    return `${what}: ${names}${more}${hint === undefined ? '' : `; ${hint}`}`;
+    return say`${what}: ${names}${more}${hint === undefined ? '' : say`; ${hint}`}`;
   });
 }

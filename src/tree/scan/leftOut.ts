@@ -151,7 +151,7 @@ function withWaitingPaths(
   const more = waiting.filter(({ path }) => !explained.has(path));
   return [
     ...refused,
-    ...more.map(({ path }) => skippedPath(path, { message, repair: 'see: wn status' })),
+    ...more.map(({ path }) => skippedPath(path, { message, repair: say`see: ${wn('status')}` })),
   ];
 }
 

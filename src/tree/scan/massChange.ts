@@ -4,7 +4,9 @@
  */
 import { WnError } from '../../core/errors.js';
 import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
+import { wn } from '../../core/hints/commandLine.js';
 import type { NodeId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import type { Storage } from '../../core/ports.js';
 import { parentPath } from '../paths/names.js';
 import type { TreeEntries } from '../snapshot/entries.js';
@@ -13,7 +15,7 @@ import { namedPathTest, type ChangeSelection } from './selection.js';
 import { pathsAfter, withoutDeletes, deletedEntries } from './leftOut.js';
 import type { Findings } from './moves.js';
 
-export const CONFIRM_MASS_CHANGE = 'wn commit --allow-mass-change';
+export const CONFIRM_MASS_CHANGE = wn('commit', { 'allow-mass-change': true });
 
 const MASS_CHANGE_NODES = 200;
 const MASS_CHANGE_SHARE = 0.2;
@@ -73,7 +75,7 @@ export async function withoutMassChange(
   }
   const errorAfter = (done: string): WnError =>
     new WnError('mass_change', held.message, {
-      hint: `${done}; if you meant this, run: ${CONFIRM_MASS_CHANGE}`,
+      hint: say`${done}; if you meant this, run: ${CONFIRM_MASS_CHANGE}`,
     });
   if (!isWhole || options.automatic !== true) throw errorAfter('nothing was committed');
   const nodes = (change: keyof Changes) => held[change].map(({ node }): HeldNode => [node, change]);

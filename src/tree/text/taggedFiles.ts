@@ -2,8 +2,10 @@
 import { fromHex } from '../../core/bytes.js';
 import { encodeCanonical, type Canonical } from '../../core/encoding/canonical.js';
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { hasher } from '../../core/model/crypto.js';
 import { ATTRIBUTE, NODE_TYPES } from '../../core/model/op.js';
+import { say } from '../../core/phrase.js';
 import type { BlobRef } from '../../repo/blobs/api.js';
 import { includes } from '../../repo/history/api.js';
 import {
@@ -39,7 +41,7 @@ export function openTag(
     return { moment, state, id };
   throw new WnError('invalid', `this copy computes other files for ${tag.name} than were tagged`, {
     safe: 'nothing was changed',
-    hint: 'update wn on this device, then run: wn reindex',
+    hint: say`update wn on this device, then run: ${wn('reindex')}`,
   });
 }
 

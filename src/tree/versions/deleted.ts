@@ -1,7 +1,9 @@
 /** Finds deleted files and folders. Reads one record for each worknode, however long the history is. */
 import { WnError } from '../../core/errors.js';
+import { asTyped, wn } from '../../core/hints/commandLine.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import { commitsOfChange, type CommitRef } from '../../repo/history/api.js';
 import type { Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -76,7 +78,7 @@ function checkRevivable(work: WorkCopy, node: NodeId): void {
     });
   if ('index' in deletion.commit)
     throw new WnError('invalid', `a strong commit deleted ${deletion.path}`, {
-      hint: 'to bring it back as a new file: wn restore PATH',
+      hint: say`to bring it back as a new file: ${wn('restore', [asTyped('PATH')])}`,
     });
   if (work.replica.view.entry(deletion.path) !== null)
     throw new WnError('exists', `another file is called ${deletion.path} now`, {

@@ -7,10 +7,11 @@ import type { Cap } from '../../../caps/cap.js';
 import { decodeCapRequest, type CapRequest } from '../../../caps/request.js';
 import { STRONG_TIMEOUT_MS } from '../../../consensus/limits.js';
 import { withHint, WnError, rethrowIfBug, joinHints } from '../../../core/errors.js';
+import { commandName } from '../../../core/hints/commandName.js';
 import { showId, type DeviceId } from '../../../core/model/ids.js';
 import { shellQuoteIfNeeded } from '../../../core/text/shellQuote.js';
-import { wn } from '../../../core/hints/commandLine.js';
-import { say, joinTexts } from '../../../core/phrase.js';
+import { elsewhere, wn } from '../../../core/hints/commandLine.js';
+import { joinTexts, say, type UserText } from '../../../core/phrase.js';
 import { uploadCommand, WN_MISSING_REASON } from '../../../node/ssh/remoteCommand.js';
 import type { Remote } from '../../../repo/config/api.js';
 import { addServerCopy } from '../../members/serverCopies.js';
@@ -120,7 +121,7 @@ function targetAddress({ cwd }: Context, target: string): SshAddress {
   ];
   throw new WnError(
     'usage',
-    `wn clone needs a path or HOST:DIR, and ${target} is the address of ${description}`,
+    `${commandName('clone')} needs a path or HOST:DIR, and ${target} is the address of ${description}`,
     {
       safe: 'nothing was changed',
       hint: joinTexts(ways, '; '),
@@ -133,7 +134,9 @@ function sourceLocation({ cwd }: Context, source: string, target: string): Repos
   const location = folder === null ? null : repositoryLocationAt(folder);
   if (location !== null) return location;
   const first =
-    folder === null ? 'clone it to this machine first' : 'make one with wn init if there is none';
+    folder === null
+      ? 'clone it to this machine first'
+      : say`make one with ${wn('init')} if there is none`;
   throw new WnError('usage', `${source} is not the top folder of a workspace on this machine`, {
     safe: 'nothing was changed',
     hint: say`${first}, then name its folder: ${wn('clone', ['FOLDER', target])}`,
@@ -214,7 +217,7 @@ async function fillCopy(
   {
     notes: hostNotes,
     server,
-  }: { readonly notes: readonly string[]; readonly server: DeviceId | null },
+  }: { readonly notes: readonly UserText[]; readonly server: DeviceId | null },
 ): Promise<Outcome<HostCloneResult>> {
   const { replica, work } = repository;
   const { remote } = login;
@@ -275,12 +278,15 @@ async function makeMember(
 async function admitToDecidingStorage(
   context: Context,
   repository: Repository,
-): Promise<readonly string[]> {
+): Promise<readonly UserText[]> {
   const storage = decidingRemoteOf(repository);
   if (storage === null) return [];
   const unreached = await pushStorageKeysForTicket(context, repository, []);
-  const next = unreached.length === 0 ? 'run wn sync there' : 'run wn sync here, then there';
-  return [`that copy gets claims and strong commits only from ${storage.url}: ${next}`];
+  const next =
+    unreached.length === 0
+      ? say`run ${elsewhere(wn('sync'))} there`
+      : say`run ${wn('sync')} here, then there`;
+  return [say`that copy gets claims and strong commits only from ${storage.url}: ${next}`];
 }
 
 function withResumeHint(error: WnError): WnError {

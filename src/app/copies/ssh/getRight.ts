@@ -2,6 +2,8 @@
 import { encodeCapRequest } from '../../../caps/request.js';
 import { toHex } from '../../../core/bytes.js';
 import { WnError, rethrowIfBug } from '../../../core/errors.js';
+import { elsewhere, wn } from '../../../core/hints/commandLine.js';
+import { say } from '../../../core/phrase.js';
 import { defaultFolderName, parseAddressOfKind } from '../../remotes/connect/address.js';
 import { isRefusedByRemote } from '../../remotes/refusals.js';
 import type { DeviceGrant, GrantResult } from '../../rights/grant.js';
@@ -78,7 +80,7 @@ async function cloneWithRight(
   if (grant && address === null) {
     throw new WnError('usage', `--grant needs a copy that ssh reaches, and ${source} is none`, {
       safe: 'nothing was changed',
-      hint: 'leave it out; a new device can get its right with wn pair or wn member invite',
+      hint: say`leave it out; a new device can get its right with ${elsewhere(wn('pair'))} or ${elsewhere(wn('member invite'))}`,
     });
   }
   const first = await cloneWorkspace(context, source, options).catch(rethrowIfBug);
@@ -93,7 +95,7 @@ async function cloneWithRight(
   if (!isWanted) {
     throw new WnError('denied', first.message, {
       safe: 'nothing was changed',
-      hint: 'if the copy there is yours, add --grant to get a right through your login; otherwise ask a member: wn request',
+      hint: say`if the copy there is yours, add --grant to get a right through your login; otherwise ask a member: ${wn('request')}`,
       details: first.details,
     });
   }
@@ -132,7 +134,7 @@ async function requestRight(
     if (at + 1 < acts.length) continue;
     throw new WnError('denied', answer.message, {
       safe: 'nothing was changed',
-      hint: 'that machine can’t give this right, so ask a member who may invite others: wn request',
+      hint: say`that machine can’t give this right, so ask a member who may invite others: ${wn('request')}`,
       details: answer.details,
     });
   }

@@ -1,8 +1,8 @@
 /** Uploads this program to a host that has only Node.js, or an older `wn`. */
 import { WnError, rethrowIfBug } from '../../../core/errors.js';
 import { VERSION } from '../../../core/version.js';
-import { wn } from '../../../core/hints/commandLine.js';
-import { say } from '../../../core/phrase.js';
+import { shell, wn } from '../../../core/hints/commandLine.js';
+import { say, type UserText } from '../../../core/phrase.js';
 import { UPLOAD_FOLDER } from '../../../node/ssh/hostLauncher.js';
 import { noteNeedsLauncher } from '../../../node/ssh/launchedHosts.js';
 import {
@@ -27,7 +27,7 @@ export interface InstalledProgram {
 export interface InstallOutcome {
   /** Absent if the host has a newer version, which stays. */
   readonly installed?: InstalledProgram;
-  readonly notes: readonly string[];
+  readonly notes: readonly UserText[];
 }
 
 /** Asks the user at a terminal. Without one, returns false. */
@@ -64,7 +64,7 @@ export async function installOnHost(context: Context, login: SshLogin): Promise<
     },
   );
   noteNeedsLauncher(context.env, address, ['wn'], true);
-  const other = `${host} has another wn (${plain}) in its PATH, which other devices still use; two versions on one copy are slow, and claims may time out, so update that one, or remove it there: npm uninstall -g @wn-sync/wn`;
+  const other = say`${host} has another wn (${plain ?? ''}) in its PATH, which other devices still use; two versions on one copy are slow, and claims may time out, so update that one, or remove it there: ${shell`npm uninstall -g @wn-sync/wn`}`;
   return { installed: { path, version: VERSION }, notes: plain === null ? [] : [other] };
 }
 
@@ -103,7 +103,7 @@ function withoutUploadHint(error: WnError, host: string): WnError {
     `the upload of wn to ${host} has failed${stderrSuffix(String(details['stderr']))}`,
     {
       safe: 'nothing was changed',
-      hint: `if that host has no sh, as on Windows, ${INSTALL_HINT}`,
+      hint: say`if that host has no sh, as on Windows, ${INSTALL_HINT}`,
       details,
     },
   );

@@ -2,7 +2,9 @@
 import { encodeCapRequest } from '../../../caps/request.js';
 import { toHex } from '../../../core/bytes.js';
 import { WnError } from '../../../core/errors.js';
+import { wn } from '../../../core/hints/commandLine.js';
 import type { WorkspaceId } from '../../../core/model/ids.js';
+import { say } from '../../../core/phrase.js';
 import { pathInside, resolveTyped } from '../../../node/disk/nativePaths.js';
 import { deviceHomeFolder, userHomeFolder } from '../../../node/home.js';
 import { settingOf } from '../../../repo/config/api.js';
@@ -41,7 +43,7 @@ export async function receiveCopy(
     if (ws !== options.workspace) {
       throw new WnError('exists', `${root} holds another workspace`, {
         safe: 'nothing was changed',
-        hint: 'name another folder, or merge your files into that workspace: wn clone HOST:DIR . --grant --fresh',
+        hint: say`name another folder, or merge your files into that workspace: ${wn('clone', ['HOST:DIR', '.'], { grant: true, fresh: true })}`,
       });
     }
     const request = encodeCapRequest({ device, name: (await deviceKey(context, location)).name });

@@ -5,7 +5,7 @@ import type { SettledEntry } from '../../../consensus/ledger/ledgerIndex.js';
 import type { Effect, RejectionReason, Winner } from '../../../consensus/strong/types.js';
 import { isPlaceholderWrite } from '../../../core/model/strong.js';
 import { say, type UserText } from '../../../core/phrase.js';
-import { asTyped, wn } from '../../../core/hints/commandLine.js';
+import { asTyped, elsewhere, wn } from '../../../core/hints/commandLine.js';
 import { isRunner } from '../../../repo/introduction.js';
 import type { Replica } from '../../../repo/replica.js';
 import { withMemberHint } from '../../../repo/rights/api.js';
@@ -41,7 +41,7 @@ const MISSING_RIGHT: Explanation = {
   text: 'this device lacks the right for that',
   hint: safeAndNext(
     'nothing was changed',
-    'ask for a ticket with it: wn invite --act write,strong',
+    say`ask for a ticket with it: ${elsewhere(wn('invite', { act: 'write,strong' }))}`,
   ),
 };
 /**

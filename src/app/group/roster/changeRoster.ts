@@ -11,7 +11,9 @@ import { rosterRecordsIn } from '../../../consensus/strong/rosterRequest.js';
 import type { SignedRequest } from '../../../consensus/strong/types.js';
 import { fromHex, toHex } from '../../../core/bytes.js';
 import { afterPartialChange, WnError, rethrowIfBug } from '../../../core/errors.js';
+import { wn } from '../../../core/hints/commandLine.js';
 import type { Signer } from '../../../core/model/crypto.js';
+import { say } from '../../../core/phrase.js';
 import { isUnanswered } from '../../../core/retry.js';
 import type { Frontier } from '../../../repo/history/api.js';
 import type { Replica } from '../../../repo/replica.js';
@@ -49,8 +51,7 @@ export type RosterOutcome =
 
 /** Another change may come between the signing of a request and its entry. */
 const TRIES_MAX = 4;
-const UPGRADED =
-  'the workspace now has format 4, for good, so all anchors need this version of wn; wn member list shows whether it has members yet';
+const UPGRADED = say`the workspace now has format 4, for good, so all anchors need this version of wn; ${wn('member list')} shows whether it has members yet`;
 const REVOKED = 'a commit here has revoked the rights, and goes out with the next sync';
 
 /**

@@ -11,6 +11,7 @@ import { ANCHOR_RIGHTS, exceedsTerms } from '../../../caps/roster/terms.js';
 import { WnError } from '../../../core/errors.js';
 import type { CapId, DeviceId } from '../../../core/model/ids.js';
 import { elsewhere, wn } from '../../../core/hints/commandLine.js';
+import { say, type UserText } from '../../../core/phrase.js';
 import type { Replica } from '../../../repo/replica.js';
 import { guestTicketOf } from '../../../repo/rights/api.js';
 import { ownNameOf } from '../../results/memberNames.js';
@@ -73,7 +74,7 @@ export function checkMoreRights(replica: Replica, gain: RightsGain): void {
   if (isAdmin && giver !== 'owner') {
     throw refusal(
       'only owners can give the right admin',
-      'leave it out of --act, or ask an owner to run: wn member add NAME --role admin',
+      say`leave it out of --act, or ask an owner to run: ${elsewhere(wn('member add', ['NAME'], { role: 'admin' }))}`,
     );
   }
   if (gain.way === 'grant') checkGrantToMember(replica, gain.cap, giver);
@@ -88,13 +89,13 @@ function checkGrantToMember({ authority, device }: Replica, cap: Cap, giver: Mem
   if (key.endedMs !== null) {
     throw refusal(
       `that device of ${member.name} was removed, and this device can’t let it in again`,
-      'ask an admin or owner for an invitation: wn member invite NAME',
+      say`ask an admin or owner for an invitation: ${elsewhere(wn('member invite', ['NAME']))}`,
     );
   }
   if (!exceedsTerms(cap, member.terms)) return;
   throw refusal(
     `that device belongs to ${member.name}, whose role allows less`,
-    `ask an admin or owner to change that: ${elsewhere(wn('member set', [member.name], { role: 'ROLE' }))}`,
+    say`ask an admin or owner to change that: ${elsewhere(wn('member set', [member.name], { role: 'ROLE' }))}`,
   );
 }
 
@@ -107,6 +108,6 @@ function roleBehind({ authority }: Replica, id: CapId): MemberRole {
   return (key?.endedMs === null && authority.roster.member(key.member)?.terms.role) || 'reader';
 }
 
-function refusal(message: string, next: string): WnError {
+function refusal(message: string, next: UserText): WnError {
   return new WnError('denied', message, { safe: 'nothing was changed', hint: next });
 }

@@ -6,7 +6,9 @@ import { capOfEnrolment, type Roster } from '../../../caps/roster/roster.js';
 import { planRosterChanges, type RosterPlan } from '../../../caps/roster/rules.js';
 import { toHex } from '../../../core/bytes.js';
 import { WnError } from '../../../core/errors.js';
+import { elsewhere, wn } from '../../../core/hints/commandLine.js';
 import type { DeviceId } from '../../../core/model/ids.js';
+import { say, type UserText } from '../../../core/phrase.js';
 import type { Replica } from '../../../repo/replica.js';
 import { isWithinValidityPeriod } from '../../../repo/rights/api.js';
 import { checkMoreRights } from './moreRights.js';
@@ -61,14 +63,14 @@ export function capForRosterRequest(
   throw new WnError('denied', message, { safe: 'nothing was changed', hint: next });
 }
 
-function whyNoCap(roster: Roster, author: DeviceId): readonly [message: string, next: string] {
+function whyNoCap(roster: Roster, author: DeviceId): readonly [message: string, next: UserText] {
   if (!roster.isStarted) {
     return [
       'this workspace has no members yet, and only the device that made it or the recovery key can add the first',
-      'run wn member init on that device',
+      say`run ${elsewhere(wn('member init'))} on that device`,
     ];
   }
-  const ask = 'ask an admin or owner for an invitation: wn member invite NAME';
+  const ask = say`ask an admin or owner for an invitation: ${elsewhere(wn('member invite', ['NAME']))}`;
   switch (roster.key(author)?.kind) {
     case undefined:
       return ['this device belongs to no member', ask];
@@ -77,7 +79,7 @@ function whyNoCap(roster: Roster, author: DeviceId): readonly [message: string, 
     case 'recovery':
       return [
         'that recovery key is no longer valid',
-        'owners make a new one: wn member recovery-key',
+        say`owners make a new one: ${elsewhere(wn('member recovery-key'))}`,
       ];
     default:
       return ['the membership of this device has ended', ask];

@@ -238,7 +238,7 @@ export class StorageDecider extends DeciderWrapper {
       if (!segments.some(({ writer }) => writer === slotWriterName(storage.seat))) continue;
       const hint = joinHints(
         error.wording.hint ?? safeAndNext('nothing was changed'),
-        `if ${name} is the same storage and no mirror, an administrator can declare that: ${secondAddressCommand(storage.address, url)}`,
+        say`if ${name} is the same storage and no mirror, an administrator can declare that: ${secondAddressCommand(storage.address, url)}`,
       );
       const { code, message, details, cause } = error;
       return new WnError(code, message, { hint, details, cause });
@@ -502,6 +502,6 @@ function clockTooFar(hereMs: number, lastMs: number, name: string): WnError {
   const [here, last] = [hereMs, lastMs].map((ms) => showWallTime(ms));
   return new WnError('clock', `this clock says ${here}, but the last decision was at ${last}`, {
     safe: 'nothing was changed',
-    hint: `set the clock; if it is right, an administrator confirms it: ${elsewhere(wn('anchors add', [name]))}`,
+    hint: say`set the clock; if it is right, an administrator confirms it: ${elsewhere(wn('anchors add', [name]))}`,
   });
 }

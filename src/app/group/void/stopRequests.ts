@@ -13,17 +13,17 @@ import {
 import { parseSignedRequest } from '../../../consensus/strong/request.js';
 import type { SignedRequest } from '../../../consensus/strong/types.js';
 import { WnError, safeAndNext } from '../../../core/errors.js';
+import { elsewhere, shell, wn } from '../../../core/hints/commandLine.js';
+import { say, type UserText } from '../../../core/phrase.js';
 import type { Replica } from '../../../repo/replica.js';
 import { lastKnownPath } from '../../../tree/paths/lastPath.js';
 import { hasVoidNotes } from '../../workspace/voidRecord.js';
 import { currentValue, stoppingNumbers, unpassedVoidToken, type OpenNumber } from './voidState.js';
 
-export const RAISE_REPAIR =
-  'to let them go on, run on a device with the right strong: wn sync && wn anchors void --raise';
+export const RAISE_REPAIR = say`to let them go on, run on a device with the right strong: ${shell`${elsewhere(wn('sync'))} && ${elsewhere(wn('anchors void', { raise: true }))}`}`;
 export const CLAIMS_STOPPED_TEXT =
   'claims have stopped, because a recovery has dropped fencing tokens that are higher than the next one';
-export const TOKENS_REPAIR =
-  'to let them go on, run on the device that made the workspace: wn sync && wn anchors recover';
+export const TOKENS_REPAIR = say`to let them go on, run on the device that made the workspace: ${shell`${elsewhere(wn('sync'))} && ${elsewhere(wn('anchors recover'))}`}`;
 
 export function drawsStoppedText({ view }: Replica, { node, path, value }: OpenNumber): string {
   const counter = `${path.join('.')} in ${lastKnownPath(view, node)}`;
@@ -74,7 +74,7 @@ export function checkRequestsNotStopped(...asked: Parameters<typeof whyRequestsS
 }
 
 /** With `denied`, every version knows that the request hasn't counted, and doesn't repeat it. */
-function stoppedError(reason: VoidStopReason, message: string, repair: string): WnError {
+function stoppedError(reason: VoidStopReason, message: string, repair: UserText): WnError {
   const hint = safeAndNext('nothing was changed', repair);
   return new WnError('denied', message, { hint, details: { reason } });
 }

@@ -6,6 +6,7 @@ import { RIGHT_BITS, hasRights } from '../../../caps/acts.js';
 import type { Ledger } from '../../../consensus/ledger/ledger.js';
 import { fieldAddressKey, isLowering, type FieldAddress } from '../../../consensus/strong/draws.js';
 import { lastStrongWrite } from '../../../consensus/strong/worknodes.js';
+import { wn } from '../../../core/hints/commandLine.js';
 import type { DeviceId, NodeId } from '../../../core/model/ids.js';
 import { namePlaceholderId } from '../../../core/model/strong.js';
 import { say, type UserText } from '../../../core/phrase.js';
@@ -43,7 +44,7 @@ export interface VoidBranch {
   readonly count: number;
 }
 
-export const VOID_REPAIR = 'to read, commit again or dismiss them: wn anchors void';
+export const VOID_REPAIR = say`to read, commit again or dismiss them: ${wn('anchors void')}`;
 
 export function voidDecisionsText(holder: UserText, count: number): UserText {
   return say`${holder} has ${countWithNoun(count, 'decision')} that a recovery has made void`;

@@ -8,6 +8,8 @@ import { existsSync } from 'node:fs';
 import { resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { WnError } from '../../../core/errors.js';
+import { elsewhere, wn } from '../../../core/hints/commandLine.js';
+import { commandName, unfinished } from '../../../core/hints/commandName.js';
 import {
   parseDevice,
   parseId,
@@ -16,6 +18,7 @@ import {
   type DeviceId,
   type WorkspaceId,
 } from '../../../core/model/ids.js';
+import { say } from '../../../core/phrase.js';
 import type { HostPort } from '../../../node/net/tcp.js';
 import type { StorageAddress } from '../../../node/storage/openFileStorage.js';
 import { repositoryLocationAt } from '../../workspace/location.js';
@@ -356,11 +359,11 @@ export function defaultFolderName(address: Address): string {
 function badAddress(text: string): WnError {
   if (/^wn:\/\/z\w+@[^/]+:\d+\/?$/i.test(text)) {
     return new WnError('usage', `this address lacks /WORKSPACE-ID at its end: ${text}`, {
-      hint: 'an anchor can host many workspaces; to see the whole address, run in a copy that syncs with it: wn remote list',
+      hint: say`an anchor can host many workspaces; to see the whole address, run in a copy that syncs with it: ${elsewhere(wn('remote list'))}`,
     });
   }
   const hint = /^wn:/i.test(text)
-    ? 'copy the whole address that wn anchor or wn serve prints: wn://KEY@HOST:PORT'
-    : 'give a folder, as /media/stick/notes, or a host: ssh://me@desk/~/notes, me@desk:notes; wn remote add --help lists all forms';
+    ? `copy the whole address that ${commandName('anchor')} or ${commandName('serve')} prints: wn://KEY@HOST:PORT`
+    : say`give a folder, as /media/stick/notes, or a host: ssh://me@desk/~/notes, me@desk:notes; ${unfinished('remote add', { help: true })} lists all forms`;
   return new WnError('usage', `not an address that this wn can reach: ${text}`, { hint });
 }

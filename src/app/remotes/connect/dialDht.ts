@@ -1,6 +1,7 @@
 /** Connects to a device or an anchor whose address has no host, by finding it in the DHT. */
 import { assert, WnError } from '../../../core/errors.js';
 import { onAbort } from '../../../core/listeners.js';
+import { say } from '../../../core/phrase.js';
 import type { Connection } from '../../../node/net/connection.js';
 import type { DialOptions } from '../../../node/net/tcp.js';
 import type { Context } from '../../workspace/context.js';
@@ -19,7 +20,7 @@ export async function dialThroughDht(
   if (access === null) {
     throw new WnError('unreachable', 'this device may not use the DHT, which this address needs', {
       safe: 'nothing was exchanged',
-      hint: `${NO_INTERNET_HINT}, or set WN_DHT`,
+      hint: say`${NO_INTERNET_HINT}, or set WN_DHT`,
     });
   }
   const { seed } = await deviceKey(context);

@@ -1,21 +1,23 @@
 /** The DHT and the relays through which this device may look for others. */
 import { orNull } from '../../../core/errors.js';
+import { elsewhere, wn } from '../../../core/hints/commandLine.js';
+import { printText, say } from '../../../core/phrase.js';
 import { readDeviceSettings, writeDeviceSetting } from '../../../node/deviceSettings.js';
 import { DhtAccess } from '../../../node/dht/access.js';
 import type { RelayLocation } from '../../../node/relay/relaySocket.js';
 import type { Config } from '../../../repo/config/api.js';
 import type { Context } from '../../workspace/context.js';
 import { parseAddressOfKind, parseRelayLocation, showRelayLocation } from './address.js';
+import { invocationOf } from '../../workspace/invocation.js';
 
-export const NO_INTERNET_HINT =
-  'to reach devices in other networks, run on each: wn config discovery.internet true';
+export const NO_INTERNET_HINT = say`to reach devices in other networks, run on each: ${elsewhere(wn('config', ['discovery.internet', 'true']))}`;
 
-const EXPLANATION = `To reach your devices in other networks, wn can use a public directory (the
+const EXPLANATION = say`To reach your devices in other networks, wn can use a public directory (the
 HyperDHT). Its computers belong to strangers. They see this device's IP address
 and those of the devices that call it, but no names and no files. wn also asks
 your router to open one port for it. Otherwise wn uses only the local network
 and your own servers.
-To change your answer later: wn config discovery.internet true (or false)
+To change your answer later: ${wn('config', ['discovery.internet', 'true'])} (or false)
 `;
 
 /** Asks once whether `wn` may use the public DHT. Without a terminal, the answer is no for now. */
@@ -23,10 +25,10 @@ export async function askAboutInternet(context: Context): Promise<void> {
   const { env } = context;
   const isAnswered = typeof readDeviceSettings(env)['discovery.internet'] === 'boolean';
   if (allowedDht(context) !== null || isAnswered || !context.interactive) return;
-  await context.stderr.write(EXPLANATION);
+  await context.stderr.write(printText(EXPLANATION, invocationOf(context)));
   const isAllowed = await context.prompter.confirm(context, {
     text: 'Find your devices through the internet',
-    flag: 'wn config discovery.internet',
+    flag: printText(wn('config', ['discovery.internet']), invocationOf(context)),
   });
   await writeDeviceSetting(env, 'discovery.internet', isAllowed);
 }

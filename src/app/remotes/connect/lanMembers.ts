@@ -3,6 +3,7 @@
  * device that answers must prove that it is a member, and then that it is the right one.
  */
 import { hasCode, WnError } from '../../../core/errors.js';
+import { commandName } from '../../../core/hints/commandName.js';
 import { showDevice, type DeviceId } from '../../../core/model/ids.js';
 import { LAN_PEERS_MAX } from '../../../core/limits.js';
 import type { Connection } from '../../../node/net/connection.js';
@@ -165,7 +166,7 @@ export class LanDiscovery {
       ? `${name} was announced in the local network, but does not answer where it was`
       : `${name} is not in the local network, or does not announce itself`;
     return new WnError('unreachable', message, {
-      hint: 'nothing was exchanged with it; is wn serve --lan running there, in the same network?',
+      hint: `nothing was exchanged with it; is ${commandName('serve')} --lan running there, in the same network?`,
       details: { reason: 'no_connection' },
     });
   }

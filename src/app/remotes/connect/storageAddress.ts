@@ -1,5 +1,7 @@
 /** Addresses of services that keep files: Git repositories, buckets and folders by SFTP. */
 import { basename } from 'node:path';
+import { shell } from '../../../core/hints/commandLine.js';
+import { say, type UserText } from '../../../core/phrase.js';
 import { shellQuoteIfNeeded } from '../../../core/text/shellQuote.js';
 import { WnError } from '../../../core/errors.js';
 import { readAwsConfig } from '../../../node/storage/awsConfig.js';
@@ -79,16 +81,16 @@ export function parseAddressWithBranchPrefix(
  * A push to a folder runs that repository's hooks on this machine, and addresses also come from
  * tickets. So only a rule in the user's own Git settings can lead to one.
  */
-export function gitFolderAdvice(folder: string, ending = ''): string {
+export function gitFolderAdvice(folder: string, ending = ''): UserText {
   const alias = `git@local.invalid:${basename(folder).replace(/[^\w.]/g, '_')}`;
   const rule = [`url.${folder}.insteadOf`, alias].map(shellQuoteIfNeeded).join(' ');
-  return `run git config --global ${rule}, then use the address ${shellQuoteIfNeeded(alias + ending)}`;
+  return say`run ${shell`git config --global ${rule}`}, then use the address ${shellQuoteIfNeeded(alias + ending)}`;
 }
 
 function branchesOfFolderError(folder: string, prefix: string): WnError {
   return new WnError('usage', `#branches= needs an HTTP or SSH address, not the folder ${folder}`, {
     safe: 'nothing was changed',
-    hint: `for a bare Git repository, ${gitFolderAdvice(folder, `#branches=${prefix}`)}; for another folder, leave out #branches=…`,
+    hint: say`for a bare Git repository, ${gitFolderAdvice(folder, `#branches=${prefix}`)}; for another folder, leave out #branches=…`,
   });
 }
 

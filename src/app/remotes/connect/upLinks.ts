@@ -5,6 +5,7 @@
  */
 import { fromHex, toHex } from '../../../core/bytes.js';
 import { orNull, WnError, rethrowIfBug } from '../../../core/errors.js';
+import { commandName } from '../../../core/hints/commandName.js';
 import type { DeviceId } from '../../../core/model/ids.js';
 import type { SecureChannel, Storage } from '../../../core/ports.js';
 import { overrideChannel } from '../../../core/channels.js';
@@ -123,7 +124,10 @@ export async function listenForCommands(
 
 async function passOn(local: SecureChannel, peer: Connection | null): Promise<void> {
   if (peer === null)
-    return sendErrorAndClose(local, refusalError('later', 'wn up has no connection to it now'));
+    return sendErrorAndClose(
+      local,
+      refusalError('later', `${commandName('up')} has no connection to it now`),
+    );
   const { channel } = peer;
   await Promise.all([
     copyFrames(local.frames(), channel).then(() => channel.close()),

@@ -1,6 +1,7 @@
 /** The ways that lead beyond the local network. They follow the user's settings while they run. */
 import { BackgroundTask } from '../../../core/backgroundTask.js';
 import { WnError, rethrowIfBug } from '../../../core/errors.js';
+import { commandName } from '../../../core/hints/commandName.js';
 import { showRelayLocation } from '../../remotes/connect/address.js';
 import { allowedDht, knownRelays } from '../../remotes/connect/discovery.js';
 import { openDhtWay } from './dhtWay.js';
@@ -73,7 +74,7 @@ export class InternetWays {
     if (error === null) relayProblems.delete(name);
     else {
       const message = `the relay ${name} can’t be used: ${error.message}`;
-      const hint = 'wn keeps trying; does wn relay run there?';
+      const hint = `wn keeps trying; does ${commandName('relay')} run there?`;
       relayProblems.set(name, new WnError(error.code, message, { hint }));
     }
     const [first = null] = relayProblems.values();

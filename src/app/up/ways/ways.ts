@@ -4,6 +4,7 @@
  */
 import { WnError, rethrowIfBug } from '../../../core/errors.js';
 import { showDevice, type DeviceId } from '../../../core/model/ids.js';
+import { say, type UserText } from '../../../core/phrase.js';
 import { backOffMs, sleep, waitAtMost, type BackOff } from '../../../core/retry.js';
 import { USE_A_RELAY } from '../../../node/dht/dhtErrors.js';
 import type { Connection } from '../../../node/net/connection.js';
@@ -179,7 +180,7 @@ export function whyNotReached(failures: readonly WayFailure[]): WnError {
   const reasonOf = ({ error }: WayFailure): unknown => error.details['reason'];
   const hasRelay = far.some(({ way }) => way === 'relay');
   const withRemedy = ({ error }: WayFailure): WnError =>
-    unreachable(hasRelay ? error.message : `${error.message}; ${USE_A_RELAY}`);
+    unreachable(hasRelay ? error.message : say`${error.message}; ${USE_A_RELAY}`);
   // The device is known to be online, which says more than any silence.
   const blocked = far.find((failure) => reasonOf(failure) === 'no_path');
   if (blocked !== undefined) return withRemedy(blocked);
@@ -193,9 +194,9 @@ export function whyNotReached(failures: readonly WayFailure[]): WnError {
   if (given !== undefined) return given.error;
   const hasSearched = failures.some(({ way }) => way === 'lan');
   const where = hasSearched ? 'not found in the local network' : 'no address is known';
-  return unreachable(`${where}; ${NO_INTERNET_HINT}`);
+  return unreachable(say`${where}; ${NO_INTERNET_HINT}`);
 }
 
-function unreachable(message: string): WnError {
+function unreachable(message: UserText): WnError {
   return new WnError('unreachable', message, { details: { reason: 'no_connection' } });
 }

@@ -4,6 +4,8 @@
  */
 import { join, resolve } from 'node:path';
 import { WnError } from '../../../core/errors.js';
+import { shell } from '../../../core/hints/commandLine.js';
+import { say } from '../../../core/phrase.js';
 import type { Environment } from '../../../core/ports.js';
 import { spawnSync } from '../../system/childProcess.js';
 import { gitWorkTreeRoot, withoutRepositoryVariables } from '../../workDir/gitCheckout.js';
@@ -53,7 +55,7 @@ export class GitConfig {
     if (status === FATAL_STATUS) {
       throw new WnError('invalid', `Git can’t read its settings: ${stderr.trim()}`, {
         safe: 'nothing was exchanged',
-        hint: 'correct them until git config --list works',
+        hint: say`correct them until ${shell`git config --list`} works`,
       });
     }
     return new GitConfig(place, status === 0, status === 0 ? parseSettings(stdout, place.cwd) : []);

@@ -3,6 +3,8 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { WnError } from '../../../core/errors.js';
+import { shell } from '../../../core/hints/commandLine.js';
+import { say } from '../../../core/phrase.js';
 import { readText } from '../../disk/readFile.js';
 import { userHomeFolder } from '../../home.js';
 import type { TlsClientOptions } from '../../net/tls.js';
@@ -100,7 +102,7 @@ export class GitHttpSettings {
       authorities: isVerified ? this.authorities() : undefined,
       identity: cert === undefined || key === undefined ? undefined : { cert, key },
       pins: pins.startsWith('sha256//') ? pins.split(';') : this.files('pinnedPubkey'),
-      authorityHint: 'git config --global http.sslCAInfo FILE',
+      authorityHint: shell`git config --global http.sslCAInfo FILE`,
     };
   }
 
@@ -177,6 +179,6 @@ function badSetting(name: string, what: string): WnError {
   const variable = name in VARIABLES ? ` or ${VARIABLES[name]}` : '';
   return new WnError('invalid', `Git’s http.${name}${variable} ${what}`, {
     safe: 'nothing was exchanged',
-    hint: 'correct it; git config --list --show-origin shows where settings are',
+    hint: say`correct it; ${shell`git config --list --show-origin`} shows where settings are`,
   });
 }

@@ -1,5 +1,7 @@
 /** Git's protocol by HTTP and HTTPS (gitprotocol-http(5)), one request for each exchange. */
 import { rethrowIfBug, withHint, WnError, joinHints } from '../../../core/errors.js';
+import { shell } from '../../../core/hints/commandLine.js';
+import { say, type UserText } from '../../../core/phrase.js';
 import { WebClient, type WebResponse, type WebRequest } from '../../net/webClient.js';
 import { LOGIN_REFUSED_REASON } from '../../../core/retry.js';
 import { isTrue, type GitConfig } from './gitConfig.js';
@@ -189,7 +191,7 @@ class HttpRepository {
     }
     throw this.denied(
       isRefused ? 'refuses the name and the password' : 'wants a name and a password',
-      `log in once with git ls-remote ${this.base}, which remembers it if Git has a credential helper`,
+      say`log in once with ${shell`git ls-remote ${this.base}`}, which remembers it if Git has a credential helper`,
     );
   }
 
@@ -275,7 +277,7 @@ class HttpRepository {
     this.client?.close();
   }
 
-  private denied(what: string, remedy: string): WnError {
+  private denied(what: string, remedy: UserText): WnError {
     const { host } = this.url;
     return this.withUnsupportedSettings(
       new WnError('denied', `${host} ${what} for ${this.base}`, {

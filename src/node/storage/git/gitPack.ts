@@ -5,6 +5,8 @@
 import { createHash } from 'node:crypto';
 import { deflateSync, inflateSync } from 'node:zlib';
 import { orNull, WnError } from '../../../core/errors.js';
+import { shell } from '../../../core/hints/commandLine.js';
+import { say } from '../../../core/phrase.js';
 import type { SpillBuffer } from '../../disk/spool.js';
 import type { ObjectId } from './gitProtocol.js';
 import type { Inflated } from '../../deflate.js';
@@ -212,7 +214,7 @@ function applied(delta: Buffer, base: Buffer, bytesMax: number): Buffer {
 
 function damaged(): WnError {
   return new WnError('invalid', 'the Git server sends damaged data', {
-    hint: 'nothing was changed here; run the same command again, or run git fsck on the server',
+    hint: say`nothing was changed here; run the same command again, or run ${shell`git fsck`} on the server`,
   });
 }
 

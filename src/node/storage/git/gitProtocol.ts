@@ -7,6 +7,8 @@
  * three do.
  */
 import { hasReason, WnError } from '../../../core/errors.js';
+import { shell } from '../../../core/hints/commandLine.js';
+import { say } from '../../../core/phrase.js';
 import type { SpillBuffer } from '../../disk/spool.js';
 import { serverWords } from '../../net/serverWords.js';
 
@@ -241,6 +243,6 @@ export function isRefusedFetch(error: unknown): boolean {
 function otherFormat(): WnError {
   return new WnError('invalid', 'that repository uses SHA-256 names, which wn does not support', {
     safe: 'nothing was changed',
-    hint: 'make a repository in the SHA-1 format: git init --bare --object-format=sha1',
+    hint: say`make a repository in the SHA-1 format: ${shell`git init --bare --object-format=sha1`}`,
   });
 }

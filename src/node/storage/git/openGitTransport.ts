@@ -2,6 +2,8 @@
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { WnError } from '../../../core/errors.js';
+import { shell } from '../../../core/hints/commandLine.js';
+import { say } from '../../../core/phrase.js';
 import type { Environment } from '../../../core/ports.js';
 import { shellQuoteIfNeeded, shellQuoteLiteral } from '../../../core/text/shellQuote.js';
 import { parseSshLocation } from '../../ssh/sshLocation.js';
@@ -37,7 +39,7 @@ export function openGitTransport(url: string, options: GitTransportOptions): Git
     const rule = `url.${url}.${target === pushUrl ? 'pushInsteadOf' : 'insteadOf'}`;
     throw new WnError('invalid', `Git’s settings turn ${url} into ${kind}…, which wn can’t reach`, {
       safe: 'nothing was exchanged',
-      hint: `to keep the address as it is: git config --global ${[rule, url].map(shellQuoteIfNeeded).join(' ')}`,
+      hint: say`to keep the address as it is: ${shell`git config --global ${[rule, url].map(shellQuoteIfNeeded).join(' ')}`}`,
     });
   };
   const pushUrl = config.rewrite(url, 'pushinsteadof');
