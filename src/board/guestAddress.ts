@@ -15,6 +15,9 @@ import { WnError } from '../core/errors.js';
 import { showId } from '../core/model/ids.js';
 import { lastEnd } from '../app/results/grantEnd.js';
 import type { BoardSignInUrls } from './serveBoard.js';
+import { wn } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
+import { commandName } from '../core/hints/commandName.js';
 
 const INVITATION_TIMEOUT_MS = 10_000;
 
@@ -33,7 +36,7 @@ export async function createAnchorSignInUrl(
   if (ownMember(replica) !== null && !replica.author.may(['delegate'], [])) {
     throw new WnError('denied', 'your role can’t grant rights to a browser', {
       safe: 'nothing was changed',
-      hint: 'to make the browser one of your own devices: wn board --at URL --as-member',
+      hint: say`to make the browser one of your own devices: ${wn('board', { at: 'URL', 'as-member': true })}`,
     });
   }
   const path = options.path === null ? null : repository.path(options.path);
@@ -54,7 +57,7 @@ export async function createMemberSignInUrl(
   if (ownMember(replica)?.kind !== 'person' || replica.author.may(['admin'], [])) {
     throw new WnError('usage', '--as-member is only for members who are writers or readers', {
       safe: 'nothing was changed',
-      hint: 'name the browser’s rights: wn board --at URL --phone --act write,strong',
+      hint: say`name the browser’s rights: ${wn('board', { at: 'URL', phone: true, act: 'write,strong' })}`,
     });
   }
   const options = { key: undefined, validMs: undefined, via: undefined, file: null };
@@ -83,7 +86,7 @@ function signInAddressAt({ replica }: Repository, at: string): (key: string) => 
   const url = URL.canParse(at) ? new URL(at) : null;
   if (url === null || !/^https?:$/.test(url.protocol)) {
     throw new WnError('usage', `not the address of a board: ${at}`, {
-      hint: 'give the one that wn anchor --board prints, as https://anchor.example:8443',
+      hint: `give the one that ${commandName('anchor')} --board prints, as https://anchor.example:8443`,
     });
   }
   url.pathname = `/${showId(replica.ws)}/`;

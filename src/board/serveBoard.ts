@@ -19,11 +19,12 @@ import type { Context } from '../app/workspace/context.js';
 import { deviceKey, openCurrentRepository, type Repository } from '../app/workspace/repository.js';
 import { WnError, messageAndHint } from '../core/errors.js';
 import { BOARD_PORT_MIN, BOARD_PORTS, GROUP_POLL_INTERVAL_MS } from '../core/limits.js';
-import { printText } from '../core/phrase.js';
+import { printText, say, type UserText } from '../core/phrase.js';
 import { interfaceAddresses, INTERFACES_HIDDEN } from '../node/net/interfaces.js';
 import { issueGuestTicket } from './guestAddress.js';
 import { BoardServer, type WorkspaceSite, type TlsCertAndKey } from './server.js';
 import { BrowserSessions } from './signIn.js';
+import { wn } from '../core/hints/commandLine.js';
 
 const LOOPBACK = '127.0.0.1';
 /** The time for sending the last changes after Ctrl-C. */
@@ -56,7 +57,7 @@ export async function serveBoard(
   context: Context,
   { port, phone }: ServeBoardOptions,
   ready: (addresses: BoardSignInUrls) => Promise<void>,
-  warn: (text: string) => Promise<void>,
+  warn: (text: UserText) => Promise<void>,
 ): Promise<void> {
   const repository = await openCurrentRepository(context);
   const live = new LiveWorkspace(context, repository);
@@ -103,15 +104,17 @@ export async function serveBoard(
 /** Commits saved files, syncs, and sends change events to the open pages, until Ctrl-C. */
 async function keepCurrent(
   { context, repository, live, group, news, catalog, token }: BoardSession,
-  warn: (text: string) => Promise<void>,
+  warn: (text: UserText) => Promise<void>,
 ): Promise<void> {
   if (token !== undefined)
-    await warn('under a claim, the board doesn’t commit saved files; for those, run wn commit');
+    await warn(
+      say`under a claim, the board doesn’t commit saved files; for those, run ${wn('commit')}`,
+    );
   else
     autoCommitSavedFiles(live, new ConflictWatch(live), (problem) => {
       const { message, hint } = problem;
-      news.publish({ notice: { message, ...(hint !== undefined && { hint }) } });
-      return warn(printText(messageAndHint(problem)));
+      news.publish({ notice: { message, ...(hint !== undefined && { hint: printText(hint) }) } });
+      return warn(messageAndHint(problem));
     });
   new BackgroundRemoteSync(live, warn).start();
   pollGroupDecisions(live, async () => {

@@ -34,6 +34,8 @@ import { RequestBody } from './requestBody.js';
 import { downloadOf, handleApiRequest } from './routes.js';
 import type { BrowserSessions } from './signIn.js';
 import { resolveTyped } from '../node/disk/nativePaths.js';
+import { wn } from '../core/hints/commandLine.js';
+import { printText, say } from '../core/phrase.js';
 
 /** The board of one workspace. */
 export interface WorkspaceSite {
@@ -183,7 +185,7 @@ export class BoardServer {
       return sendJson(request, response, webAppManifest(session.repository.replica.config.name));
     if (!name.startsWith('api/')) return this.sendFile(request, response, name, session !== null);
     if (session === null) {
-      const hint = 'run wn board again, and open the address that it prints';
+      const hint = say`run ${wn('board')} again, and open the address that it prints`;
       const refusal = new WnError('denied', 'this browser isn’t signed in', { hint });
       return sendFailure(response, 401, refusal);
     }
@@ -273,8 +275,9 @@ async function listenAtFirst(
   return taken === null ? listenAtFirst(server, { host, ports: others, advice }) : taken.port;
 }
 
-const SIGNED_OUT =
-  'This browser isn’t signed in. Run wn board again, and open the address that it prints.';
+const SIGNED_OUT = printText(
+  say`This browser isn’t signed in. Run ${wn('board')} again, and open the address that it prints.`,
+);
 
 function sendText(response: ServerResponse, status: number, text: string): void {
   send(response, status, 'text/plain; charset=utf-8', `${text}\n`);

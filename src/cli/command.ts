@@ -35,9 +35,10 @@
 import { Command } from '@oclif/core/command';
 import type { Config } from '@oclif/core/config';
 import type { Interfaces } from '@oclif/core';
+import { typedDirectory } from './locate.js';
 
 import { EXIT, rethrowIfBug } from '../core/errors.js';
-import { printTextsIn, type Invocation, type UserText } from '../core/phrase.js';
+import { boundTo, printTextsIn, type Invocation, type UserText } from '../core/phrase.js';
 import {
   dropTokenFromHints,
   invocationOf,
@@ -184,7 +185,10 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
     this.#invocation = invocationOf(context);
     const result = printTextsIn(ending.result, this.#invocation) as Result | undefined;
     this.#results = { given: ending.result, printed: result };
-    const failure = ending.failure?.printedFor(invocationToRetry(context));
+    // After a usage error, the context knows none of the flags.
+    const failure = ending.failure?.printedFor(
+      invocationToRetry({ ...context, directory: context.directory ?? typedDirectory(this.argv) }),
+    );
     return { ...ending, ...(result !== undefined && { result }), ...(failure && { failure }) };
   }
 
@@ -303,13 +307,17 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
   /** Prints that a server is ready: `document` with `--json`, otherwise `text`. */
   protected async announce(
     document: Readonly<Record<string, unknown>>,
-    text: string,
+    text: UserText,
   ): Promise<void> {
     forbidRepeating(this.context);
     if (this.#keyPath !== undefined)
       return this.context.stdout.write(this.#valueText(document, this.#keyPath).content());
     const { json, stdout } = this.context;
-    await stdout.write(json ? `${encodeJson(document)}\n` : messageLine(stdout, text));
+    await stdout.write(
+      json
+        ? `${encodeJson(document)}\n`
+        : messageLine(stdout, boundTo(text, invocationOf(this.context))),
+    );
   }
 
   /** Prints a remark on stderr. `--quiet` suppresses it. */

@@ -10,6 +10,7 @@ import { GIT_FLAG_SYNONYMS } from './git/spellings.js';
 import { unknownCommand } from './unknownCommand.js';
 import { hasFlag } from '../core/text/shellWords.js';
 import { resolveTyped } from '../node/disk/nativePaths.js';
+import type { UserText } from '../core/phrase.js';
 
 export interface LocatedCommand {
   /** A key of the table. Undefined if the line names no command. */
@@ -17,9 +18,9 @@ export interface LocatedCommand {
   /** Leading flags and all words after the name, for the command's own parser. */
   readonly argv: readonly string[];
   /** A warning for a line of Git's whose effect isn't quite the same here. */
-  readonly differs?: string | undefined;
+  readonly differs?: UserText | undefined;
   /** The whole answer to a line of Git's that leaves nothing to do. */
-  readonly says?: string;
+  readonly says?: UserText;
 }
 
 const LEADING_WITH_VALUE = new Set(['-C', '--directory', '--lock-timeout', '--get']);
@@ -62,6 +63,12 @@ export function locateCommand(
 
 export function refusesPager(argv: readonly string[]): boolean {
   return argv.slice(0, countLeading(argv)).some((word) => NO_PAGER.has(word));
+}
+
+/** The value of `-C`, for hints that come before a command has parsed its flags. */
+export function typedDirectory(argv: readonly string[]): string | undefined {
+  const { directory } = splitGlobalFlags(argv);
+  return directory === '.' ? undefined : directory;
 }
 
 function splitGlobalFlags(argv: readonly string[]): {

@@ -17,6 +17,9 @@ import { processContext, type ProcessContext } from './processContext.js';
 import { isEndless, prepareCommand, rerouteHelp, type PreparedCommand } from './run.js';
 import { printEnding, runToEnding, type EndedLine } from './runLine.js';
 import { SignalListener } from './signals.js';
+import { typedDirectory } from './locate.js';
+import { wn } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 
 /** Finds the command of a line. Throws `usage`. */
 type Find = (
@@ -36,7 +39,8 @@ export async function main(
   const context = await processContext(table, argv, earlyLogin, start);
   const signals = new SignalListener(context);
   const line = await runToEnding(context, async () => {
-    if (mayHaveRun) throw warmProcessDiedError(argv);
+    if (mayHaveRun)
+      throw warmProcessDiedError(argv).printedFor({ directory: typedDirectory(argv) });
     const prepared = await find(argv, context);
     context.progress.stopsSynchronousWork = !isEndless(prepared.class, argv);
     context.progress.makesCopy = prepared.id === 'clone' || prepared.id === 'join';
@@ -84,11 +88,11 @@ function warmProcessDiedError(argv: readonly string[]): WnError {
   const message = 'the background process has ended in the middle of this command';
   if (hasFlag(argv, '--strong') && !argv.includes('show')) {
     return new WnError('unknown_outcome', message, {
-      hint: 'nothing is lost, but the outcome is unknown; to finish the request: wn commit --resume',
+      hint: say`nothing is lost, but the outcome is unknown; to finish the request: ${wn('commit', { resume: true })}`,
     });
   }
   return new WnError('failed', message, {
-    hint: 'nothing is lost, but the command may have taken effect; before you run it again, see: wn log -n 1',
+    hint: say`nothing is lost, but the command may have taken effect; before you run it again, see: ${wn('log', { n: 1 })}`,
   });
 }
 

@@ -7,7 +7,7 @@ import { escapeTerminalMultiline, escapeTerminal } from '../core/text/escapeTerm
 import { Phrase, printText, type Invocation, type UserText } from '../core/phrase.js';
 import { shortTime } from '../app/results/authorship.js';
 import { localTimeText, relativeTimeText } from '../core/text/localTime.js';
-import { visibleWidth, wrapMessage } from '../core/text/wrapMessage.js';
+import { visibleWidth, wrapMessage } from '../core/hints/wrapMessage.js';
 import type { CommandContext } from './context.js';
 
 /** Text that is already escaped and coloured. */
@@ -107,6 +107,8 @@ export function styleFor(context: CommandContext): Style {
 
 export class TextOutput {
   readonly #chunks: (string | Uint8Array)[] = [];
+  /** The printed commands, which no line break may split. */
+  readonly #commands = new Set<string>();
 
   constructor(
     readonly style: Style = PLAIN_STYLE,
@@ -118,7 +120,11 @@ export class TextOutput {
 
   /** The text with its commands as this user must type them. The other methods do that by themselves. */
   printed(text: UserText): string {
-    return printText(text, this.invocation);
+    return printText(text, { ...this.invocation, onCommand: (line) => this.#commands.add(line) });
+  }
+
+  #wrapped(line: string, hanging?: number): string {
+    return wrapMessage(line, this.style.columns, this.#commands, hanging);
   }
 
   #textOf(text: TemplateStringsArray | OutputCell | Phrase, values: readonly unknown[]): string {
@@ -142,7 +148,7 @@ export class TextOutput {
 
   /** As `line`, for sentences. At a terminal, it breaks them at words, but never within a command. */
   prose(text: TemplateStringsArray | OutputCell | Phrase, ...values: readonly unknown[]): void {
-    this.#chunks.push(wrapMessage(this.#textOf(text, values), this.style.columns), '\n');
+    this.#chunks.push(this.#wrapped(this.#textOf(text, values)), '\n');
   }
 
   /** Adds what to type next: `To come back:  wn join TICKET`. A long command gets its own line. */
@@ -192,7 +198,7 @@ export class TextOutput {
     }
     for (const [at, line] of lines.entries()) {
       const start = visibleWidth(line) - styled(rows[at]!.at(-1)).width;
-      this.#chunks.push(wrapMessage(line, columns, start < columns / 2 ? start : 2), '\n');
+      this.#chunks.push(this.#wrapped(line, start < columns / 2 ? start : 2), '\n');
     }
   }
 

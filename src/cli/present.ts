@@ -9,6 +9,7 @@ import { jsonDocumentOf, encodeJson, type CommandEnding } from '../app/workspace
 import type { TextOutput } from './output.js';
 import { messageLine } from '../app/workspace/context.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
+import { printText, say } from '../core/phrase.js';
 
 /** Writes the text. A pager can do it, too. */
 type Show = (context: CommandContext, content: string | Uint8Array) => Promise<void>;
@@ -37,8 +38,13 @@ export async function printCommandOutcome(
  * Prints `wn: message` and `hint: …`. With WN_LOG=debug, adds the stack of an unexpected failure.
  */
 export async function printFailure(context: CommandContext, failure: WnError): Promise<void> {
-  let text = messageLine(context.stderr, `wn: ${failure.message}`);
-  if (failure.hint !== undefined) text += messageLine(context.stderr, `hint: ${failure.hint}`);
+  const { hint, message } = failure.wording;
+  // The parser rewrites the message of an error that a flag has thrown.
+  let text = messageLine(
+    context.stderr,
+    say`wn: ${printText(message) === failure.message ? message : failure.message}`,
+  );
+  if (hint !== undefined) text += messageLine(context.stderr, say`hint: ${hint}`);
   if (failure.exit === EXIT.failed && isDebugging(context)) {
     text += `${stackOf(failure)}\n`;
   }

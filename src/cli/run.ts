@@ -2,9 +2,11 @@
 import type { CommandClass, WnCommand } from './command.js';
 import type { CommandContext } from './context.js';
 import type { CommandTable } from './table.js';
-import { locateCommand, type LocatedCommand } from './locate.js';
+import { locateCommand, typedDirectory, type LocatedCommand } from './locate.js';
 import { notice } from '../app/workspace/context.js';
+import { rethrowIfBug } from '../core/errors.js';
 import { hasFlag } from '../core/text/shellWords.js';
+import { boundTo, type Invocation, type UserText } from '../core/phrase.js';
 
 export type AnyCommand = WnCommand<CommandClass, unknown>;
 
@@ -19,18 +21,39 @@ export function prepareCommand(
   argv: readonly string[],
   context: CommandContext,
 ): PreparedCommand | Promise<PreparedCommand> {
-  const { id, argv: rest, differs, says } = rerouteHelp(argv, context.table, context.cwd);
-  let loading = says === undefined ? context.table.load(id) : loadNothingToDo(says);
+  const { id, argv: rest, differs, says } = locateFor(argv, context);
+  let loading =
+    says === undefined
+      ? context.table.load(id)
+      : loadNothingToDo(boundTo(says, earlyInvocation(argv, context)));
   if (differs !== undefined && !hasFlag(rest, '-q', '--quiet'))
-    loading = Promise.all([loading, notice(context, differs)]).then(([loaded]) => loaded);
+    loading = Promise.all([
+      loading,
+      notice(context, boundTo(differs, earlyInvocation(argv, context))),
+    ]).then(([loaded]) => loaded);
   if (!(loading instanceof Promise)) return instantiate(id, loading, rest, context);
   return loading.then((commandClass) => instantiate(id, commandClass, rest, context));
+}
+
+function earlyInvocation(argv: readonly string[], context: CommandContext): Invocation {
+  return { directory: typedDirectory(argv) ?? context.directory };
+}
+
+function locateFor(
+  argv: readonly string[],
+  context: CommandContext,
+): ReturnType<typeof rerouteHelp> {
+  try {
+    return rerouteHelp(argv, context.table, context.cwd);
+  } catch (error) {
+    throw rethrowIfBug(error).printedFor(earlyInvocation(argv, context));
+  }
 }
 
 /** Imported once, like the commands of the table, so that the lines of a batch don't wait for it. */
 let nothingToDo: Promise<typeof import('./nothingToDo.js')> | undefined;
 
-async function loadNothingToDo(message: string): Promise<CommandClass> {
+async function loadNothingToDo(message: UserText): Promise<CommandClass> {
   const { nothingToDoCommand } = await (nothingToDo ??= import('./nothingToDo.js'));
   return nothingToDoCommand(message);
 }

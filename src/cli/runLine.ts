@@ -5,7 +5,7 @@ import { interruptedError, toWnError } from '../app/workspace/failure.js';
 import { endingOfError, type CommandEnding } from '../app/workspace/outcome.js';
 import { deliverPendingSigint } from '../node/breakOnSigint.js';
 import type { ProcessInterruption } from './interrupt.js';
-import { refusesPager } from './locate.js';
+import { refusesPager, typedDirectory } from './locate.js';
 import { TextOutput } from './output.js';
 import { showInPager } from './pager.js';
 import { printCommandOutcome, printFailure } from './present.js';
@@ -49,7 +49,12 @@ export async function runToEnding(
   ending = await settle(ending ?? endingOfError(interruptedError()), context, isFinal);
   const hint = context.shared.command?.hintIfInterrupted;
   if (hint !== undefined && ending.failure?.code === 'interrupted')
-    ending = { ...ending, failure: withHint(ending.failure, ending.failure.wording.hint ?? hint) };
+    ending = {
+      ...ending,
+      failure: withHint(ending.failure, ending.failure.wording.hint ?? hint).printedFor({
+        directory: typedDirectory(prepared?.command.argv ?? []),
+      }),
+    };
   if (ending.result === undefined && hasUnprintedTickets(context)) {
     ending = endingOfError(
       await revokeUnprintedTickets(context, ending.failure ?? interruptedError()),

@@ -30,17 +30,6 @@ function at(rows: readonly (readonly number[])[], i: number, j: number): number 
 
 const WORD_CHARS_MAX = 64;
 
-/** `did you mean wn sync?`, with `lead` before the nearest word. Otherwise `fallback`. */
-export function didYouMeanHint(
-  word: string,
-  words: readonly string[],
-  lead: string,
-  fallback: string,
-): string {
-  const guess = nearestWord(word, words);
-  return guess === undefined ? fallback : `did you mean ${lead}${guess}?`;
-}
-
 /** The nearest word, if at most a third of it differs. */
 export function nearestWord(word: string, words: readonly string[]): string | undefined {
   if (word.length > WORD_CHARS_MAX) return undefined;

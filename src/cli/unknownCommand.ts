@@ -1,67 +1,95 @@
 /** The error for a word that is no command. Its hint leads to the command or topic that was meant. */
 import { WnError } from '../core/errors.js';
 import { findHelpTopic, HELP_TOPICS } from './helpTopics.js';
-import { didYouMeanHint, nearestWord } from './suggest.js';
+import { nearestWord } from './suggest.js';
 import type { CommandTable } from './table.js';
+import { asTyped, wn, type CommandName } from '../core/hints/commandLine.js';
+import { joinTexts, say, type UserText } from '../core/phrase.js';
+import { unfinished } from '../core/hints/commandName.js';
 
 /** Words of other programs, and common aliases. */
-const OTHER_WORDS: readonly (readonly [words: string, hint: string])[] = [
-  ['cat', 'wn show PATH'],
-  ['ci', 'to commit: wn commit; for pipelines: wn help ci'],
-  ['co', 'to drop your edits: wn restore --discard PATH'],
-  ['delete del remove', 'wn rm PATH'],
-  ['ls', 'wn list'],
-  ['move rename', 'wn mv FROM TO'],
-  ['st stat info', 'wn status'],
-  ['save snapshot', 'wn commit'],
-  ['history', 'wn log'],
-  ['search find', 'to list the files that have a word: wn list WORD'],
-  ['ignore exclude', 'put the name into .wnignore; to see what is ignored: wn status --ignored'],
-  ['resolve resolved', 'to see both versions and choose: wn conflicts'],
-  ['lock', 'to lock a file while a command runs: wn claim PATH -- COMMAND'],
-  ['unlock unclaim', 'to give up a claim: wn release PATH'],
-  ['done finish', 'to finish a task: wn close PATH'],
-  ['daemon', 'to sync in the background: wn up'],
-  ['stop', 'to stop syncing in the background: wn down'],
-  ['check repair fix', 'to find out what is wrong: wn doctor'],
-  ['whoami', 'wn id'],
-  ['login', 'wn has no accounts; to add this device, see wn help devices'],
-  ['update upgrade', 'for the changes of others: wn sync; for a newer program: wn help update'],
+const OTHER_WORDS: readonly (readonly [words: string, hint: UserText])[] = [
+  ['cat', wn('show', ['PATH'])],
+  ['ci', say`to commit: ${wn('commit')}; for pipelines: ${wn('help', ['ci'])}`],
+  ['co', say`to drop your edits: ${wn('restore', { discard: true }, [asTyped('PATH')])}`],
+  ['delete del remove', wn('rm', [asTyped('PATH')])],
+  ['ls', wn('list')],
+  ['move rename', wn('mv', [asTyped('FROM'), asTyped('TO')])],
+  ['st stat info', wn('status')],
+  ['save snapshot', wn('commit')],
+  ['history', wn('log')],
+  ['search find', say`to list the files that have a word: ${wn('list', ['WORD'])}`],
+  [
+    'ignore exclude',
+    say`put the name into .wnignore; to see what is ignored: ${wn('status', { ignored: true })}`,
+  ],
+  ['resolve resolved', say`to see both versions and choose: ${wn('conflicts')}`],
+  [
+    'lock',
+    say`to lock a file while a command runs: ${wn('claim', [asTyped('PATH')], { '--': 'COMMAND' })}`,
+  ],
+  ['unlock unclaim', say`to give up a claim: ${wn('release', [asTyped('PATH')])}`],
+  ['done finish', say`to finish a task: ${wn('close', [asTyped('PATH')])}`],
+  ['daemon', say`to sync in the background: ${wn('up')}`],
+  ['stop', say`to stop syncing in the background: ${wn('down')}`],
+  ['check repair fix', say`to find out what is wrong: ${wn('doctor')}`],
+  ['whoami', wn('id')],
+  ['login', say`wn has no accounts; to add this device, see ${wn('help', ['devices'])}`],
+  [
+    'update upgrade',
+    say`for the changes of others: ${wn('sync')}; for a newer program: ${wn('help', ['update'])}`,
+  ],
 ];
 
 export function unknownCommand(table: CommandTable, first: string, second?: string): WnError {
   const below = table.below(first);
   if (below.length === 0)
-    return new WnError('usage', `no command: ${first}`, { hint: hintFor(table, first, 'wn ') });
+    return new WnError('usage', `no command: ${first}`, { hint: hintFor(table, first, toRun) });
   const message =
     second === undefined || second.startsWith('-')
       ? `wn ${first} needs one of: ${below.join(', ')}`
       : `no command: ${first} ${second}`;
-  const hint = didYouMeanHint(second ?? '', below, `wn ${first} `, `see wn help ${first}`);
+  const guess = nearestWord(second ?? '', below);
+  const hint =
+    guess === undefined
+      ? say`see ${helpOn(first)}`
+      : say`did you mean ${toRun(`${first} ${guess}`)}?`;
   return new WnError('usage', message, { hint });
 }
 
 /** The error of `wn help WORDS`. */
 export function unknownHelp(table: CommandTable, words: string): WnError {
-  return new WnError('usage', `no command: ${words}`, { hint: hintFor(table, words, 'wn help ') });
+  return new WnError('usage', `no command: ${words}`, { hint: hintFor(table, words, helpOn) });
 }
 
-/** `lead` is what the user has typed before the word. */
-function hintFor(table: CommandTable, word: string, lead: string): string {
+function toRun(id: string): UserText {
+  return unfinished(id as CommandName);
+}
+
+function helpOn(words: string): UserText {
+  return wn('help', words.split(' '));
+}
+
+/** `lineWith` gives the user's line with another word. */
+function hintFor(
+  table: CommandTable,
+  word: string,
+  lineWith: (word: string) => UserText,
+): UserText {
   const known = OTHER_WORDS.find(([words]) => words.split(' ').includes(word));
   if (known !== undefined) return known[1];
   const topic = findHelpTopic(word);
   if (topic !== undefined) {
     const singular = word.replace(/s$/, '');
     const isCommand = table.ids.has(singular) || table.topics.has(singular);
-    return `${isCommand ? `did you mean ${lead}${singular}? ` : ''}see wn help ${topic.name}`;
+    return say`${isCommand ? say`did you mean ${lineWith(singular)}? ` : ''}see ${helpOn(topic.name)}`;
   }
   const withFirstWord = [...table.ids].filter((id) => id.endsWith(` ${word}`)).sort();
   if (withFirstWord.length > 0)
-    return `did you mean ${withFirstWord.map((id) => lead + id).join(', or ')}?`;
+    return say`did you mean ${joinTexts(withFirstWord.map(lineWith), ', or ')}?`;
   const topics = HELP_TOPICS.map(({ name }) => name);
   const guess = nearestWord(word, [...table.ids, ...table.topics, ...topics]);
-  if (guess === undefined) return 'wn help --all lists the commands';
+  if (guess === undefined) return say`${wn('help', { all: true })} lists the commands`;
   const isCommand = table.ids.has(guess) || table.topics.has(guess);
-  return `did you mean ${isCommand ? lead : 'wn help '}${guess}?`;
+  return say`did you mean ${isCommand ? lineWith(guess) : helpOn(guess)}?`;
 }

@@ -3,6 +3,9 @@ import { needsCopyError } from '../app/runner/access.js';
 import { WnError } from '../core/errors.js';
 import { hintForGitFlag, hintForOtherFlag } from './git/lookUp.js';
 import { nearestWord } from './suggest.js';
+import { commandName, unfinished } from '../core/hints/commandName.js';
+import { type CommandName } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 
 /** The properties that distinguish oclif's parse errors. oclif doesn't export their classes. */
 interface ParseError extends Error {
@@ -22,18 +25,18 @@ export function toUsageError(
 ): unknown {
   if (!(error instanceof Error)) return error;
   if (error instanceof TypeError || error instanceof RangeError) return error;
-  const hint = `see wn ${command} --help`;
+  const hint = say`see ${unfinished(command as CommandName, { help: true })}`;
   const { args, flags: unknownFlags } = error as ParseError;
   if (unknownFlags !== undefined) {
     const [unknown = ''] = unknownFlags;
     if (/^--ticket(=|$)/.test(unknown) && command !== 'join')
-      return needsCopyError(`wn ${command}`);
+      return needsCopyError(commandName(command as CommandName));
     const habit = hintForGitFlag(command, unknown);
     if (habit !== undefined)
       return new WnError('usage', `unknown flag: ${unknown}`, { hint: habit });
     const guess = nearestWord(unknown, flags);
     return new WnError('usage', `unknown flag: ${unknownFlags.join(', ')}`, {
-      hint: guess === undefined ? hintForOtherFlag(command) : `did you mean ${guess}? ${hint}`,
+      hint: guess === undefined ? hintForOtherFlag(command) : say`did you mean ${guess}? ${hint}`,
     });
   }
   if (args !== undefined) {

@@ -3,14 +3,14 @@ import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command
 import { utf8 } from '../core/bytes.js';
 import { decodeSettingsFile } from '../core/text/encodings.js';
 import { wn, workspacePath } from '../core/hints/commandLine.js';
-import { say } from '../core/phrase.js';
+import { say, type UserText } from '../core/phrase.js';
 import { baseName, joinPath, parentPath } from '../tree/paths/names.js';
 import { patternOfPath } from '../tree/scan/ignore.js';
 import { WN_IGNORE } from '../tree/scan/ruleFiles.js';
 import { explainIgnored } from '../tree/scan/whyIgnored.js';
 
 interface AddResult {
-  readonly message: string;
+  readonly message: UserText;
 }
 
 export default class Add extends WnCommand<typeof Add, AddResult> {
@@ -33,7 +33,8 @@ export default class Add extends WnCommand<typeof Add, AddResult> {
     const paths = (repository.existing(this.args.path) ?? []).filter(
       (path) => explainIgnored(dir, state, [path]).length > 0,
     );
-    if (paths.length === 0) return { message: 'nothing to add: wn commit takes every change' };
+    if (paths.length === 0)
+      return { message: say`nothing to add: ${wn('commit')} takes every change` };
     // An exception for the folder would also send the files beside this one.
     const [folder] = explainIgnored(dir, state, paths.map(parentPath));
     if (folder !== undefined) {
@@ -48,7 +49,9 @@ export default class Add extends WnCommand<typeof Add, AddResult> {
       const rules = bytes === null ? '' : decodeSettingsFile(bytes).replace(/(?<=[^\n])$/, '\n');
       dir.write(file, utf8(`${rules}!${patternOfPath(baseName(path))}\n`));
     }
-    return { message: `${WN_IGNORE} now lets ${paths.join(', ')} sync; to commit: wn commit` };
+    return {
+      message: say`${WN_IGNORE} now lets ${paths.join(', ')} sync; to commit: ${wn('commit')}`,
+    };
   }
 
   protected render({ message }: AddResult, out: TextOutput): void {

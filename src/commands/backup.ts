@@ -4,6 +4,7 @@ import { Args, WnCommand, type Outcome, type TextOutput } from '../cli/command.j
 import { countWithNoun } from '../app/results/counted.js';
 import { sizeText } from '../app/results/inWords.js';
 import { renderOldVersionsLeftOut } from '../cli/render/oldVersions.js';
+import { wn } from '../core/hints/commandLine.js';
 
 export default class Backup extends WnCommand<typeof Backup, BackupResult> {
   static override readonly summary = 'Back up the workspace to one file';
@@ -39,6 +40,6 @@ export default class Backup extends WnCommand<typeof Backup, BackupResult> {
     renderOldVersionsLeftOut(result, out);
     if (missing > 0)
       out.prose`${out.style.yellow('!')} ${countWithNoun(missing, 'chunk')} of files are missing here and in the backup`;
-    if (out.style.isPlain) out.nextStep('To bring it back', 'wn restore-backup FILE DIR');
+    if (out.style.isPlain) out.nextStep('To bring it back', wn('restore-backup', ['FILE', 'DIR']));
   }
 }

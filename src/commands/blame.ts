@@ -7,11 +7,12 @@ import { stateAtMoment } from '../repo/past/api.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { formatFlags } from '../cli/options/historyCommand.js';
 import { gitDatePrinter, type DatePrinter } from '../core/text/gitDate.js';
-import { wn, asTyped } from '../core/hints/commandLine.js';
+import { asTyped, wn } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 import { readRevisionWord } from '../cli/options/historyWords.js';
 import { revisionUpTo } from '../cli/options/revisionArgument.js';
 import { commitCells, cutToWidth, roomAfter } from '../cli/render/logLine.js';
+import { commandName } from '../core/hints/commandName.js';
 
 export default class Blame extends WnCommand<typeof Blame, BlameResult> {
   static override readonly summary = 'Show who wrote each line of a file, and when';
@@ -60,7 +61,7 @@ export default class Blame extends WnCommand<typeof Blame, BlameResult> {
     if (date !== undefined) this.#showTime = gitDatePrinter(date, this.context.clock.wallMs());
     if (this.flags['ignore-all-space'])
       await this.notice(
-        'wn blame ignores only changes of line ends, so an indented line counts as changed',
+        `${commandName('blame')} ignores only changes of line ends, so an indented line counts as changed`,
       );
     const [first, last] = parseLineRange(this.flags.lines ?? '1');
     const repository = await this.flushedRepository();
@@ -81,7 +82,7 @@ export default class Blame extends WnCommand<typeof Blame, BlameResult> {
     const result = await replica.progress.interruptible(() => blame(replica, entry, moment));
     if (at === undefined && !this.context.json && (await work.status([path])).changes.length > 0)
       await this.notice(
-        `${styleFor(this.context).path(path)} has uncommitted changes, which aren’t shown here: wn diff`,
+        say`${styleFor(this.context).path(path)} has uncommitted changes, which aren’t shown here: ${wn('diff')}`,
       );
     return { ...result, lines: result.lines.slice(first - 1, last) };
   }
@@ -99,7 +100,7 @@ export default class Blame extends WnCommand<typeof Blame, BlameResult> {
       ] as const)
         if ((await readRevisionWord(this.context, repository, at)) !== null) return { file, at };
     }
-    throw new WnError('usage', 'wn blame takes one file, and at most one revision', {
+    throw new WnError('usage', `${commandName('blame')} takes one file, and at most one revision`, {
       hint: 'run it once for each file',
     });
   }

@@ -21,6 +21,7 @@ import { commitFiles } from '../app/sync/commitFiles.js';
 import { giveUpDisks } from '../tree/disks/mountedDisks.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { dropPendingRequests, type DropResult } from '../app/strong/dropRequests.js';
+import { say } from '../core/phrase.js';
 
 type CommitResult = CommitCommandResult | ClaimResult | ResumeResult | DropResult;
 
@@ -132,7 +133,7 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     const removed = accessDiagnosis(repository, await remoteStatuses(repository.replica));
     if (removed?.repair && !this.context.json) {
       const { purpose, command } = removed.repair;
-      await this.notice(`warning: ${removed.message} ${purpose}: ${command}`);
+      await this.notice(say`warning: ${removed.message} ${purpose}: ${command}`);
     }
     return outcome;
   }

@@ -15,6 +15,9 @@ import { applyView, type ChangeView } from '../cli/render/changeView.js';
 import { PatchGaps } from '../cli/render/gitPatch.js';
 import { hasFlag } from '../core/text/shellWords.js';
 import { compareFiles, type FileComparison } from '../tree/history/compare.js';
+import { wn } from '../core/hints/commandLine.js';
+import { warnEvenIfQuiet } from '../app/workspace/context.js';
+import { say } from '../core/phrase.js';
 
 interface DiffResult {
   readonly files: readonly FileDiffResult[];
@@ -112,8 +115,9 @@ export default class Diff extends HistoryCommand<typeof Diff, DiffResult | undef
     await this.notices(gaps.warnings());
     // Scripts rely on the exit code 0, and `notice` would be silent here.
     if (hasFlag(this.argv, '--quiet') && !this.flags['exit-code'] && changes.length > 0) {
-      await this.context.stderr.write(
-        'unlike in Git, this exits with 0; for Git’s answer: wn diff --quiet --exit-code\n',
+      await warnEvenIfQuiet(
+        this.context,
+        say`unlike in Git, this exits with 0; for Git’s answer: ${wn('diff', { quiet: true, 'exit-code': true })}`,
       );
     }
   }

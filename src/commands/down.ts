@@ -2,6 +2,7 @@
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import { takeDown, type DownResult } from '../app/up/start.js';
 import { asTyped, wn } from '../core/hints/commandLine.js';
+import { commandName } from '../core/hints/commandName.js';
 
 export default class Down extends WnCommand<typeof Down, DownResult> {
   static override readonly summary = 'Stop syncing this folder in the background';
@@ -34,7 +35,8 @@ export default class Down extends WnCommand<typeof Down, DownResult> {
   }
 
   protected render({ paths, left, wereWarm = [] }: DownResult, out: TextOutput): void {
-    if (paths.length + wereWarm.length === 0) out.line('nothing to stop: wn up doesn’t run here');
+    if (paths.length + wereWarm.length === 0)
+      out.line`nothing to stop: ${commandName('up')} doesn’t run here`;
     for (const path of wereWarm) out.prose`${out.style.folder(path)} is no longer kept warm`;
     for (const path of paths)
       out.prose`${out.style.folder(path)} no longer syncs in the background`;

@@ -3,6 +3,9 @@ import { Flags, ServerCommand, WnError } from '../cli/command.js';
 import { runModuleThread, serveEngineOnStdio } from '../jobs/engineServer/serveScripts.js';
 import { showHostPort } from '../app/remotes/connect/address.js';
 import { runEngineServer } from '../jobs/engineServer/listen.js';
+import { wn } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
+import { commandName } from '../core/hints/commandName.js';
 
 export default class Engine extends ServerCommand<typeof Engine> {
   static override readonly summary = 'Run the scripts of jobs for many workers';
@@ -49,8 +52,8 @@ export default class Engine extends ServerCommand<typeof Engine> {
         await this.announce({ ready: true, address, ...at }, `listening: ${address}`);
       });
     } else {
-      throw new WnError('usage', 'wn engine needs an address to listen on', {
-        hint: 'a single worker starts its engine itself; for many: wn engine --listen ../engine.sock',
+      throw new WnError('usage', `${commandName('engine')} needs an address to listen on`, {
+        hint: say`a single worker starts its engine itself; for many: ${wn('engine', { listen: '../engine.sock' })}`,
       });
     }
   }

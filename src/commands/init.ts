@@ -23,10 +23,11 @@ import { WnError } from '../core/errors.js';
 import { showDevice, showId } from '../core/model/ids.js';
 import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
 import { sizeText } from '../core/text/sizes.js';
-import { wn } from '../core/hints/commandLine.js';
+import { elsewhere, shell, wn } from '../core/hints/commandLine.js';
 import { pointHintsAt } from '../app/workspace/invocation.js';
 import type { SkippedPath } from '../tree/paths/names.js';
 import { resolveTyped } from '../node/disk/nativePaths.js';
+import { commandName } from '../core/hints/commandName.js';
 
 interface InitResult extends PreparedFolder {
   readonly workspace: string;
@@ -197,8 +198,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     if (recoveryKey !== null) out.line`recovery key: ${recoveryKey} (keep it somewhere else)`;
     else if (!result.existed && !this.flags['no-recovery-key'])
       out.line(
-        'made no recovery key, so if you lose all devices, a backup of this workspace can only be read; ' +
-          'without a terminal, wn init makes the key only with --recovery-key FILE',
+        `made no recovery key, so if you lose all devices, a backup of this workspace can only be read; without a terminal, ${commandName('init')} makes the key only with --recovery-key FILE`,
       );
     if (result.instructions !== undefined)
       out.line`instructions for agents: ${result.instructions.join(', ')}`;
@@ -214,11 +214,11 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     else out.prose`Made the workspace ${style.bold(name)} of ${files}.${state}`;
     if (result.note !== undefined) out.prose`Note: ${result.note}.`;
     if (result.data !== undefined)
-      out.prose`Its data is in ${style.folder(result.data)}, where git clean -dx would delete it.`;
+      out.prose`Its data is in ${style.folder(result.data)}, where ${shell`git clean -dx`} would delete it.`;
     for (const { path, why } of leftOut.slice(0, IGNORED_SHOWN))
       out.prose`${style.yellow('Left out')} ${path}: ${why}`;
     if (leftOut.length > IGNORED_SHOWN)
-      out.nextStep(`${leftOut.length - IGNORED_SHOWN} more are left out`, 'wn status');
+      out.nextStep(`${leftOut.length - IGNORED_SHOWN} more are left out`, wn('status'));
     for (const program of programs)
       out.prose`.wnignore keeps the ${program.what} of ${program.name} on this device.`;
     if (result.backlog !== undefined) out.line('wn.yaml describes the tasks of Backlog.md.');
@@ -242,7 +242,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
       out.nextStep(
         'Next',
         isBelowShell
-          ? `cd ${shellQuoteIfNeeded(dir)} && wn commit -m import`
+          ? shell`cd ${shellQuoteIfNeeded(dir)} && ${elsewhere(wn('commit', { m: 'import' }))}`
           : wn('commit', { m: 'import' }),
       );
   }

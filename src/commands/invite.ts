@@ -147,7 +147,8 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult | Invi
     out.prose`Anybody who has it may join with ${terms}. ${end}`;
     if (endsEarly) out.prose(grantEndText('That right', result, style.exactTime));
     if (ticket !== null) out.line(ticket);
-    if (file === null) out.nextStep('On the other device, run this and paste it', 'wn join');
+    if (file === null)
+      out.nextStep('On the other device, run this and paste it', elsewhere(wn('join')));
     else
       out.nextStep(
         'Copy it to the other device, and run there',

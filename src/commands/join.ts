@@ -8,7 +8,7 @@ import { joinByWords, type PairedJoinResult } from '../app/pairing/join.js';
 import { bringUp, upText, type UpResult } from '../app/up/start.js';
 import { rethrowIfBug } from '../core/errors.js';
 import { findRepository } from '../app/workspace/location.js';
-import { wn } from '../core/hints/commandLine.js';
+import { elsewhere, wn } from '../core/hints/commandLine.js';
 import { readJoinArgument } from '../cli/options/joinArgument.js';
 import { meetingFlags } from '../cli/options/meetingFlags.js';
 import type { PairingWords } from '../sync/pairing/words.js';
@@ -24,6 +24,8 @@ import { newCopyFlags, newCopySetup, serveCommandFlag } from '../cli/options/new
 import { LITERAL_TICKET_WARNING } from '../app/rights/tickets.js';
 import { renderJoinedScreen, withFileCount } from '../cli/render/newCopyScreen.js';
 import { roleInProse } from '../cli/render/memberWords.js';
+import { say } from '../core/phrase.js';
+import { commandName } from '../core/hints/commandName.js';
 
 /** `up` is present if the new copy syncs in the background. */
 type JoinedByWords = PairedJoinResult & { readonly up?: UpResult };
@@ -112,10 +114,14 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     const given = await readJoinArgument(this.context, words);
     if ('words' in given) return finish(await this.pair(given.words, given.dir, settings));
     if (this.flags.relay !== undefined) {
-      throw new WnError('usage', '--relay is for the four words of wn pair, not for a ticket', {
-        safe: 'nothing was changed',
-        hint: 'to fetch from another address than the ticket’s, give --via',
-      });
+      throw new WnError(
+        'usage',
+        `--relay is for the four words of ${commandName('pair')}, not for a ticket`,
+        {
+          safe: 'nothing was changed',
+          hint: 'to fetch from another address than the ticket’s, give --via',
+        },
+      );
     }
     const { text, literal } = given.ticket;
     if (literal) await this.notice(LITERAL_TICKET_WARNING);
@@ -132,16 +138,24 @@ export default class Join extends WnCommand<typeof Join, Joined> {
   ): Promise<JoinedByWords> {
     const { context, flags } = this;
     if (flags.fresh) {
-      throw new WnError('usage', '--fresh is for a ticket, not for the four words of wn pair', {
-        safe: 'nothing was changed',
-        hint: 'get an invitation on the other device: wn member invite',
-      });
+      throw new WnError(
+        'usage',
+        `--fresh is for a ticket, not for the four words of ${commandName('pair')}`,
+        {
+          safe: 'nothing was changed',
+          hint: say`get an invitation on the other device: ${elsewhere(wn('member invite'))}`,
+        },
+      );
     }
     if (flags.as !== undefined) {
-      throw new WnError('usage', '--as is for a ticket, not for the four words of wn pair', {
-        safe: 'nothing was changed',
-        hint: 'join without it, then run wn device rename NAME',
-      });
+      throw new WnError(
+        'usage',
+        `--as is for a ticket, not for the four words of ${commandName('pair')}`,
+        {
+          safe: 'nothing was changed',
+          hint: say`join without it, then run ${wn('device rename', ['NAME'])}`,
+        },
+      );
     }
     const relays = [flags.relay, flags.via].filter((relay) => relay !== undefined);
     const ways = await chooseMeetingWays(context, null, { relays, lan: !flags['no-lan'] });

@@ -76,5 +76,5 @@ function renderScreen(result: LeaveResult, out: TextOutput): void {
   for (const { name, error } of untold)
     out.prose`${name} doesn’t know yet: ${error?.message ?? 'failed'}`;
   if (untold.length > 0) out.nextStep('To try again', wn('leave'));
-  else out.nextStep('To come back', 'wn join TICKET');
+  else out.nextStep('To come back', wn('join', ['TICKET']));
 }

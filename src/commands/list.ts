@@ -16,6 +16,8 @@ import {
 } from '../app/history/pastFiles.js';
 import { revisionUpTo } from '../cli/options/revisionArgument.js';
 import { stateAtMoment } from '../repo/past/api.js';
+import { wn } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 
 type ListResult = Page<ListItemResult>;
 
@@ -99,7 +101,7 @@ export default class List extends WnCommand<typeof List, ListResult> {
     const words = this.args.query ?? [];
     if (sort !== 'path' || words.some((word) => /^[^"/]*[=<>~]/.test(word))) {
       throw new WnError('usage', '--deleted and --at can’t compare fields or sort by them', {
-        hint: 'give a folder or plain words: wn list --deleted cake',
+        hint: say`give a folder or plain words: ${wn('list', { deleted: true }, ['cake'])}`,
       });
     }
     await repository.flush();

@@ -38,6 +38,8 @@ import type { Moment } from '../repo/past/api.js';
 import type { Replica } from '../repo/replica.js';
 import type { DiffWithVersions } from '../tree/versions/commitDiffs.js';
 import { revisionArgument, revisionUpTo } from '../cli/options/revisionArgument.js';
+import { wn } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 
 interface LogResult extends Page<LogItem> {
   readonly graph?: readonly string[];
@@ -192,7 +194,9 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     const { context, flags } = this;
     const { author, each, graph, search, reverse, format } = flags;
     if (search === '')
-      throw new WnError('usage', '-S needs a text', { hint: 'for example: wn log -S lamps' });
+      throw new WnError('usage', '-S needs a text', {
+        hint: say`for example: ${wn('log', { S: 'lamps' })}`,
+      });
     const { isRange, ...scope } = await this.scope(repository);
     this.#isRange = isRange;
     const listsAll = isRange || reverse || format !== undefined;
@@ -384,7 +388,8 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     const what =
       tag === 0 ? 'devices and rights' : rights === 0 ? 'tags' : 'devices, rights and tags';
     const hidden = countWithNoun(rights + tag, `change of ${what} is`, `changes of ${what} are`);
-    if (rights + tag > 0) out.line(dim(`${hidden} hidden: wn log --all`));
+    if (rights + tag > 0)
+      out.line(dim(out.printed(say`${hidden} hidden: ${wn('log', { all: true })}`)));
   }
 }
 

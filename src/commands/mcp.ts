@@ -2,6 +2,8 @@
 import { ServerCommand, WnError } from '../cli/command.js';
 import { leaseFlag, timeoutFlag } from '../cli/options/groupFlags.js';
 import { serveMcp } from '../mcp/server.js';
+import { wn } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 
 export default class Mcp extends ServerCommand<typeof Mcp> {
   static override readonly summary = 'Serve the tasks to a coding agent';
@@ -20,7 +22,7 @@ export default class Mcp extends ServerCommand<typeof Mcp> {
   protected async execute(): Promise<void> {
     if (this.context.inBatch) {
       throw new WnError('usage', 'a batch can’t serve an agent', {
-        hint: 'let the agent start wn mcp',
+        hint: say`let the agent start ${wn('mcp')}`,
       });
     }
     const { for: leaseMs, timeout: timeoutMs } = this.flags;

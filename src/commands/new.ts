@@ -14,7 +14,7 @@ import { readStdin } from '../app/workspace/input.js';
 import { createWorknode } from '../tree/commit/edit.js';
 import { withWorkspacePaths } from '../app/tasks/references.js';
 import { isTitleAmongTasks } from '../app/tasks/findTasks.js';
-import { wn, asTyped } from '../core/hints/commandLine.js';
+import { asTyped, elsewhere, wn } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 import { baseName, parentPath } from '../tree/paths/names.js';
 import { newTaskFile } from '../tree/tasks/newTask.js';
@@ -135,11 +135,11 @@ export default class New extends CommitCommand<typeof New> {
       if (ticket !== undefined) {
         throw new WnError('usage', `${problem}, so the file would be damaged`, {
           safe: 'nothing was changed',
-          hint: 'convert a text with iconv; for other files, make a copy (wn join TICKET DIR --as ci), save the file there, and run wn sync -m MESSAGE',
+          hint: say`convert a text with iconv; for other files, make a copy (${wn('join', ['TICKET', 'DIR'], { as: 'ci' })}), save the file there, and run ${elsewhere(wn('sync', { m: 'MESSAGE' }))}`,
         });
       }
       await this.notice(
-        `${problem}, so wn replaces some bytes; to keep them all, save the file yourself and run wn commit`,
+        say`${problem}, so wn replaces some bytes; to keep them all, save the file yourself and run ${wn('commit')}`,
       );
     }
     return Buffer.from(bytes).toString('utf8');

@@ -12,6 +12,10 @@ import { confirm } from '../cli/prompt.js';
 import { WnError } from '../core/errors.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
 import { filesBesideJobs, stopJobs } from '../jobs/client/purgeJobs.js';
+import { asTyped, wn } from '../core/hints/commandLine.js';
+import { invocationOf } from '../app/workspace/invocation.js';
+import { printText, say } from '../core/phrase.js';
+import { commandName } from '../core/hints/commandName.js';
 
 const LISTED_MAX = 10;
 
@@ -68,7 +72,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
     if (given !== 1 || ((keep || ignore) && paths.length === 0)) {
       throw new WnError('usage', 'give one of: a path, --message COMMIT, --status', {
         safe: 'nothing was changed',
-        hint: '--keep and --ignore go with a path; see wn help purge',
+        hint: say`--keep and --ignore go with a path; see ${wn('help', ['purge'])}`,
       });
     }
     const repository = await this.repository();
@@ -87,8 +91,8 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
     if (result.left.length === 0 && result.remotes.every(({ erased }) => erased)) return result;
     const partly =
       result.left.length > 0
-        ? 'the purge is decided, but this copy still has some purged content; see: wn purge --status'
-        : 'erased here, but not at every remote; run wn sync later';
+        ? say`the purge is decided, but this copy still has some purged content; see: ${wn('purge', { status: true })}`
+        : say`erased here, but not at every remote; run ${wn('sync')} later`;
     return partlyIf(result, partly);
   }
 
@@ -104,7 +108,11 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
       ...(this.flags.ignore ? ['The files stay on disk, and no longer sync.'] : []),
       ...tagLines(preview.tags, this.flags.keep),
     ];
-    await this.context.stderr.write(lines.map((line) => `${escapeTerminal(line)}\n`).join(''));
+    await this.context.stderr.write(
+      lines
+        .map((line) => `${escapeTerminal(printText(line, invocationOf(this.context)))}\n`)
+        .join(''),
+    );
     return confirm(this.context, { text: `erase ${what}`, flag: '--yes' });
   }
 
@@ -151,9 +159,9 @@ function renderPurged(result: PurgeResult, out: TextOutput): void {
   if (result.outdated !== undefined) out.line`${mark} ${outdatedText(result.outdated)}`;
   for (const line of tagLines(result.tags, kept.length > 0)) out.prose`${mark} ${line}`;
   if (copies.files.length > 0)
-    out.line`${mark} some of the content is also in ${firstOf(copies.files).join(', ')}; remove it there, then: wn purge PATH --keep`;
+    out.line`${mark} some of the content is also in ${firstOf(copies.files).join(', ')}; remove it there, then: ${wn('purge', [asTyped('PATH')], { keep: true })}`;
   if (copies.messages.length > 0)
-    out.line`${mark} some of the text is also in the message of ${firstOf(copies.messages).join(', ')}; to erase one: wn purge --message COMMIT`;
+    out.line`${mark} some of the text is also in the message of ${firstOf(copies.messages).join(', ')}; to erase one: ${wn('purge', { message: 'COMMIT' })}`;
 }
 
 function deviceText(name: string, member: string | null | undefined): string {
@@ -164,16 +172,17 @@ function renderStatus({ devices, remotes, runners, left }: PurgeStatus, out: Tex
   if (left.length === 0) out.line('this copy: erased');
   for (const text of left) out.line`this copy still has ${text}`;
   for (const { name, erased, note } of remotes) {
-    const state = erased ? 'erased' : 'not yet; run: wn sync';
-    out.line`remote ${name}: ${state}${note === undefined ? '' : ` (${note})`}`;
+    const state = erased ? 'erased' : say`not yet; run: ${wn('sync')}`;
+    out.line`remote ${name}: ${state}${note === undefined ? '' : say` (${note})`}`;
   }
   for (const { name, member, erased, revoked, note } of devices) {
     const open = revoked
       ? 'has no right any more, so it keeps what it has'
       : 'no report yet; it erases at its next sync';
-    const done = note === undefined ? 'erased' : `erased (${note})`;
+    const done = note === undefined ? 'erased' : say`erased (${note})`;
     out.line`device ${deviceText(name, member)}: ${erased ? done : (note ?? open)}`;
   }
-  if (runners) out.line('runners (wn join --as) don’t report; each copy erases at its next sync');
+  if (runners)
+    out.line`runners (${commandName('join')} --as) don’t report; each copy erases at its next sync`;
   out.line('backups, bundles, snapshots and Git history keep what they have');
 }

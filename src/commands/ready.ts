@@ -43,7 +43,7 @@ export default class Ready extends WnCommand<typeof Ready, ReadyResult> {
     const textOf = (priority: unknown = ''): string =>
       typeof priority === 'string' ? priority : JSON.stringify(priority);
     out.table(tasks.map(({ path, priority, title }) => [path, textOf(priority), title]));
-    if (total === 0) out.line('no task is ready; to see those that wait: wn list blocked');
+    if (total === 0) out.line`no task is ready; to see those that wait: ${wn('list', ['blocked'])}`;
     if (total > tasks.length)
       out.line`${total - tasks.length} more; to see all: ${wn('ready', { limit: total })}`;
   }

@@ -29,7 +29,7 @@ export default class Redo extends WnCommand<typeof Redo, UndoCommandResult> {
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const redone = await redo(
       work,
-      undoConfirmation(this.context, repository.replica, this.flags, 'wn undo'),
+      undoConfirmation(this.context, repository.replica, this.flags, 'undo'),
     );
     this.#label = await reportUndone(this.context, repository.replica, redone);
     await this.notices(await fetchRevivedBlobs(this.context, repository));

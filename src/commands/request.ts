@@ -3,6 +3,7 @@ import { WnCommand, type TextOutput } from '../cli/command.js';
 import { styleFor } from '../cli/output.js';
 import { requestRight, type RequestResult } from '../app/members/request.js';
 import { wn, elsewhere } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 
 export default class RequestCommand extends WnCommand<typeof RequestCommand, RequestResult> {
   static override readonly summary = 'Ask to join a workspace, or for more rights';
@@ -25,18 +26,18 @@ export default class RequestCommand extends WnCommand<typeof RequestCommand, Req
     if (styleFor(this.context).isPlain && !this.context.json) return result;
     if (invitation !== undefined) {
       await this.notice(
-        `this device seems to be removed, so it needs a new invitation; ask an admin to run: ${invitation} (or, if the member was removed: wn member add NAME); afterwards, run here: wn join INVITATION`,
+        say`this device seems to be removed, so it needs a new invitation; ask an admin to run: ${invitation} (or, if the member was removed: ${elsewhere(wn('member add', ['NAME']))}); afterwards, run here: ${wn('join', ['INVITATION'])}`,
       );
       return result;
     }
     const first =
       promotion === undefined
-        ? 'send this line to a member who may invite others; that member runs: wn cap grant LINE'
-        : `this device belongs to a member; for more rights, ask an admin to run: ${promotion}; afterwards, run here: wn sync`;
+        ? say`send this line to a member who may invite others; that member runs: ${elsewhere(wn('cap grant', ['LINE']))}`
+        : say`this device belongs to a member; for more rights, ask an admin to run: ${promotion}; afterwards, run here: ${wn('sync')}`;
     await this.notice(
       renewal === undefined
         ? first
-        : `your right has expired; a member who may invite others renews it with: ${renewal}; afterwards, run here: wn sync`,
+        : say`your right has expired; a member who may invite others renews it with: ${renewal}; afterwards, run here: ${wn('sync')}`,
     );
     return result;
   }
@@ -49,8 +50,8 @@ export default class RequestCommand extends WnCommand<typeof RequestCommand, Req
     if (invitation !== undefined) {
       out.line('This device seems to be removed, so it needs a new invitation.');
       out.nextStep('Ask an admin to run', invitation);
-      out.nextStep('Or, if the member was removed', 'wn member add NAME');
-      return out.nextStep('Afterwards, run here', 'wn join INVITATION');
+      out.nextStep('Or, if the member was removed', elsewhere(wn('member add', ['NAME'])));
+      return out.nextStep('Afterwards, run here', wn('join', ['INVITATION']));
     }
     if (promotion !== undefined) {
       out.nextStep('For more rights, ask an admin to run', promotion);

@@ -27,7 +27,7 @@ import { styleFor } from '../cli/output.js';
 import { warnEvenIfQuiet } from '../app/workspace/context.js';
 import type { Repository } from '../app/workspace/repository.js';
 import type { WorkDir } from '../core/ports.js';
-import { wn, workspacePath } from '../core/hints/commandLine.js';
+import { asTyped, wn, workspacePath } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 import { openWorkDir } from '../node/workDir/workDir.js';
 import { type FoldedState, stateAtMoment, type Moment } from '../repo/past/api.js';
@@ -170,7 +170,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     this.#discarded = { dropped, back, mayStillCount: true };
     await warnEvenIfQuiet(
       this.context,
-      `your strong commit of ${firstFew(sent)} has no answer yet, so others may still get that edit; wn commit --resume completes that commit`,
+      say`your strong commit of ${firstFew(sent)} has no answer yet, so others may still get that edit; ${wn('commit', { resume: true })} completes that commit`,
     );
   }
 
@@ -273,7 +273,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     }
     if (isThere && (strong || message !== undefined)) {
       throw new WnError('usage', 'the revision to restore is missing', {
-        hint: 'add --at REV ("2h ago", a commit of wn log), --saved, or --discard to drop uncommitted edits',
+        hint: say`add --at REV ("2h ago", a commit of ${wn('log')}), --saved, or --discard to drop uncommitted edits`,
       });
     }
     if (!isPattern) nodeAt(own.shown, path);
@@ -319,8 +319,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
       }
       if (moved.length === 0) continue;
       if (this.flags.strong) {
-        const why =
-          'its folder was renamed since; to bring it back by an ordinary commit: wn restore PATH';
+        const why = say`its folder was renamed since; to bring it back by an ordinary commit: ${wn('restore', [asTyped('PATH')])}`;
         outcomes.push(withoutCommit(moved.map(({ path }) => ({ path, why }))));
         continue;
       }
@@ -359,11 +358,11 @@ export default class Restore extends CommitCommand<typeof Restore> {
     if (commits && patterns.length > 0) {
       throw new WnError('usage', 'this restore takes files and folders, but no pattern', {
         safe: 'nothing was changed',
-        hint: 'to write the files without a commit: wn restore --source REV PATH…',
+        hint: say`to write the files without a commit: ${wn('restore', { source: 'REV' }, [asTyped('PATH…')])}`,
       });
     }
     const later = new Set(patterns.flatMap(({ path }) => filesMatching(replica.view, path)));
-    const why = 'it was made later; to delete it: wn rm PATH';
+    const why = say`it was made later; to delete it: ${wn('rm', [asTyped('PATH')])}`;
     const left: SkippedPath[] = [...later].flatMap((path) =>
       isExact && view.entry(path) === null ? { path, why } : [],
     );
@@ -403,7 +402,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     if (more.length > 0 || isPattern(repository, path)) {
       throw new WnError('usage', '--saved takes one file at a time', {
         safe: 'nothing was changed',
-        hint: 'for each file: wn restore FILE --saved',
+        hint: say`for each file: ${wn('restore', [asTyped('FILE')], { saved: true })}`,
       });
     }
     const isGone = repository.own.shown.view.entry(path) === null;
@@ -451,7 +450,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
       action: 'This restore',
       paths: tops.flatMap((top) => laterEntries(replica, past, top).map(({ path }) => path)),
       ...(where !== undefined && { where }),
-      wayBack: where === undefined ? 'wn undo' : 'wn restore .',
+      wayBack: where === undefined ? wn('undo') : wn('restore', [asTyped('.')]),
     });
   }
 
@@ -531,7 +530,7 @@ function outermost(paths: readonly string[]): readonly string[] {
 function nothingDeletedError(path: string): WnError {
   return new WnError('usage', `nothing was deleted at ${path || '.'}`, {
     safe: 'nothing was changed',
-    hint: 'see wn list --deleted, or add --at REV',
+    hint: say`see ${wn('list', { deleted: true })}, or add --at REV`,
   });
 }
 

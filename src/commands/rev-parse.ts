@@ -4,6 +4,8 @@ import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command
 import { revisionArgument } from '../cli/options/revisionArgument.js';
 import { showId } from '../core/model/ids.js';
 import { shortCommitId } from '../tree/history/undoMessage.js';
+import { wn } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 
 interface RevParseResult {
   readonly value: string;
@@ -33,7 +35,7 @@ export default class RevParse extends WnCommand<typeof RevParse, RevParseResult>
     const commit = commitOfRevision(await revisionArgument(this.context, replica, rev));
     const id = commit && ('at' in commit ? commit.request : replica.history.record(commit)?.id);
     if (id == null)
-      throw new WnError('usage', `${rev} names no single commit`, { hint: 'see: wn log' });
+      throw new WnError('usage', `${rev} names no single commit`, { hint: say`see: ${wn('log')}` });
     return { value: this.flags.short ? shortCommitId(id) : showId(id) };
   }
 

@@ -12,6 +12,7 @@ import { firstFew } from '../app/results/counted.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { expandPatterns } from '../cli/options/pathPatterns.js';
 import { statOf, unlessPathFault } from '../tree/write/onDisk.js';
+import { wn } from '../core/hints/commandLine.js';
 
 const NEW_FILES_NAMED = 3;
 
@@ -48,7 +49,7 @@ export default class Rm extends CommitCommand<typeof Rm> {
     if (this.context.interactive && !yes && !named.has('')) {
       const all = [...replica.view.walk('')].map(({ path }) => path);
       const paths = all.filter((path) => isAtOrBelow(path, named));
-      await confirmDeletion(this.context, replica, { action: 'This', paths, wayBack: 'wn undo' });
+      await confirmDeletion(this.context, replica, { action: 'This', paths, wayBack: wn('undo') });
     }
     const path = [...named].filter((each) => !isBelowAnyFolder(each, named));
     const leavesNewFiles = this.context.interactive;

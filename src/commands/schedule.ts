@@ -10,8 +10,8 @@ import { removeUnusedKeys } from '../app/schedule/variables.js';
 import { renderObstacles } from '../cli/render/scheduleObstacles.js';
 import { styleFor, TextOutput } from '../cli/output.js';
 import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
-import { wn, elsewhere } from '../core/hints/commandLine.js';
-import { say } from '../core/phrase.js';
+import { elsewhere, shell, wn } from '../core/hints/commandLine.js';
+import { say, type UserText } from '../core/phrase.js';
 import { invocationOf } from '../app/workspace/invocation.js';
 import {
   listSchedules,
@@ -30,12 +30,14 @@ const SCHEDULE_TOLERATE_MS = 24 * 3_600_000;
 
 const ONLY = ['every', 'jitter', 'tolerate', 'using', 'commit'];
 
-const NOT_ACTIVE: Readonly<Record<SchedulerName, string>> = {
-  cron: 'cron doesn’t run it now; to start it, run wn schedule again',
-  systemd: 'your systemd doesn’t run it now; to start it: systemctl --user enable --now FILE',
-  launchd: 'launchd doesn’t run it now; log in at this Mac’s screen, and run wn schedule again',
-  schtasks: 'the task is disabled or deleted; to start it, run wn schedule again',
-};
+function whyNotActive(using: SchedulerName, file: string): UserText {
+  return {
+    cron: say`cron doesn’t run it now; to start it, run ${wn('schedule')} again`,
+    systemd: say`your systemd doesn’t run it now; to start it: ${shell`systemctl --user enable --now ${shellQuoteIfNeeded(file)}`}`,
+    launchd: say`launchd doesn’t run it now; log in at this Mac’s screen, and run ${wn('schedule')} again`,
+    schtasks: say`the task is disabled or deleted; to start it, run ${wn('schedule')} again`,
+  }[using];
+}
 
 const SCHEDULER_NAMES: Readonly<Record<SchedulerName, string>> = {
   cron: 'Cron',
@@ -184,11 +186,10 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
         const again = wn('schedule', { every, commit });
         out.line`${style.yellow('!')} this workspace is no longer there, so the schedule doesn’t sync it; to sync it here: ${again}`;
       }
-      if (!active)
-        out.line`${style.yellow('!')} ${NOT_ACTIVE[using].replace('FILE', () => shellQuoteIfNeeded(at))}`;
+      if (!active) out.line`${style.yellow('!')} ${whyNotActive(using, at)}`;
     }
     if (notKept.length > 0) {
-      out.line`${style.yellow('!')} the schedule doesn’t keep ${notKept.join(', ')}, because these keys expire; for a bucket, set AWS_PROFILE and run wn schedule again`;
+      out.line`${style.yellow('!')} the schedule doesn’t keep ${notKept.join(', ')}, because these keys expire; for a bucket, set AWS_PROFILE and run ${wn('schedule')} again`;
     }
     if (items.length > 0) return;
     out.line(removed > 0 ? 'not scheduled any more' : 'nothing is scheduled for this workspace');
@@ -207,7 +208,7 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
         const again = elsewhere(wn('schedule', { every, commit }));
         out.nextStep('To go on, run at its new place', again);
       } else if (!active) {
-        const why = NOT_ACTIVE[using].replace('FILE', () => shellQuoteIfNeeded(at));
+        const why = whyNotActive(using, at);
         out.prose`The schedule doesn’t sync yet: ${why}`;
       } else out.prose`${SCHEDULER_NAMES[using]} ${does}${next}.`;
       if (here && !commit)
@@ -220,14 +221,14 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
         wn('remote add', ['NAME', 'ADDRESS']),
       );
     if (notKept.length > 0) {
-      out.prose`It doesn’t keep ${notKept.join(', ')}, because these keys expire. For a bucket, set AWS_PROFILE and run wn schedule again.`;
+      out.prose`It doesn’t keep ${notKept.join(', ')}, because these keys expire. For a bucket, set AWS_PROFILE and run ${wn('schedule')} again.`;
     }
     const [first] = items;
     if (first !== undefined) {
       const isElsewhere = this.flags.directory !== undefined;
       out.nextStep(
         'To stop',
-        isElsewhere ? removalCommand(this.context.cwd) : 'wn schedule --remove',
+        isElsewhere ? removalCommand(this.context.cwd) : wn('schedule', { remove: true }),
       );
     } else if (removed > 0) out.line('Removed the schedule. Your files stay as they are.');
     else {

@@ -1,6 +1,7 @@
 /** `wn serve`: answers devices that sync with this copy. */
 import { Args, Flags, ServerCommand, WnError } from '../cli/command.js';
 import { serveOnPort, serveStdio, serveLan, serveRelayed } from '../app/servers/serve.js';
+import { commandName } from '../core/hints/commandName.js';
 
 export default class Serve extends ServerCommand<typeof Serve> {
   static override readonly summary = 'Let other members sync with this copy';
@@ -62,9 +63,13 @@ export default class Serve extends ServerCommand<typeof Serve> {
     } else if (relay !== undefined) {
       await serveRelayed(this.context, path, relay, ready('reachable'));
     } else {
-      throw new WnError('usage', 'wn serve needs to know how others reach this copy', {
-        hint: 'give --listen HOST:PORT, --lan, --relay ADDRESS, or --stdio',
-      });
+      throw new WnError(
+        'usage',
+        `${commandName('serve')} needs to know how others reach this copy`,
+        {
+          hint: 'give --listen HOST:PORT, --lan, --relay ADDRESS, or --stdio',
+        },
+      );
     }
   }
 }

@@ -37,7 +37,7 @@ import { fileContentOf } from '../tree/text/readFile.js';
 import { withFinalNewline } from '../crdt/diff/lines.js';
 import { showInPager } from '../cli/pager.js';
 import { escapeTerminalMultiline } from '../core/text/escapeTerminal.js';
-import { wn, asTyped } from '../core/hints/commandLine.js';
+import { asTyped, shell, wn } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 import {
   shownCommit,
@@ -52,6 +52,7 @@ import { renderTagDetails } from '../cli/render/tag.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
 import { pathFromTop } from '../app/runnerHost/reading.js';
 import { entryByKey } from '../repo/spelling.js';
+import { commandName } from '../core/hints/commandName.js';
 
 type ShowResult = WorknodeResult | ShownCommit | TagDetails;
 
@@ -175,7 +176,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
       });
     }
     throw new WnError('not_found', `nothing at ${what}, and no id here begins with it`, {
-      hint: 'see wn list and wn log; a new file is known once it is committed',
+      hint: say`see ${wn('list')} and ${wn('log')}; a new file is known once it is committed`,
     });
   }
 
@@ -208,7 +209,9 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     const { json, stdout } = this.context;
     if (!json && !stdout.isTty) return;
     const why = json ? 'bytes are no JSON' : 'bytes as they are could steer the terminal';
-    throw new WnError('usage', why, { hint: 'send them into a file: wn show PATH --raw > FILE' });
+    throw new WnError('usage', why, {
+      hint: say`send them into a file: ${shell`${wn('show', ['PATH'], { raw: true })} > FILE`}`,
+    });
   }
 
   private get what(): string | undefined {
@@ -232,7 +235,8 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     const isBare = what === undefined && !json && !this.flags.strong;
     if (this.flags.at !== undefined) return null;
     if (!this.hasCommitFlags && !(isBare && stdout.isTty)) {
-      if (isBare) await this.notice('this is the workspace; for the last commit: wn show HEAD');
+      if (isBare)
+        await this.notice(say`this is the workspace; for the last commit: ${wn('show', ['HEAD'])}`);
       return null;
     }
     await repository.flush();
@@ -280,7 +284,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     if (!stdout.isTty) return this.writeFile(state, node);
     const text = fileContentOf(state, node, state.view.pathOf(node) ?? path)?.text;
     if (text == null) {
-      await this.notice(say`to get this file: ${wn('show', [`${at}:${path}`])} > FILE`);
+      await this.notice(say`to get this file: ${shell`${wn('show', [`${at}:${path}`])} > FILE`}`);
       return worknodeResult(replica, state, node, work.schemaInForce());
     }
     await showInPager(this.context, escapeTerminalMultiline(withFinalNewline(text)));
@@ -358,7 +362,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     const file = shown?.type === 'file' ? shown : blob && (await this.fetched(blob));
     if (file === null) {
       throw new WnError('not_found', `not a file, or not all of it is here: ${this.what ?? '.'}`, {
-        hint: 'wn show tells what is there; wn sync fetches what is missing',
+        hint: say`${wn('show')} tells what is there; ${wn('sync')} fetches what is missing`,
       });
     }
     const { replica } = await this.repository();
@@ -404,9 +408,13 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     const found = await readRevisionWord(this.context, repository, word);
     if (found instanceof WnError) throw found;
     if (found?.from === undefined) return found?.to ?? null;
-    throw new WnError('usage', `${word} is a range, and wn show takes one commit`, {
-      hint: say`for the changes of each: ${wn('log', { p: true }, [asTyped(word)])}`,
-    });
+    throw new WnError(
+      'usage',
+      say`${word} is a range, and ${commandName('show')} takes one commit`,
+      {
+        hint: say`for the changes of each: ${wn('log', { p: true }, [asTyped(word)])}`,
+      },
+    );
   }
 
   private async commitNamed(repository: Repository, word: string): Promise<TimelineCommit | null> {
@@ -444,9 +452,9 @@ function hasPath(access: RunnerAccess, read: RunnerRead): Promise<boolean> {
 function tooManyWords(words: readonly string[]): WnError {
   return new WnError(
     'usage',
-    `wn show takes one file, or one commit and paths, not: ${words.join(' ')}`,
+    say`${commandName('show')} takes one file, or one commit and paths, not: ${words.join(' ')}`,
     {
-      hint: 'run it once for each; for the changes of several commits: wn log -p',
+      hint: say`run it once for each; for the changes of several commits: ${wn('log', { p: true })}`,
     },
   );
 }

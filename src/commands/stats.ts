@@ -13,8 +13,9 @@ import {
 } from '../app/results/oldVersions.js';
 import { measureSpace, SUGGESTED_AGE, type SpaceByVersions } from '../app/stats/space.js';
 import { sizeText } from '../core/text/sizes.js';
-import { wn } from '../core/hints/commandLine.js';
+import { asTyped, elsewhere, wn } from '../core/hints/commandLine.js';
 import { schemaTextOnDisk } from '../tree/fields/committedSchema.js';
+import { commandName } from '../core/hints/commandName.js';
 
 interface StatsResult extends Counts {
   readonly largeFiles: SpaceByVersions;
@@ -116,11 +117,11 @@ function renderSpace(space: SpaceByVersions, out: TextOutput): void {
     ]);
   }
   if (space.keepsAll)
-    return out.line`${ANCHOR_KEEPS_ALL}; to erase a file in all copies, run on a device: wn purge PATH`;
+    return out.line`${ANCHOR_KEEPS_ALL}; to erase a file in all copies, run on a device: ${elsewhere(wn('purge', [asTyped('PATH')]))}`;
   if (olderThan30Days > 0)
     out.line`to free ${sizeText(olderThan30Days)}: ${wn('gc', { 'old-versions': SUGGESTED_AGE.text })}`;
   if (oldVersions > olderThan30Days)
-    out.line`to free ${sizeText(oldVersions)}: wn gc --old-versions 0`;
+    out.line`to free ${sizeText(oldVersions)}: ${wn('gc', { 'old-versions': 0 })}`;
   if (versionsNotHere > 0)
     out.line`not here: ${oldVersionsText(versionsNotHere)}; to fetch everything: ${FETCH_OLD_VERSIONS}`;
 }
@@ -153,13 +154,13 @@ function renderPrometheus(stats: StatsResult, out: TextOutput): void {
   const { findings = [] } = stats;
   gauge(
     'wn_problems',
-    'Problems that wn status finds.',
+    `Problems that ${commandName('status')} finds.`,
     countByCheck(findings, 'problem'),
     'check',
   );
   gauge(
     'wn_warnings',
-    'Warnings that wn status finds.',
+    `Warnings that ${commandName('status')} finds.`,
     countByCheck(findings, 'warning'),
     'check',
   );

@@ -32,8 +32,8 @@ import {
   hasReason,
   rethrowIfBug,
 } from '../core/errors.js';
-import { wn, elsewhere } from '../core/hints/commandLine.js';
-import { say } from '../core/phrase.js';
+import { wn } from '../core/hints/commandLine.js';
+import { printText, say } from '../core/phrase.js';
 import { strongCommitFlags } from '../cli/options/groupFlags.js';
 import { revisionArgument } from '../cli/options/revisionArgument.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
@@ -47,7 +47,7 @@ const CHANGING = ['force', 'delete', 'message', 'expect'];
 
 /** An older anchor gives no reason, only its hint. */
 function isForOpenConflicts(error: WnError, { name }: TagOrder): boolean {
-  const bare = elsewhere(wn('tag', [name, '@']));
+  const bare = printText(wn('tag', [name, '@']));
   return hasReason(error, 'open_conflicts') || error.hint?.endsWith(bare) === true;
 }
 
@@ -133,7 +133,9 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
       name === undefined &&
       (show || force || isDelete || (message ?? expect ?? wait) !== undefined)
     )
-      throw new WnError('usage', 'the tag’s name is missing', { hint: 'to list the tags: wn tag' });
+      throw new WnError('usage', 'the tag’s name is missing', {
+        hint: say`to list the tags: ${wn('tag')}`,
+      });
     if (rev !== undefined && (list || show || isDelete))
       throw new WnError('usage', `one word too many: ${rev}`, { hint: 'name one tag at a time' });
     if (name !== undefined && !list && !show) return this.move(name);
@@ -245,7 +247,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
       for (const { name } of tags) out.line`${name}`;
       return;
     }
-    if (tags.length === 0) out.line('no tags; to name the present state: wn tag NAME');
+    if (tags.length === 0) out.line`no tags; to name the present state: ${wn('tag', ['NAME'])}`;
     renderTagMoves(
       tags.map((tag) => [tag.name, tag]),
       out,

@@ -44,15 +44,15 @@ import {
 } from '../app/history/othersCommits.js';
 import { unlistedKindOf } from '../app/results/listedCommits.js';
 import { commitOfRevision } from '../app/results/revision.js';
-import type { UserText } from '../core/phrase.js';
+import { say, type UserText } from '../core/phrase.js';
 import { undoStrongEdits } from '../app/strong/undoEdits.js';
+import { wn } from '../core/hints/commandLine.js';
+import { commandName } from '../core/hints/commandName.js';
 
-const STAYS_IN_HISTORY =
-  'the undone commit stays in the history, and still goes out with the next sync; to erase a secret, see: wn purge --help';
+const STAYS_IN_HISTORY = say`the undone commit stays in the history, and still goes out with the next sync; to erase a secret, see: ${wn('purge', { help: true })}`;
 
-const NO_UNDO_OF_RIGHTS = 'is a change of rights, which wn undo can’t take back';
-const CHANGE_RIGHTS_BACK =
-  'to see the rights: wn member list; to change a role back: wn member set NAME --role ROLE; to let a removed member in again: wn member add NAME';
+const NO_UNDO_OF_RIGHTS = `is a change of rights, which ${commandName('undo')} can’t take back`;
+const CHANGE_RIGHTS_BACK = say`to see the rights: ${wn('member list')}; to change a role back: ${wn('member set', ['NAME'], { role: 'ROLE' })}; to let a removed member in again: ${wn('member add', ['NAME'])}`;
 
 type UndoResult = UndoCommandResult | UndoAuthorResult | CommitCommandResult;
 
@@ -147,12 +147,12 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const undone = await (this.flags.run ? undoRun : undo)(work, chosen, {
       keepsFiles: this.flags.keep,
-      ...undoConfirmation(this.context, repository.replica, this.flags, 'wn redo'),
+      ...undoConfirmation(this.context, repository.replica, this.flags, 'redo'),
     });
     this.#label = await reportUndone(this.context, repository.replica, undone, this.#warning);
     const isSilent = undone.commit === null && undone.notUndone.length === 0;
     if (isSilent && unlistedKindOf(repository.replica, undone.ref) === 'rights')
-      await this.notice(`this commit ${NO_UNDO_OF_RIGHTS}; ${CHANGE_RIGHTS_BACK}`);
+      await this.notice(say`this commit ${NO_UNDO_OF_RIGHTS}; ${CHANGE_RIGHTS_BACK}`);
     await this.notices(await fetchRevivedBlobs(this.context, repository));
     if (this.flags.keep && undone.commit !== null) await this.notice(STAYS_IN_HISTORY);
     return undoCommandResult(repository.replica, undone, named !== null);
@@ -182,7 +182,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     if (author === undefined || since === undefined || this.args.commit !== undefined) {
       throw new WnError('usage', 'the undo of a period needs --author and --since, and no commit', {
         safe: 'nothing was changed',
-        hint: 'for example: wn undo --author NAME --since "2h ago" --dry-run',
+        hint: say`for example: ${wn('undo', { author: 'NAME', since: '2h ago', 'dry-run': true })}`,
       });
     }
     const repository = await this.flushedRepository();
@@ -198,7 +198,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
       await confirmDeletion(context, repository.replica, {
         action: `Undoing the work of ${author}`,
         paths: changes.flatMap(({ path, change }) => (change === 'deleted' ? path : [])),
-        wayBack: 'wn redo',
+        wayBack: wn('redo'),
       });
     }
     return undoAuthor(context, repository, work, { author, ...period, dryRun });
@@ -228,7 +228,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     if (commit !== null) return commit;
     if (strong !== null) return refuseUndoOfStrongCommit(repository, strong);
     throw new WnError('usage', `${word} names no commit`, {
-      hint: 'write a commit id, see wn log',
+      hint: say`write a commit id, see ${wn('log')}`,
     });
   }
 
@@ -237,6 +237,6 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     if (!('undone' in result)) return renderCommitted(result, out);
     renderUndoResult(result, this.#label, out);
     if (this.flags.keep && result.commit !== null)
-      out.line('Your files stay as they were. To commit them again:  wn commit');
+      out.line`Your files stay as they were. To commit them again:  ${wn('commit')}`;
   }
 }

@@ -7,6 +7,7 @@ import { UpRegistry, type OpeningResult } from '../app/up/registry.js';
 import { bringUp, findOrOfferWorkspace, upText, type UpResult } from '../app/up/start.js';
 import { findRepositoryOrNull } from '../app/workspace/location.js';
 import { wn } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 
 export default class Up extends WnCommand<typeof Up, UpResult> {
   static override readonly summary = 'Keep this folder in sync, in the background';
@@ -84,7 +85,7 @@ export default class Up extends WnCommand<typeof Up, UpResult> {
 
   protected render(result: UpResult, out: TextOutput): void {
     const { isPlain } = out.style;
-    out.prose`${upText(result)}${isPlain ? '' : ' To add a device: wn pair'}`;
+    out.prose`${upText(result)}${isPlain ? '' : say` To add a device: ${wn('pair')}`}`;
     if (result.address !== undefined) out.line`listening: ${result.address}`;
     for (const note of result.notes) out.prose`${note}`;
     if (isPlain) out.nextStep('To add a device', wn('pair'));

@@ -7,6 +7,8 @@ import {
 } from '../app/remotes/formatReaders.js';
 import { forceFormatFlag } from '../cli/options/groupFlags.js';
 import { upgradeFormat, type FormatUpgrade } from '../app/workspace/upgradeFormat.js';
+import { wn } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
 
 export default class UpgradeFormat extends WnCommand<
   typeof UpgradeFormat,
@@ -48,8 +50,8 @@ export default class UpgradeFormat extends WnCommand<
     if (outdated !== undefined) out.prose`${outdatedText(outdated)}`;
     out.line(
       upgraded
-        ? 'to pass the upgrade on: wn sync'
-        : 'nothing was changed; to upgrade for good: wn upgrade-format',
+        ? say`to pass the upgrade on: ${wn('sync')}`
+        : say`nothing was changed; to upgrade for good: ${wn('upgrade-format')}`,
     );
   }
 }

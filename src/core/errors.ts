@@ -6,6 +6,7 @@
  * The exit codes are part of the command line's contract; see docs/reference/cli.md.
  */
 import {
+  boundTo,
   joinTexts,
   Phrase,
   printText,
@@ -123,8 +124,10 @@ export class WnError extends Error {
     const { message, ...printed } = printTextsIn({ ...this.#wording, details, result }, invocation);
     const isSame = message === this.message && printed.hint === this.hint;
     if (isSame && printed.details === details && printed.result === result) return this;
-    return new WnError(code, message, {
+    const { wording } = this;
+    return new WnError(code, boundTo(wording.message, invocation), {
       ...printed,
+      hint: wording.hint && boundTo(wording.hint, invocation),
       cause,
       ...(ofPath !== undefined && { ofPath }),
     });
@@ -325,14 +328,6 @@ export function isOutOfDescriptors(error: unknown): boolean {
 /** The result of `read`. Null if the disk couldn't read the bytes. */
 export function unlessBadSector<T>(read: () => T): T | null {
   return nullIfThrows(isBadSector, read);
-}
-
-export function damagedIndexError(cause?: unknown): WnError {
-  return new WnError('damage', 'the index is damaged; it is only a cache, the history is whole', {
-    hint: 'the next command rebuilds it; before you repeat a change, see wn log whether it was made',
-    details: { reason: 'index' },
-    cause,
-  });
 }
 
 export function isDamagedIndexError(error: unknown): boolean {

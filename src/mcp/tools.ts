@@ -4,7 +4,7 @@
  */
 import type { JsonSchemaType, ToolAnnotations } from '@modelcontextprotocol/server';
 import type { TaskDetails } from '../app/tasks/findTasks.js';
-import { elsewhere, wn, workspacePath } from '../core/hints/commandLine.js';
+import { wn, workspacePath } from '../core/hints/commandLine.js';
 import { printText } from '../core/phrase.js';
 import type { TaskDraft, TaskSession } from './taskSession.js';
 import type { Warn } from '../app/claims/findCurrent.js';
@@ -134,6 +134,6 @@ function withText(details: TaskDetails): TaskDetails & { readonly truncated?: st
   const half = BODY_CHARS_MAX / 2;
   // A cut may go through a surrogate pair.
   const kept = `${body.slice(0, half)}\n[…]\n${body.slice(-half)}`.replace(/\p{Surrogate}/gu, '');
-  const truncated = `the middle of the body is left out; to read all: ${elsewhere(wn('show', [workspacePath(details.path)]))}`;
+  const truncated = `the middle of the body is left out; to read all: ${printText(wn('show', [workspacePath(details.path)]))}`;
   return { ...details, body: kept, truncated };
 }

@@ -1,30 +1,50 @@
 import assert from 'node:assert/strict';
 import { confirmUpload } from '../../src/app/copies/ssh/installOnHost.js';
-import type { Prompter } from '../../src/app/workspace/context.js';
+import { asTyped, shell, wn } from '../../src/core/hints/commandLine.js';
+import { say, type UserText } from '../../src/core/phrase.js';
+import { messageLine, type Prompter } from '../../src/app/workspace/context.js';
 import { WN_MISSING_REASON } from '../../src/node/ssh/remoteCommand.js';
 import { styleFor, TextOutput } from '../../src/cli/output.js';
 import { printFailure } from '../../src/cli/present.js';
 import { WnError } from '../../src/core/errors.js';
 import { relativeTimeText } from '../../src/core/text/localTime.js';
-import { wrapMessage } from '../../src/core/text/wrapMessage.js';
+import { wrapMessage } from '../../src/core/hints/wrapMessage.js';
 import { assertPlainScreen } from '../scenarios/runner/plainScreen.js';
 import { memoryContext, memorySink } from './memory.js';
 
 describe('text for a terminal', () => {
-  const wrapped = (text: string): string[] => wrapMessage(text, 30).split('\n');
+  const wrapped = (text: UserText): string[] =>
+    messageLine({ ...memorySink(), isTty: true, columns: 30 }, text)
+      .trimEnd()
+      .split('\n');
 
   it('breaks at words, and moves a command to the next line whole', () => {
-    assert.deepEqual(
-      wrapped("it isn't here; to get it: wn restore 'a, b.md' --at @; then commit"),
-      ["it isn't here; to get it:", "  wn restore 'a, b.md' --at @;", '  then commit'],
-    );
+    const command = wn('commit', { m: "Ann's; b" }, [asTyped('a')]);
+    assert.deepEqual(wrapped(say`it isn't here, so run ${command} and then sync`), [
+      "it isn't here, so run",
+      "  wn commit -m 'Ann'\\''s; b' a",
+      '  and then sync',
+    ]);
+  });
+
+  it('breaks no command of a stored text', () => {
+    const command = "wn commit -m 'Ann'\\''s; moved, again' plans notes";
+    assert.deepEqual(wrapped(`run: ${command}; then sync`), [
+      'run:',
+      `  ${command};`,
+      '  then sync',
+    ]);
+  });
+
+  it('quotes line breaks and a leading equals sign for the shell', () => {
+    assert.deepEqual(wrapped(wn('commit', { m: "a's\n\\n" }, [asTyped('=b')])), [
+      String.raw`wn commit -m $'a\047s\n\\n' '=b'`,
+    ]);
   });
 
   it('keeps a command that is wider than the window, but not a sentence about wn', () => {
-    const command = 'wn remote add backup server:a/long/path --name usb';
-    assert.deepEqual(wrapped(`add it: ${command}`), ['add it:', `  ${command}`]);
     const nested = 'ssh host sh -s $(cat a/key.pub) < a/install.sh';
-    assert.deepEqual(wrapped(`add it: ${nested}`), ['add it:', `  ${nested}`]);
+    assert.deepEqual(wrapped(say`add it: ${shell`${nested}`}`), ['add it:', `  ${nested}`]);
     assert.deepEqual(wrapped('there is no wn repository in this folder')[1], '  this folder');
     assert.deepEqual(wrapped('wn has no branches that anybody could check out'), [
       'wn has no branches that',
@@ -34,7 +54,7 @@ describe('text for a terminal', () => {
 
   it('counts no colour codes, and leaves a window of unknown width alone', () => {
     const red = `\u001b[31m${'a'.repeat(20)}\u001b[39m and more`;
-    assert.deepEqual(wrapped(red), [red]);
+    assert.equal(wrapMessage(red, 30), red);
     assert.equal(wrapMessage('a b '.repeat(40), 0), 'a b '.repeat(40));
   });
 

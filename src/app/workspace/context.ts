@@ -15,10 +15,10 @@ import type { ProgressPort } from '../../core/progress.js';
 import type { TerminalAccess } from '../../core/terminal.js';
 import type { Bandwidth } from '../../sync/tokenBucket.js';
 import type { WarmRun } from './warmRun.js';
-import { printText, type UserText } from '../../core/phrase.js';
+import { boundTo, printText, type UserText } from '../../core/phrase.js';
 import { invocationOf, type InvokedCommand } from './invocation.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
-import { wrapMessage } from '../../core/text/wrapMessage.js';
+import { wrapMessage } from '../../core/hints/wrapMessage.js';
 
 /**
  * An open repository. A single command closes it at its end. A batch keeps it open, and holds back
@@ -72,7 +72,7 @@ export interface RunningCommand extends InvokedCommand {
   /** The notices of a sync's commit. A sync that runs again has nothing left to commit. */
   commitNotices?: object;
   /** What the user must know if the command is interrupted from now on. */
-  hintIfInterrupted?: string | undefined;
+  hintIfInterrupted?: UserText | undefined;
 }
 
 export interface UnprintedTicket {
@@ -156,15 +156,16 @@ export async function notice(context: Context, text: UserText): Promise<void> {
 
 /** For what a script must not miss, although the command succeeds. */
 export async function warnEvenIfQuiet(context: Context, warning: UserText): Promise<void> {
-  const text = printText(warning, invocationOf(context));
-  if (context.inBatch) (context.shared.notices ??= []).push(text);
+  const text = boundTo(warning, invocationOf(context));
+  if (context.inBatch) (context.shared.notices ??= []).push(printText(text));
   else await context.stderr.write(messageLine(context.stderr, text));
 }
 
 /** Escapes a message and ends its line. For a terminal, also breaks it to fit the window. */
-export function messageLine({ isTty, columns }: OutputSink, text: string): string {
-  const line = escapeTerminal(text);
-  return `${isTty ? wrapMessage(line, columns) : line}\n`;
+export function messageLine({ isTty, columns }: OutputSink, text: UserText): string {
+  const commands: string[] = [];
+  const line = escapeTerminal(printText(text, { onCommand: (command) => commands.push(command) }));
+  return `${isTty ? wrapMessage(line, columns, commands) : line}\n`;
 }
 
 /** Flushes and closes the open repository. Can be called twice. */

@@ -4,7 +4,7 @@ import { SECRET_SCAN_BYTES } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, BODY_FIELD_PATH, type Op } from '../../core/model/op.js';
 import { decodeText, type EolAndBom } from '../../core/text/textForm.js';
-import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { asTyped, elsewhere, wn } from '../../core/hints/commandLine.js';
 import { asValue, type Value } from '../../crdt/value.js';
 import { SpillBuffer } from '../../node/disk/spool.js';
 import { encodeBlobRef } from '../../repo/blobs/api.js';
@@ -34,6 +34,7 @@ import { commitIdOrNull } from './editCard.js';
 import { isDeletedFile, reviveIfDeleted } from './queuedChanges.js';
 import type { BoardSession } from './session.js';
 import type { FileLimits, NewAttachment, SavedCard } from './types.js';
+import { say } from '../../core/phrase.js';
 
 /** A longer file becomes a blob even if it is a text, whose ops might not fit into one commit. */
 const IN_MEMORY_BYTES_MAX = 256 * 1024;
@@ -170,7 +171,7 @@ function checkNameAndSize(session: BoardSession, { name: given, key, size }: New
   if (size > bytesMax) {
     throw new WnError('too_large', `${name} has ${size} bytes, and the limit is ${bytesMax}`, {
       safe: 'nothing was added',
-      hint: `to raise the limit, on the device that serves the board: ${elsewhere(wn('config', [setting, 'SIZE']))}`,
+      hint: say`to raise the limit, on the device that serves the board: ${elsewhere(wn('config', [setting, 'SIZE']))}`,
     });
   }
   refuseSecret(given, new Uint8Array());
@@ -181,7 +182,7 @@ function refuseSecret(name: string, head: Uint8Array): void {
   if (looksLike === null) return;
   throw new WnError('denied', `that file looks like ${looksLike}, which every member could read`, {
     safe: 'nothing was added',
-    hint: 'to share it anyway, put it into a copy’s folder: wn commit --force PATH',
+    hint: say`to share it anyway, put it into a copy’s folder: ${wn('commit', { force: true }, [asTyped('PATH')])}`,
   });
 }
 

@@ -17,6 +17,8 @@ import { formFields } from './fieldInfo.js';
 import { summariseFile, type FileSummary } from './fileSummary.js';
 import { loadHistory } from './history.js';
 import type { Card } from './types.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 /** Throws `not_found` if the text is no id. */
 export function parseFileId(id: string): NodeId {
@@ -33,7 +35,7 @@ export function cardFileById({ replica }: Repository, id: string): ViewEntry {
 
 export function fileIsGone(): WnError {
   return new WnError('not_found', 'this file is no longer here', {
-    hint: 'somebody may have deleted it; to look for it: wn log',
+    hint: say`somebody may have deleted it; to look for it: ${wn('log')}`,
   });
 }
 

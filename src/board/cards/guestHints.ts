@@ -1,13 +1,15 @@
 /** Replaces hints that name commands, because a guest has only a browser. */
 import { isMissingRight } from '../../repo/rights/api.js';
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 
 const ASK_FOR_RIGHT = 'nothing was changed; ask a member for a new address';
 
 export function withGuestHint(error: unknown): unknown {
   if (!(error instanceof WnError)) return error;
   const { code, details } = error;
-  const reword = (hint: string, message = error.message): WnError =>
+  const reword = (hint: UserText, message = error.message): WnError =>
     new WnError(code, message, { hint, details, cause: error });
   if (code === 'unknown_outcome')
     return reword('it may count or not; if it doesn’t show in a moment, try again');
@@ -23,7 +25,7 @@ export function withGuestHint(error: unknown): unknown {
     case 'right':
     case 'capability':
       return reword(
-        `${ASK_FOR_RIGHT} with that right: wn board --phone --act write,strong`,
+        say`${ASK_FOR_RIGHT} with that right: ${wn('board', { phone: true, act: 'write,strong' })}`,
         'this browser lacks the right to claim that task or to change its strong fields',
       );
     default:

@@ -13,6 +13,8 @@ import { bestHits, excerptOf, foldText, typedWords } from '../common/search.js';
 import { readBody, type FileSummary } from './fileSummary.js';
 import { allWordsMatcher } from './searchWords.js';
 import type { FolderItem, LinkedFile, NoteSearch } from './types.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 export function listFolder({ view }: Replica, path: string): readonly FolderItem[] {
   const items = (view.children(path) ?? []).map(({ node, name, type }) => ({
@@ -77,7 +79,7 @@ export function openDownload(replica: Replica, { node, path, name }: ViewEntry):
     if (view.holdsBlob(ref))
       return { name, size: ref.size, hash: ref.hash, pieces: view.blobPieces(ref) };
     throw new WnError('not_found', `the content of ${path} hasn’t arrived yet`, {
-      hint: 'run wn sync with a copy that has it',
+      hint: say`run ${wn('sync')} with a copy that has it`,
     });
   }
   const file = content.kind === 'bytes' ? null : fileContentOf(replica, node, path);

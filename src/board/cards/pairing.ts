@@ -11,6 +11,7 @@ import { rightsForOwnDevice } from '../../app/rights/delegation.js';
 import { withInterruptSignal, withoutQuestions } from '../../app/workspace/context.js';
 import { toWnError } from '../../app/workspace/failure.js';
 import type { PairingRights, PairingStatus } from './types.js';
+import { printText, say } from '../../core/phrase.js';
 
 /** Only this machine's own browser gets one, because a pairing grants rights with this device's key. */
 export class BoardPairing {
@@ -48,7 +49,7 @@ export class BoardPairing {
     const isLocalOnly = ways.every(({ name }) => name === 'lan');
     const shown = {
       words,
-      command: elsewhere(wn('join', words.split(' ') as [string, string, string, string], flags)),
+      command: printText(wn('join', words.split(' ') as [string, string, string, string], flags)),
       expires,
       isLocalOnly,
     };
@@ -79,7 +80,7 @@ export class BoardPairing {
       via: [],
       name: null,
       ways: await chooseMeetingWays(context, replica.config, { relays: [], lan: true }),
-      warn: (remark) => update({ remark }),
+      warn: (remark) => update({ remark: printText(remark) }),
       onGranted: ({ deviceName }) => update({ state: 'sending', deviceName }),
     });
   }
@@ -88,12 +89,12 @@ export class BoardPairing {
 function remarkOn({ fetched, expires, endsEarly }: PairedDevice): string | null {
   if (!fetched) return 'it didn’t fetch the whole workspace';
   if (expires === null || endsEarly === undefined) return null;
-  return `${grantEndText('its right', { expires })}, because ${endsEarly.why}`;
+  return `${printText(grantEndText('its right', { expires }))}, because ${printText(endsEarly.why)}`;
 }
 
 export function pairingUnavailable(): WnError {
   return new WnError('denied', 'only the browser on the machine itself can add a device', {
     safe: 'nothing was changed',
-    hint: 'run wn pair on a device of yours',
+    hint: say`run ${elsewhere(wn('pair'))} on a device of yours`,
   });
 }

@@ -3,7 +3,7 @@ import { ALL_RIGHTS, countRights } from '../../caps/acts.js';
 import { WnError } from '../../core/errors.js';
 import { parseDevice } from '../../core/model/ids.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
-import type { UserText } from '../../core/phrase.js';
+import { printText, say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import {
   type RightResult,
@@ -42,7 +42,9 @@ export async function loadDevicesAndInvitations(
   const { replica } = repository;
   const nowMs = replica.ports.clock.wallMs();
   const background = await backgroundStatus(repository);
-  const remotes = (await remoteStatuses(replica)).map((remote) => remoteStatusText(remote, nowMs));
+  const remotes = (await remoteStatuses(replica)).map((remote) =>
+    printText(remoteStatusText(remote, nowMs)),
+  );
 
   // A plan reads all capabilities, so one plan serves all devices.
   const plan = new RevocationPlan(replica, [], null);
@@ -133,7 +135,7 @@ export async function revokeDeviceOrInvitation(
   if (isDevice && isInRoster(replica, id)) {
     throw new WnError('denied', 'the board can’t revoke the device of a member', {
       safe: 'nothing was changed',
-      hint: `run: ${elsewhere(wn('device revoke', [id]))}`,
+      hint: say`run: ${elsewhere(wn('device revoke', [id]))}`,
     });
   }
   const select = (): Ending => ({
@@ -143,7 +145,7 @@ export async function revokeDeviceOrInvitation(
   });
   const result = await endRights(context, repository, select, { dryRun, live, host });
   return endingLines(result, {
-    again: `run ${elsewhere(wn(isDevice ? 'device revoke' : 'cap revoke', [id]))}`,
+    again: `run ${printText(wn(isDevice ? 'device revoke' : 'cap revoke', [id]))}`,
   });
 }
 

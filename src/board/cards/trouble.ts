@@ -62,7 +62,7 @@ export async function trouble({ live, isGuest }: BoardSession): Promise<Trouble>
 }
 
 function diagnosisText({ message, repair }: Diagnosis): string {
-  return repair === null ? message : `${message} ${repair.purpose}: ${repair.command}`;
+  return repair === null ? message : `${message} ${repair.purpose}: ${printText(repair.command)}`;
 }
 
 /** Conflicts and stale saves have items of their own, and the board sends new commits by itself. */

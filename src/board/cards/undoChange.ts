@@ -20,7 +20,7 @@ export async function findOrdinaryCommit(replica: Replica, commit: string): Prom
   if (found.commit !== null) return found.commit;
   throw new WnError('invalid', 'a decision of the consensus group can’t be undone here', {
     safe: 'nothing was changed',
-    hint: `to see how: ${elsewhere(wn('undo', [commit.slice(0, 10)]))}`,
+    hint: say`to see how: ${elsewhere(wn('undo', [commit.slice(0, 10)]))}`,
   });
 }
 
@@ -38,7 +38,7 @@ export async function undoChange(
   if ('only' in scope && [...files].some((node) => node !== scope.only)) {
     throw new WnError('invalid', 'this change affects other files, so the card doesn’t undo it', {
       safe: 'nothing was changed',
-      hint: `to undo it in all files, open Activity, or run: ${elsewhere(wn('undo', [commit.slice(0, 10)]))}`,
+      hint: say`to undo it in all files, open Activity, or run: ${elsewhere(wn('undo', [commit.slice(0, 10)]))}`,
     });
   }
   if ('files' in scope && files.size > 1 && files.size !== scope.files)

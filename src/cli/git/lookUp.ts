@@ -3,13 +3,15 @@ import { lstatSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { groupBy } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
-import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
-import { matchPattern, PLACEHOLDER, type Captures } from './pattern.js';
-import { GIT_FLAGS, GIT_SPELLINGS } from './spellings.js';
+import { matchPattern, type Captures } from './pattern.js';
+import { GIT_FLAGS, GIT_SPELLINGS, type RowText } from './spellings.js';
+import { wn, type CommandName } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
+import { unfinished } from '../../core/hints/commandName.js';
 
 export type GitAnswer =
-  | { readonly runs: readonly string[]; readonly differs: string | undefined }
-  | { readonly says: string };
+  | { readonly runs: readonly string[]; readonly differs: UserText | undefined }
+  | { readonly says: UserText };
 
 const PATTERNS = groupBy(
   Object.values(GIT_SPELLINGS)
@@ -39,7 +41,7 @@ export function answerGitLine(
     if (captures === null) continue;
     if ('runs' in row) return { runs: filledLine(row.runs, captures), differs: row.differs };
     if ('says' in row) return { says: filledText(row.says, captures) };
-    throw new WnError('usage', filledText(row.why, captures), {
+    throw new WnError('usage', row.why, {
       hint: filledText(row.hint, captures),
     });
   }
@@ -61,11 +63,13 @@ function filledLine(template: string, captures: Captures): readonly string[] {
     .flatMap((part) => (/^[A-Z]/.test(part) ? (captures.get(part) ?? []) : part));
 }
 
-function filledText(template: string, captures: Captures): string {
-  return template.replace(PLACEHOLDER, (name) => {
-    const words = captures.get(name);
-    if (words === undefined || words.length > WORDS_IN_HINT_MAX) return name;
-    return words.map(shellQuoteIfNeeded).join(' ');
+export function filledText(text: RowText, captures: Captures = new Map()): UserText {
+  if (typeof text !== 'function') return text;
+  return text((placeholder) => {
+    const [first, ...rest] = captures.get(placeholder) ?? [];
+    return first === undefined || rest.length >= WORDS_IN_HINT_MAX
+      ? [placeholder]
+      : [first, ...rest];
   });
 }
 
@@ -74,14 +78,15 @@ const SHARED =
   /^(?:blame|clone|commit|config|diff|difftool|fsck|gc|init|log|mv|pull|push|remote .*|restore|rev-parse|rm|show|status|tag)$/;
 
 /** The hint for an unknown flag that is neither in the table nor a typing error. */
-export function hintForOtherFlag(command: string): string {
+export function hintForOtherFlag(command: string): UserText {
+  const help = unfinished(command as CommandName, { help: true });
   return SHARED.test(command)
-    ? `leave it out, or choose from: wn ${command} --help; for Git’s spellings: wn help git`
-    : `see wn ${command} --help`;
+    ? say`leave it out, or choose from: ${help}; for Git’s spellings: ${wn('help', ['git'])}`
+    : say`see ${help}`;
 }
 
 /** `flag` is the flag as it was typed. `-sb` is looked up as `-s`. */
-export function hintForGitFlag(command: string, flag: string): string | undefined {
+export function hintForGitFlag(command: string, flag: string): UserText | undefined {
   const name = flag.startsWith('--') ? flag.split('=')[0]! : flag.slice(0, 2);
   return GIT_FLAGS.find(
     ({ commands, flags }) =>

@@ -1,5 +1,7 @@
 /** The rows of "Coming from Git", for `wn help git`. */
+import { filledText } from './lookUp.js';
 import { GIT_FLAGS, GIT_SPELLINGS, type GitSpelling } from './spellings.js';
+import { printText, say } from '../../core/phrase.js';
 
 interface GitPageRow {
   readonly git: readonly string[];
@@ -24,10 +26,14 @@ function shownPattern(pattern: string): string {
 
 function rowOf(row: GitSpelling): GitPageRow {
   const git = [...new Set(row.git.map(shownPattern))];
-  if ('native' in row) return { git, text: row.native };
-  if ('says' in row) return { git, text: row.says };
-  if ('why' in row) return { git, text: `${row.why}; ${row.hint}` };
-  return { git, runs: `wn ${row.runs.replace(/ --(?= )| FILE…/g, '')}`, text: row.differs ?? '' };
+  if ('native' in row) return { git, text: printText(row.native) };
+  if ('says' in row) return { git, text: printText(filledText(row.says)) };
+  if ('why' in row) return { git, text: printText(say`${row.why}; ${filledText(row.hint)}`) };
+  return {
+    git,
+    runs: `wn ${row.runs.replace(/ --(?= )| FILE…/g, '')}`,
+    text: printText(row.differs ?? ''),
+  };
 }
 
 /** By section. With `command`, only the rows about that command of Git's. */
@@ -36,7 +42,7 @@ export function gitPageSections(command?: string): [title: string, rows: GitPage
     git: commands
       .split(' ')
       .map((each) => `${each} ${flags.split(' ').slice(0, FLAGS_SHOWN).join(', ')}`),
-    text: hint,
+    text: printText(hint),
   }));
   const sections: [string, GitPageRow[]][] = [
     ...Object.entries(GIT_SPELLINGS).map(([title, rows]): [string, GitPageRow[]] => [

@@ -20,7 +20,6 @@ export interface GitLine {
 export type Captures = ReadonlyMap<string, readonly string[]>;
 
 const ANY_REST = '…';
-export const PLACEHOLDER = /\b[A-Z]{3,}\b…?/g;
 
 function isFlag(word: string): boolean {
   return /^-./.test(word) && word !== '--';

@@ -4,26 +4,33 @@
  *
  * A hint must keep all work that Git's line would keep, and send nothing that Git wouldn't.
  */
+import { asTyped, shell, wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
+import { commandName } from '../../core/hints/commandName.js';
+
+/** The user's words for a placeholder of the pattern, or else the placeholder. */
+export type TypedWords = (placeholder: string) => readonly [string, ...string[]];
+export type RowText = UserText | ((typed: TypedWords) => UserText);
 
 /** wn's own command takes the line as it is. Such a row is only for the page. */
 interface Native {
-  readonly native: string;
+  readonly native: UserText;
 }
 
 /** wn runs another line. `differs` is a warning, where the effect isn't quite Git's. */
 interface Translated {
   readonly runs: string;
-  readonly differs?: string;
+  readonly differs?: UserText;
 }
 
 /** The line leaves nothing to do, and succeeds. */
 interface NothingToDo {
-  readonly says: string;
+  readonly says: RowText;
 }
 
 interface Refused {
-  readonly why: string;
-  readonly hint: string;
+  readonly why: UserText;
+  readonly hint: RowText;
 }
 
 /** The first row with a matching pattern counts. */
@@ -38,13 +45,13 @@ export type GitSpelling = { readonly git: readonly string[] } & (
 export interface GitFlags {
   readonly commands: string;
   readonly flags: string;
-  readonly hint: string;
+  readonly hint: UserText;
 }
 
 const NO_STAGING = 'wn has no staging area';
 const NO_BRANCHES = 'wn has no branches';
 const NO_REWRITING = 'wn never rewrites history';
-const TRY_IN_COPY = 'to try something in a second copy: wn clone . ../copy';
+const TRY_IN_COPY = say`to try something in a second copy: ${wn('clone', ['.', '../copy'])}`;
 const ONE_PARENT = 'HEAD~1|HEAD~|HEAD^|@~1|@~|@^';
 const BEFORE_PULL =
   'ORIG_HEAD|ORIG_HEAD..|ORIG_HEAD..HEAD|HEAD@{1}|HEAD@{1}..|HEAD@{1}..HEAD|@{1}|@{1}..';
@@ -58,7 +65,7 @@ const CHANGES: readonly GitSpelling[] = [
   },
   {
     git: ['add -p|-i|-e|--patch|--interactive|--edit …', 'add -u|--update …'],
-    says: `${NO_STAGING}, and commits whole files, new ones too; to choose files: wn commit PATH`,
+    says: say`${NO_STAGING}, and commits whole files, new ones too; to choose files: ${wn('commit', [asTyped('PATH')])}`,
   },
   {
     git: ['add -f|--force [--] PATH…'],
@@ -66,11 +73,12 @@ const CHANGES: readonly GitSpelling[] = [
   },
   {
     git: ['add . …', 'add -A|--all …'],
-    says: `nothing to add: ${NO_STAGING}, and wn commit takes every change`,
+    says: say`nothing to add: ${NO_STAGING}, and ${wn('commit')} takes every change`,
   },
   {
     git: ['add [--] PATH…', 'add …', 'stage …'],
-    says: `${NO_STAGING}, so wn commit takes every change; to commit only this: wn commit PATH…`,
+    says: (typed) =>
+      say`${NO_STAGING}, so ${wn('commit')} takes every change; to commit only this: ${wn('commit', typed('PATH…').map(asTyped))}`,
   },
   {
     git: ['commit', 'commit -m TEXT -m TEXT', 'commit -F FILE', 'commit --no-verify'],
@@ -84,14 +92,14 @@ const CHANGES: readonly GitSpelling[] = [
   {
     git: ['clean …'],
     why: 'wn deletes no file that it has never committed',
-    hint: 'wn status marks new files with A; delete them with rm',
+    hint: say`${wn('status')} marks new files with A; delete them with rm`,
   },
 ];
 
 const GOING_BACK: readonly GitSpelling[] = [
   {
     git: ['restore PATH…', 'restore --source REV PATH…'],
-    native: 'the same; wn restore FILE --saved brings a dropped edit back for 7 days',
+    native: say`the same; ${wn('restore', [asTyped('FILE')], { saved: true })} brings a dropped edit back for 7 days`,
   },
   {
     git: [
@@ -116,7 +124,7 @@ const GOING_BACK: readonly GitSpelling[] = [
       `reset ${BEFORE_PULL} [--hard|--soft|--mixed|--merge]`,
     ],
     why: 'wn keeps no list of earlier places of HEAD',
-    hint: 'to see what the last sync brought: wn log -p --last-sync; to have an undone commit back: wn redo',
+    hint: say`to see what the last sync brought: ${wn('log', { p: true, 'last-sync': true })}; to have an undone commit back: ${wn('redo')}`,
   },
   {
     git: [
@@ -127,13 +135,13 @@ const GOING_BACK: readonly GitSpelling[] = [
       'reset --merge',
     ],
     why: 'a merge of wn never stops halfway',
-    hint: 'to see what is left to choose: wn conflicts',
+    hint: say`to see what is left to choose: ${wn('conflicts')}`,
   },
   { git: ['reset --hard [HEAD|@]', 'checkout -f|--force'], runs: 'restore --discard :/' },
   {
     git: ['reset --hard REV'],
     runs: 'restore --source REV :/',
-    differs: `${NO_REWRITING}, so only your files go back; the later commits stay, and a sync sends them; to take back their changes for everybody: wn commit`,
+    differs: say`${NO_REWRITING}, so only your files go back; the later commits stay, and a sync sends them; to take back their changes for everybody: ${wn('commit')}`,
   },
   {
     git: [`reset [--soft|--mixed] ${ONE_PARENT}`],
@@ -148,33 +156,33 @@ const GOING_BACK: readonly GitSpelling[] = [
       'reset [HEAD|@] -- PATH…',
       'reset [HEAD|@] FILE…',
     ],
-    says: `nothing to unstage: ${NO_STAGING}; to commit only some files: wn commit PATH`,
+    says: say`nothing to unstage: ${NO_STAGING}; to commit only some files: ${wn('commit', [asTyped('PATH')])}`,
   },
   {
     git: ['restore --staged|-S …'],
     why: NO_STAGING,
-    hint: 'to write the files of a revision: wn restore --source REV PATH',
+    hint: say`to write the files of a revision: ${wn('restore', { source: 'REV' }, [asTyped('PATH')])}`,
   },
   {
     git: ['reset …'],
     why: NO_REWRITING,
-    hint: 'to take back your last commit and keep the files, once for each commit: wn undo --keep',
+    hint: say`to take back your last commit and keep the files, once for each commit: ${wn('undo', { keep: true })}`,
   },
   { git: ['revert [--no-edit] REV'], runs: 'undo REV' },
   {
     git: ['revert …'],
     why: 'wn takes back one commit at a time, and commits that at once',
-    hint: 'to take one back: wn undo COMMIT; to have it back: wn redo',
+    hint: say`to take one back: ${wn('undo', ['COMMIT'])}; to have it back: ${wn('redo')}`,
   },
   {
     git: ['stash pop|apply|list|show|drop|clear …'],
     why: 'wn has no stash',
-    hint: 'to bring back and commit an edit that you dropped: wn restore FILE --saved',
+    hint: say`to bring back and commit an edit that you dropped: ${wn('restore', [asTyped('FILE')], { saved: true })}`,
   },
   {
     git: ['stash …'],
     why: 'wn has no stash',
-    hint: 'wn pull works with uncommitted edits, and keeps them; for a clean copy: wn clone . ../copy',
+    hint: say`${wn('pull')} works with uncommitted edits, and keeps them; for a clean copy: ${wn('clone', ['.', '../copy'])}`,
   },
 ];
 
@@ -187,12 +195,12 @@ const BRANCHES: readonly GitSpelling[] = [
   {
     git: ['mergetool …'],
     why: 'wn opens the conflicts of one file or folder, in Git’s merge.tool',
-    hint: 'for all of them: wn conflicts --mergetool; for another tool: wn conflicts --tool NAME',
+    hint: say`for all of them: ${wn('conflicts', { mergetool: true })}; for another tool: ${wn('conflicts', { tool: 'NAME' })}`,
   },
   {
     git: ['checkout --ours|--theirs …'],
     why: 'wn keeps conflicts outside of the files',
-    hint: 'to see both versions and choose: wn conflicts',
+    hint: say`to see both versions and choose: ${wn('conflicts')}`,
   },
   {
     git: ['checkout main|master', 'switch main|master'],
@@ -207,17 +215,17 @@ const BRANCHES: readonly GitSpelling[] = [
   {
     git: ['merge …', 'cherry-pick …'],
     why: `${NO_BRANCHES}, and merges whatever it receives`,
-    hint: 'to receive and merge: wn pull',
+    hint: say`to receive and merge: ${wn('pull')}`,
   },
   {
     git: ['rebase …'],
     why: NO_REWRITING,
-    hint: 'to merge the work of others: wn pull; to take back your last commit and keep the files: wn undo --keep',
+    hint: say`to merge the work of others: ${wn('pull')}; to take back your last commit and keep the files: ${wn('undo', { keep: true })}`,
   },
   {
     git: ['filter-branch …', 'filter-repo …'],
     why: NO_REWRITING,
-    hint: 'to erase a file from all copies, see: wn help purge',
+    hint: say`to erase a file from all copies, see: ${wn('help', ['purge'])}`,
   },
 ];
 
@@ -232,51 +240,57 @@ const HISTORY: readonly GitSpelling[] = [
   {
     git: ['reflog …', 'rev-list …', 'shortlog …', 'whatchanged …', 'annotate …', 'notes …'],
     why: 'wn has one list of commits',
-    hint: 'to read it: wn log; for scripts: wn log --json',
+    hint: say`to read it: ${wn('log')}; for scripts: ${wn('log', { json: true })}`,
   },
   {
     git: ['rev-parse --short REV'],
-    native: 'an id lacks concurrent work; to bookmark all files: wn tag NAME',
+    native: say`an id lacks concurrent work; to bookmark all files: ${wn('tag', ['NAME'])}`,
   },
   { git: ['rev-parse --show-toplevel'], native: 'the same' },
-  { git: ['cherry …'], why: NO_BRANCHES, hint: 'to list what is unsent: wn log origin..HEAD' },
+  {
+    git: ['cherry …'],
+    why: NO_BRANCHES,
+    hint: say`to list what is unsent: ${wn('log', [asTyped('origin..HEAD')])}`,
+  },
   {
     git: ['ls-files …', 'ls-tree …'],
     why: 'wn lists files with one command',
-    hint: 'committed files: wn list; changed and new files, and conflicts: wn status -s; files deleted earlier: wn list --deleted',
+    hint: say`committed files: ${wn('list')}; changed and new files, and conflicts: ${wn('status', { s: true })}; files deleted earlier: ${wn('list', { deleted: true })}`,
   },
   {
     git: ['grep WORD', 'grep …'],
     why: 'wn has no search by lines',
-    hint: 'to list the files that have a word: wn list WORD; for lines, use grep -r',
+    hint: (typed) =>
+      say`to list the files that have a word: ${wn('list', [typed('WORD')[0]])}; for lines, use ${shell`grep -r`}`,
   },
-  { git: ['cat-file …'], why: 'wn shows files by their paths', hint: 'wn show REV:PATH' },
+  { git: ['cat-file …'], why: 'wn shows files by their paths', hint: wn('show', ['REV:PATH']) },
   {
     git: ['check-ignore …'],
-    why: 'wn status names the rule that ignores a file',
-    hint: 'wn status PATH',
+    why: say`${wn('status')} names the rule that ignores a file`,
+    hint: wn('status', [asTyped('PATH')]),
   },
   {
     git: ['bisect …', 'archive …'],
     why: 'wn writes a revision into a folder of its own',
-    hint: 'wn restore . --at REV --to ../old',
+    hint: wn('restore', [asTyped('.')], { at: 'REV', to: '../old' }),
   },
   { git: ['difftool -y REV', 'difftool -d --tool NAME'], native: 'the same' },
   {
     git: ['format-patch …', 'apply …', 'am …'],
     why: 'wn prints patches, and applies none',
-    hint: 'to print one: wn diff; to apply one, use git apply or patch -p1, then: wn commit',
+    hint: say`to print one: ${wn('diff')}; to apply one, use ${shell`git apply`} or ${shell`patch -p1`}, then: ${wn('commit')}`,
   },
   { git: ['tag -a NAME -m TEXT', 'tag -d NAME', 'tag -l'], native: 'the same; tags sync' },
   {
     git: ['push -d|--delete REMOTE NAME', 'push -d|--delete …', 'push REMOTE :*'],
     why: `${NO_BRANCHES}, and a push deletes a tag only if it is deleted here`,
-    hint: 'to delete a tag on all devices: wn tag -d NAME, then: wn push',
+    hint: (typed) =>
+      say`to delete a tag on all devices: ${wn('tag', { d: true }, [typed('NAME')[0]])}, then: ${wn('push')}`,
   },
   {
     git: ['describe …', 'show-ref …', 'for-each-ref …', 'symbolic-ref …'],
     why: NO_BRANCHES,
-    hint: 'for the tags: wn tag; for the newest commit: wn log -n 1',
+    hint: say`for the tags: ${wn('tag')}; for the newest commit: ${wn('log', { n: 1 })}`,
   },
 ];
 
@@ -291,7 +305,8 @@ const REMOTES_AND_SETTINGS: readonly GitSpelling[] = [
   {
     git: ['remote rename OLD NEW'],
     why: 'a remote keeps its name',
-    hint: 'add it again: wn remote add NEW ADDRESS, then: wn remote remove OLD',
+    hint: (typed) =>
+      say`add it again: ${wn('remote add', [typed('NEW')[0], 'ADDRESS'])}, then: ${wn('remote remove', [typed('OLD')[0]])}`,
   },
   {
     git: ['push -u origin main', 'pull --rebase', 'pull --ff-only'],
@@ -300,12 +315,12 @@ const REMOTES_AND_SETTINGS: readonly GitSpelling[] = [
   {
     git: ['fetch [--all] [-p|--prune] [-t|--tags] [REMOTE] [main|master]'],
     runs: 'pull --dry-run REMOTE',
-    differs: 'this only lists what would come; to receive and merge it: wn pull',
+    differs: say`this only lists what would come; to receive and merge it: ${wn('pull')}`,
   },
   {
     git: ['fetch …', 'remote update|prune …', 'ls-remote …'],
     why: 'wn merges whatever it receives',
-    hint: 'to receive and merge: wn pull',
+    hint: say`to receive and merge: ${wn('pull')}`,
   },
   {
     git: [`config ${ANY_SCOPE} [--get] [get] user.name`],
@@ -320,7 +335,7 @@ const REMOTES_AND_SETTINGS: readonly GitSpelling[] = [
   {
     git: ['config [get|set] user.* …'],
     why: 'wn has no email addresses, and signs each commit with the device’s key',
-    hint: 'to change the name on your commits: wn device rename NAME',
+    hint: say`to change the name on your commits: ${wn('device rename', ['NAME'])}`,
   },
   { git: [`config ${ANY_SCOPE} -l|--list`, 'config list'], runs: 'config' },
   { git: ['config get KEY'], runs: 'config KEY' },
@@ -329,7 +344,7 @@ const REMOTES_AND_SETTINGS: readonly GitSpelling[] = [
   {
     git: ['config [get|set] alias.* …'],
     why: 'wn has no aliases',
-    hint: 'make one in your shell, such as: alias wst="wn status"',
+    hint: say`make one in your shell, such as: ${shell`alias wst="${commandName('status')}"`}`,
   },
   {
     git: [
@@ -349,22 +364,22 @@ const REMOTES_AND_SETTINGS: readonly GitSpelling[] = [
       'config [get|set] core.autocrlf|core.filemode|core.fileMode|core.ignorecase …',
     ],
     why: 'wn doesn’t have this setting of Git’s',
-    hint: 'to list its own: wn config',
+    hint: say`to list its own: ${wn('config')}`,
   },
   {
     git: ['submodule …', 'subtree …'],
     why: 'wn has no submodules',
-    hint: 'keep the other workspace in a folder beside this one: wn clone ADDRESS DIR',
+    hint: say`keep the other workspace in a folder beside this one: ${wn('clone', ['ADDRESS', 'DIR'])}`,
   },
   {
     git: ['sparse-checkout …'],
     why: 'a setting chooses the folders of a copy',
-    hint: 'to leave one out: wn config receive.without FOLDER',
+    hint: say`to leave one out: ${wn('config', ['receive.without', 'FOLDER'])}`,
   },
   {
     git: ['lfs …'],
     why: 'wn stores large files by itself',
-    hint: 'to commit one above the limit: wn commit PATH --force',
+    hint: say`to commit one above the limit: ${wn('commit', [asTyped('PATH')], { force: true })}`,
   },
   { git: ['count-objects …'], runs: 'stats' },
   { git: ['prune', 'repack …'], runs: 'gc' },
@@ -383,7 +398,7 @@ export const GIT_FLAGS: readonly GitFlags[] = [
   {
     commands: 'init clone',
     flags: '--bare --mirror --shared',
-    hint: 'any copy can be the hub; to make one, run in the workspace: wn clone . HOST:DIR',
+    hint: say`any copy can be the hub; to make one, run in the workspace: ${wn('clone', ['.', 'HOST:DIR'])}`,
   },
   {
     commands: 'init clone',
@@ -398,19 +413,23 @@ export const GIT_FLAGS: readonly GitFlags[] = [
   {
     commands: 'commit',
     flags: '--amend --fixup --squash',
-    hint: 'a commit’s message stays as it is; to add changes, commit again: wn commit',
+    hint: say`a commit’s message stays as it is; to add changes, commit again: ${wn('commit')}`,
   },
   {
     commands: 'commit',
     flags: '--allow-empty',
-    hint: 'wn makes no empty commits; to mark this state: wn tag NAME -m TEXT',
+    hint: say`wn makes no empty commits; to mark this state: ${wn('tag', ['NAME'], { m: 'TEXT' })}`,
   },
   {
     commands: 'commit restore',
     flags: '-p --patch --interactive',
     hint: `${NO_STAGING}, and takes whole files; name the files instead`,
   },
-  { commands: 'commit', flags: '--dry-run', hint: 'to see what a commit would take: wn status' },
+  {
+    commands: 'commit',
+    flags: '--dry-run',
+    hint: say`to see what a commit would take: ${wn('status')}`,
+  },
   {
     commands: 'commit',
     flags: '-s --signoff -S --gpg-sign --no-gpg-sign --author --date',
@@ -419,49 +438,53 @@ export const GIT_FLAGS: readonly GitFlags[] = [
   {
     commands: 'rev-parse',
     flags: '--abbrev-ref --symbolic-full-name --git-dir',
-    hint: `${NO_BRANCHES}; for the workspace’s folder: wn rev-parse --show-toplevel`,
+    hint: say`${NO_BRANCHES}; for the workspace’s folder: ${wn('rev-parse', { 'show-toplevel': true })}`,
   },
   {
     commands: 'restore',
     flags: '--ours --theirs',
-    hint: 'to see both versions and choose: wn conflicts',
+    hint: say`to see both versions and choose: ${wn('conflicts')}`,
   },
   {
     commands: 'status',
     flags: '--porcelain-v2',
-    hint: 'for scripts: wn status --porcelain, or wn status --json',
+    hint: say`for scripts: ${wn('status', { porcelain: true })}, or ${wn('status', { json: true })}`,
   },
   {
     commands: 'difftool',
     flags: '--tool-help',
-    hint: 'to list the tools: git difftool --tool-help',
+    hint: say`to list the tools: ${shell`git difftool --tool-help`}`,
   },
-  { commands: 'status', flags: '-v', hint: 'to see the changed lines: wn diff' },
+  { commands: 'status', flags: '-v', hint: say`to see the changed lines: ${wn('diff')}` },
   {
     commands: 'rm',
     flags: '--cached',
     hint: 'put the name into .wnignore: the file then stops syncing, and stays on each device',
   },
-  { commands: 'rm mv', flags: '-n --dry-run', hint: 'to see the files first: wn list PATH' },
+  {
+    commands: 'rm mv',
+    flags: '-n --dry-run',
+    hint: say`to see the files first: ${wn('list', ['PATH'])}`,
+  },
   {
     commands: 'mv',
     flags: '-f --force',
-    hint: 'wn mv replaces nothing; first delete the target: wn rm PATH',
+    hint: say`${commandName('mv')} replaces nothing; first delete the target: ${wn('rm', [asTyped('PATH')])}`,
   },
   {
     commands: 'tag',
     flags: '-n --sort --contains --points-at --format',
-    hint: 'at a terminal, wn tag lists times and messages, too; for scripts: wn tag --json',
+    hint: say`at a terminal, ${wn('tag')} lists times and messages, too; for scripts: ${wn('tag', { json: true })}`,
   },
   {
     commands: 'tag',
     flags: '-v --verify',
-    hint: 'wn checks each signature on arrival; to check the files: wn tag --show NAME',
+    hint: say`wn checks each signature on arrival; to check the files: ${wn('tag', { show: true }, ['NAME'])}`,
   },
   {
     commands: 'config',
     flags: '--global --local --system -e --edit --add --show-origin',
-    hint: 'each setting belongs to this copy or to the device, and Git’s don’t apply; to list them: wn config',
+    hint: say`each setting belongs to this copy or to the device, and Git’s don’t apply; to list them: ${wn('config')}`,
   },
 ];
 

@@ -7,6 +7,8 @@ import { parseLocalTime } from '../../core/text/localTime.js';
 import type { Replica } from '../../repo/replica.js';
 import type { CommandContext } from '../context.js';
 import { revisionArgument, revisionUpTo } from './revisionArgument.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 const DAY_MS = 86_400_000;
 
@@ -40,6 +42,6 @@ export async function auditPeriod(
   if (fromMs <= Math.min(toMs, nowMs)) return { fromMs, toMs: Math.min(toMs, nowMs) };
   const why = fromMs > nowMs ? 'begins in the future' : 'ends before it begins';
   throw new WnError('usage', `that period ${why}`, {
-    hint: 'name a day that has begun, as in --at yesterday; to see when rights will end: wn cap list',
+    hint: say`name a day that has begun, as in --at yesterday; to see when rights will end: ${wn('cap list')}`,
   });
 }

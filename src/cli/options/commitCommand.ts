@@ -5,6 +5,8 @@ import { shortCommitId } from '../../tree/history/undoMessage.js';
 import { Flags, WnCommand, type DeclaredArgsAndFlags, type TextOutput } from '../command.js';
 import { renderCommitted } from '../render/committed.js';
 import { strongCommitFlags } from './groupFlags.js';
+import { asTyped, wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 export const commitFlags = {
   message: Flags.message({ description: 'Describe the change for the history.' }),
@@ -21,7 +23,7 @@ export abstract class CommitCommand<Class extends DeclaredArgsAndFlags> extends 
   /** A draft that the user wanted to be rid of is now in the history, which others will get. */
   protected readonly onEditsCommitted = (commit: CommitId): Promise<void> =>
     this.notice(
-      `wn first committed your uncommitted edits as ${shortCommitId(commit)}, so others can read them in the history after a sync; next time, first move new files away, and drop edits: wn restore --discard PATH`,
+      say`wn first committed your uncommitted edits as ${shortCommitId(commit)}, so others can read them in the history after a sync; next time, first move new files away, and drop edits: ${wn('restore', { discard: true }, [asTyped('PATH')])}`,
     );
 
   protected render(result: CommitCommandResult, out: TextOutput): void {

@@ -14,6 +14,9 @@ import type { CommandContext } from '../context.js';
 import { Args, Flags } from '../flags.js';
 import { isPresent, selectPaths, sortHistoryWords, type HistoryWords } from './historyWords.js';
 import { revisionArgument } from './revisionArgument.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
+import { commandName } from '../../core/hints/commandName.js';
 
 export const NO_STAGING_NOTICE =
   'wn has no staging area: a commit takes all changes, so these are all';
@@ -91,7 +94,7 @@ async function sidesAndPaths(
   const { revisions, paths, guessedPaths } = await sortHistoryWords(context, repository, line);
   const [from, to, third] = revisions.flatMap((word) => [word.from ?? [], word.to ?? []].flat());
   if (third !== undefined) {
-    throw new WnError('usage', 'wn diff compares at most two revisions', {
+    throw new WnError('usage', `${commandName('diff')} compares at most two revisions`, {
       hint: 'if one of the words is a path, put it after --',
     });
   }
@@ -110,6 +113,6 @@ function checkPaths(
   });
   if (unknown === undefined) return;
   throw new WnError('not_found', `nothing is at ${unknown}, and it is no revision`, {
-    hint: 'wn status and wn list show the files, wn log the commits, and wn tag the tags',
+    hint: say`${wn('status')} and ${wn('list')} show the files, ${wn('log')} the commits, and ${wn('tag')} the tags`,
   });
 }

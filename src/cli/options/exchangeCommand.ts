@@ -18,6 +18,7 @@ import type { SyncResult, SynchroniseOptions } from '../../app/sync/types.js';
 import { renderSyncResult } from '../render/syncScreen.js';
 import { GAPS_SHAPE } from '../../app/remotes/gaps.js';
 import { REFUSED_COMMITS_SHAPE } from '../../app/results/refusedCommits.js';
+import { commandName } from '../../core/hints/commandName.js';
 
 export const exchangeArgs = {
   remote: Args.string({ multiple: true, description: 'Names of remotes. Default: all.' }),
@@ -99,8 +100,7 @@ export function syncOptionsFromFlags(
   };
 }
 
-const DRY_RUN_SHAPE =
-  'with --dry-run {dryRun, remotes: [{name, ok, error?}], incoming and outgoing: [{device, deviceName, member?, files: [{path, change, from?, added, removed, fields, binary?}], diffs?: as files in wn diff}], historyOnly: [{path, deleted, diffs?}], uncommitted, commits, combined, conflicted}';
+const DRY_RUN_SHAPE = `with --dry-run {dryRun, remotes: [{name, ok, error?}], incoming and outgoing: [{device, deviceName, member?, files: [{path, change, from?, added, removed, fields, binary?}], diffs?: as files in ${commandName('diff')}}], historyOnly: [{path, deleted, diffs?}], uncommitted, commits, combined, conflicted}`;
 
 export type ExchangeReport = SyncResult | DryRunResult;
 

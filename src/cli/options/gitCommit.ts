@@ -8,6 +8,8 @@ import type { UncommittedChange } from '../../tree/scan/uncommitted.js';
 import { editMessage, readMessageFile } from '../commitMessage.js';
 import type { CommandContext } from '../context.js';
 import { Flags } from '../flags.js';
+import { asTyped, wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 const NEW_FILES_NAMED = 3;
 
@@ -93,6 +95,6 @@ async function confirmLaterChanges(
   if (await context.prompter.confirm(context, { text, flag: '-m' })) return;
   for (const line of ['your message was:', ...message.split('\n')]) await notice(context, line);
   throw new WnError('invalid', 'nothing was committed', {
-    hint: 'to commit only some files, name them: wn commit PATH',
+    hint: say`to commit only some files, name them: ${wn('commit', [asTyped('PATH')])}`,
   });
 }

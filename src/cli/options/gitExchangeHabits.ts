@@ -81,6 +81,6 @@ export async function requireFastForward(
   if (!isAhead || found.incoming.length === 0) return;
   throw new WnError('conflict', 'both sides have new commits, so the pull would merge them', {
     safe: 'nothing was changed',
-    hint: 'to look first: wn sync --dry-run; to merge: wn pull',
+    hint: say`to look first: ${wn('sync', { 'dry-run': true })}; to merge: ${wn('pull')}`,
   });
 }

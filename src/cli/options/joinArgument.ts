@@ -9,6 +9,9 @@ import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import { PAIRING_WORD_LIST, type PairingWords } from '../../sync/pairing/words.js';
 import { ask } from '../prompt.js';
 import { nearestWord } from '../suggest.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
+import { commandName } from '../../core/hints/commandName.js';
 
 export type JoinArgument = { readonly dir: string | undefined } & (
   | { readonly words: PairingWords }
@@ -18,7 +21,7 @@ export type JoinArgument = { readonly dir: string | undefined } & (
 const WORDS_CHARS_MAX = 200;
 const HINT = safeAndNext(
   'nothing was changed',
-  'give the four words of wn pair, the file with the ticket or invitation, or - for standard input',
+  `give the four words of ${commandName('pair')}, the file with the ticket or invitation, or - for standard input`,
 );
 
 /** Takes all positional arguments. Throws `invalid` for a mistyped word, before any try is made. */
@@ -47,7 +50,7 @@ function spacedWords(given: readonly string[]): JoinArgument {
     'usage',
     `unexpected argument${extra.length > 1 ? 's' : ''}: ${extra.join(', ')}`,
     {
-      hint: 'see wn join --help',
+      hint: say`see ${wn('join', { help: true })}`,
     },
   );
 }
@@ -61,7 +64,7 @@ async function askForWords(
   }
   for (;;) {
     const text = await ask(context, {
-      text: 'The four words of wn pair, or an invitation:',
+      text: `The four words of ${commandName('pair')}, or an invitation:`,
       flag: 'WORDS',
     });
     if (text.includes('wn-ticket-')) return { ticket: { text, literal: false } };
@@ -96,10 +99,14 @@ function parseWords(text: string): PairingWords {
   const words = splitWords(text.slice(0, WORDS_CHARS_MAX));
   const hint = safeAndNext(
     'nothing was changed, and no try was used',
-    'type the words as wn pair shows them',
+    `type the words as ${commandName('pair')} shows them`,
   );
   if (words.length !== 4) {
-    throw new WnError('invalid', `wn pair shows four words, not ${words.length}`, { hint });
+    throw new WnError(
+      'invalid',
+      say`${commandName('pair')} shows four words, not ${words.length}`,
+      { hint },
+    );
   }
   const typos = words.flatMap((word, index) =>
     PAIRING_WORD_LIST.includes(word) ? [] : [typoText(word, index)],
@@ -112,6 +119,6 @@ function typoText(word: string, index: number): string {
   const guess =
     nearestWord(word, PAIRING_WORD_LIST) ??
     PAIRING_WORD_LIST.find((known) => word.length >= 4 && known.startsWith(word.slice(0, 4)));
-  const typo = `word ${index + 1}, “${escapeTerminal(word)}”, is no word of wn pair`;
+  const typo = `word ${index + 1}, “${escapeTerminal(word)}”, is no word of ${commandName('pair')}`;
   return guess === undefined ? `${typo}.` : `${typo}; did you mean ${guess}?`;
 }

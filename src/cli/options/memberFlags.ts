@@ -11,11 +11,12 @@ import { Args, Flags } from '../flags.js';
 import { timeoutFlag } from './groupFlags.js';
 import type { revokeFlags } from './revokeCommand.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
+import { commandName } from '../../core/hints/commandName.js';
 
 export const MEMBER_SHAPE =
   '{name, kind, role, act, path, expires, state, self, devices: [{device, name}], invitations: [{made, expires}]}';
 export const VOTE_SHAPE = '{vote, command, votes, needed, voted, waitingFor, expires}';
-export const INVITATION_SHAPE = `{member: as in wn member list, invitation, file, expires, device?, next?, addresses, warnings, vote?: ${VOTE_SHAPE}}`;
+export const INVITATION_SHAPE = `{member: as in ${commandName('member list')}, invitation, file, expires, device?, next?, addresses, warnings, vote?: ${VOTE_SHAPE}}`;
 
 export const memberArgument = Args.string({
   required: true,

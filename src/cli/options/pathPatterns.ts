@@ -5,6 +5,8 @@ import { isPathPattern, pathMatcher } from '../../core/text/pathPattern.js';
 import type { FoldedState } from '../../repo/past/api.js';
 import { listDeletions } from '../../tree/versions/deleted.js';
 import { isPresent } from './historyWords.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 type View = FoldedState['view'];
 
@@ -33,7 +35,7 @@ export function expandPatterns(
     if (files.length > 0) return files;
     throw new WnError('not_found', `no committed file matches ${path}`, {
       safe: 'nothing was changed',
-      hint: 'see wn list, and for deleted files: wn list --deleted',
+      hint: say`see ${wn('list')}, and for deleted files: ${wn('list', { deleted: true })}`,
     });
   });
 }

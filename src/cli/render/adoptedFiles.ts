@@ -2,6 +2,7 @@
 import type { TextOutput } from '../output.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import type { AdoptedFilesResult } from '../../app/results/adoptedFiles.js';
+import { wn } from '../../core/hints/commandLine.js';
 
 export function renderAdoptedFiles(shown: AdoptedFilesResult, out: TextOutput): void {
   const { equal, merged, newHere, newThere, differ, former = [] } = shown;
@@ -23,10 +24,10 @@ export function renderAdoptedFiles(shown: AdoptedFilesResult, out: TextOutput): 
     out.prose`${out.style.yellow('!')} ${path} was ${what} in the workspace; delete yours, or your next commit adds it again`;
   }
   if (former.length > PATHS_SHOWN) {
-    out.line`… and ${former.length - PATHS_SHOWN} more; wn status lists them as added`;
+    out.line`… and ${former.length - PATHS_SHOWN} more; ${wn('status')} lists them as added`;
   }
   if (newHere + merged.length + differ.length > 0) {
-    out.line('nothing of yours was sent yet; look at wn status, then: wn sync --commit');
+    out.line`nothing of yours was sent yet; look at ${wn('status')}, then: ${wn('sync', { commit: true })}`;
   }
 }
 

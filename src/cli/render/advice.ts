@@ -5,6 +5,8 @@ import type { RacePattern } from '../../app/stats/patterns.js';
 import { fromJson } from '../../tree/fields/field.js';
 import { valueForMessage } from '../../tree/fields/yamlText.js';
 import type { TextOutput } from '../output.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 
 const SEEN: Readonly<Record<RacePattern, string>> = {
   steps: 'added small steps to the number',
@@ -15,9 +17,8 @@ const SEEN: Readonly<Record<RacePattern, string>> = {
   other: 'wrote different values',
 };
 
-const STRONG_EFFECT =
-  'The group accepts one write and refuses the others. Or use a claim: wn claim';
-const EFFECTS: Readonly<Partial<Record<RacePattern, string>>> = {
+const STRONG_EFFECT = say`The group accepts one write and refuses the others. Or use a claim: ${wn('claim')}`;
+const EFFECTS: Readonly<Partial<Record<RacePattern, UserText>>> = {
   steps: 'All steps add up.',
   items: 'All additions and removals count, but the list keeps no order.',
   dates: 'The latest date counts, without a conflict.',
@@ -86,7 +87,7 @@ function renderRemedy({ declare, pattern, writes }: FieldAdvice, out: TextOutput
 
 function renderConversions({ conversions }: StatsAdvice, out: TextOutput): void {
   out.line`\nValues from before the declaration keep racing until they are converted. Commit wn.yaml,`;
-  out.line`sync all devices and settle wn conflicts. Then run this on one device only, at the top of the`;
+  out.line`sync all devices and settle ${wn('conflicts')}. Then run this on one device only, at the top of the`;
   out.line`workspace, and sync again:\n`;
   for (const { path, field, command } of conversions) {
     out.line(command ?? `# In ${path}, delete ${field} and commit. Then put it back and commit.`);

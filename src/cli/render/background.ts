@@ -5,6 +5,8 @@ import type { BackgroundStatus, DeviceStatus } from '../../app/findings/backgrou
 import { NAMES_SHOWN } from '../../app/findings/mergeEqual.js';
 import { groupBy } from '../../core/collections.js';
 import type { TextOutput } from '../output.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 /** Above this number, a terminal shows a line for only some devices. */
 const DEVICE_LINES_MAX = 10;
@@ -21,7 +23,7 @@ export function renderBackground(
     ? all.map(({ through: _, ...each }) => each)
     : all.filter(({ remote, connected }) => !out.style.isPlain || connected || !remote);
   if (up === 'running' && all.length === 0)
-    out.line('syncs in the background; to add a device: wn pair');
+    out.line`syncs in the background; to add a device: ${wn('pair')}`;
   const isCut = !showsDetails && out.style.isTerminal && devices.length > DEVICE_LINES_MAX;
   const listed = isCut ? mostTelling(devices) : devices;
   const nameOf = ({ device, name, remote }: DeviceStatus): string =>
@@ -31,7 +33,13 @@ export function renderBackground(
   const rest = devices.filter((each) => !listed.includes(each));
   for (const [state, group] of groupBy(rest, groupText))
     out.prose`${countWithNoun(group.length, 'more device')} ${state}: ${firstFew(group.map(nameOf), NAMES_SHOWN)}`;
-  out.line(out.style.dim('to see one: wn status --device NAME; to list all: wn status --all'));
+  out.line(
+    out.style.dim(
+      out.printed(
+        say`to see one: ${wn('status', { device: 'NAME' })}; to list all: ${wn('status', { all: true })}`,
+      ),
+    ),
+  );
 }
 
 /** Connected devices, those that lag first. Without any, the last ones seen say why. */

@@ -1,7 +1,7 @@
 /** Lists changed files in rows such as `M idea.md  +1`, for a sync and its dry run. */
 import type { ChangedLineCounts } from '../../app/history/changes.js';
 import type { ConflictedFile } from '../../app/results/notices.js';
-import { visibleWidth } from '../../core/text/wrapMessage.js';
+import { visibleWidth } from '../../core/hints/wrapMessage.js';
 import type { TextOutput } from '../output.js';
 
 const LETTERS = { added: 'A', modified: 'M', deleted: 'D', moved: 'R' } as const;

@@ -5,7 +5,7 @@ import { countWithNoun } from '../../app/results/counted.js';
 import { namesInProse } from '../../app/results/inWords.js';
 import { groupBy } from '../../core/collections.js';
 import { wn } from '../../core/hints/commandLine.js';
-import { printText, type UserText } from '../../core/phrase.js';
+import { printText, say, type UserText } from '../../core/phrase.js';
 import type { TextOutput } from '../output.js';
 
 /** Other lines begin with `!`. */
@@ -17,7 +17,7 @@ const MARKS: Partial<Record<FindingKind, string>> = {
 
 interface LineLimit {
   readonly linesMax: number;
-  readonly more: (count: number) => string;
+  readonly more: (count: number) => UserText;
 }
 
 /** An interrupted pull can leave a whole tree unwritten. */
@@ -25,7 +25,7 @@ const UNWRITTEN: LineLimit = { linesMax: 10, more: (count) => countWithNoun(coun
 /** One mistake, such as a wrong time server, can show on hundreds of devices. */
 const OF_DEVICES: LineLimit = {
   linesMax: 8,
-  more: (count) => `${count} more of this kind; to list all: wn status --all`,
+  more: (count) => say`${count} more of this kind; to list all: ${wn('status', { all: true })}`,
 };
 const PATHS_PER_CAUSE_MAX = 5;
 const LIMITS: Partial<Record<FindingKind, LineLimit>> = {
@@ -138,5 +138,5 @@ export function renderFindingTable(
   }
   // Only then can a shared row lack some of its names.
   if (isCut || findings.length - groups.length >= NAMES_SHOWN)
-    out.line('to list each finding by itself: wn doctor --all');
+    out.line`to list each finding by itself: ${wn('doctor', { all: true })}`;
 }

@@ -84,7 +84,8 @@ export function renderInvitationScreen(
   const uses = member.kind === 'ci' ? 'any number of jobs' : 'one device';
   out.prose`${subject} is a secret, and works for ${uses}.${end}`;
   if (member.kind === 'ci') return renderTicketSteps(member, out);
-  if (file === null) return out.nextStep('On the new device, run this and paste it', 'wn join');
+  if (file === null)
+    return out.nextStep('On the new device, run this and paste it', elsewhere(wn('join')));
   const join = elsewhere(wn('join', [asTyped(basename(file))]));
   out.nextStep('Copy it to the new device, and run there', join);
 }

@@ -60,7 +60,7 @@ export function renderClonedScreen(
     out.line('That folder had files already. wn on that machine reports:');
   renderRemarks(result, out);
   if (remote === null) renderHowToSync(result, out);
-  else out.nextStep('To add your next device', 'wn member invite --out FILE');
+  else out.nextStep('To add your next device', wn('member invite', { out: 'FILE' }));
 }
 
 export function renderJoinedScreen(result: Counted<JoinResult>, out: TextOutput): void {

@@ -4,6 +4,7 @@ import { firstFew } from '../../app/results/counted.js';
 import { wn, asTyped, workspacePath } from '../../core/hints/commandLine.js';
 import { isBelowAnyFolder } from '../../tree/paths/names.js';
 import type { TextOutput } from '../output.js';
+import { say } from '../../core/phrase.js';
 
 export interface DiscardedChanges {
   /** The files whose edits were dropped. */
@@ -30,7 +31,8 @@ export function renderDiscarded(
   out: TextOutput,
 ): void {
   const { isTerminal, path: shown } = out.style;
-  if (revision !== undefined) out.line`The files are as at ${revision}. To keep that:  wn commit`;
+  if (revision !== undefined)
+    out.line`The files are as at ${revision}. To keep that:  ${wn('commit')}`;
   const all = new Set(back);
   const tops = back.filter((path) => !isBelowAnyFolder(path, all)).map(shown);
   if (revision === undefined && tops.length > 0)
@@ -42,7 +44,7 @@ export function renderDiscarded(
   }
   if (!isTerminal)
     return out.line(
-      'discarded uncommitted edits; to get one back within 7 days: wn restore FILE --saved',
+      say`discarded uncommitted edits; to get one back within 7 days: ${wn('restore', [asTyped('FILE')], { saved: true })}`,
     );
   const what = more.length === 0 ? shown(first) : `${more.length + 1} files`;
   const file = more.length === 0 ? workspacePath(first) : asTyped('FILE');

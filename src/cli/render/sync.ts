@@ -47,8 +47,8 @@ export function renderSync(
     out.line`${countWithNoun(result.applied, 'file')} written, ${countWithNoun(result.conflicts, 'conflict')}`;
   }
   const { ready = [], blocked = [] } = result.uncommitted ?? {};
-  renderUncommitted(ready, 'to send them: wn sync -m MESSAGE', out);
-  renderUncommitted(blocked, 'to see what holds them back: wn status', out);
+  renderUncommitted(ready, say`to send them: ${wn('sync', { m: 'MESSAGE' })}`, out);
+  renderUncommitted(blocked, say`to see what holds them back: ${wn('status')}`, out);
 }
 
 /** Says why an exchange didn't take place, and whether that matters. */
@@ -108,7 +108,7 @@ function decisionsText({ strongCommits, otherDecisions }: SyncSummary): string {
 
 const UNCOMMITTED_NAMED_MAX = 3;
 
-function renderUncommitted(paths: readonly string[], next: string, out: TextOutput): void {
+function renderUncommitted(paths: readonly string[], next: UserText, out: TextOutput): void {
   if (paths.length === 0) return;
   const names = firstFew(paths, UNCOMMITTED_NAMED_MAX);
   out.prose`${out.style.yellow('!')} your uncommitted changes to ${names} weren’t sent; ${next}`;

@@ -4,6 +4,8 @@ import { countWithNoun } from '../../app/results/counted.js';
 import type { WorknodeResult } from '../../app/results/worknode.js';
 import type { TextOutput } from '../output.js';
 import { renderFields } from './fields.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 export function renderWorknode(shown: WorknodeResult, out: TextOutput): void {
   const { style } = out;
@@ -19,7 +21,7 @@ export function renderWorknode(shown: WorknodeResult, out: TextOutput): void {
     ...kind,
     ...(shown.children === undefined ? [] : [countWithNoun(shown.children, 'entry', 'entries')]),
     ...(shown.deleted === true ? ['deleted'] : []),
-    ...(shown.conflict === true ? ['has conflicts: wn conflicts'] : []),
+    ...(shown.conflict === true ? [out.printed(say`has conflicts: ${wn('conflicts')}`)] : []),
   ];
   out.line`${style.bold(place)}${notes.length === 0 ? '' : style.dim(`  ${notes.join(', ')}`)}`;
   renderFields(shown.fields, out);
@@ -44,6 +46,6 @@ export function renderWorknode(shown: WorknodeResult, out: TextOutput): void {
     out.line();
     out.block(shown.body);
   } else if (shown.size !== undefined) {
-    out.line`${countWithNoun(shown.size, 'byte')}${shown.missing === true ? ', not all of them here: wn pull --old-versions' : ''}${style.isPlain ? '' : `, ${shown.hash ?? ''}`}`;
+    out.line`${countWithNoun(shown.size, 'byte')}${shown.missing === true ? say`, not all of them here: ${wn('pull', { 'old-versions': true })}` : ''}${style.isPlain ? '' : `, ${shown.hash ?? ''}`}`;
   }
 }

@@ -21,6 +21,8 @@ import { prepareCommand, type PreparedCommand } from '../run.js';
 import { printEnding, runToEnding } from '../runLine.js';
 import type { CommandTable } from '../table.js';
 import type { RemoteClient } from './remoteClient.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 const READING = ['status', 'log', 'diff', 'show'];
 
@@ -84,7 +86,7 @@ export class ServedCommand implements WarmRun {
     if (!this.client.isRepeatable) {
       throw new WnError('failed', `the background process can’t finish this command: ${why}`, {
         safe: 'nothing is lost',
-        hint: 'see wn status, and put WN_KEEP_WARM=0 before the command',
+        hint: say`see ${wn('status')}, and put WN_KEEP_WARM=0 before the command`,
       });
     }
     this.whyCold ??= why;

@@ -39,7 +39,7 @@ export default class AnchorAllow extends WnCommand<typeof AnchorAllow, AllowResu
   protected render({ name, address, renewed, expires }: AllowResult, out: TextOutput): void {
     const until = expires === null ? '' : `, until ${out.style.exactTime(expires)}`;
     out.line`${renewed ? 'renewed' : 'hosted'}: ${out.style.bold(name)}${until}`;
-    if (address === null) out.line`the anchor has no address yet: start it with wn anchor`;
+    if (address === null) out.line`the anchor has no address yet: start it with ${wn('anchor')}`;
     else if (isWildcardAddress(address))
       out.line`members can’t call ${address}: ${ANCHOR_ADDRESS_HINT}`;
     else out.line`members add it: ${elsewhere(wn('remote add', ['anchor', address]))}`;

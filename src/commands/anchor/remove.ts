@@ -6,7 +6,9 @@ import { anchorRootFlag } from '../../cli/options/anchorFlags.js';
 import { confirm } from '../../cli/prompt.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import { sizeText } from '../../core/text/sizes.js';
-import { wn, asTyped, elsewhere } from '../../core/hints/commandLine.js';
+import { asTyped, elsewhere, wn } from '../../core/hints/commandLine.js';
+import { printText, say } from '../../core/phrase.js';
+import { commandName } from '../../core/hints/commandName.js';
 
 export default class AnchorRemove extends WnCommand<typeof AnchorRemove, ListedWorkspace> {
   static override readonly summary = 'Delete a workspace from an anchor';
@@ -41,25 +43,27 @@ export default class AnchorRemove extends WnCommand<typeof AnchorRemove, ListedW
     const lines = [
       `This deletes the anchor’s copy of ${describe(listed)} for good.`,
       'It may be the only copy of old versions, and of commits that no device has fetched.',
-      `To keep those: ${elsewhere(wn('backup', { C: asTyped(listed.path) }, ['FILE']))}`,
-      `Or let a member fetch them first: ${FETCH_OLD_VERSIONS}`,
+      say`To keep those: ${elsewhere(wn('backup', { C: asTyped(listed.path) }, ['FILE']))}`,
+      say`Or let a member fetch them first: ${FETCH_OLD_VERSIONS}`,
       ...(listed.mayVote
         ? [
-            'If the anchor still votes there, let a member run this first: wn anchors remove',
+            `If the anchor still votes there, let a member run this first: ${commandName('anchors remove')}`,
             'If it is the only voter, nobody else may know the last numbers that jobs drew, and they would go out twice.',
           ]
         : []),
     ];
-    await this.context.stderr.write(lines.map((line) => `${escapeTerminal(line)}\n`).join(''));
+    await this.context.stderr.write(
+      lines.map((line) => `${escapeTerminal(printText(line))}\n`).join(''),
+    );
     return confirm(this.context, { text: `delete ${describe(listed)}`, flag: '--yes' });
   }
 
   protected render(removed: ListedWorkspace, out: TextOutput): void {
     out.line`removed ${describe(removed)}; members keep their copies, but old versions that only the anchor had are gone`;
     if (!removed.mayVote) return;
-    out.line('if the anchor still voted there, members see what to do with: wn anchors status');
+    out.line`if the anchor still voted there, members see what to do with: ${elsewhere(wn('anchors status'))}`;
     out.line(
-      'if it was the only voter, numbers that jobs drew last can go out twice; to leave a gap: wn anchors recover --skip 100',
+      say`if it was the only voter, numbers that jobs drew last can go out twice; to leave a gap: ${elsewhere(wn('anchors recover', { skip: 100 }))}`,
     );
   }
 }

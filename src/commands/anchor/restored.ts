@@ -3,6 +3,8 @@ import { countWithNoun } from '../../app/results/counted.js';
 import { markAnchorRestored, type RestoredAnchor } from '../../app/servers/operate.js';
 import { WnCommand, type TextOutput } from '../../cli/command.js';
 import { anchorRootFlag } from '../../cli/options/anchorFlags.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 export default class AnchorRestored extends WnCommand<typeof AnchorRestored, RestoredAnchor> {
   static override readonly summary = 'Prepare an anchor that was put back from a snapshot';
@@ -31,10 +33,10 @@ export default class AnchorRestored extends WnCommand<typeof AnchorRestored, Res
     if (waiting > 0)
       out.line`in ${countWithNoun(waiting, 'workspace')}, this anchor votes only after the other anchors have answered it`;
     if (mustRejoin.length === 0)
-      return out.line('start it now; then check on a device: wn anchors status --check');
+      return out.line`start it now; then check on a device: ${elsewhere(wn('anchors status', { check: true }))}`;
     out.line`in ${countWithNoun(mustRejoin.length, 'workspace')}, this anchor has lost its vote, because the restore has made new files`;
     out.line(
-      'start it now, and add it to the group again; on a device, this shows how: wn anchors status',
+      say`start it now, and add it to the group again; on a device, this shows how: ${elsewhere(wn('anchors status'))}`,
     );
   }
 }

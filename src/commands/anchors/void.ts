@@ -27,7 +27,8 @@ import { ownVoidBranches } from '../../app/workspace/voidRecord.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
 import { WnError } from '../../core/errors.js';
-import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 const VALUE_CHARS_MAX = 40;
 
@@ -95,7 +96,7 @@ export default class AnchorsVoid extends WnCommand<typeof AnchorsVoid, VoidResul
     if (id === undefined ? recommit : raise || dismiss) {
       throw new WnError('usage', '--recommit needs an id, and --raise and --dismiss take none', {
         safe: 'nothing was changed',
-        hint: 'to list the ids: wn anchors void',
+        hint: say`to list the ids: ${wn('anchors void')}`,
       });
     }
     const group = await this.group();
@@ -123,7 +124,7 @@ export default class AnchorsVoid extends WnCommand<typeof AnchorsVoid, VoidResul
       const unread = this.flags.force
         ? ', and ended the findings about those on other devices'
         : '';
-      out.line`dismissed ${countWithNoun(dismissed, 'void decision')} of this copy${unread}; wn sync tells the others`;
+      out.line`dismissed ${countWithNoun(dismissed, 'void decision')} of this copy${unread}; ${wn('sync')} tells the others`;
       renderElsewhere(elsewhere, out);
     }
     if (raised !== undefined || dismissed !== undefined) return;
@@ -139,7 +140,8 @@ export default class AnchorsVoid extends WnCommand<typeof AnchorsVoid, VoidResul
     for (const { path, field, value, device, deviceName, proven } of numbers) {
       const seen = `${deviceNameOrShortKey(device, deviceName)} has seen ${field} in ${path} at ${value}`;
       const set = wn('set', [workspacePath(path), `${field}=${value}`], { strong: true });
-      if (proven) out.prose`${seen}, so its draws have stopped; to go on: wn anchors void --raise`;
+      if (proven)
+        out.prose`${seen}, so its draws have stopped; to go on: ${wn('anchors void', { raise: true })}`;
       else out.prose`${seen}, but has no proof, so draws go on; if you believe it: ${set}`;
     }
     if (decisions.some(({ state }) => state === 'open'))
@@ -174,9 +176,9 @@ async function notedBy(group: ConsensusClient): Promise<Pick<VoidResult, 'elsewh
   };
 }
 
-function renderElsewhere(elsewhere: VoidResult['elsewhere'], out: TextOutput): void {
-  for (const { device, deviceName, count } of elsewhere)
-    out.prose`${deviceNameOrShortKey(device, deviceName)} has ${countWithNoun(count, 'void decision')}; to read them, run wn anchors void there`;
+function renderElsewhere(devices: VoidResult['elsewhere'], out: TextOutput): void {
+  for (const { device, deviceName, count } of devices)
+    out.prose`${deviceNameOrShortKey(device, deviceName)} has ${countWithNoun(count, 'void decision')}; to read them, run ${elsewhere(wn('anchors void'))} there`;
 }
 
 function renderChange(

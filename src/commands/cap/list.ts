@@ -6,6 +6,8 @@ import { holderText } from '../../app/rights/holders.js';
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { type Page } from '../../app/results/paging.js';
 import { renderNextPageHint, screenPage, screenPageFlags } from '../../cli/render/pages.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 export default class CapList extends WnCommand<typeof CapList, Page<CapResult>> {
   static override readonly summary = 'List who may do what';
@@ -46,8 +48,8 @@ export default class CapList extends WnCommand<typeof CapList, Page<CapResult>> 
     renderNextPageHint(page, out);
     const { text } = this.args;
     if (text !== undefined && page.total === 0)
-      out.line`no holder matches ${text}; a new one appears after: wn sync`;
+      out.line`no holder matches ${text}; a new one appears after: ${wn('sync')}`;
     else if (text === undefined && page.next !== null && out.style.isTerminal)
-      out.line(out.style.dim('to find a holder: wn cap list NAME'));
+      out.line(out.style.dim(out.printed(say`to find a holder: ${wn('cap list', ['NAME'])}`)));
   }
 }

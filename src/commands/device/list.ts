@@ -10,6 +10,7 @@ import { renderNextPageHint, screenPage, screenPageFlags } from '../../cli/rende
 import { anchorNamesOf } from '../../app/rights/anchorNames.js';
 import type { RemoteNames } from '../../app/remotes/remoteNames.js';
 import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 export default class DeviceList extends WnCommand<typeof DeviceList, Page<DeviceResult>> {
   static override readonly summary = 'List devices and their rights';
@@ -70,9 +71,9 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
     const { text } = this.args;
     const hasMore = page.next !== null || page.items.some(({ count }) => count !== undefined);
     if (text !== undefined && page.total === 0)
-      out.prose`no device matches ${text}; a new one appears after: wn sync`;
+      out.prose`no device matches ${text}; a new one appears after: ${wn('sync')}`;
     else if (text === undefined && hasMore && style.isTerminal)
-      out.line(style.dim('to find a device: wn device list NAME'));
+      out.line(style.dim(out.printed(say`to find a device: ${wn('device list', ['NAME'])}`)));
   }
 }
 

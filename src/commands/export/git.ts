@@ -12,6 +12,8 @@ import {
 } from '../../cli/command.js';
 import { renderOldVersionsLeftOut } from '../../cli/render/oldVersions.js';
 import { omittedContentsText } from '../../app/results/oldVersions.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 
 export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResult> {
   static override readonly purpose = 'files';
@@ -41,7 +43,7 @@ export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResu
     if (result.joined !== undefined) {
       const { each, of } = result.joined;
       await this.notice(
-        `the history has ${of} commits, so wn joined every ${each} into one; to keep each, export to a new folder: wn export git FOLDER --each`,
+        say`the history has ${of} commits, so wn joined every ${each} into one; to keep each, export to a new folder: ${wn('export git', ['FOLDER'], { each: true })}`,
       );
     }
     return partlyIf(result, whatIsMissing(result, await omittedContentsText(repository.replica)));
@@ -54,11 +56,11 @@ export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResu
   }
 }
 
-function whatIsMissing(result: GitExportResult, omitted: string | null): string | null {
+function whatIsMissing(result: GitExportResult, omitted: string | null): UserText | null {
   if (omitted !== null)
     return `the export lacks ${omitted}; for a whole one, export from a copy that has all folders`;
   if (result.tagsLeftOut !== undefined)
-    return `the export lacks the tags ${result.tagsLeftOut.join(', ')}; Git can’t have both a and a/b, and for other reasons see: wn tag --show NAME`;
+    return say`the export lacks the tags ${result.tagsLeftOut.join(', ')}; Git can’t have both a and a/b, and for other reasons see: ${wn('tag', { show: true }, ['NAME'])}`;
   if (result.oldVersionsLeftOut === undefined) return null;
   return 'no remote has the old versions that the export lacks; add one that does, then export again';
 }

@@ -88,6 +88,6 @@ export default class MemberInit extends WnCommand<typeof MemberInit, MoveOverRes
       if (result.next === undefined)
         out.nextStep('To add a colleague', wn('member add', ['NAME'], { out: 'FILE' }));
     } else if (this.#wasShown || this.flags.yes)
-      out.prose`moved ${countWithNoun(result.members.length, 'member')} over; for the next steps: wn help members`;
+      out.prose`moved ${countWithNoun(result.members.length, 'member')} over; for the next steps: ${wn('help', ['members'])}`;
   }
 }

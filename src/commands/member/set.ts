@@ -109,7 +109,7 @@ export default class MemberSet extends WnCommand<typeof MemberSet, MemberChangeR
 }
 
 function voteEndWarning(name: string, until: string): UserText {
-  return say`warning: ${name} votes on strong commits, and with this change its vote ends ${shortTime(until)}; syncs with ${name} stop then, too; if the group then lacks a majority, a renewal needs wn anchors recover; to keep the vote: ${wn('member set', [name], { expires: '0' })}; or let others decide before then: ${wn('anchors add', ['ADDRESS'])}, then ${wn('anchors remove', ['NAME'])}`;
+  return say`warning: ${name} votes on strong commits, and with this change its vote ends ${shortTime(until)}; syncs with ${name} stop then, too; if the group then lacks a majority, a renewal needs ${wn('anchors recover')}; to keep the vote: ${wn('member set', [name], { expires: '0' })}; or let others decide before then: ${wn('anchors add', ['ADDRESS'])}, then ${wn('anchors remove', ['NAME'])}`;
 }
 
 /** A secret keeps the rights and the end with which it was made. */

@@ -21,6 +21,8 @@ import { tokenFlag } from '../../cli/options/groupFlags.js';
 import { workCopyAfterClaimCheck } from '../../app/strong/commitLevel.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import { renderCommitted, renderNotUndone } from '../../cli/render/committed.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 export default class QuarantineAdopt extends WnCommand<typeof QuarantineAdopt, AdoptCommandResult> {
   static override readonly summary = 'Bring back work that a revocation made void';
@@ -66,7 +68,7 @@ export default class QuarantineAdopt extends WnCommand<typeof QuarantineAdopt, A
     if (words.length > 0 === (all || device !== undefined)) {
       throw new WnError('usage', 'no commit to adopt was named', {
         safe: 'nothing was changed',
-        hint: 'name commits of wn quarantine list, or add --device NAME or --all',
+        hint: say`name commits of ${wn('quarantine list')}, or add --device NAME or --all`,
       });
     }
     if (device !== undefined)
@@ -76,7 +78,9 @@ export default class QuarantineAdopt extends WnCommand<typeof QuarantineAdopt, A
     for (const word of words) {
       const { commit } = await revisionArgument(this.context, replica, word);
       if (commit === null) {
-        throw new WnError('usage', `${word} names no commit`, { hint: 'see wn quarantine list' });
+        throw new WnError('usage', `${word} names no commit`, {
+          hint: say`see ${wn('quarantine list')}`,
+        });
       }
       commits.push(commit);
     }

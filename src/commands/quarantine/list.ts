@@ -6,6 +6,7 @@ import { type Page } from '../../app/results/paging.js';
 import { pageFlags, renderNextPageHint } from '../../cli/render/pages.js';
 import { firstFew } from '../../app/results/counted.js';
 import { commitCells } from '../../cli/render/logLine.js';
+import { wn } from '../../core/hints/commandLine.js';
 
 const PATHS_SHOWN = 3;
 
@@ -39,7 +40,7 @@ export default class QuarantineList extends WnCommand<typeof QuarantineList, Pag
     if (page.items.length === 0) out.line('nothing is in quarantine');
     else {
       renderNextPageHint(page, out);
-      out.line('next: wn show COMMIT, to see what it did; wn quarantine adopt COMMIT, or --all');
+      out.line`next: ${wn('show', ['COMMIT'])}, to see what it did; ${wn('quarantine adopt', ['COMMIT'])}, or --all`;
     }
   }
 }

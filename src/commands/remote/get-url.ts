@@ -1,6 +1,8 @@
 /** Prints the address of a remote. */
 import { Args, WnCommand, WnError, type TextOutput } from '../../cli/command.js';
 import { openRepositoryToHeal } from '../../app/workspace/repository.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 interface RemoteUrlResult {
   readonly name: string;
@@ -21,7 +23,9 @@ export default class RemoteGetUrl extends WnCommand<typeof RemoteGetUrl, RemoteU
     const { name } = this.args;
     const remote = replica.config.remotes.find((each) => each.name === name);
     if (remote !== undefined) return { name, url: remote.url };
-    throw new WnError('not_found', `no remote is called ${name}`, { hint: 'see: wn remote list' });
+    throw new WnError('not_found', `no remote is called ${name}`, {
+      hint: say`see: ${wn('remote list')}`,
+    });
   }
 
   protected render({ url }: RemoteUrlResult, out: TextOutput): void {

@@ -2,8 +2,16 @@
  * A command of `wn` that a hint names. An unknown command or flag, or a missing argument, doesn't compile.
  * Printing it quotes its words, and makes it work in the user's folder and with the user's flags.
  */
-import { shellQuoteIfNeeded } from '../text/shellQuote.js';
-import { Phrase, printText, say, type Invocation, type Subject, type UserText } from '../phrase.js';
+import { shellQuoteForScreen } from '../text/shellQuote.js';
+import {
+  boundTo,
+  Phrase,
+  printText,
+  say,
+  type Invocation,
+  type Subject,
+  type UserText,
+} from '../phrase.js';
 import { SHARED_FLAGS, type Signatures } from './signatures.js';
 
 /** In a sentence, it is a word for another program, such as `chmod`, which knows nothing of `-C`. */
@@ -24,7 +32,7 @@ class WorkspacePath extends Phrase {
 
 /** `./` keeps the path from being taken for a flag, or for a home folder. */
 function pathWord(path: string): string {
-  return shellQuoteIfNeeded(/^[-~]/.test(path) ? `./${path}` : path);
+  return shellQuoteForScreen(/^[-~]/.test(path) ? `./${path}` : path);
 }
 
 export type PathArgument = WorkspacePath | { readonly asTyped: string };
@@ -101,7 +109,7 @@ class CommandLine extends Phrase {
     const args = this.args.filter((word) => word !== undefined).map(print);
     const trailing = [own['--'] ?? []].flat().map((word) => print(word as Word));
     // Such a word would be taken for a flag.
-    const dashed = args.findIndex((word) => /^'?-./.test(word));
+    const dashed = args.findIndex((word) => /^(\$?')?-./.test(word));
     if (dashed >= 0) trailing.unshift(...args.splice(dashed));
     const line = [
       'wn',
@@ -145,32 +153,23 @@ function printFlag(
   if (typeof value === 'object' && 'attached' in value) return [`${name}=${print(value.attached)}`];
   return [value].flat().map((each) => {
     const word = print(each);
-    return flag.length > 1 && /^'?-./.test(word) ? `${name}=${word}` : `${name} ${word}`;
+    return flag.length > 1 && /^(\$?')?-./.test(word) ? `${name}=${word}` : `${name} ${word}`;
   });
 }
 
 function printWord(word: Word, invocation: Invocation): string {
   if (word instanceof WorkspacePath) return word.argument(invocation);
-  if (word instanceof Phrase) return shellQuoteIfNeeded(word.print(invocation));
+  if (word instanceof Phrase) return shellQuoteForScreen(word.print(invocation));
   const text = typeof word === 'object' ? word.asTyped : String(word);
   // CI keeps hints in its logs.
   if (/wn-ticket-\d+\.[\w-]{20}/.test(text)) return 'TICKET';
-  return typeof word === 'object' ? pathWord(text) : shellQuoteIfNeeded(text);
+  if (/^[A-Z]+…$/.test(text)) return text;
+  return typeof word === 'object' ? pathWord(text) : shellQuoteForScreen(text);
 }
 
 /** A text whose commands run on another machine or in another copy, without this user's folder and flags. */
 export function elsewhere(text: UserText): Phrase {
-  return new Elsewhere(text);
-}
-
-class Elsewhere extends Phrase {
-  constructor(private readonly text: UserText) {
-    super();
-  }
-
-  print({ onCommand }: Invocation): string {
-    return printText(this.text, { onCommand });
-  }
+  return boundTo(text, {});
 }
 
 /** A command of another program, or several that are typed as one line: shell`chmod 600 ${path}`. */

@@ -5,6 +5,8 @@
 import { hasReason, WnError } from '../errors.js';
 import { LARGE_FILE_BYTES } from '../limits.js';
 import { sizeText } from '../text/sizes.js';
+import { shell, wn } from '../hints/commandLine.js';
+import { say } from '../phrase.js';
 
 export interface Room {
   /** The bytes that large data may still take. Negative inside the reserve, or over the quota. */
@@ -47,14 +49,13 @@ export function checkRoom(room: Room, bytes: number, wholeBytes = bytes): void {
   const { quotaBytes } = room;
   const message = `${noRoomCause(quotaBytes)}; nothing that was acknowledged is lost`;
   throw new WnError('disk_full', message, {
-    hint: `free ${sizeText(bytes - roomFor(room, wholeBytes))} or more, and run the command again; ${FREE_SPACE_HINT}`,
+    hint: say`free ${sizeText(bytes - roomFor(room, wholeBytes))} or more, and run the command again; ${FREE_SPACE_HINT}`,
     details: { reason: quotaBytes === null ? 'reserve' : 'quota' },
     ofPath: noRoomForFileText(room, bytes, wholeBytes),
   });
 }
 
-const FREE_SPACE_HINT =
-  'wn stats names the largest files, and what wn gc --old-versions can free; wn gc frees what nothing uses';
+const FREE_SPACE_HINT = say`${wn('stats')} names the largest files, and what ${shell`${wn('gc')} --old-versions`} can free; ${wn('gc')} frees what nothing uses`;
 
 function noRoomCause(quotaBytes: number | null): string {
   return quotaBytes === null

@@ -5,6 +5,8 @@ import type { Replica } from '../../repo/replica.js';
 import { isFinished, JOBS_FOLDER } from '../model/job.js';
 import { findClearedKey } from './clearedKeys.js';
 import { findJob, JOB_EXTENSION, jobAt, type LoadedJob } from './load.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 /**
  * Finds a job by its name, by the path of its file, or by its name without the random suffix.
@@ -25,7 +27,7 @@ export function findJobOrThrow(replica: Replica, name: string): LoadedJob {
   }
   throw new WnError('not_found', `no job is called ${name}`, {
     safe: 'nothing was changed',
-    hint: 'see all jobs: wn job list',
+    hint: say`see all jobs: ${wn('job list')}`,
   });
 }
 
@@ -45,7 +47,7 @@ function findJobByProgram(replica: Replica, program: string): LoadedJob | null {
   if (open === undefined || other === undefined) return open ?? all[0] ?? null;
   throw new WnError('conflict', `${program} could mean ${open.job.name} or ${other.job.name}`, {
     safe: 'nothing was changed',
-    hint: 'give the whole name, as in: wn job list',
+    hint: say`give the whole name, as in: ${wn('job list')}`,
   });
 }
 

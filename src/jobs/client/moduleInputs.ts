@@ -20,6 +20,8 @@ import { MODULE_FILES_BYTES_MAX, MODULE_FILES_MAX } from '../engine/limits.js';
 import { JOBS_FOLDER } from '../model/job.js';
 import { presentPath } from '../../tree/paths/typedPath.js';
 import { spellingInView } from '../../repo/spelling.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 /** How a module is called. */
 export interface ModuleCall {
@@ -201,7 +203,7 @@ function addCommitted(inputs: InputFiles, replica: Replica, path: string, whole:
 function notShared(path: string, why: string): WnError {
   return new WnError('usage', `${path} ${why}, and every member can read the files of a job`, {
     safe: 'nothing was submitted',
-    hint: 'leave the file out, or name a copy that wn commit takes',
+    hint: say`leave the file out, or name a copy that ${wn('commit')} takes`,
   });
 }
 

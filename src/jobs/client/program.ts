@@ -41,6 +41,8 @@ import {
 import { submitterOf } from './load.js';
 import { readSavedInputs, withCommittedInputs, type ModuleCall } from './moduleInputs.js';
 import { mayReadPath } from './submitterRights.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 export interface PackedProgram {
   readonly bytes: Uint8Array;
@@ -166,7 +168,7 @@ async function readSource(root: string, path: string): Promise<Uint8Array> {
     const why = errnoOf(cause) === 'ENOENT' ? "doesn't exist" : "can't be read";
     throw new WnError('not_found', `the script ${path} ${why}`, {
       safe: 'nothing was submitted',
-      hint: 'for a command, write -- before it: wn job submit -- make test',
+      hint: say`for a command, write -- before it: ${wn('job submit', { '--': ['make', 'test'] })}`,
       cause,
     });
   }

@@ -10,6 +10,8 @@ import type { Context } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import type { ScannedItem } from '../../tree/scan/scan.js';
 import { JOBS_FOLDER } from '../model/job.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 /** The folder with one lock file for each worker process. A free lock means that its worker ended. */
 export const WORKER_LOCKS_FOLDER = 'workers';
@@ -70,7 +72,7 @@ function holdBackEditsOfUnfetchedJobs(repository: Repository): void {
         repository.replica.view.record(node).created === null
       );
     };
-    const why = 'its job has not arrived here yet; commit it after: wn sync';
+    const why = say`its job has not arrived here yet; commit it after: ${wn('sync')}`;
     return {
       ...found,
       modified: found.modified.filter((item) => !isUnfetched(item)),

@@ -71,7 +71,7 @@ export function checkExecuteRight(replica: Replica): void {
     safe: 'nothing was changed',
     hint:
       howMemberGetsRight(replica, { act: RIGHT_BITS.execute }) ??
-      'ask for a ticket with it: wn invite --act write,strong,execute',
+      say`ask for a ticket with it: ${wn('invite', { act: 'write,strong,execute' })}`,
   });
 }
 
@@ -85,7 +85,7 @@ export function checkCommand(command: unknown): void {
   if (command.length > 0) return;
   throw new WnError('usage', 'the command is missing', {
     safe: 'nothing was submitted',
-    hint: 'write it after --: wn job submit -- make test',
+    hint: say`write it after --: ${wn('job submit', { '--': ['make', 'test'] })}`,
   });
 }
 

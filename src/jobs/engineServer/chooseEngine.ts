@@ -11,6 +11,8 @@ import type { Engine } from '../engine/engine.js';
 import type { Context } from '../../app/workspace/context.js';
 import { startEngineProcess } from '../node/engineProcess.js';
 import { createScratch } from '../node/scratchFile.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 
 const EMBEDDED = 'embedded';
 
@@ -33,7 +35,7 @@ function dialOf(context: Context, address: string): EngineDialer {
   // The address must name a device, whose key the engine proves. Engines aren't reachable by relay.
   if (endpoint.device === null || endpoint.mailbox !== null) {
     throw new WnError('usage', `not the address of an engine: ${address}`, {
-      hint: 'start one and take the address that it prints: wn engine --listen :5002',
+      hint: say`start one and take the address that it prints: ${wn('engine', { listen: ':5002' })}`,
     });
   }
   return async () => {

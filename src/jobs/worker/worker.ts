@@ -42,7 +42,7 @@ import { stepHistoryStartWrite } from '../client/recorder.js';
 import { ScriptRun } from './scriptRun.js';
 import { WakeableSleep } from '../../core/wakeUp.js';
 import { wn } from '../../core/hints/commandLine.js';
-import { say } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import {
   pollGroupDecisions,
   sharedConsensusClient,
@@ -132,7 +132,7 @@ export class Worker {
     repository: Repository,
     private readonly options: WorkerOptions,
     private readonly report: (event: WorkerEvent) => Promise<void>,
-    private readonly warn: (text: string) => Promise<void>,
+    private readonly warn: (text: UserText) => Promise<void>,
     confine: SandboxWrapper = (command) => command,
   ) {
     const live = new LiveWorkspace(context, repository);
@@ -544,6 +544,6 @@ export function noJobDueError({ queue, job }: JobSelection): WnError {
     });
   }
   return new WnError('condition_not_met', `no job is due in the queue ${queue}`, {
-    hint: 'see what other jobs wait for: wn job list; without --once, the worker waits for a job',
+    hint: say`see what other jobs wait for: ${wn('job list')}; without --once, the worker waits for a job`,
   });
 }

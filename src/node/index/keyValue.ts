@@ -5,7 +5,8 @@
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { assert, damagedIndexError, orNull, WnError } from '../../core/errors.js';
+import { assert, orNull, WnError } from '../../core/errors.js';
+import { damagedIndexError } from '../../core/hints/damagedIndex.js';
 import { INDEX_KEY_BYTES_MAX } from '../../core/limits.js';
 import type { KeyValue } from '../../core/ports.js';
 import { errnoOf, ignoringSystemErrors, READ_ONLY_HINT, withFileErrors } from '../disk/faults.js';

@@ -7,7 +7,7 @@
  */
 import * as fs from 'node:fs';
 import { crc32 } from '../disk/crc32.js';
-import { damagedIndexError } from '../../core/errors.js';
+import { damagedIndexError } from '../../core/hints/damagedIndex.js';
 import { FILE_MODE } from '../disk/durable.js';
 import { errnoOf, ignoringSystemErrors, toFileError } from '../disk/faults.js';
 import {

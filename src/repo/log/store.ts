@@ -4,7 +4,8 @@
  * records are acknowledged, and callers pass that in. Reading needs no lock. Every method that
  * writes needs the writer lock.
  */
-import { assert, damagedIndexError } from '../../core/errors.js';
+import { assert } from '../../core/errors.js';
+import { damagedIndexError } from '../../core/hints/damagedIndex.js';
 import { readRecord, type FramePosition } from '../../core/model/frame.js';
 import { OPEN_FILES_MAX, SEALED_HEAD_BYTES_MAX, SEGMENT_BYTES_MAX } from '../../core/limits.js';
 import type { Deflate, Path, Spool, Storage } from '../../core/ports.js';
