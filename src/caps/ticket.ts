@@ -12,6 +12,7 @@
 import { decodeCanonical, encodeCanonical } from '../core/encoding/canonical.js';
 import { bytes, list, record, text, uint, validated, type Codec } from '../core/encoding/codec.js';
 import { toHex, utf8 } from '../core/bytes.js';
+import { elsewhere, wn } from '../core/hints/commandLine.js';
 import { signerFromSeed, type Signer } from '../core/model/crypto.js';
 import { assert, orNull, WnError } from '../core/errors.js';
 import type { DeviceId, WorkspaceId } from '../core/model/ids.js';
@@ -24,6 +25,7 @@ import {
   TICKET_BYTES_MAX,
 } from '../core/limits.js';
 import { decodeLine, encodeLine, type MailedLineFormat } from '../core/encoding/mailedLine.js';
+import { say, type UserText } from '../core/phrase.js';
 import type { Rng } from '../core/ports.js';
 import { RIGHT_BITS, hasRights } from './acts.js';
 import {
@@ -74,7 +76,7 @@ const LINE: MailedLineFormat = {
   lengthBytes: 2,
   laterVersions: LATER_VERSIONS,
 };
-const ASK_AGAIN = 'ask for a new one: wn invite';
+const ASK_AGAIN = say`ask for a new one: ${elsewhere(wn('invite'))}`;
 /** A line that can't be read may be a ticket or an invitation, and different commands make those. */
 const ASK_SENDER = 'ask the sender for a new one';
 
@@ -97,7 +99,7 @@ export function createTicket(
       'this device is too many delegations away from the creator to invite others',
       {
         safe: 'nothing was changed',
-        hint: 'run wn invite on the device that made the workspace',
+        hint: say`run ${elsewhere(wn('invite'))} on the device that made the workspace`,
       },
     );
   }
@@ -199,8 +201,7 @@ export function encodeTicket(ticket: Ticket, format = 1): string {
  */
 export function decodeTicket(given: string, nowMs: number): Ticket {
   if (given.trim() === '') {
-    const hint =
-      'in CI, check that the job gets the secret with the ticket; wn member add NAME --ci makes a ticket';
+    const hint = say`in CI, check that the job gets the secret with the ticket; ${elsewhere(wn('member add', ['NAME'], { ci: true }))} makes a ticket`;
     throw invalidTicket('the input is empty, not a ticket', hint);
   }
   const payload = decodeLine(LINE, given);
@@ -225,13 +226,13 @@ export function decodeTicket(given: string, nowMs: number): Ticket {
   }
 }
 
-function invalidTicket(message: string, hint: string, cause?: unknown): WnError {
+function invalidTicket(message: string, hint: UserText, cause?: unknown): WnError {
   return new WnError('invalid_ticket', `${message}; nothing was changed`, { hint, cause });
 }
 
 function newer(): WnError {
   return new WnError('unknown_format', 'the ticket was made by a newer wn; nothing was changed', {
-    hint: 'update wn on this machine, then join again (see wn help update)',
+    hint: say`update wn on this machine, then join again (see ${wn('help', ['update'])})`,
   });
 }
 
@@ -282,11 +283,13 @@ function checkTime({ cap }: SignedCap, nowMs: number): void {
     // A secret usually ends with its member, but only the list of members can show that.
     const renewal =
       what === 'ticket'
-        ? '; if the membership has ended, too, an admin first runs: wn member set NAME --expires 90d'
+        ? say`; if the membership has ended, too, an admin first runs: ${elsewhere(wn('member set', ['NAME'], { expires: '90d' }))}`
         : '';
     throw new WnError('expired', `the ${what} expired on ${showMs(cap.exp)}; nothing was changed`, {
       hint:
-        cap.isMember === true ? `ask for a new one: wn member invite NAME${renewal}` : ASK_AGAIN,
+        cap.isMember === true
+          ? say`ask for a new one: ${elsewhere(wn('member invite', ['NAME']))}${renewal}`
+          : ASK_AGAIN,
     });
   }
   if (nowMs < (cap.nbf ?? 0)) {

@@ -13,6 +13,8 @@ import type { CommandContext } from './context.js';
 import { styleFor } from './output.js';
 import type { TerminalDetails } from './terminalDetails.js';
 import { withUnsentWork } from '../app/remotes/unsentWork.js';
+import { say, type UserText } from '../core/phrase.js';
+import { elsewhere } from '../core/hints/commandLine.js';
 
 type SyncEnding = CommandEnding<SyncResult & TerminalDetails>;
 
@@ -61,12 +63,12 @@ async function wayBack(
   context: CommandContext,
   repository: Repository,
   { repair }: Diagnosis,
-): Promise<string | undefined> {
+): Promise<UserText | undefined> {
   const expired = await endedAccessOf(context, repository).catch(rethrowIfBug);
   if (expired === null || expired instanceof WnError)
-    return repair ? `${repair.purpose.toLowerCase()}: ${repair.command}` : undefined;
+    return repair ? say`${repair.purpose.toLowerCase()}: ${repair.command}` : undefined;
   const { unsent, grantor, command } = expired;
   const paths = namesInProse(unsent.map(styleFor(context).path), 3);
   const work = unsent.length === 1 ? `edit of ${paths} is` : `edits of ${paths} are`;
-  return `${unsent.length === 0 ? '' : `your ${work} safe here; `}ask ${grantor} to run: ${command}`;
+  return say`${unsent.length === 0 ? '' : `your ${work} safe here; `}ask ${grantor} to run: ${elsewhere(command)}`;
 }

@@ -15,6 +15,9 @@ import { GAPS_SHAPE } from '../app/remotes/gaps.js';
 import { REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
 import { newCopyFlags, newCopySetup, serveCommandFlag } from '../cli/options/newCopy.js';
 import { renderClonedScreen, withFileCount } from '../cli/render/newCopyScreen.js';
+import { elsewhere, wn } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
+import { commandName } from '../core/hints/commandName.js';
 
 type Cloned = CloneResult | HostCloneResult;
 
@@ -117,7 +120,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
         if (value !== true && !(value && value.length > 0)) continue;
         throw new WnError('usage', `--${flag} is for a copy on this machine`, {
           safe: 'nothing was changed',
-          hint: 'leave it out, or run wn clone or wn join with it on that machine',
+          hint: `leave it out, or run ${commandName('clone')} or ${commandName('join')} with it on that machine`,
         });
       }
       const cloned = await cloneToHost(context, address, dir, { limits, serveCommand, install });
@@ -126,7 +129,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
     if (install) {
       throw new WnError('usage', '--install is for a copy that you make on another machine', {
         safe: 'nothing was changed',
-        hint: 'leave it out, or run this in a workspace: wn clone . HOST:DIR --install',
+        hint: say`leave it out, or run this in a workspace: ${elsewhere(wn('clone', ['.', 'HOST:DIR'], { install: true }))}`,
       });
     }
     if (!grant && (act ?? path ?? forMs) !== undefined) {
@@ -152,7 +155,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
     if (end.endsEarly !== undefined || (granted === undefined && end.expires !== null))
       out.line(grantEndText('the new copy’s right', end, out.style.exactTime));
     if (remote !== null)
-      out.line`that copy is the remote ${out.style.bold(remote.name)}; next: wn sync -m MESSAGE`;
+      out.line`that copy is the remote ${out.style.bold(remote.name)}; next: ${wn('sync', { m: 'MESSAGE' })}`;
     if (folder !== undefined) {
       if (remote !== null) out.line('that folder had files already; wn on that machine reports:');
       renderAdoptedFiles(folder, out);

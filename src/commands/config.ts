@@ -34,6 +34,8 @@ import {
 import { updateOmittedFiles } from '../app/copies/omitFolders.js';
 import { isSizeLimit, sizeLimitOf } from '../tree/scan/largeFiles.js';
 import { nameOmissionsByKey } from '../repo/upkeep/api.js';
+import { wn } from '../core/hints/commandLine.js';
+import { commandName } from '../core/hints/commandName.js';
 
 interface SettingResult {
   readonly key: string;
@@ -92,7 +94,8 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
     const { key, value } = this.args;
     const { unset } = this.flags;
     if (key === undefined) {
-      if (unset) throw new WnError('usage', '--unset needs a key', { hint: 'see: wn config' });
+      if (unset)
+        throw new WnError('usage', '--unset needs a key', { hint: say`see: ${wn('config')}` });
       const names = Object.keys(SETTINGS) as SettingName[];
       const items: SettingResult[] = [];
       for (const name of names) items.push(await this.read(name));
@@ -112,7 +115,9 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
       const { config } = (await this.repository()).replica;
       const bytes = sizeLimitOf(config, name, settingOf(config, 'up.allFiles'));
       if (bytes !== sizeLimitOf(config, name))
-        await this.notice(`this is the limit of wn commit; wn up takes up to ${bytes} bytes`);
+        await this.notice(
+          say`this is the limit of ${commandName('commit')}; ${commandName('up')} takes up to ${bytes} bytes`,
+        );
     }
     const undone = unset || value !== undefined ? await this.deliver(name) : null;
     const result = await this.read(name);

@@ -10,6 +10,7 @@ import {
 import { checkRepository, type RepositoryCheckResult } from '../app/copies/maintenance.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
+import { wn } from '../core/hints/commandLine.js';
 
 export default class Fsck extends WnCommand<typeof Fsck, RepositoryCheckResult> {
   static override readonly summary = 'Check the copy for damage';
@@ -53,7 +54,7 @@ export default class Fsck extends WnCommand<typeof Fsck, RepositoryCheckResult> 
     }
     for (const file of result.mended) out.line`${style.green('mended')} ${file}`;
     if (result.shortenedMessages)
-      out.line`${style.yellow('!')} shortened each commit message that was over the limit, and kept all changes; to send them: wn sync`;
+      out.line`${style.yellow('!')} shortened each commit message that was over the limit, and kept all changes; to send them: ${wn('sync')}`;
     for (const { name, message } of result.failed) {
       out.line`${style.yellow('!')} ${name} could not help: ${message}`;
     }
@@ -65,7 +66,7 @@ export default class Fsck extends WnCommand<typeof Fsck, RepositoryCheckResult> 
     if (ok)
       out.line`${verdict}: ${countWithNoun(commits, 'commit')} in ${countWithNoun(logs, 'log')}`;
     if (missing !== undefined && ok) {
-      out.line`${style.yellow('!')} this copy lacks ${countWithNoun(missing, 'chunk')} of files; run wn sync with a copy that has all`;
+      out.line`${style.yellow('!')} this copy lacks ${countWithNoun(missing, 'chunk')} of files; run ${wn('sync')} with a copy that has all`;
     }
     if (lacks !== undefined)
       out.line`${style.yellow('!')} not checked, because this copy lacks them: ${lacks}`;

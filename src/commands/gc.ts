@@ -7,6 +7,9 @@ import type { CompactionResult } from '../repo/upkeep/api.js';
 import { dropOldVersions, type DroppedVersions } from '../app/remotes/oldVersions.js';
 import { ANCHOR_KEEPS_ALL, FETCH_OLD_VERSIONS } from '../app/results/oldVersions.js';
 import { sizeText } from '../core/text/sizes.js';
+import { wn } from '../core/hints/commandLine.js';
+import { say } from '../core/phrase.js';
+import { unfinished } from '../core/hints/commandName.js';
 
 interface GcResult extends CompactionResult {
   readonly oldVersions?: DroppedVersions;
@@ -44,16 +47,14 @@ export default class Gc extends WnCommand<typeof Gc, GcResult> {
     const result = { ...packed, oldVersions };
     if (oldVersions.keptAt !== undefined) {
       await this.notice(
-        `this copy now relies on ${namesInProse(oldVersions.keptAt)} for the dropped versions; before the data there is deleted, run: ${FETCH_OLD_VERSIONS}`,
+        say`this copy now relies on ${namesInProse(oldVersions.keptAt)} for the dropped versions; before the data there is deleted, run: ${FETCH_OLD_VERSIONS}`,
       );
     }
     if (oldVersions.unconfirmed === 0) return result;
     const stay = `${sizeText(oldVersions.unconfirmed)} of old versions stay`;
     if (repository.replica.ports.isBare === true)
       return partlyIf(result, `${stay}: ${ANCHOR_KEEPS_ALL}`);
-    const message =
-      `${stay}, because no anchor or storage has ` +
-      'confirmed them; add one with wn remote add if there is none, run wn sync, then repeat the command';
+    const message = say`${stay}, because no anchor or storage has confirmed them; add one with ${unfinished('remote add')} if there is none, run ${wn('sync')}, then repeat the command`;
     return partlyIf(result, message);
   }
 

@@ -22,14 +22,19 @@ import { closeRepositorySession, withInterruptSignal } from '../app/workspace/co
 import { writeSecretFile } from '../app/workspace/secretFile.js';
 import { meetingFlags } from '../cli/options/meetingFlags.js';
 import { rightFlags } from '../cli/options/rightFlags.js';
-import { wn, elsewhere } from '../core/hints/commandLine.js';
+import { elsewhere, wn } from '../core/hints/commandLine.js';
 import { safeAndNext } from '../core/errors.js';
 import { resolveFetchAddresses } from '../app/rights/fetchAddresses.js';
 import { resolveTyped } from '../node/disk/nativePaths.js';
 import { rightInProse } from '../cli/render/memberWords.js';
 import { styleFor } from '../cli/output.js';
+import { printText, say, type UserText } from '../core/phrase.js';
+import { commandName } from '../core/hints/commandName.js';
 
-const OTHER_FILE = safeAndNext('nothing was changed', 'name another file: wn pair --out FILE');
+const OTHER_FILE = safeAndNext(
+  'nothing was changed',
+  say`name another file: ${wn('pair', { out: 'FILE' })}`,
+);
 
 export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
   static override readonly summary = 'Let another device join with four words';
@@ -92,7 +97,7 @@ export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
     const cancelled = new AbortController();
     const signal = AbortSignal.any([this.context.interruption.signal, cancelled.signal]);
     const context = withInterruptSignal(this.context, signal);
-    const warn = (text: string): void => void this.notice(text).catch(() => undefined);
+    const warn = (text: UserText): void => void this.notice(text).catch(() => undefined);
     const isUp = (await readUpState(replica))?.running === true;
     const keepWays = trackWaysOfUp(context, location);
     const hasTerms = [act, path, this.flags.expires].some((flag) => flag !== undefined);
@@ -121,8 +126,11 @@ export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
     });
     if (user === 'other') warn(OTHER_PERSON_NOTE);
     if (member !== null && user === null)
-      warn(`the device will belong to ${member}; for somebody else, use wn member add NAME`);
-    if (!isUp) warn('only committed files are sent; to commit and sync each save, run wn up here');
+      warn(
+        say`the device will belong to ${member}; for somebody else, use ${wn('member add', ['NAME'])}`,
+      );
+    if (!isUp)
+      warn(say`only committed files are sent; to commit and sync each save, run ${wn('up')} here`);
     const joined = await pairing.joined;
     await keepWays(relays.length > 0 ? relayOf(pairing) : null);
     return joined.fetched ? joined : new ResultWithExitCode(joined, EXIT.partly);
@@ -144,11 +152,18 @@ export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
     );
     const names = [...new Set(ways.map(({ name }) => name))];
     await this.announce(
-      { ready: true, words: file === null ? words : null, file, command, ways: names, expires },
-      `${styleFor(this.context).isPlain ? 'On' : 'on'} the other device, within 10 minutes:  ${command}`,
+      {
+        ready: true,
+        words: file === null ? words : null,
+        file,
+        command: printText(command),
+        ways: names,
+        expires,
+      },
+      say`${styleFor(this.context).isPlain ? 'On' : 'on'} the other device, within 10 minutes:  ${command}`,
     );
     if (names.every((name) => name === 'lan'))
-      await this.notice(`the other device must be in this local network; ${NO_INTERNET_HINT}`);
+      await this.notice(say`the other device must be in this local network; ${NO_INTERNET_HINT}`);
   }
 
   protected render(joined: PairedDevice, out: TextOutput): void {
@@ -158,7 +173,7 @@ export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
       out.prose`${name} joined${joined.member === undefined ? '' : ` as a device of ${joined.member}`}, with the right ${rightText(joined, out.style.time)}`;
     else {
       out.prose`${name} has the right ${rightText(joined, out.style.time)}, but didn’t fetch the whole workspace`;
-      out.line('see what wn join printed there; for new words, run wn pair again');
+      out.line`see what ${commandName('join')} printed there; for new words, run ${wn('pair')} again`;
     }
     if (joined.endsEarly) out.prose(grantEndText('that right', joined, out.style.exactTime));
     out.prose`if that isn’t your device: ${wn('device revoke', [joined.device])}`;

@@ -86,10 +86,10 @@ export default class Recover extends WnCommand<typeof Recover, Recovered> {
       out.line`${name} may do everything here already; nothing was changed`;
       return;
     }
-    out.line`${name} may do everything here again; to end the rights of lost devices: wn device revoke NAME`;
+    out.line`${name} may do everything here again; to end the rights of lost devices: ${wn('device revoke', ['NAME'])}`;
     if (hasMembers === true)
       out.line`to make it an owner’s device, which can manage members: ${wn('member invite', ['NAME'], { key: device, 'recovery-key': 'FILE' })}`;
-    out.line('next: wn sync; if claims no longer work, also run: wn anchors recover --key FILE');
+    out.line`next: ${wn('sync')}; if claims no longer work, also run: ${wn('anchors recover', { key: 'FILE' })}`;
   }
 
   private renderNextSteps(

@@ -46,6 +46,7 @@ import type { UncommittedChange } from '../tree/scan/uncommitted.js';
 import { firstFew } from '../app/results/counted.js';
 import { shortStateId } from '../core/text/tagName.js';
 import { withUnsentWork } from '../app/remotes/unsentWork.js';
+import { commandName } from '../core/hints/commandName.js';
 
 interface StatusResult extends FilesStatus, StoredStatus {
   readonly frontier: readonly string[];
@@ -196,7 +197,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       renderRemoteSummary(result, diagnosis, out);
     } else renderFindingsAndRemotes(result, nowMs, out, all);
     if (device !== undefined && result.devices.length === 0)
-      out.prose`wn up has met no device that matches ${device}; to search all members: wn device list NAME`;
+      out.prose`${commandName('up')} has met no device that matches ${device}; to search all members: ${wn('device list', ['NAME'])}`;
     else if (showsDetails || diagnosis === null || diagnosis.cause === 'away')
       renderBackground(result, nowMs, out, showsDetails);
     if (style.isPlain) renderNextSteps(result, diagnosis, out);

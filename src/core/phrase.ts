@@ -70,6 +70,24 @@ class Sequence extends Phrase {
   }
 }
 
+class Bound extends Phrase {
+  constructor(
+    private readonly text: UserText,
+    private readonly invocation: Invocation,
+  ) {
+    super();
+  }
+
+  print({ onCommand }: Invocation): string {
+    return printText(this.text, { ...this.invocation, onCommand });
+  }
+}
+
+/** A text that is printed for this invocation, whoever prints it. */
+export function boundTo(text: UserText, invocation: Invocation): Phrase {
+  return new Bound(text, invocation);
+}
+
 class Subject extends Phrase {
   constructor(private readonly subject: string) {
     super();

@@ -7,6 +7,7 @@ import { isWithinScope } from '../caps/attenuate.js';
 import { encodeCap, isRunnerCap, type ReceivedCap, type SignedCap } from '../caps/cap.js';
 import { withoutRecoveryProof } from '../caps/recoveryProof.js';
 import { toHex } from '../core/bytes.js';
+import { wn } from '../core/hints/commandLine.js';
 import { type Commit, type CommitKind } from '../core/model/commit.js';
 import type { Signer } from '../core/model/crypto.js';
 import { entryMarkSalt } from '../core/model/entryMark.js';
@@ -16,6 +17,7 @@ import { hlcFromMs, hlcMs, nextHlc, showTime, showWallTime } from '../core/model
 import { logId, type CapId, type Epoch, type LogId, type NodeId } from '../core/model/ids.js';
 import { CAP_GRANTS_PER_COMMIT_MAX, CLOCK_AHEAD_MAX_MS, DEPS_MAX } from '../core/limits.js';
 import type { Op } from '../core/model/op.js';
+import { say } from '../core/phrase.js';
 import type { TextOpId } from '../crdt/text/op.js';
 import { isWithinValidityPeriod } from './rights/authority.js';
 import { denied } from './rights/denied.js';
@@ -451,15 +453,12 @@ export class CommitAuthor {
     const now = showWallTime(nowMs);
     // If the genesis commit itself is in the future, setting commits aside can't help.
     refuseFutureGenesis(this.replica, until);
-    throw new WnError(
-      'clock',
-      `this clock says ${now}, but the newest commit here is from ${showTime(hlc)}`,
-      {
-        safe: 'nothing was changed',
-        hint: `correct this clock, then run the command again (if the clock is right, wait until ${until}, or run: wn commit --trust-clock)`,
-        details: { until },
-      },
-    );
+    const message = `this clock says ${now}, but the newest commit here is from ${showTime(hlc)}`;
+    throw new WnError('clock', message, {
+      safe: 'nothing was changed',
+      hint: say`correct this clock, then run the command again (if the clock is right, wait until ${until}, or run: ${wn('commit', { 'trust-clock': true })})`,
+      details: { until },
+    });
   }
 
   /** Ensures that this copy has a log that no other copy writes. */

@@ -3,11 +3,13 @@
  * under the writer lock. `flush` writes changes to disk. Reading never takes the lock.
  */
 import { fromHex, toHex } from '../core/bytes.js';
+import { wn } from '../core/hints/commandLine.js';
 import type { Signer } from '../core/model/crypto.js';
 import { assert, rethrowIfBug, WnError } from '../core/errors.js';
 import type { NodeId } from '../core/model/ids.js';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { FORMAT_FOR_TEAMS } from '../core/model/op.js';
+import { say } from '../core/phrase.js';
 import { areStillStored, finishFreeing, wasFreeingInterrupted } from './blobs/freeing.js';
 import { CommitAuthor } from './author.js';
 import {
@@ -48,8 +50,6 @@ import { applyTrustedConfigChange, withoutUntrustedCommands } from './trustedCom
 import { signAndBufferOwnCommits, writeCommits } from './writer.js';
 import { FoldPacer } from './foldPacer.js';
 import { ForkRepair } from './forkRepair.js';
-import { wn } from '../core/hints/commandLine.js';
-import { say } from '../core/phrase.js';
 
 export interface ReplicaPorts extends ReplicaStatePorts {
   /** Absent if the strong log isn't exchanged with peers. */

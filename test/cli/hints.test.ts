@@ -75,6 +75,7 @@ async function faultIn(named: string, rest: string): Promise<string | null> {
 const WITH_COMMANDS_IN_STRINGS = [
   // Help texts, and usage errors, which name the command whose help to read.
   'src/cli/help/',
+  'src/cli/helpTopics.ts',
   'src/cli/unknownCommand.ts',
   'src/cli/usageError.ts',
   'src/repo/config/setting.ts',

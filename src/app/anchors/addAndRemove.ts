@@ -9,6 +9,7 @@ import type { CapChain } from '../../caps/attenuate.js';
 import { encodeSignedCap } from '../../caps/cap.js';
 import { nonEmpty } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
+import { commandName, unfinished } from '../../core/hints/commandName.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
@@ -239,7 +240,7 @@ function anchorAddress({ replica, location }: Repository, url: string): AnchorAd
   }
   throw new WnError('usage', `not the address of an anchor for this workspace: ${url}`, {
     safe: 'nothing was changed',
-    hint: 'take the address that wn anchor prints: wn://KEY@HOST:PORT; or name a Git repository, a bucket or an SFTP folder',
+    hint: `take the address that ${commandName('anchor')} prints: wn://KEY@HOST:PORT; or name a Git repository, a bucket or an SFTP folder`,
   });
 }
 
@@ -329,7 +330,7 @@ function seatChanged(device: DeviceId): WnError {
     'that anchor’s data was copied or made anew after it began to vote',
     {
       safe: 'nothing was changed',
-      hint: say`the anchor may have forgotten its votes, so remove it and add it again: ${wn('anchors remove', [showDevice(device)])}, then wn anchors add`,
+      hint: say`the anchor may have forgotten its votes, so remove it and add it again: ${wn('anchors remove', [showDevice(device)])}, then ${unfinished('anchors add')}`,
     },
   );
 }
@@ -458,14 +459,14 @@ function hintForNonMember(replica: Replica, configuration: Configuration, who: s
   const remote = replica.config.remotes.find((one) => one.name === who || one.url === url);
   const device = remote && isWnUrl(remote.url) ? endpointOrNull(remote, '')?.device : null;
   if (!remote || !device || membersOf(configuration).some((member) => member.device === device))
-    return 'see: wn anchors status';
+    return say`see: ${wn('anchors status')}`;
   return say`it has no vote to end; before its data is deleted, run: ${FETCH_OLD_VERSIONS} && ${wn('remote remove', [remote.name])}`;
 }
 
 function onlyVoterError(): WnError {
   return new WnError('conflict', 'without it, nobody could decide: it is the only voter', {
     safe: 'nothing was changed',
-    hint: 'first add another voter: wn anchors add ADDRESS; or let this copy decide: wn anchors add .; both keep the counters. If it is lost for good, only it may know the last numbers that jobs drew: wn anchors recover --skip 100',
+    hint: say`first add another voter: ${wn('anchors add', ['ADDRESS'])}; or let this copy decide: ${wn('anchors add', ['.'])}; both keep the counters. If it is lost for good, only it may know the last numbers that jobs drew: ${wn('anchors recover', { skip: '100' })}`,
   });
 }
 
@@ -488,6 +489,6 @@ async function checkRemainingVoters(
   );
   if (isMajorityOf(await Promise.all(asked), Boolean)) return;
   throw new WnError('no_quorum', 'without it, too few voters can be reached to decide', {
-    hint: 'it stays in the group; run this again once the others answer: wn anchors status',
+    hint: say`it stays in the group; run this again once the others answer: ${wn('anchors status')}`,
   });
 }

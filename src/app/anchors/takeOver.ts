@@ -8,6 +8,8 @@ import { signMove } from '../../consensus/ledger/appender.js';
 import { membersOf } from '../../consensus/strong/configuration.js';
 import type { MembershipChange } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { Remote } from '../../repo/config/api.js';
 import { readOrMakeSeat } from '../../repo/strong/api.js';
 import type { ConsensusClient } from '../group/client.js';
@@ -75,7 +77,7 @@ async function takeOverFromSshCopy(
 function notHandedOverError({ name }: Remote): WnError {
   return new WnError('conflict', `${name} hasn’t handed the decisions over`, {
     safe: 'nothing was changed',
-    hint: 'if workers or pipelines keep it busy, stop them and try again; to see whether it still decides: wn anchors status',
+    hint: say`if workers or pipelines keep it busy, stop them and try again; to see whether it still decides: ${wn('anchors status')}`,
   });
 }
 
@@ -88,7 +90,7 @@ async function joinAsLearner(group: ConsensusClient, timeoutMs: number): Promise
       safe: 'nothing was changed',
       hint:
         howMemberGetsRight(replica, { act: RIGHT_BITS.admin }) ??
-        'ask another member: wn invite --act write,strong,admin,vote',
+        say`ask another member: ${elsewhere(wn('invite', { act: 'write,strong,admin,vote' }))}`,
     });
   }
   const id = (await group.ledger()).state.nextMember;
@@ -110,6 +112,6 @@ export async function checkNoOtherRepositoryVotes(group: ConsensusClient): Promi
   if (configuration.voters.every(({ id, address }) => address !== '' || id === own?.id)) return;
   throw new WnError('conflict', 'another copy decides, and only that one can hand it over', {
     safe: 'nothing was changed',
-    hint: 'run this there, usually in the folder where the workspace was made; to see its device: wn anchors status',
+    hint: say`run this there, usually in the folder where the workspace was made; to see its device: ${elsewhere(wn('anchors status'))}`,
   });
 }

@@ -8,6 +8,7 @@ import type { SignedCap } from '../../caps/cap.js';
 import { decodeTicket, isInvitation, redeemTicket, type Ticket } from '../../caps/ticket.js';
 import { toHex } from '../../core/bytes.js';
 import { hasCode, WnError, rethrowIfBug } from '../../core/errors.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import { SSH_LOGIN_MS } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
@@ -50,7 +51,7 @@ import {
 } from '../workspace/location.js';
 import { adoptedFilesResult } from '../results/adoptedFiles.js';
 import { findWorkspaceInStorage, type WorkspaceInStorage } from './stored.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say, joinTexts } from '../../core/phrase.js';
 import {
   findExistingCopy,
@@ -169,7 +170,7 @@ async function joinWith(
   if (origin === undefined) {
     throw new WnError('invalid_ticket', 'the ticket names no address to fetch from', {
       safe: 'nothing was changed',
-      hint: 'ask for one with an address: wn invite --via ADDRESS',
+      hint: say`ask for one with an address: ${elsewhere(wn('invite', { via: 'ADDRESS' }))}`,
     });
   }
   const root = copy?.root ?? targetFolder(context, dir, safeFolderName(name));
@@ -333,7 +334,7 @@ async function identifySource(
   if (workspace !== null) return { workspace, name };
   if (endpoint.device !== null) {
     throw new WnError('usage', `${origin.url} doesn’t say which workspace of that device`, {
-      hint: 'take the whole address, as wn serve --relay prints it: wn+relay://RELAY/DEVICE/WORKSPACE',
+      hint: `take the whole address, as ${commandName('serve')} --relay prints it: wn+relay://RELAY/DEVICE/WORKSPACE`,
     });
   }
   if (endpoint.needsHistory) {
@@ -515,7 +516,7 @@ async function finishCopy(
     ...(unwritten.length > 0 && { unwritten }),
     ...(refusedCommits && { refusedCommits }),
     ...withGaps(gaps),
-    ...(notes.length > 0 && { note: notes.join('; ') }),
+    ...(notes.length > 0 && { note: joinTexts(notes, '; ') }),
   };
 }
 

@@ -8,8 +8,10 @@ import { capCovers, delegateCap, signedLinksOf } from '../../caps/attenuate.js';
 import { isRecoveryProof } from '../../caps/recoveryProof.js';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { showDevice, showId } from '../../core/model/ids.js';
 import { writeJoinCredentials } from '../../repo/config/api.js';
+import { say } from '../../core/phrase.js';
 import type { Context } from '../workspace/context.js';
 import { findRepository } from '../workspace/location.js';
 import { deviceKey, withRepositoryAt, type Repository } from '../workspace/repository.js';
@@ -49,7 +51,7 @@ export async function regainRightsIn(
   if (replica.device !== aud) {
     throw new WnError('exists', `${location.root} is another device’s copy`, {
       safe: 'nothing was changed',
-      hint: 'first make a copy for this device: wn backup FILE, then wn restore-backup FILE DIR',
+      hint: say`first make a copy for this device: ${wn('backup', ['FILE'])}, then ${wn('restore-backup', ['FILE', 'DIR'])}`,
     });
   }
   // All rights from another source aren't enough: only a capability issued by the recovery key is

@@ -48,7 +48,7 @@ export function checkControl(repository: Repository): readonly Finding[] {
   return [
     warning(
       'this device is the only administrator, and there is no recovery key; without it, nobody could remove a member or replace an anchor',
-      say`make a device on another machine an administrator: ${wn('invite', { act, expires: '0' })}; there: wn join TICKET, then wn sync`,
+      say`make a device on another machine an administrator: ${wn('invite', { act, expires: '0' })}; there: ${elsewhere(wn('join', ['TICKET']))}, then ${elsewhere(wn('sync'))}`,
     ),
   ];
 }
@@ -71,7 +71,7 @@ function checkOwners(replica: Replica, devices: ReadonlySet<DeviceId>): readonly
   return [
     warning(
       `there is no recovery key, and ${why}`,
-      'make a key, and keep it elsewhere: wn member recovery-key --out FILE; or give each owner a second device (wn member invite), or have three owners',
+      say`make a key, and keep it elsewhere: ${wn('member recovery-key', { out: 'FILE' })}; or give each owner a second device (${wn('member invite')}), or have three owners`,
     ),
   ];
 }

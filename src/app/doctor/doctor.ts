@@ -4,7 +4,9 @@
  */
 import { existsSync } from 'node:fs';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
+import { say } from '../../core/phrase.js';
 import { mapConcurrent } from '../../core/pool.js';
 import { isRefusedLogin } from '../../core/retry.js';
 import { SharedReplica } from '../../sync/shared.js';
@@ -108,7 +110,7 @@ export async function runChecks(
 }
 
 function failureOf(error: WnError): Finding {
-  return problem(error.message, repairOf(error, 'to look for damage: wn fsck'));
+  return problem(error.message, repairOf(error, say`to look for damage: ${wn('fsck')}`));
 }
 
 /**

@@ -1,4 +1,5 @@
 /** The diagnosis of `wn doctor`, for which the probes take the place of the last syncs. */
+import { wn } from '../../core/hints/commandLine.js';
 import { showWallTime } from '../../core/model/hlc.js';
 import { diagnose, type Diagnosis } from '../findings/diagnosis.js';
 import type { RemoteProbe } from '../remotes/probe.js';
@@ -41,6 +42,6 @@ function backInReach(remotes: readonly string[]): Diagnosis | null {
     cause: 'away',
     message: `The last sync didn’t reach ${namesInProse(remotes)}, but the connection works again.`,
     remotes,
-    repair: { purpose: 'To sync', command: 'wn sync' },
+    repair: { purpose: 'To sync', command: wn('sync') },
   };
 }

@@ -2,6 +2,8 @@
  * The one cause that keeps a copy from syncing. The screens of `wn status`, `wn sync` and
  * `wn doctor`, and the board, show it first, and leave out the findings that only follow from it.
  */
+import { wn } from '../../core/hints/commandLine.js';
+import type { UserText } from '../../core/phrase.js';
 import { relativeTimeText } from '../../core/text/localTime.js';
 import type { Replica } from '../../repo/replica.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
@@ -27,7 +29,7 @@ export interface Diagnosis {
   /** The remotes whose failures it explains. */
   readonly remotes: readonly string[];
   /** Null if the cause may end by itself. */
-  readonly repair: { readonly purpose: string; readonly command: string } | null;
+  readonly repair: { readonly purpose: string; readonly command: UserText } | null;
 }
 
 /** A failure of this age may be over, so the message says when it happened. */
@@ -114,10 +116,10 @@ export function accessDiagnosis(
 }
 
 function wayBack({ authority }: Replica, how: string | undefined): Diagnosis['repair'] {
-  if (how === 'expired') return { purpose: 'To ask for a new right', command: 'wn request' };
+  if (how === 'expired') return { purpose: 'To ask for a new right', command: wn('request') };
   const [pass, command] = authority.roster.isStarted
-    ? ['an admin for an invitation', 'wn join INVITATION']
-    : ['a member for a ticket', 'wn join TICKET'];
+    ? ['an admin for an invitation', wn('join', ['INVITATION'])]
+    : ['a member for a ticket', wn('join', ['TICKET'])];
   return { purpose: how === 'left' ? 'To come back' : `To come back, ask ${pass}`, command };
 }
 

@@ -2,6 +2,8 @@
 import { type RosterMember } from '../../caps/roster/records.js';
 import type { Roster } from '../../caps/roster/roster.js';
 import { orNull, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { anchorsByRemote } from '../rights/anchorNames.js';
 import { memberBehind } from '../results/memberNames.js';
@@ -26,7 +28,7 @@ export function startedRoster({ authority: { roster } }: Replica): Roster {
   if (roster.isStarted) return roster;
   throw new WnError('not_found', 'this workspace has no list of members yet', {
     safe: 'nothing was changed',
-    hint: 'to see what it would be, and to begin it: wn member init',
+    hint: say`to see what it would be, and to begin it: ${wn('member init')}`,
   });
 }
 
@@ -42,7 +44,7 @@ export function findMember(
   const message = member === null ? `no member is called ${name}` : `${member.name} was removed`;
   throw new WnError('not_found', message, {
     safe: 'nothing was changed',
-    hint: 'see the names with wn member list, or add a member: wn member add NAME',
+    hint: say`see the names with ${wn('member list')}, or add a member: ${wn('member add', ['NAME'])}`,
   });
 }
 

@@ -2,8 +2,10 @@
 import { rmSync } from 'node:fs';
 import { encodeRecoveryKey } from '../../caps/recovery.js';
 import { WnError, safeAndNext } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
 import { parseDevice, showDevice, type DeviceId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import { fetchBeforeEnding, sendEnding } from '../rights/endingExchange.js';
 import type { Context } from '../workspace/context.js';
@@ -75,7 +77,7 @@ export async function agreeToRecoveryKey(
   if (isProposed) return replaceBy(context, repository, key, options);
   throw new WnError('not_found', 'no owner has proposed that recovery key, or the vote has ended', {
     safe: 'nothing was changed',
-    hint: 'see the open votes with wn member list, or make a key: wn member recovery-key --out FILE',
+    hint: say`see the open votes with ${wn('member list')}, or make a key: ${wn('member recovery-key', { out: 'FILE' })}`,
   });
 }
 

@@ -3,6 +3,7 @@
  * runs both sides of the session, and updates the files there.
  */
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { unfinished } from '../../core/hints/commandName.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
@@ -163,7 +164,7 @@ export async function openFolderRemote(
   }
   if (location.data === here.location.data) {
     throw new WnError('unreachable', `${remote.name} is this copy itself`, {
-      hint: 'remove it: wn remote remove',
+      hint: say`remove it: ${wn('remote remove', [remote.name])}`,
     });
   }
   const there = await openRepositoryAt(contextAsDeviceOf(context, location), location);
@@ -171,6 +172,6 @@ export async function openFolderRemote(
   await there.close();
   throw new WnError('unreachable', `${folder} holds another workspace`, {
     safe: 'nothing was exchanged',
-    hint: say`change the address with: wn remote add; ${mergeIntoOtherHint(here.location.root, there.replica.device === here.replica.device ? { address: folder } : null)}`,
+    hint: say`change the address with: ${unfinished('remote add')}; ${mergeIntoOtherHint(here.location.root, there.replica.device === here.replica.device ? { address: folder } : null)}`,
   });
 }

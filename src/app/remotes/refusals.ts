@@ -108,9 +108,9 @@ function expiredMemberHint(replica: Replica, device: DeviceId | null): UserText 
   const member = device === null ? null : expiredMemberOf(replica, device);
   if (member === null) return null;
   const ifVoter = mayVote(member)
-    ? '; if too few voters are left to decide that, wn anchors status has the steps'
+    ? say`; if too few voters are left to decide that, ${wn('anchors status')} has the steps`
     : '';
-  return `the membership of ${member.name} has expired; to renew it, an admin runs: ${elsewhere(renewalCommand(member))}, then wn sync${ifVoter}`;
+  return say`the membership of ${member.name} has expired; to renew it, an admin runs: ${elsewhere(renewalCommand(member))}, then ${elsewhere(wn('sync'))}${ifVoter}`;
 }
 
 function endedRightHint(replica: Replica, name: string, device: DeviceId | null): UserText {
@@ -120,13 +120,13 @@ function endedRightHint(replica: Replica, name: string, device: DeviceId | null)
   // A grant or a ticket would give a member's device a right beside its role.
   const letIn = member
     ? ''
-    : '; to let it in again, run there wn request, and here wn cap grant LINE';
+    : say`; to let it in again, run there ${elsewhere(wn('request'))}, and here ${wn('cap grant', ['LINE'])}`;
   const renew = member
     ? wn('member set', [member.name], { expires: '90d' })
-    : 'wn invite, and there wn join TICKET or wn anchor allow TICKET';
+    : say`${wn('invite')}, and there ${elsewhere(wn('join', ['TICKET']))} or ${elsewhere(wn('anchor allow', ['TICKET']))}`;
   return device !== null && wasDeviceRevoked(replica, device)
     ? say`its right was revoked; to remove it: ${wn('remote remove', [name])}${letIn}`
-    : say`to fetch its earlier commits, run there wn bundle FILE, and here wn unbundle FILE; to renew its right, run here ${renew}`;
+    : say`to fetch its earlier commits, run there ${elsewhere(wn('bundle', ['FILE']))}, and here ${wn('unbundle', ['FILE'])}; to renew its right, run here ${renew}`;
 }
 
 /** An anchor that has left the group may no longer host the workspace, and then refuses everybody. */

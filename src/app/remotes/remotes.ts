@@ -3,7 +3,9 @@
  * copy, without asking the remotes.
  */
 import { WnError, rethrowIfBug, type ErrorCode } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import type { DeviceId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import type { Path, Storage } from '../../core/ports.js';
 import { utf8 } from '../../core/bytes.js';
 import { withoutUntrustedCommands } from '../../repo/trustedCommands.js';
@@ -281,7 +283,9 @@ export async function dropRemote(replica: Replica, name: string): Promise<void> 
   await changeRemotes(replica, (remotes) => {
     const left = remotes.filter((remote) => remote.name !== name);
     if (left.length < remotes.length) return left;
-    throw new WnError('not_found', `no remote is named ${name}`, { hint: 'see: wn remote list' });
+    throw new WnError('not_found', `no remote is named ${name}`, {
+      hint: say`see: ${wn('remote list')}`,
+    });
   });
   await deleteRemoteState(replica, name);
 }

@@ -7,8 +7,10 @@ import { leafOf, type CapLookup } from '../../caps/attenuate.js';
 import { withoutRecoveryProof } from '../../caps/recoveryProof.js';
 import { capLookupFromChain } from '../../caps/ticket.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { CONNECT_MS } from '../../core/limits.js';
 import type { DeviceId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import type { Connection } from '../../node/net/connection.js';
 import type { DialOptions } from '../../node/net/tcp.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -79,11 +81,11 @@ export class VoterCheck extends ReplicaStore {
 
 function noSuccessor({ authority }: Replica, { message, details }: WnError): WnError {
   const rejoin = authority.roster.isStarted
-    ? 'an invitation (wn member invite NAME), and run wn join FILE'
-    : 'a new ticket (wn invite), and run wn join TICKET';
+    ? say`an invitation (${elsewhere(wn('member invite', ['NAME']))}), and run ${wn('join', ['FILE'])}`
+    : say`a new ticket (${elsewhere(wn('invite'))}), and run ${wn('join', ['TICKET'])}`;
   return new WnError('unreachable', `${message}, and shows no right to vote in this workspace`, {
     safe: 'nothing was exchanged',
-    hint: `if it is a new anchor, a member adds it: wn anchors add ADDRESS; otherwise ask for ${rejoin}`,
+    hint: say`if it is a new anchor, a member adds it: ${elsewhere(wn('anchors add', ['ADDRESS']))}; otherwise ask for ${rejoin}`,
     details,
   });
 }

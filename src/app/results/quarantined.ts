@@ -1,6 +1,7 @@
 /** Reports changes in quarantine: a revocation made them void, and nobody has adopted them. */
 import { nonEmpty } from '../../core/collections.js';
 import { type Advice, adviceText } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -19,7 +20,6 @@ import { quarantineOf } from '../../tree/history/adoptions.js';
 import type { TextRepair } from '../../tree/history/mixedTexts.js';
 import type { VoidedWork } from '../../tree/history/voidedWork.js';
 import { lastValidSeq } from '../../caps/revocation.js';
-import { wn } from '../../core/hints/commandLine.js';
 
 /**
  * Counts all changes in quarantine. Returns 0 if no commit has become void since `before`, an
@@ -55,7 +55,7 @@ export function countRecentQuarantine(replica: Replica): number {
 
 export function quarantineAdvice(count: number): Advice {
   const message = `${countWithNoun(count, 'change')} in quarantine, made with a revoked right`;
-  return { message, repair: 'if this was honest work, see: wn quarantine list' };
+  return { message, repair: say`if this was honest work, see: ${wn('quarantine list')}` };
 }
 
 export const quarantineText = (count: number): UserText => adviceText(quarantineAdvice(count));
@@ -122,8 +122,7 @@ export function takenOutTexts({ paths, by, toCheck = [] }: TakenOutResult): read
   if (toCheck.length > 0) {
     texts.push({
       message: `revoked work by ${firstFew(by, 3)} may be in ${firstFew(toCheck, TO_CHECK_NAMED_MAX)}, because somebody has edited on top of it`,
-      repair:
-        'read each file, even if you have checked it before, and commit any correction with wn commit; to see the revoked work: wn quarantine list',
+      repair: say`read each file, even if you have checked it before, and commit any correction with ${wn('commit')}; to see the revoked work: ${wn('quarantine list')}`,
     });
   }
   if (others.length > 0) {

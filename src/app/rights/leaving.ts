@@ -22,7 +22,7 @@ export async function leaveWorkspace(
   context: Context,
   options: EndingOptions & { readonly force: boolean },
   /** Returns a note on what `wn up` has done, if the workspace was up. */
-  endBackgroundSync: (context: Context, repository: Repository) => Promise<string | null>,
+  endBackgroundSync: (context: Context, repository: Repository) => Promise<UserText | null>,
 ): Promise<Outcome<LeaveResult>> {
   const repository = await openCurrentRepository(context);
   const hasRight = (): boolean => repository.replica.author.held.length > 0;

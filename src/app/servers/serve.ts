@@ -4,7 +4,9 @@
  */
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { SERVE_DRAIN_MS } from '../../core/limits.js';
+import { say } from '../../core/phrase.js';
 import type { CallerHandlers } from '../../node/net/acceptedCallers.js';
 import { FramedChannel } from '../../node/net/framing.js';
 import { readConfig } from '../../repo/config/api.js';
@@ -87,7 +89,7 @@ async function readLanKey(context: Context, location: RepositoryLocation): Promi
   const key = await withRepositoryAt(context, location, async ({ replica }) => lanKeyOf(replica));
   if (key !== null) return key;
   throw new WnError('unreachable', 'this copy has no history yet', {
-    hint: 'members recognise each other by shared history; first fetch it: wn pull',
+    hint: say`members recognise each other by shared history; first fetch it: ${wn('pull')}`,
   });
 }
 
@@ -134,7 +136,7 @@ function createCopyHost(context: Context, folder: string | undefined): WorkingCo
   if (location !== null) return new WorkingCopyHost(context, location);
   // Clients, also older ones, look for these words in what ssh prints. Newer ones show “no workspace”.
   throw new WnError('no_repository', `no wn repository at ${folder}`, {
-    hint: 'correct the path in the address: wn remote add NAME ADDRESS',
+    hint: say`correct the path in the address: ${wn('remote add', ['NAME', 'ADDRESS'])}`,
   });
 }
 

@@ -18,7 +18,7 @@ import { WnError } from '../../core/errors.js';
 import type { Environment } from '../../core/ports.js';
 import { gitFolder, gitWorkTreeRoot, sharedGitFolder } from '../../node/workDir/gitCheckout.js';
 import { utf8 } from '../../core/bytes.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import {
   ensureFolderDurably,
@@ -187,7 +187,7 @@ export function checkWorkspaceIsThere({ root, data }: RepositoryLocation): void 
 
 export function missingWorkspaceError(root: string): WnError {
   return new WnError('no_repository', `there is no workspace at ${root} any more`, {
-    hint: 'no file was deleted on other devices; bring the folder back, or run wn up at its new place',
+    hint: say`no file was deleted on other devices; bring the folder back, or run ${elsewhere(wn('up'))} at its new place`,
   });
 }
 

@@ -3,9 +3,12 @@ import { readFileSync } from 'node:fs';
 import { rootCap, type SignedCap } from '../../caps/cap.js';
 import { parseRecoveryKey } from '../../caps/recovery.js';
 import { capOfEnrolment } from '../../caps/roster/roster.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { commandName } from '../../core/hints/commandName.js';
 import { signerFromSeed, type Signer } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Context } from './context.js';
@@ -42,7 +45,7 @@ export function checkRecoveryKey(replica: Replica, { ws, key }: RecoveryFile): R
   if (ws === replica.ws && genesis === null) {
     throw new WnError('not_found', 'the history of this workspace is not here yet', {
       safe: 'nothing was changed',
-      hint: 'run it in a copy that has it, or restore one: wn restore-backup FILE DIR',
+      hint: say`run it in a copy that has it, or restore one: ${wn('restore-backup', ['FILE', 'DIR'])}`,
     });
   }
   const { roster } = replica.authority;
@@ -54,7 +57,7 @@ export function checkRecoveryKey(replica: Replica, { ws, key }: RecoveryFile): R
     const what = isEnded ? 'is no longer valid' : 'isn’t known here';
     const next = isEnded
       ? 'use the present one'
-      : 'if the owners have chosen it, first run wn pull';
+      : say`if the owners have chosen it, first run ${wn('pull')}`;
     throw new WnError('denied', `that recovery key ${what}`, {
       safe: 'nothing was changed',
       hint: next,
@@ -75,7 +78,7 @@ function readText(file: string): string {
   } catch (cause) {
     throw new WnError('not_found', `the recovery key can’t be read: ${file}`, {
       safe: 'nothing was changed',
-      hint: 'name the file that wn init wrote',
+      hint: `name the file that ${commandName('init')} wrote`,
       cause,
     });
   }

@@ -25,6 +25,7 @@ import { foldedName } from '../../caps/roster/records.js';
 import { rightInProse } from '../render/memberWords.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
+import { commandName } from '../../core/hints/commandName.js';
 
 const OTHERS_LISTED_MAX = 5;
 
@@ -60,10 +61,10 @@ export async function offerToBeginMembers(
     if (out.style.isPlain)
       out.nextStep('For another name, answer no, and run', wn('member init', { name: 'NAME' }));
     await context.stderr.write(out.content());
-    const question = { text: 'Begin with these members', flag: 'wn member init' };
+    const question = { text: 'Begin with these members', flag: commandName('member init') };
     if (await context.prompter.confirm({ ...context, interactive: true }, question)) return true;
     throw new WnError('interrupted', 'nothing was changed', {
-      hint: 'to choose names and devices, see: wn member init --help',
+      hint: say`to choose names and devices, see: ${wn('member init', { help: true })}`,
     });
   };
   // In a script, nobody sees the name first, and the login is often a runner's. Scripts also
@@ -115,7 +116,7 @@ export function renderMemberPlan(
     else
       out.prose`no member, and ends with its maker’s right: ${holderText(right)}, ${rightText(right, out.style.time)}`;
   if (others.length > OTHERS_LISTED_MAX)
-    out.prose`and ${others.length - OTHERS_LISTED_MAX} more: wn cap list`;
+    out.prose`and ${others.length - OTHERS_LISTED_MAX} more: ${wn('cap list')}`;
   if (unfit !== undefined)
     out.prose`no person holds the key of ${firstFew(unfit)}, so it doesn’t become a device of an admin or owner`;
   if (unreached !== undefined)
@@ -123,7 +124,7 @@ export function renderMemberPlan(
   if (persons.filter(({ kind, devices }) => kind === 'person' && devices.length === 1).length > 1) {
     const flag = '--person NAME=DEVICE,DEVICE';
     const [how, what] = isOffer
-      ? ['answer no, and run:', 'wn member init --person NAME=DEVICE,DEVICE']
+      ? ['answer no, and run:', wn('member init', { person: 'NAME=DEVICE,DEVICE' })]
       : ['say so with', flag];
     if (isPlain)
       out.nextStep(

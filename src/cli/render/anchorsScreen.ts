@@ -64,7 +64,7 @@ export function renderAnchorsScreen(
     ({ state, address }) => state === 'unreachable' && address !== '',
   );
   if (isOneSilent && !needsRecovery && !forked)
-    out.nextStep('If one has moved, or is lost for good', 'wn help anchors');
+    out.nextStep('If one has moved, or is lost for good', wn('help', ['anchors']));
 }
 
 /** `remote` leads to that copy. */

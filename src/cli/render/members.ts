@@ -10,8 +10,8 @@ import { countWithNoun, firstFew } from '../../app/results/counted.js';
 import { hasUsualRights, roleText } from '../../app/results/memberTerms.js';
 import { holderText } from '../../app/rights/holders.js';
 import type { OtherRight } from '../../app/rights/otherRights.js';
-import { visibleWidth } from '../../core/text/wrapMessage.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { visibleWidth } from '../../core/hints/wrapMessage.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say, joinTexts, type UserText } from '../../core/phrase.js';
 import { PLAIN_STYLE, TextOutput, type Style } from '../output.js';
 import type { RemoteNames } from '../../app/remotes/remoteNames.js';
@@ -69,7 +69,7 @@ export function renderUnusualRights(members: readonly MemberResult[], out: TextO
   const names = namesInProse(unusual.map(({ name }) => name));
   out.nextStep(
     `To see how the rights of ${names} differ from the role`,
-    'wn member list --verbose',
+    wn('member list', { verbose: true }),
   );
 }
 
@@ -113,9 +113,9 @@ export function renderEnded(
   const shown = result.vote === undefined ? result : { ...result, dryRun: true as const };
   renderEnding(shown, out, options);
   if (result.keptServers !== undefined)
-    out.prose`these copies on servers ${shown.dryRun ? 'would stay' : 'stay'}, as members of their own: ${firstFew(result.keptServers)}; to end one: wn member remove NAME`;
+    out.prose`these copies on servers ${shown.dryRun ? 'would stay' : 'stay'}, as members of their own: ${firstFew(result.keptServers)}; to end one: ${wn('member remove', ['NAME'])}`;
   if (result.endsRecoveryKey === true)
-    out.prose`the recovery key ${shown.dryRun ? 'would end' : 'has ended'}, because its maker may have kept a copy; an owner makes a new one: wn member recovery-key --out FILE`;
+    out.prose`the recovery key ${shown.dryRun ? 'would end' : 'has ended'}, because its maker may have kept a copy; an owner makes a new one: ${wn('member recovery-key', { out: 'FILE' })}`;
   renderLasting(result, out);
 }
 
@@ -129,13 +129,13 @@ function renderLasting(
     out.prose`  ${out.style.time(time)} ${text}${undo.length === 0 ? '' : say`; to take that back: ${joinTexts(undo, ' && ')}`}`;
   if (exposedRecoveryKey === undefined) return;
   const why = exposedRecoveryKey === 'made' ? 'was made on that device' : 'was used since then';
-  out.prose`the recovery key ${why}, and still gives full control; if a thief may have it, an owner must replace it now: wn member recovery-key --out FILE`;
+  out.prose`the recovery key ${why}, and still gives full control; if a thief may have it, an owner must replace it now: ${wn('member recovery-key', { out: 'FILE' })}`;
 }
 
 export function renderDelivery(result: RosterEndingResult, out: TextOutput): void {
   if (renderNotDone(result, out) || result.unsent === undefined) return;
-  if (out.style.isPlain) out.nextStep(`To tell ${namesInProse(result.unsent)}`, 'wn sync');
-  else out.prose`not yet sent to ${firstFew(result.unsent)}; next: wn sync`;
+  if (out.style.isPlain) out.nextStep(`To tell ${namesInProse(result.unsent)}`, wn('sync'));
+  else out.prose`not yet sent to ${firstFew(result.unsent)}; next: ${wn('sync')}`;
 }
 
 /** Doesn't suggest removing one of `keptMembers`. */
@@ -154,7 +154,7 @@ export function renderRemoval(
   else if (otherDevices !== undefined)
     out.prose`${member} stays a member, with ${firstFew(otherDevices.map(holderText))}${removal === null ? '' : say`; to end that: ${removal}`}`;
   if (addedTo !== undefined)
-    out.prose`what it has added to ${firstFew(addedTo)} stays; if a thief may have done that, check: wn device list`;
+    out.prose`what it has added to ${firstFew(addedTo)} stays; if a thief may have done that, check: ${wn('device list')}`;
   renderLeftovers(member, result, out);
   renderDelivery(result, out);
 }
@@ -180,7 +180,7 @@ export function renderLeftovers(
   out: TextOutput,
 ): void {
   if (letIn !== undefined)
-    out.prose`these members stay, and wn can’t know whether they are machines of ${member}: ${firstFew(letIn, LET_IN_NAMED_MAX)}; to end one: wn member remove NAME`;
+    out.prose`these members stay, and wn can’t know whether they are machines of ${member}: ${firstFew(letIn, LET_IN_NAMED_MAX)}; to end one: ${wn('member remove', ['NAME'])}`;
   for (const name of knownSecrets.slice(0, DEVICES_NAMED_MAX))
     out.prose`${member} has made the secret of ${name}, and may still have it; to replace it: ${wn('member invite', [name], { out: 'FILE' })}`;
   if (knownSecrets.length > DEVICES_NAMED_MAX)
@@ -200,7 +200,10 @@ export function invitationLines(
   const until = expires === null ? '' : `, until ${time(expires)}`;
   const where = file === null ? '' : ` in ${folder(file)}`;
   if (kind !== 'ci')
-    return [terms, `the invitation${where} works once${until}; on the new device: wn join FILE`];
+    return [
+      terms,
+      say`the invitation${where} works once${until}; on the new device: ${elsewhere(wn('join', ['FILE']))}`,
+    ];
   const old = say`older secrets still work; once the jobs have this one: ${wn('member set', [name], { 'end-old-secrets': true })}`;
   return [
     terms,

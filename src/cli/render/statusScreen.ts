@@ -101,7 +101,7 @@ export function renderRemoteSummary(
     else if (refusedAt !== undefined) {
       const isNew = group.every(({ lastOkAt }) => lastOkAt === null);
       const otherCause = isNew ? newAnchorHintSuffix(group[0]!) : '';
-      out.prose`${mark} This device is refused by ${names}; ask for a new right: wn request${otherCause}`;
+      out.prose`${mark} This device is refused by ${names}; ask for a new right: ${wn('request')}${otherCause}`;
     } else out.prose`${mark} The last sync with ${names} failed: ${failure!.message}`;
     if (group.every(({ ahead }) => ahead > 0)) out.prose`  ${unsentText(group)} to send there.`;
   }

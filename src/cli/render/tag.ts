@@ -8,6 +8,7 @@ import { countWithNoun, timeAgoText } from '../../app/results/counted.js';
 import { shortStateId } from '../../core/text/tagName.js';
 import { rivalsAdvice, type TagMoveResult } from '../../app/results/tag.js';
 import type { TextOutput } from '../output.js';
+import { wn } from '../../core/hints/commandLine.js';
 
 /** One row for each move, which begins with its label. */
 export function renderTagMoves(
@@ -32,7 +33,7 @@ export function renderTagDetails(tag: TagDetails, out: TextOutput): void {
   out.line`${out.style.bold(`tag ${name}`)}: ${what}`;
   if (missing > 0) out.line`this copy lacks the content of ${countWithNoun(missing, 'large file')}`;
   if (revoked > 0)
-    out.line`it keeps ${countWithNoun(revoked, 'commit')} that a revocation has voided since: wn quarantine list`;
+    out.line`it keeps ${countWithNoun(revoked, 'commit')} that a revocation has voided since: ${wn('quarantine list')}`;
   if (tag.purged) out.line('a purge has removed or replaced files in it');
   const [rivals = null] = rivalsAdvice(tag).map(adviceText);
   if (rivals !== null) out.line`${rivals}`;

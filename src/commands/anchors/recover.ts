@@ -91,7 +91,7 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
       return;
     }
     out.line`the group goes on from entry ${upTo}; this copy decides alone`;
-    out.line('next: wn anchors add URL, for each anchor; wn sync tells the others');
+    out.line`next: ${wn('anchors add', ['URL'])}, for each anchor; ${wn('sync')} tells the others`;
   }
 
   private renderOutcome(isDryRun: boolean, out: TextOutput): void {

@@ -17,6 +17,7 @@ import type { Remote } from '../../repo/config/api.js';
 import { joinTexts, say } from '../../core/phrase.js';
 import { withLoneVoterAsked } from '../../app/anchors/loneVoter.js';
 import { remoteNamesOf, type RemoteNames } from '../../app/remotes/remoteNames.js';
+import { wn } from '../../core/hints/commandLine.js';
 
 export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, GroupCheckResult> {
   static override readonly summary = 'Show who votes, who answers, and who lags';
@@ -94,7 +95,7 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
       !forked &&
       members.some(({ state }) => state === 'unreachable')
     )
-      out.line`if an address has changed: wn anchors add ADDRESS; for a place that is lost for good, see: wn help anchors`;
+      out.line`if an address has changed: ${wn('anchors add', ['ADDRESS'])}; for a place that is lost for good, see: ${wn('help', ['anchors'])}`;
     for (const { file, from, entries } of lost) {
       out.line`the recovered group lacks ${entries} that were decided here, from entry ${from} on: they are void, and kept in ${file}`;
     }

@@ -163,7 +163,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
       const obstacle = findObstacle(replica, name);
       if (obstacle !== null) await this.notice(`${name} can’t start: ${obstacle.text}`);
       const isHereOnly = await fileHasUnsentChanges(replica, shown().path);
-      if (isHereOnly) await this.notice('workers elsewhere get it with the next wn sync');
+      if (isHereOnly) await this.notice(say`workers elsewhere get it with the next ${wn('sync')}`);
       return shown();
     }
     await this.notice(shown().path);

@@ -12,6 +12,7 @@ import { screenPage, screenPageFlags } from '../../cli/render/pages.js';
 import { anchorNamesOf } from '../../app/rights/anchorNames.js';
 import type { RemoteNames } from '../../app/remotes/remoteNames.js';
 import { ownMember } from '../../app/members/names.js';
+import { wn } from '../../core/hints/commandLine.js';
 
 const OTHER_RIGHTS_ON_SCREEN = 10;
 
@@ -57,7 +58,7 @@ export default class MemberList extends WnCommand<typeof MemberList, Members> {
     renderMemberTable(items, out, true, otherRights, this.#anchorNames);
     if (total === 0) out.prose('no member matches');
     if (next !== null)
-      out.prose`${items.length} of ${total}; to search: wn member list TEXT; for all, add --limit 0`;
+      out.prose`${items.length} of ${total}; to search: ${wn('member list', ['TEXT'])}; for all, add --limit 0`;
     const isCut = out.style.isPlain && this.flags.limit !== 0;
     renderOtherRights(otherRights, out, isCut ? OTHER_RIGHTS_ON_SCREEN : Infinity, this.#isOwner);
     if (out.style.isPlain && recoveryKey !== null && this.args.text === undefined)

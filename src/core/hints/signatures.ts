@@ -33,7 +33,7 @@ export interface Signatures {
   'clone': { args: [Word, (Word | undefined)?]; switches: 'grant' | 'install' | 'fresh'; options: 'as' | 'act' | 'path' | 'for' | 'without' | 'config' | 'serve-command' };
   'close': { args: [(PathArgument | undefined)?]; switches: never; options: 'message' | 'm' | 'status' | 'token' | 'timeout' };
   'commit': { args: [...PathArgument[]]; switches: 'strong' | 'edit' | 'e' | 'no-edit' | 'all' | 'a' | 'no-verify' | 'n' | 'allow-empty-message' | 'show-diff' | 'v' | 'resume' | 'drop' | 'force' | 'allow-mass-change' | 'disk-gone' | 'trust-clock'; options: 'message' | 'm' | 'token' | 'timeout' | 'file' | 'F' | 'expect' };
-  'completion': { args: [('bash' | 'zsh' | 'fish')]; switches: never; options: never };
+  'completion': { args: [('bash' | 'zsh' | 'fish')]; switches: never; options: 'line' };
   'config': { args: [(Word | undefined)?, (Word | undefined)?]; switches: 'unset'; options: never };
   'conflicts': { args: [(PathArgument | undefined)?]; switches: 'literal' | 'mergetool' | 'late' | 'strong'; options: 'resolve' | 'tool' | 'field' | 'line' | 'stale-save' | 'token' | 'timeout' | 'limit' | 'n' | 'after' };
   'device list': { args: [(Word | undefined)?]; switches: 'all'; options: 'limit' | 'n' | 'after' };
@@ -122,6 +122,10 @@ export interface Signatures {
   'watch': { args: [...Word[]]; switches: 'once' | 'free'; options: 'since' | 'timeout' | 'exec' };
   'worker': { args: []; switches: 'once' | 'sandbox' | 'sandbox-network'; options: 'queue' | 'slots' | 'job' | 'idle-exit' | 'name' | 'for' | 'engine' | 'http' | 'timeout' };
 }
+
+/** The first words of all commands. */
+// prettier-ignore
+export const COMMAND_WORDS: readonly string[] = ["add","anchor","anchors","audit","backup","batch","blame","board","bundle","cap","claim","clone","close","commit","completion","config","conflicts","device","diff","difftool","doctor","down","engine","export","fsck","gc","help","id","import","init","invite","job","join","leave","list","log","mcp","member","mv","new","note","pair","pull","purge","push","quarantine","ready","receive-copy","recover","redo","reindex","relay","release","remote","renew","request","restore","restore-backup","rev-parse","rm","schedule","serve","set","show","stats","status","strong","sync","tag","unbundle","undo","up","upgrade-format","verify","watch","worker"];
 
 /** Each row has commands for which a flag means the same. */
 // prettier-ignore

@@ -6,6 +6,8 @@
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { WnError } from '../../core/errors.js';
+import { shell, wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { makeFolderDurably } from './durable.js';
 import { toFileError, withFileErrors } from './faults.js';
 import { keepsPermissions } from './probes.js';
@@ -27,7 +29,7 @@ export function checkPrivateFolder(root: string): void {
   checkPrivateMode(root, stat);
   if (isOwner(stat) || process.geteuid?.() === 0) return;
   throw new WnError('unsafe_mode', `'${root}' belongs to another user (${stat.uid})`, {
-    hint: `run the command as its owner, or take it over: sudo chown -R "$USER" ${shellQuoteLiteral(root)}`,
+    hint: say`run the command as its owner, or take it over: ${shell`sudo chown -R "$USER" ${shellQuoteLiteral(root)}`}`,
     details: { uid: stat.uid },
   });
 }
@@ -40,7 +42,7 @@ export function checkOwner(root: string): void {
   if (isWritableAsOwner(root)) return;
   const stat = statRoot(root);
   throw new WnError('unsafe_mode', `'${root}' belongs to another user (${stat.uid}); not written`, {
-    hint: `run the command as its owner: sudo -u '#${stat.uid}' …`,
+    hint: say`run the command as its owner: ${shell`sudo -u '#${stat.uid}' …`}`,
     details: { uid: stat.uid },
   });
 }
@@ -95,13 +97,10 @@ export function checkPrivateMode(path: string, stat: fs.Stats): void {
   });
 }
 
-function closingHint(quotedPath: string, stat: fs.Stats): string {
-  if (stat.isDirectory()) return `chmod 700 ${quotedPath}`;
-  if (isOwner(stat) || process.geteuid?.() === 0) return `chmod 600 ${quotedPath}`;
-  return (
-    'if it is a secret of Kubernetes, give it defaultMode: 0400, and give the pod an fsGroup; ' +
-    `otherwise: sudo chown "$USER" ${quotedPath} && chmod 600 ${quotedPath}`
-  );
+function closingHint(quotedPath: string, stat: fs.Stats): UserText {
+  if (stat.isDirectory()) return shell`chmod 700 ${quotedPath}`;
+  if (isOwner(stat) || process.geteuid?.() === 0) return shell`chmod 600 ${quotedPath}`;
+  return say`if it is a secret of Kubernetes, give it defaultMode: 0400, and give the pod an fsGroup; otherwise: ${shell`sudo chown "$USER" ${quotedPath} && chmod 600 ${quotedPath}`}`;
 }
 
 /** Throws `unsafe_mode` if the secret `file` is on a disk without permissions, such as FAT. */
@@ -121,7 +120,7 @@ function statRoot(root: string): fs.Stats {
   }
   if (stat?.isDirectory() !== true) {
     throw new WnError('no_repository', `no workspace at '${root}'`, {
-      hint: stat === undefined ? 'wn init' : 'move that file away, then: wn init',
+      hint: stat === undefined ? wn('init') : say`move that file away, then: ${wn('init')}`,
     });
   }
   return stat;

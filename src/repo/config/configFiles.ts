@@ -7,8 +7,10 @@ import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checke
 import { orNull, tryOr, WnError } from '../../core/errors.js';
 import { fromHex, toHex, utf8 } from '../../core/bytes.js';
 import { decodeCap, encodeCap, type SignedCap } from '../../caps/cap.js';
+import { wn } from '../../core/hints/commandLine.js';
 import type { DeviceId, Epoch, NodeId, WorkspaceId } from '../../core/model/ids.js';
 import { NEWEST_FORMAT } from '../../core/model/op.js';
+import { say } from '../../core/phrase.js';
 import type { Storage } from '../../core/ports.js';
 import {
   readConfigBytes,
@@ -16,8 +18,6 @@ import {
   writeSpareConfig,
   type ConfigSource,
 } from './spareConfig.js';
-import { wn } from '../../core/hints/commandLine.js';
-import { say } from '../../core/phrase.js';
 
 export const REPOSITORY_FORMAT_LINE = 'wn repository 1\n';
 /** The second line of the file `format` in a copy with `receive.tag`. */
@@ -137,14 +137,16 @@ export async function checkRepositoryFormat(storage: Storage): Promise<void> {
   if (bytes === null) {
     throw new WnError('no_repository', 'the data folder here (.wn) holds no workspace', {
       hint: (await isFormatLost(storage))
-        ? 'it has a history, but no file named format; run: wn fsck --repair'
+        ? say`it has a history, but no file named format; run: ${wn('fsck', { repair: true })}`
         : say`move it away; then, to make one here: ${wn('init')}; to join one: ${wn('join', ['INVITATION'])}`,
     });
   }
   const line = Buffer.from(bytes).toString('utf8');
   if (isKnownFormatLine(line)) return;
   const version = versionInLine(line);
-  const ifDamaged = isFormatDamaged(storage) ? '; if the file is damaged: wn fsck --repair' : '';
+  const ifDamaged = isFormatDamaged(storage)
+    ? say`; if the file is damaged: ${wn('fsck', { repair: true })}`
+    : '';
   throw new WnError(
     'unknown_format',
     version === null
@@ -152,7 +154,7 @@ export async function checkRepositoryFormat(storage: Storage): Promise<void> {
       : `this copy has format ${version}; this wn reads formats 1 to ${NEWEST_FORMAT}`,
     {
       safe: 'nothing was changed',
-      hint: `use the version of wn that wrote it, or a newer one${ifDamaged}`,
+      hint: say`use the version of wn that wrote it, or a newer one${ifDamaged}`,
     },
   );
 }
@@ -164,13 +166,13 @@ export async function readConfig(storage: Storage): Promise<Config> {
   const otherwise =
     readSpareConfig(storage) === null
       ? 'restore it from a backup, or join the workspace again'
-      : 'or go back to the last valid one: wn fsck --repair';
+      : say`or go back to the last valid one: ${wn('fsck', { repair: true })}`;
   throw new WnError(
     'damage',
     value === null
       ? 'the file config of this copy can’t be read'
       : `the config file of this copy is wrong: ${whyInvalidConfig(value)}`,
-    { safe: 'nothing was changed', hint: `correct .wn/config, ${otherwise}` },
+    { safe: 'nothing was changed', hint: say`correct .wn/config, ${otherwise}` },
   );
 }
 

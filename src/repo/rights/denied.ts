@@ -3,10 +3,11 @@ import { RIGHT_BITS, hasRights, rightsAsTyped } from '../../caps/acts.js';
 import { isRunnerCap } from '../../caps/cap.js';
 import type { RosterMember } from '../../caps/roster/records.js';
 import { ROLE_RIGHTS } from '../../caps/roster/terms.js';
+import { commandName } from '../../core/hints/commandName.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { withHint, WnError, hasReason, safeAndNext } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
-import { elsewhere, wn, type CommandFlags } from '../../core/hints/commandLine.js';
+import { elsewhere, shell, wn, type CommandFlags } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { Authority } from './authority.js';
 import { guestTicketOf, memberOfDevice } from './memberOf.js';
@@ -19,10 +20,10 @@ export function checkSignerOwnsCopy(
   if (signer?.publicKey === device) return;
   const [ask, file] = authority.roster.isStarted
     ? [
-        'ask an admin for an invitation (wn member invite NAME, or wn member add NAME for a new person)',
+        say`ask an admin for an invitation (${elsewhere(wn('member invite', ['NAME']))}, or ${elsewhere(wn('member add', ['NAME']))} for a new person)`,
         'FILE',
       ]
-    : ['ask a member for a ticket (wn invite)', 'TICKET'];
+    : [say`ask a member for a ticket (${elsewhere(wn('invite'))})`, 'TICKET'];
   throw new WnError('denied', "this folder is another device's copy of the workspace", {
     safe: 'nothing was written',
     hint: say`${ask}, and make a copy for this device with it: ${elsewhere(wn('join', [file, 'NEW-FOLDER']))}; after a new installation, name this folder instead`,
@@ -45,7 +46,7 @@ export interface NeededRights {
 export function denied(why: string, here?: DeviceInWorkspace, needed?: NeededRights): WnError {
   const next =
     (here && howMemberGetsRight(here, needed)) ??
-    'ask a member for a ticket (wn invite --act …) and use it here (wn join TICKET), or send that member the line that wn request prints';
+    say`ask a member for a ticket (${shell`${commandName('invite')} --act …`}) and use it here (${wn('join', ['TICKET'])}), or send that member the line that ${wn('request')} prints`;
   return new WnError('denied', why, {
     safe: 'nothing was written',
     hint: next,
@@ -79,17 +80,19 @@ export function howMemberGetsRight(
   if (!authority.roster.isStarted) return null;
   const key = authority.roster.key(device);
   const member = memberOfDevice(authority, device)?.member;
-  const change = (one: RosterMember): string => changeCommand(one, needed, ports?.clock.wallMs());
+  const change = (one: RosterMember): UserText => changeCommand(one, needed, ports?.clock.wallMs());
   if (member?.kind === 'ci') return howCiSystemGetsRight(member, change(member));
   if (key === null || member === undefined)
     return isUnattended(authority, device)
       ? null
-      : askForInvitation('wn member add NAME, or wn member invite NAME for a member’s device');
+      : askForInvitation(
+          say`${elsewhere(wn('member add', ['NAME']))}, or ${elsewhere(wn('member invite', ['NAME']))} for a member’s device`,
+        );
   const { name, kind, removedMs } = member;
   // An anchor has only one device, and so gets no invitation.
   const invite = kind === 'person' && removedMs === null ? wn('member invite', [name]) : null;
   if (key.endedMs !== null)
-    return say`${removedMs === null ? 'this device' : name} was removed; ${askForInvitation(invite ?? 'wn member add NAME')}`;
+    return say`${removedMs === null ? 'this device' : name} was removed; ${askForInvitation(invite ?? elsewhere(wn('member add', ['NAME'])))}`;
   const again = invite === null ? '' : say`, or invite this device again (${invite})`;
   return say`see what ${name} may do: ${wn('member list', [name])}; an admin can change that (${change(member)})${again}; to fetch such a change: ${wn('sync')}`;
 }
@@ -99,8 +102,8 @@ function changeCommand(
   { name, kind, terms }: RosterMember,
   needed: NeededRights,
   nowMs = 0,
-): string {
-  const set = (flags: CommandFlags<'member set'>): string =>
+): UserText {
+  const set = (flags: CommandFlags<'member set'>): UserText =>
     elsewhere(wn('member set', [name], flags));
   if ((terms.exp ?? Infinity) <= nowMs)
     return set({ expires: hasRights(terms.act, RIGHT_BITS.vote) ? '0' : '90d' });
@@ -115,16 +118,16 @@ function changeCommand(
 }
 
 /** A secret keeps the rights with which it was made, so a changed role needs a new secret. */
-function howCiSystemGetsRight({ name, removedMs }: RosterMember, change: string): string {
+function howCiSystemGetsRight({ name, removedMs }: RosterMember, change: UserText): UserText {
   const how =
     removedMs === null
-      ? `an admin can change what ${name} may do (${change}), and make a new secret (${elsewhere(wn('member invite', [name]))})`
-      : `${name} was removed; ask an admin for a new secret (wn member add NAME --ci)`;
-  return `${how}; then make a new copy, in a CI job: wn join FILE DIR --as NAME; on a server: wn join FILE DIR`;
+      ? say`an admin can change what ${name} may do (${change}), and make a new secret (${elsewhere(wn('member invite', [name]))})`
+      : say`${name} was removed; ask an admin for a new secret (${elsewhere(wn('member add', ['NAME'], { ci: true }))})`;
+  return say`${how}; then make a new copy, in a CI job: ${elsewhere(wn('join', ['FILE', 'DIR'], { as: 'NAME' }))}; on a server: ${elsewhere(wn('join', ['FILE', 'DIR']))}`;
 }
 
 function askForInvitation(command: UserText): UserText {
-  return say`ask an admin for an invitation (${command}), and use it here: wn join FILE`;
+  return say`ask an admin for an invitation (${command}), and use it here: ${wn('join', ['FILE'])}`;
 }
 
 /** True for a runner, an agent or a browser. */

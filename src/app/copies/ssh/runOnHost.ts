@@ -10,6 +10,9 @@ import {
   receivedHint,
   type ErrorCode,
 } from '../../../core/errors.js';
+import { wn } from '../../../core/hints/commandLine.js';
+import { commandName } from '../../../core/hints/commandName.js';
+import { say } from '../../../core/phrase.js';
 import { noteNeedsLauncher } from '../../../node/ssh/launchedHosts.js';
 import {
   commandLine,
@@ -92,9 +95,9 @@ export async function runWordsOnHost<Result>(
   }
   if (result !== undefined) return result as Result;
   if (!SERVE_OUTPUT.test(`${stdout}\n${stderr}`)) throw noWnAnswerError(host, remote, stderr);
-  throw new WnError('denied', `your SSH key may only run wn serve on ${host}`, {
+  throw new WnError('denied', `your SSH key may only run ${commandName('serve')} on ${host}`, {
     safe: 'nothing was changed',
-    hint: 'such a key can’t make a copy or get a right; use a login that may run commands, or ask a member for a right: wn request',
+    hint: say`such a key can’t make a copy or get a right; use a login that may run commands, or ask a member for a right: ${wn('request')}`,
     details: { host, reason: 'restricted_key' },
   });
 }
