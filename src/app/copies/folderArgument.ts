@@ -23,6 +23,6 @@ export function checkIsFolder(text: string | undefined): void {
   if (text === undefined || !looksLikeAddress(text)) return;
   throw new WnError('usage', `${text} is an address, and this command needs a local folder`, {
     safe: 'nothing was changed',
-    hint: say`for a folder of that name, write ${shellQuoteIfNeeded(`./${text}`)}; to copy a workspace to a host: ${wn('clone', ['FOLDER', 'HOST:DIR'])}`,
+    hint: say`for a folder of that name, write ${shellQuoteIfNeeded(`./${text}`)}; to copy a workspace to a host: ${wn('clone', ['FOLDER', 'HOST:DIR'], { as: null })}`,
   });
 }

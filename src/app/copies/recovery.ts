@@ -51,7 +51,7 @@ export async function regainRightsIn(
   if (replica.device !== aud) {
     throw new WnError('exists', `${location.root} is another device’s copy`, {
       safe: 'nothing was changed',
-      hint: say`first make a copy for this device: ${wn('backup', ['FILE'])}, then ${wn('restore-backup', ['FILE', 'DIR'])}`,
+      hint: say`first make a copy for this device: ${wn('backup', ['FILE'])}, then ${wn('restore-backup', ['FILE', 'DIR'], { C: null })}`,
     });
   }
   // All rights from another source aren't enough: only a capability issued by the recovery key is

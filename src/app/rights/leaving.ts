@@ -3,6 +3,7 @@
  * remotes know.
  */
 import { hasCode, WnError, rethrowIfBug } from '../../core/errors.js';
+import type { UserText } from '../../core/phrase.js';
 import type { Context } from '../workspace/context.js';
 import { resultOf, ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
 import { remoteStatuses } from '../remotes/remotes.js';

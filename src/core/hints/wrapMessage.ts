@@ -4,8 +4,8 @@ import { escapeTerminal } from '../text/escapeTerminal.js';
 
 /** A narrower window is probably a terminal that doesn't know its size. */
 const COLUMNS_MIN = 20;
-/** Up to a semicolon outside of quotes. */
-const SHELL_COMMAND = /^(?:\\.|'[^']*'|"[^"]*"|[^;])+/;
+/** Up to the end of the clause, outside of quotes. */
+const SHELL_COMMAND = /^(?:\\.|'[^']*'|"[^"]*"|(?![,:] )[^;])+/;
 // eslint-disable-next-line no-control-regex -- colours take no room
 const COLOUR = /\u001b\[\d+m/g;
 
@@ -41,7 +41,7 @@ export function visibleWidth(text: string): number {
 
 /**
  * Words and commands, with the spaces after them. A stored or received text doesn't say where its
- * commands end, so each stays whole as far as a shell would read it.
+ * commands end, so each stays whole up to the end of its clause.
  */
 function* unbreakablePieces(text: string, commands: Iterable<string>): Generator<string> {
   const named = Array.from(commands, escapeTerminal).filter((command) => text.includes(command));
