@@ -40,6 +40,7 @@ export default class Backup extends WnCommand<typeof Backup, BackupResult> {
     renderOldVersionsLeftOut(result, out);
     if (missing > 0)
       out.prose`${out.style.yellow('!')} ${countWithNoun(missing, 'chunk')} of files are missing here and in the backup`;
-    if (out.style.isPlain) out.nextStep('To bring it back', wn('restore-backup', ['FILE', 'DIR']));
+    if (out.style.isPlain)
+      out.nextStep('To bring it back', wn('restore-backup', ['FILE', 'DIR'], { C: null }));
   }
 }

@@ -131,7 +131,7 @@ async function* records(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
   let buffer = await readAtLeast(source, new Uint8Array(), MAGIC.byteLength);
   checkMagic(buffer.subarray(0, MAGIC.byteLength), 'bundle', {
     newer: 'unbundle it with the version of wn that made it, or a newer one',
-    other: say`to make a bundle: ${wn('bundle', ['FILE'])}; to read a backup: ${wn('restore-backup', ['FILE', 'DIR'])}`,
+    other: say`to make a bundle: ${wn('bundle', ['FILE'])}; to read a backup: ${wn('restore-backup', ['FILE', 'DIR'], { C: null })}`,
   });
   let at = MAGIC.byteLength;
   for (;;) {

@@ -13,12 +13,12 @@ const SCENARIOS_IN_CI = 8;
 const WITHOUT_WORKSPACE = ['anchor', 'completion', 'help', 'join', 'relay', 'restore-backup'];
 const ON_WORKSPACE = COMMAND_WORDS.filter((word) => !WITHOUT_WORKSPACE.includes(word));
 const TO_TYPE = new RegExp(
-  `(?:(?<!^wn):|\\b(?:run|see|then|or|with)) +wn (?:${ON_WORKSPACE.join('|')})(?![\\w-]| doesn’t)`,
+  `(?:(?<!^wn):|\\b(?:run|see|then|or|with)) +wn (?:${ON_WORKSPACE.join('|')})(?![\\w-]| doesn’t| prints| /)`,
   'gm',
 );
 /** How a hint says that its command is for somebody else, or for another copy. */
 const ELSEWHERE =
-  /\b(admin\w*|owner|members?|there|where the|in a copy|on (a|the|your|other) \w+)\b/i;
+  /\b(admin\w*|owner|members?|there|where the|in a copy|on (a|another|the|your|other) \w+|[io]n each|that device|somebody|ask \w+ to|ask for a (ticket|new one))\b/i;
 
 class HostInOtherWorkspace extends SimulatedHost {
   readonly strayHints = new Set<string>();

@@ -63,7 +63,7 @@ async function checkSource(context: Context, endpoint: Endpoint, ws: WorkspaceId
     const what = storage === null ? 'find devices without a copy' : 'fetch from a storage';
     throw new WnError('usage', `the recovery key can’t ${what}`, {
       safe: 'nothing was changed',
-      hint: say`name an anchor or an SSH server, or run ${elsewhere(wn('recover', { key: 'FILE' }))} in a copy that is left; to make a copy from a backup: ${wn('restore-backup', ['FILE', 'DIR'])}`,
+      hint: say`name an anchor or an SSH server, or run ${elsewhere(wn('recover', { key: 'FILE' }))} in a copy that is left; to make a copy from a backup: ${wn('restore-backup', ['FILE', 'DIR'], { C: null })}`,
     });
   }
   const local = folder === null ? null : repositoryLocationAt(folder);

@@ -8,7 +8,7 @@ import { wn } from '../../core/hints/commandLine.js';
 import { commandName } from '../../core/hints/commandName.js';
 import { SERVE_DRAIN_MS } from '../../core/limits.js';
 import type { DeviceId, WorkspaceId } from '../../core/model/ids.js';
-import { say } from '../../core/phrase.js';
+import { printText, say, type UserText } from '../../core/phrase.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { backOffMs, type BackOff } from '../../core/retry.js';
 import { WakeableSleep } from '../../core/wakeUp.js';
@@ -240,7 +240,8 @@ class UpProcess {
         const wanted = this.listenAddress === null ? null : parseListenAddress(this.listenAddress);
         const listen = this.listening?.listener.place ?? wanted;
         const own = this.options.isService ? withLoginVariables(context, root) : context;
-        const log = (text: string): void => this.log(`${root}: ${text}`);
+        const log = (text: UserText): void =>
+          this.log(`${root}: ${printText(text, { directory: root })}`);
         slot.workspace = await UpWorkspace.open(own, location, { listen, log });
         if (slot.error !== null) log('syncs again');
         slot.error = null;

@@ -5,7 +5,7 @@ import { WnError, rethrowIfBug, messageAndHint } from '../../core/errors.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { commandName } from '../../core/hints/commandName.js';
 import type { SecureChannel } from '../../core/ports.js';
-import { printText, say } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { HostPort } from '../../node/net/tcp.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { WayName } from '../live/followSessions.js';
@@ -47,7 +47,7 @@ const LAST_PUSH_MS = 1_000;
 
 export interface UpWorkspaceOptions {
   readonly listen: HostPort | null;
-  readonly log: (text: string) => void;
+  readonly log: (text: UserText) => void;
 }
 
 export class UpWorkspace {
@@ -184,7 +184,7 @@ export class UpWorkspace {
     const { context, live, links, options } = this;
     live.problems.listen((problem) => {
       const subject = problem?.kind === 'remote' ? `${problem.subject}: ` : '';
-      if (problem !== null) options.log(subject + printText(messageAndHint(problem)));
+      if (problem !== null) options.log(say`${subject}${messageAndHint(problem)}`);
       this.changed();
     });
     await live.commit(() => tryIntroduceDevice(context, live.repository));
@@ -215,8 +215,8 @@ export class UpWorkspace {
     }).start();
     watchPurges(live);
     watchTakenOut(live, options.log);
-    watchPrivacyChanges(live, (text) => options.log(printText(text)));
-    watchDamage(live, (text) => options.log(printText(text)));
+    watchPrivacyChanges(live, options.log);
+    watchDamage(live, options.log);
     watchVoidDecisions(live, options.log);
     leaveStartingPoints(live);
     await this.saveState();

@@ -45,7 +45,7 @@ export function checkRecoveryKey(replica: Replica, { ws, key }: RecoveryFile): R
   if (ws === replica.ws && genesis === null) {
     throw new WnError('not_found', 'the history of this workspace is not here yet', {
       safe: 'nothing was changed',
-      hint: say`run it in a copy that has it, or restore one: ${wn('restore-backup', ['FILE', 'DIR'])}`,
+      hint: say`run it in a copy that has it, or restore one: ${wn('restore-backup', ['FILE', 'DIR'], { C: null })}`,
     });
   }
   const { roster } = replica.authority;

@@ -1,5 +1,6 @@
 /** The arguments and flags of push, pull and sync. `synchronise` does the work. */
 import type { InferredFlags } from '@oclif/core/interfaces';
+import { wn } from '../../core/hints/commandLine.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { Args, Flags, WnCommand, type Outcome, type TextOutput } from '../command.js';
 import type { CommandContext } from '../context.js';
@@ -141,12 +142,8 @@ export abstract class ExchangeCommand<More = never> extends WnCommand<
 
   protected render(result: ExchangeReport, out: TextOutput): void {
     if (!('dryRun' in result)) return renderSyncResult(result, out);
-    const { mode, args } = this;
-    const scope = [
-      ...(args.remote ?? []),
-      ...['lan', 'all'].filter((name) => this.has(name)).map((name) => `--${name}`),
-    ];
-    renderDryRun(result, ['wn', mode, ...scope].join(' '), out);
+    const flags = { lan: this.has('lan'), all: this.has('all'), 'dry-run': true, p: true };
+    renderDryRun(result, wn(this.mode, this.args.remote ?? [], flags), out);
   }
 }
 

@@ -2,14 +2,15 @@
 import { authorText } from '../../app/results/authorship.js';
 import { countWithNoun, firstFew } from '../../app/results/counted.js';
 import type { ChangesOfAuthor, DryRunResult, HistoryOnlyFile } from '../../app/history/dryRun.js';
+import type { UserText } from '../../core/phrase.js';
 import { wn, asTyped, workspacePath } from '../../core/hints/commandLine.js';
 import type { TextOutput } from '../output.js';
 import { renderFileChange } from './changes.js';
 import { renderFileRows, type FileRow } from './fileRows.js';
 import { remoteText } from './sync.js';
 
-/** `command` is the one that would do it, such as `wn pull usb`. */
-export function renderDryRun(result: DryRunResult, command: string, out: TextOutput): void {
+/** `withPatch` is the user's command with `-p`. */
+export function renderDryRun(result: DryRunResult, withPatch: UserText, out: TextOutput): void {
   const { incoming, outgoing, historyOnly, uncommitted, commits, conflicted, note } = result;
   if (note !== undefined) return out.prose(note);
   const conflicts = new Map(conflicted.map((file) => [file.path, file]));
@@ -47,7 +48,7 @@ export function renderDryRun(result: DryRunResult, command: string, out: TextOut
     conflicts.size > 0 ? ` ${countWithNoun(conflicts.size, 'file')} would have a conflict.` : '';
   out.line`Nothing was changed.${warning}`;
   if (all.some(({ changes }) => changes === undefined))
-    out.nextStep('To read the changes', `${command} --dry-run -p`);
+    out.nextStep('To read the changes', withPatch);
   if (commits && uncommitted.length > 0)
     out.nextStep('To read your uncommitted changes', wn('diff'));
   renderPurgeSteps(historyOnly, out);

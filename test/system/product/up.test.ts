@@ -130,7 +130,7 @@ describe('wn up', function () {
     for (let number = 0; number < 40; number++) a.write(`many/${number}.md`, `Note ${number}.\n`);
     await arrives('many/39.md', 'Note 39.\n');
     fs.rmSync(inA('many'), { recursive: true });
-    await eventually('held back', () => upA.log().includes('wn commit --allow-mass-change'));
+    await eventually('held back', () => upA.log().includes(' commit --allow-mass-change'));
     await saved('m.md', 'Meanwhile.\n');
     assert.equal(fs.readdirSync(join(b.root, 'many')).length, 40);
     await a.json(['commit', '--allow-mass-change']);
