@@ -15,7 +15,7 @@ import { say, type UserText } from '../../core/phrase.js';
 import { LOGIN_REFUSED_REASON } from '../../core/retry.js';
 import { readHostSettings } from '../../node/ssh/hostSettings.js';
 import { isNoWnAnswer } from '../../node/ssh/remoteCommand.js';
-import { byHand } from '../../node/ssh/sshArguments.js';
+import { byHand } from '../../node/ssh/sshFailures.js';
 import { parseAddressOfKind, type SshAddress } from '../remotes/connect/address.js';
 import { sshCommand } from '../remotes/connect/sshCall.js';
 import type { Context } from '../workspace/context.js';
@@ -68,7 +68,7 @@ export function withSshAccountHint(error: WnError, url: string): WnError {
   const next =
     address.user === null
       ? say`ask the inviter for a login to the account that has the copy, and name it: ${elsewhere(wn('join', ['FILE'], { via }))}`
-      : `the copy is in the account ${address.user}, so ${byHand(address)} must work; ask the inviter to add your SSH key there`;
+      : say`the copy is in the account ${address.user}, so ${byHand(address)} must work; ask the inviter to add your SSH key there`;
   // The usual hint for a missing copy would have the newcomer make one.
   return withHint(error, joinHints(isRefused ? error.wording.hint : NOTHING_CHANGED, next));
 }

@@ -2,22 +2,16 @@
  * Gives a schedule or `wn up` SSH keys of its own. The user either agrees at a terminal, or runs the
  * same steps as commands.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { tryOr, WnError } from '../../core/errors.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { ensureFolder } from '../../node/disk/durable.js';
 import { readHostSettings } from '../../node/ssh/hostSettings.js';
 import { jumpHostsOf } from '../../node/ssh/jumpHosts.js';
-import {
-  INSTALLED_TEXT,
-  installScript,
-  keyToJump,
-  keyToServe,
-  type OwnKeys,
-  type RestrictedKey,
-} from '../../node/ssh/ownKeys.js';
+import { INSTALLED_TEXT, installScript, RENEW, RENEWED_TEXT } from '../../node/ssh/keyScripts.js';
+import { keyToJump, keyToServe, type OwnKeys, type RestrictedKey } from '../../node/ssh/ownKeys.js';
 import { stderrSuffix } from '../../node/ssh/remoteCommand.js';
 import { sshWords, type SshTarget, type SystemSshSettings } from '../../node/ssh/sshArguments.js';
 import type { Config } from '../../repo/config/api.js';
@@ -79,38 +73,59 @@ export function keygenCommands(file: string): readonly string[] {
   return existsSync(file) ? [] : [words.map(shellQuoteIfNeeded).join(' ')];
 }
 
+/** A copy of the script that has last succeeded at the host. Version 0.6.0 kept none. */
+function receiptOf({ file }: RestrictedKey): string {
+  return file.replace(/\.key$/, '.added');
+}
+
+export function wasAdded({ key }: KeyInstallation): boolean {
+  return [key.file, `${key.file}.pub`, receiptOf(key)].every((file) => existsSync(file));
+}
+
+/** True if the key exists, and its host may have the launcher of another version. */
+export function needsRenewal({ key }: KeyInstallation): boolean {
+  if (key.path === null || !existsSync(key.file)) return false;
+  return tryOr('', () => readFileSync(receiptOf(key), 'utf8')) !== installScript(key);
+}
+
+/** The line in `authorized_keys` of a key that `wasAdded`. */
+export function authorizedLine({ file, options }: RestrictedKey): string {
+  return `${options} ${readFileSync(`${file}.pub`, 'utf8').trim()}`;
+}
+
 /** Also writes the script that the commands send to the host, where the user can read it first. */
-export async function installCommands({
-  key,
-  target,
-  settings,
-  overrides,
-}: KeyInstallation): Promise<readonly string[]> {
+export async function installCommands(
+  { key, target, settings, overrides }: KeyInstallation,
+  { onlyRenews = false } = {},
+): Promise<readonly string[]> {
   const script = key.file.replace(/\.key$/, '.sh');
   await writePrivateFile(script, utf8(installScript(key)));
   const ssh = sshWords(settings, target, overrides).map(shellQuoteIfNeeded).join(' ');
-  const [publicKey, input] = [`${key.file}.pub`, script].map(shellQuoteIfNeeded);
-  return [...keygenCommands(key.file), `${ssh} sh -s $(cat ${publicKey}) < ${input}`];
+  const [publicKey, input, receipt] = [`${key.file}.pub`, script, receiptOf(key)].map(
+    shellQuoteIfNeeded,
+  );
+  return [
+    ...keygenCommands(key.file),
+    `${ssh} sh -s ${onlyRenews ? RENEW : `$(cat ${publicKey})`} < ${input}`,
+    `cp ${input} ${receipt}`,
+  ];
 }
 
 /** Does what `installCommands` would. Throws `failed`, `unreachable` or `interrupted`. */
 export async function installKey(
   context: Context,
   { key, target, settings }: KeyInstallation,
+  { onlyRenews = false } = {},
 ): Promise<void> {
   const { signal } = context.interruption;
-  const publicKey = publicKeyOf(context, key.file).split(' ').map(shellQuoteIfNeeded).join(' ');
+  const args = onlyRenews ? [RENEW] : publicKeyOf(context, key.file).split(' ');
+  const [line, script] = [`sh -s ${args.map(shellQuoteIfNeeded).join(' ')}`, installScript(key)];
   const output = await retryBrokenLogin(context, () =>
-    context.network.runBySystemSsh(
-      settings,
-      target,
-      `sh -s ${publicKey}`,
-      signal,
-      installScript(key),
-    ),
+    context.network.runBySystemSsh(settings, target, line, signal, script),
   );
   if (signal.aborted) throw interruptedError();
-  if (output?.stdout.includes(INSTALLED_TEXT) === true) return;
+  if (output?.stdout.includes(onlyRenews ? RENEWED_TEXT : INSTALLED_TEXT) === true)
+    return writePrivateFile(receiptOf(key), utf8(script));
   throw new WnError(
     'failed',
     `${target.host} doesn’t take the key${stderrSuffix(output?.stderr ?? '')}`,

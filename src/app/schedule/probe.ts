@@ -8,8 +8,9 @@ import { parseJson } from '../../core/encoding/json.js';
 import type { WnError } from '../../core/errors.js';
 import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
 import { mapConcurrent } from '../../core/pool.js';
-import { isLastingLoginFailure, isRefusedLogin } from '../../core/retry.js';
+import { isLastingLoginFailure, isRefusedLogin, isTransient } from '../../core/retry.js';
 import { userHomeFolder } from '../../node/home.js';
+import { judgeLastMessage } from '../../node/ssh/lastMessage.js';
 import { collectOutput, stderrSuffix } from '../../node/ssh/remoteCommand.js';
 import { spawn } from '../../node/system/childProcess.js';
 import { SYSTEM } from '../../node/system/current.js';
@@ -40,6 +41,8 @@ export interface FailedRemote {
   readonly isLogin: boolean;
   /** True if the host has refused this user, and not the other way round. */
   readonly isRefused: boolean;
+  /** True only for a known failure of the network. */
+  readonly isAway: boolean;
 }
 
 export type ScheduleProbe =
@@ -54,6 +57,13 @@ export type ScheduleProbe =
 
 export function isLoginFailure(error: WnError): boolean {
   return error.code === 'denied' || isLastingLoginFailure(error);
+}
+
+/** Stricter than what a run tolerates: a host or proxy that hangs up may do so every time. */
+function isNetworkFailure(error: WnError): boolean {
+  const { host, stderr } = error.details;
+  const isFromSsh = host !== undefined && typeof stderr === 'string';
+  return isFromSsh ? judgeLastMessage(stderr).isNetworkFailure : isTransient(error);
 }
 
 /** How the system starts a run that nobody attends. */
@@ -156,6 +166,7 @@ export async function tryRemotesAsScheduled(
       hint,
       isLogin: isLoginFailure(error),
       isRefused: isRefusedLogin(error),
+      isAway: isNetworkFailure(error),
     };
   });
 }

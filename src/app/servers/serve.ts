@@ -27,12 +27,14 @@ import {
 } from '../workspace/location.js';
 import { deviceKey, createDiskPorts, withRepositoryAt } from '../workspace/repository.js';
 import { WorkingCopyHost } from './copyHost.js';
+import { checkRequestedFolder } from './forcedCommand.js';
 import { parseListenAddress, untilStopped } from './listen.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
 
 /** Throws the error that ended the session. */
 export async function serveStdio(context: Context, folder: string | undefined): Promise<void> {
   const host = createCopyHost(context, folder);
+  checkRequestedFolder(context, folder ?? host.location.root);
   const duplex = { readable: process.stdin, writable: process.stdout };
   const error = await host.answer(new FramedChannel(duplex, { peer: null }), 'standard input');
   process.stdin.destroy();

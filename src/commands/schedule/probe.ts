@@ -24,7 +24,8 @@ export default class ProbeSchedule extends WnCommand<typeof ProbeSchedule, Sched
       description: 'Wait this long for each anchor or device.',
     }),
   };
-  static override readonly result = '{failed: [{name, message, hint?, isLogin, isRefused}]}';
+  static override readonly result =
+    '{failed: [{name, message, hint?, isLogin, isRefused, isAway}]}';
 
   protected async execute(): Promise<ScheduleProbeResult> {
     const { remote, variables, timeout: timeoutMs, 'without-agent': withoutAgent } = this.flags;

@@ -54,32 +54,37 @@ const IN_SYSTEM = [
  * Runs its arguments with a supported Node.js first in the `PATH`. If the first one is `wn`, runs the
  * uploaded program, or else the `wn` that was installed last. The login shell's `PATH` is the last
  * resort, because that shell may take a second to start.
+ *
+ * `folderTest` is a shell command that says whether to search the folder `$1`.
  */
-export const LAUNCHER_SCRIPT = [
-  `w=$1; shift; up=$HOME/${UPLOAD_FOLDER}/wn.cjs; node=; old=none; program=; beside=`,
-  'case $w in */*) beside=${w%/*};; esac',
-  'if [ "$w" = wn ]; then [ -f "$up" ] && program=$up; else program=$w; fi; given=$program',
-  'look() { [ -n "$1" ] || return 0',
-  'if [ -z "$given" ] && [ -f "$1/wn" ] && [ -x "$1/wn" ]',
-  'then if [ -z "$program" ] || [ "$1/wn" -nt "$program" ]; then program=$1/wn; fi; fi',
-  'if [ -z "$node" ] && [ -x "$1/node" ]; then v=$("$1/node" -v 2>/dev/null </dev/null)',
-  `case $v in ${SUPPORTED_VERSIONS}) node=$1;; v*) old="only $v";; esac; fi; }`,
-  'look "$beside"; IFS=:; for d in $PATH; do look "$d"; done; unset IFS',
-  `for d in ${[...IN_HOME.map((folder) => `~/${folder}`), ...IN_SYSTEM].join(' ')}; do look "$d"; done`,
-  'if [ -z "$node" ] || [ -z "$program" ]',
-  // An interactive shell would take the terminal away from the caller.
-  'then if (: </dev/tty) 2>/dev/null; then flags="-lc env"; else flags="-lic env"; fi',
-  // csh takes `-l` only as its sole flag, so it reads the command from its input.
-  'case $SHELL in *csh) flags=-l;; esac',
-  'login=$(echo env | "${SHELL:-sh}" $flags 2>/dev/null | sed -n s/^PATH=//p); IFS=:',
-  // Each `sshd` has these two folders in its own `PATH`.
-  'for d in $login; do case $d in /bin|/usr/bin) ;; *) look "$d";; esac; done; unset IFS; fi',
-  `[ -n "$node" ] || { echo "${NEEDS_NODE_TEXT}, but found $old" >&2; exit 127; }`,
-  `[ -n "$program" ] || { echo "${NOT_INSTALLED_TEXT}" >&2; exit 127; }`,
-  'PATH=$node:$PATH; export PATH',
-  '[ "$program" = "$up" ] && exec node "$up" "$@"',
-  'exec "$program" "$@"',
-].join('; ');
+export const launcherScript = (folderTest: string): string =>
+  [
+    `w=$1; shift; up=$HOME/${UPLOAD_FOLDER}/wn.cjs; node=; old=none; program=; beside=`,
+    'case $w in */*) beside=${w%/*};; esac',
+    'if [ "$w" = wn ]; then [ -f "$up" ] && program=$up; else program=$w; fi; given=$program',
+    `look() { ${folderTest} || return 0`,
+    'if [ -z "$given" ] && [ -f "$1/wn" ] && [ -x "$1/wn" ]',
+    'then if [ -z "$program" ] || [ "$1/wn" -nt "$program" ]; then program=$1/wn; fi; fi',
+    'if [ -z "$node" ] && [ -x "$1/node" ]; then v=$("$1/node" -v 2>/dev/null </dev/null)',
+    `case $v in ${SUPPORTED_VERSIONS}) node=$1;; v*) old="only $v";; esac; fi; }`,
+    'look "$beside"; IFS=:; for d in $PATH; do look "$d"; done; unset IFS',
+    `for d in ${[...IN_HOME.map((folder) => `~/${folder}`), ...IN_SYSTEM].join(' ')}; do look "$d"; done`,
+    'if [ -z "$node" ] || [ -z "$program" ]',
+    // An interactive shell would take the terminal away from the caller.
+    'then if (: </dev/tty) 2>/dev/null; then flags="-lc env"; else flags="-lic env"; fi',
+    // csh takes `-l` only as its sole flag, so it reads the command from its input.
+    'case $SHELL in *csh) flags=-l;; esac',
+    'login=$(echo env | "${SHELL:-sh}" $flags 2>/dev/null | sed -n s/^PATH=//p); IFS=:',
+    // Each `sshd` has these two folders in its own `PATH`.
+    'for d in $login; do case $d in /bin|/usr/bin) ;; *) look "$d";; esac; done; unset IFS; fi',
+    `[ -n "$node" ] || { echo "${NEEDS_NODE_TEXT}, but found $old" >&2; exit 127; }`,
+    `[ -n "$program" ] || { echo "${NOT_INSTALLED_TEXT}" >&2; exit 127; }`,
+    'PATH=$node:$PATH; export PATH',
+    '[ "$program" = "$up" ] && exec node "$up" "$@"',
+    'exec "$program" "$@"',
+  ].join('; ');
+
+export const LAUNCHER_SCRIPT = launcherScript('[ -n "$1" ]');
 
 /** The words that run `words` through the script. */
 export function launched(words: readonly string[]): readonly string[] {

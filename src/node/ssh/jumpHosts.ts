@@ -6,6 +6,7 @@ import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { readHostSettings, type HostSettings } from './hostSettings.js';
 import { keyFilesAmong, keyToJump } from './ownKeys.js';
 import {
+  NOT_INTO_AGENT,
   sshOptions,
   sshWords,
   UNSHARED,
@@ -56,6 +57,7 @@ export function jumpCommandOf(
     const files = keyFilesAmong(ownKeys, (keys) => keyToJump(keys, target, next));
     const words = sshWords(forJumpHost(settings), target, [
       ...host.keyOptions(files),
+      ...(files.length > 0 ? NOT_INTO_AGENT : []),
       ...(isFresh || files.length > 0 ? UNSHARED : []),
       ...sshOptions(earlier === '' ? {} : { ProxyCommand: earlier }),
       ...host.overrides,

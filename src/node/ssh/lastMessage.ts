@@ -27,6 +27,9 @@ const REASONS: readonly (readonly [message: RegExp, reason: SshFailureReason])[]
   [/Could not resolve hostname .*: Temporary failure/, 'no_connection'],
 ];
 
+/** A host that ends a connection was reached. It may have refused the account, as PAM does. */
+const HUNG_UP = /Connection (to .* )?(reset|closed by)|Broken pipe$/i;
+
 /** Lines of a higher `LogLevel`, and the line that follows each "Received disconnect". */
 const REMARK =
   /^(debug\d: |Transferred: |Bytes per second: |Killed by signal |Disconnected from |$)/;
@@ -38,6 +41,8 @@ const PROXY_ENDED = /^(Connection (closed|reset) by UNKNOWN port \d+|stdio forwa
 export interface SshVerdict {
   /** Undefined for a message that wn doesn't know. */
   readonly reason: SshFailureReason | undefined;
+  /** True only if the message names a failure of the network. A proxy that just ends isn't one. */
+  readonly isNetworkFailure: boolean;
   /** The line before the message. For a host key, it says what is wrong with the key. */
   readonly before: string;
 }
@@ -49,6 +54,7 @@ export function judgeLastMessage(stderr: string): SshVerdict {
   const wasDropped = at < lines.length - 1;
   return {
     reason: reason ?? (wasDropped ? 'no_connection' : undefined),
+    isNetworkFailure: reason === 'no_connection' && !HUNG_UP.test(lines[at]!),
     before: lines[at - 1] ?? '',
   };
 }

@@ -95,6 +95,9 @@ export function uploadCommand(url = 'HOST:DIR'): UserText {
 /** `wn serve DIR` and older versions print the first form. */
 const NO_WORKSPACE = /no wn repository|no workspace/;
 
+/** What `wn serve` prints if its forced command names another folder than the caller does. */
+export const OTHER_FOLDER_TEXT = 'this SSH key may only sync';
+
 /** True if the login worked, but no `wn` ran there. */
 export function isNoWnAnswer({ details }: WnError): boolean {
   return 'program' in details && !NO_WORKSPACE.test(String(details['stderr']));
@@ -108,6 +111,14 @@ export function noWnAnswerError(
 ): WnError {
   const [program = 'wn'] = words;
   const details = { host, stderr, program };
+  const refusal = new RegExp(`${OTHER_FOLDER_TEXT} .*`).exec(stderr)?.[0];
+  if (refusal !== undefined) {
+    return new WnError('unreachable', `on ${host}, ${refusal}`, {
+      safe: 'nothing was exchanged',
+      hint: 'correct the folder in the address, or log in with another key',
+      details: { host, stderr, reason: 'restricted_key' },
+    });
+  }
   const found = stderr.split(`${NEEDS_NODE_TEXT}, but found `)[1]?.split('\n')[0];
   if (found !== undefined) {
     return new WnError('unreachable', `on ${host}, ${NEEDS_NODE_TEXT}, but found ${found}`, {

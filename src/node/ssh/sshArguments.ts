@@ -86,6 +86,9 @@ export function sshOptions(options: Readonly<Record<string, string | number>>): 
 /** Uses and leaves no shared login. Unlike `-o`, this overrides the user's own words. */
 export const UNSHARED: readonly string[] = ['-S', 'none'];
 
+/** From the agent, the user's own `ssh` would offer a restricted key first, and get no shell. */
+export const NOT_INTO_AGENT: readonly string[] = ['-o', 'AddKeysToAgent=no'];
+
 /** The program, its options and the host. The command for the host may follow. */
 export function sshWords(
   settings: SystemSshSettings,
@@ -103,10 +106,4 @@ export function sshWords(
     ...(port === null ? [] : [isPlink ? '-P' : '-p', String(port)]),
     user === null ? host : `${user}@${host}`,
   ];
-}
-
-/** The line that a user types to log in there. */
-export function byHand({ user, host, port }: SshTarget, program = 'ssh'): string {
-  const portOption = port === null ? '' : `${program === 'sftp' ? '-P' : '-p'} ${port} `;
-  return `${program} ${portOption}${user === null ? '' : `${user}@`}${host}`;
 }

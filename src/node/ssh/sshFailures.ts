@@ -9,7 +9,7 @@ import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { judgeLastMessage } from './lastMessage.js';
 import { stderrSuffix } from './remoteCommand.js';
-import { byHand, type SshTarget, type SystemSshSettings } from './sshArguments.js';
+import type { SshTarget, SystemSshSettings } from './sshArguments.js';
 
 /** Exit status of ssh(1) for its own failures, whatever the program there exits with. */
 export const SSH_FAILURE_EXIT_CODE = 255;
@@ -23,6 +23,12 @@ export function isLastWordOfSsh(line: string): boolean {
   return (
     DROPPED.test(line) || /^ssh: |Permission denied \(|^Host key verification failed/.test(line)
   );
+}
+
+/** The line that a user types to log in there. */
+export function byHand({ user, host, port }: SshTarget, program = 'ssh'): UserText {
+  const portOption = port === null ? '' : `${program === 'sftp' ? '-P' : '-p'} ${port} `;
+  return shell`${program} ${portOption}${user === null ? '' : `${user}@`}${host}`;
 }
 
 interface FailedAttempt extends Pick<SystemSshSettings, 'setting'> {
@@ -69,7 +75,7 @@ export function unansweredPromptError(target: SshTarget): WnError {
   const message = `ssh has asked for something to reach ${target.host}, and nobody has answered`;
   return new WnError('unreachable', message, {
     safe: 'nothing was exchanged',
-    hint: `load the key into an agent (ssh-add), or try by hand: ${byHand(target)}`,
+    hint: say`load the key into an agent (ssh-add), or try by hand: ${byHand(target)}`,
     details: { host: target.host, reason: LOGIN_REFUSED_REASON },
   });
 }
@@ -79,7 +85,7 @@ export function silentHostError(target: SshTarget, stderr: string): WnError {
   const { host } = target;
   return new WnError('unreachable', `${host} gives no answer in time${stderrSuffix(stderr)}`, {
     safe: 'nothing was exchanged',
-    hint: `try by hand: ${byHand(target)}`,
+    hint: say`try by hand: ${byHand(target)}`,
     details: { host, stderr, reason: 'no_answer' },
   });
 }
@@ -90,7 +96,7 @@ export function deadLoginError(target: SshTarget, socket: string, isReplaced: bo
   const end = byHand(target, `ssh -O exit -S ${shellQuoteIfNeeded(socket)}`);
   return new WnError('unreachable', `the shared SSH login at ${host} no longer answers`, {
     safe: 'nothing was exchanged',
-    hint: `end that login, and run the command again: ${end}`,
+    hint: say`end that login, and run the command again: ${end}`,
     details: isReplaced
       ? { host, reason: DEAD_LOGIN_REASON, brokenLogin: true }
       : { host, reason: 'no_answer' },
@@ -122,6 +128,6 @@ function hostKeyHint(target: SshTarget, why: string): UserText {
       )
     : safeAndNext(
         'nothing was exchanged',
-        `this host is new here: connect once by hand, and compare the fingerprint that it shows: ${byHand(target)}`,
+        say`this host is new here: connect once by hand, and compare the fingerprint that it shows: ${byHand(target)}`,
       );
 }

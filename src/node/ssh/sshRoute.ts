@@ -4,7 +4,9 @@ import type { HostSettings } from './hostSettings.js';
 import type { ProxyLog } from './proxyLog.js';
 import {
   isOpenSsh,
+  NOT_INTO_AGENT,
   sshOptions,
+  sshVariantOf,
   sshWords,
   UNSHARED,
   type SshTarget,
@@ -48,13 +50,25 @@ export function spawnOptionsOf(
   const mayLeave = shared !== null && !needsCurrentFolder(words);
   return {
     words: [
-      ...sshWords(settings, target, options, mayPrompt),
+      ...sshWords(withKeysOutOfAgent(settings), target, options, mayPrompt),
       ...(line === undefined ? [] : [line]),
     ],
     env: mayPrompt || !isOpenSsh(settings) ? env : withAskpassGuard(env, host),
     cwd: mayLeave ? '/' : settings.cwd,
     mayPrompt,
     proxyLog: route.proxy?.log,
+  };
+}
+
+/** `ssh` takes the first value of an option, so this one precedes the user's, except for a wrapper. */
+function withKeysOutOfAgent(settings: SystemSshSettings): SystemSshSettings {
+  const { words, keyFiles = [] } = settings;
+  if (keyFiles.length === 0 || !isOpenSsh(settings)) return settings;
+  const [program = 'ssh', ...given] = words;
+  const isWrapper = sshVariantOf(program) === null;
+  return {
+    ...settings,
+    words: isWrapper ? [...words, ...NOT_INTO_AGENT] : [program, ...NOT_INTO_AGENT, ...given],
   };
 }
 

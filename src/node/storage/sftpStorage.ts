@@ -1,6 +1,7 @@
 /** Files in a folder on a host with SFTP, such as a NAS. */
 import { toHex } from '../../core/bytes.js';
 import { WnError, safeAndNext } from '../../core/errors.js';
+import { say } from '../../core/phrase.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import type {
   ConditionalWrites,
@@ -11,7 +12,8 @@ import type {
 } from '../../core/ports.js';
 import { TEMP_PREFIX } from '../disk/durable.js';
 import { isMissingOnServer, SftpClient, SftpError } from '../ssh/sftp.js';
-import { byHand, type SystemSshSettings, type SshLocation } from '../ssh/sshArguments.js';
+import type { SystemSshSettings, SshLocation } from '../ssh/sshArguments.js';
+import { byHand } from '../ssh/sshFailures.js';
 import { nodeRng } from '../rng.js';
 import { checkStoredName, foldersOf, nameTakenError } from './names.js';
 
@@ -144,7 +146,7 @@ export class SftpStorage implements FileStorage {
             )
           : safeAndNext(
               'nothing was exchanged',
-              `mount its disk there, or make the folder: ${sftpLine}, then mkdir`,
+              say`mount its disk there, or make the folder: ${sftpLine}, then mkdir`,
             ),
       });
     })();

@@ -131,6 +131,23 @@ describe('a schedule on a host', function () {
     assert.equal(await doesCronSync(), true);
   });
 
+  it('warns of each login that fails or hangs, unless the network has failed', async () => {
+    const config =
+      'Host proxied\nProxyCommand no-such-proxy\nHost odd\nHostName server\nCiphers 3des-cbc\n';
+    fs.writeFileSync(join(desk.home, '.ssh/config'), config);
+    await type(`wn remote set-url origin nobody@server:notes
+      wn remote add slow server:notes --serve-command 'sh -c "cat > /dev/null"'
+      wn remote add proxied proxied:notes; wn remote add odd odd:notes
+      wn remote add away ssh://server:23/notes; wn remote add hub http://127.0.0.1:1/hub.git
+      wn remote add nas sftp://server:24/notes`);
+    const { stderr } = await attempt(SCHEDULE);
+    assert.match(stderr, /can’t log in at origin: .*Permission denied/);
+    assert.match(stderr, /may fail at slow: .*didn’t end within/);
+    assert.match(stderr, /may fail at proxied: .*no-such-proxy/);
+    assert.match(stderr, /may fail at odd: .*no matching cipher/);
+    assert.doesNotMatch(stderr, / at (away|hub|nas)/);
+  });
+
   it('is reported if its own variables or its own wn are broken', async () => {
     const otherWn = join(top, 'other/wn.js');
     fs.mkdirSync(join(otherWn, '..'));

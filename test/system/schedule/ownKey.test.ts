@@ -164,6 +164,71 @@ describe('the key of an unattended login', function () {
     assert.equal(authorized(server), before);
   });
 
+  it('stays out of the user’s agent, also at a jump host', async () => {
+    await gate.startSshd();
+    requireJumpHost(gate, server, [desk]);
+    protectSshKey(desk);
+    await typed(SCHEDULE);
+    addSshSettings(desk, 'AddKeysToAgent yes');
+    await desk.start('ssh-agent -D -a /run/agent', /Agent pid/);
+    const variables = { SSH_AUTH_SOCK: '/run/agent', WN_SSH_COMMAND: 'ssh -o AddKeysToAgent=yes' };
+    await desk.run(`cd notes; ${SCHEDULE}; echo a > a.md; ${CRON_RUNS}`, variables);
+    assert.ok(isAtServer('notes/a.md'));
+    assert.match((await desk.attempt('ssh-add -l', variables)).stdout, /no identities/);
+  });
+
+  it('serves its own folder by any name, and no other', async () => {
+    await desk.run('mkdir work; cd work; wn init; wn clone . server:work');
+    await server.run('ln -s notes link');
+    protectSshKey(desk);
+    await typed(SCHEDULE);
+    const [key = ''] = await keyFiles();
+    for (const path of ['~/notes', '~root/notes', './notes/', 'link', `${server.home}/notes`])
+      assert.match(
+        (await withKey(key, `server 'wn serve --stdio ${path}'`)).stdout,
+        /^wn-frames/,
+        path,
+      );
+    const WN_SSH_COMMAND = `ssh -S none -i ${key}`;
+    const { stderr } = await desk.attempt('wn clone server:work got', { WN_SSH_COMMAND });
+    assert.match(stderr, /on server, this SSH key may only sync notes, not work/);
+    assert.equal(fs.existsSync(join(desk.home, 'got')), false);
+  });
+
+  it('gets a new launcher by the user’s login, and is printed if the server ignores it', async () => {
+    const warnings = async () =>
+      JSON.parse(await desk.run(`cd notes; ${SCHEDULE} --json`)).result.warnings.filter(
+        ({ message }: { message: string }) => !message.includes('daemon'),
+      );
+    protectSshKey(desk);
+    const without = authorized(server);
+    await typed(SCHEDULE);
+    const current = authorized(server);
+    await server.run(
+      `sed -i 's#/bin/sh#sh#' .ssh/authorized_keys; echo 'exec "$@"' > .ssh/wn-start`,
+    );
+    await desk.run(`find ~/.config/wn -name '*.added' -delete`);
+    await logOut();
+    assert.match((await warnings())[0].message, /still works, but wasn’t renewed/);
+    assert.doesNotMatch((await typed(SCHEDULE)).screen, /wasn’t|y\/N/);
+    assert.equal(authorized(server), current);
+    assert.match(await server.run('cat .ssh/wn-start'), /trusted/);
+
+    fs.writeFileSync(join(server.home, '.ssh/authorized_keys'), without);
+    const [{ message, repair }] = await warnings();
+    assert.match(message, /server ignores the key/);
+    assert.ok(repair.includes(current.slice(without.length).trim()), repair);
+  });
+
+  it('isn’t offered for a copy in .ssh', async () => {
+    await server.run('mv notes .ssh');
+    await desk.run('cd notes; wn remote set-url origin server:.ssh/notes');
+    protectSshKey(desk);
+    const { screen } = await typed(SCHEDULE);
+    assert.match(screen, /can’t\s+be\s+restricted/);
+    assert.doesNotMatch(screen, /y\/N|ssh-keygen/);
+  });
+
   it('serves wn up, also for strong commits that the server decides', async () => {
     await desk.run(
       `cd notes; echo lock > lock.md; wn sync -m lock; wn anchors add origin --timeout 60s`,
