@@ -234,9 +234,12 @@ class Drive {
     }
   }
 
-  private tellFollower(effect: Extract<SyncEffect, { do: 'moved' | 'peerRoom' }>): void {
+  private tellFollower(
+    effect: Extract<SyncEffect, { do: 'moved' | 'peerRoom' | 'heldBack' }>,
+  ): void {
     const { live } = this.options;
     if (effect.do === 'moved') live?.moved?.(effect.received, effect.acknowledged, effect.chunks);
+    else if (effect.do === 'heldBack') live?.heldBack?.(effect.commits);
     else live?.peerRoom?.(effect.room);
   }
 

@@ -214,6 +214,12 @@ export class ReplicaStore implements SyncStore, BundleSource {
     });
   }
 
+  countFoldedFrom({ dev, epoch, seq, head }: AdvertisedLogHead): number {
+    const folded = this.replica.history.log(logId(dev, epoch))?.folded ?? -1;
+    if (folded < seq) return 0;
+    return this.headsAt(dev, epoch, seq).some((id) => id.startsWith(head)) ? folded - seq + 1 : 0;
+  }
+
   smallBlobsWanted(): readonly string[] {
     return this.replica.wanted.listSmall();
   }

@@ -72,6 +72,8 @@ export interface FollowHooks {
   readonly confirmed?: (confirmation: Confirmation) => void;
   /** Called when the files that the peer has no room for change. */
   readonly peerRoom?: (room: PeerRoom | null) => void;
+  /** Called when the number of commits from here that wait at the peer changes. It begins at 0. */
+  readonly heldBack?: (commits: number) => void;
 }
 
 /**

@@ -19,6 +19,8 @@ export interface FollowSession {
   readonly holds: () => readonly AdvertisedLogHead[];
   /** What the device has no room for. */
   peerRoom?: PeerRoom | null;
+  /** The number of commits from here that wait at the device. */
+  heldBack?: number;
 }
 
 export class FollowSessions {
@@ -65,6 +67,11 @@ export class FollowSessions {
 
   notePeerRoom(session: FollowSession | null, room: PeerRoom | null): void {
     if (session !== null) session.peerRoom = room;
+    this.update(session);
+  }
+
+  noteHeldBack(session: FollowSession | null, commits: number): void {
+    if (session !== null) session.heldBack = commits;
     this.update(session);
   }
 

@@ -108,6 +108,8 @@ export type SyncEffect =
     }
   /** The files that the peer has no room for have changed since `settled`. */
   | { readonly do: 'peerRoom'; readonly room: PeerRoom | null }
+  /** While following, the number of commits from here that wait at the peer has changed. */
+  | { readonly do: 'heldBack'; readonly commits: number }
   /** Always the last effect: send the remaining frames, then close. */
   | { readonly do: 'end'; readonly outcome: SyncOutcome };
 
@@ -125,6 +127,8 @@ export interface SyncOutcome extends SentCommits {
    * their time is in the future.
    */
   readonly heldBack: number;
+  /** True if commits from here wait at the peer. Unlike `heldBack`, a pull sets it too. */
+  readonly peerHoldsBack?: boolean;
   readonly received: number;
   readonly pending: number;
   /** At most `SYNC_REJECTED_MAX`, plus those of one more batch. */

@@ -396,6 +396,8 @@ const ALL_MESSAGES = {
   ...ROOM_MESSAGES,
   erasing: { isErasing: YES_NO, hasLeftovers: YES_NO },
   ...REPORT_MESSAGES,
+  /** The first commit of each log that the sender has stored, but doesn't apply yet. */
+  waiting: { logs: LOGS },
 };
 const MESSAGE = union('message', 'type', ALL_MESSAGES, 0, {
   ledger: FIRST_IGNORABLE_TYPE,

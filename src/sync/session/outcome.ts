@@ -15,6 +15,7 @@ import type { OutgoingStream } from './outgoing.js';
 import type { AdvertisedLogHead, RejectedRun } from './store.js';
 import type { StrongLogTransfer } from './strong.js';
 import type { RoomNotices } from './roomNotices.js';
+import type { WaitNotices } from './waitNotices.js';
 
 /** What the peer has said in DONE, REFUSED, KEEPS, AWAITED and ABOUT. */
 export class PeerStatements {
@@ -36,6 +37,7 @@ export interface SessionFacts {
   readonly damage: DamageNotices;
   readonly erasure: ErasureNotices;
   readonly room: RoomNotices;
+  readonly waits: WaitNotices;
   readonly said: PeerStatements;
 }
 
@@ -54,13 +56,15 @@ export function outcomeOf(facts: SessionFacts, error: WnError | null): SyncOutco
   const peerProgram = said.program ?? programOfHello(peer?.hello);
   const absent = [...(facts.chunks?.absentHashes ?? [])];
   const forks = (compared?.forks.length ?? 0) + incoming.forksProven;
+  const waiting = error === null ? facts.waits.heldByPeer : 0;
   return {
     peer: peer?.hello.device ?? null,
     error,
     sent: out.commits,
     sentRanges: out.ranges,
     blobsSent: out.blobs,
-    heldBack: said.receipt?.heldBack ?? 0,
+    heldBack: Math.max(said.receipt?.heldBack ?? 0, peer?.sending === true ? waiting : 0),
+    ...(waiting > 0 && { peerHoldsBack: true }),
     received: incoming.added,
     pending: incoming.pending,
     rejected: incoming.rejected,

@@ -64,6 +64,7 @@ import { checkProvenByNow } from './hello.js';
 import { CommitRouting } from './routing.js';
 import type { SessionConfig } from './sessionConfig.js';
 import { RoomNotices } from './roomNotices.js';
+import { WaitNotices } from './waitNotices.js';
 
 /** State that exists once the peer is admitted. */
 interface Halves {
@@ -94,6 +95,7 @@ export class SyncSession {
   private readonly repairStage: string | undefined;
   private readonly damage: DamageNotices;
   private readonly erasure: ErasureNotices;
+  private readonly waits: WaitNotices;
   private readonly room: RoomNotices;
   readonly routing: CommitRouting;
 
@@ -102,6 +104,7 @@ export class SyncSession {
     this.repairStage = config.store.forks?.stage;
     this.damage = new DamageNotices(config.store);
     this.erasure = new ErasureNotices(config.store);
+    this.waits = new WaitNotices(config.store);
     this.room = new RoomNotices(config.store);
     this.opening = new Handshake(config);
     this.routing = new CommitRouting(config);
@@ -143,6 +146,7 @@ export class SyncSession {
   }
 
   get needsTicks(): boolean {
+    if (this.waits.needsTick) return true;
     return this.awaitsTurn || this.live?.needsTicks === true;
   }
 
@@ -202,7 +206,7 @@ export class SyncSession {
       case 'tick':
         this.routing.fetcher?.tick();
         this.live?.tick();
-        return this.advance();
+        return [...(this.live === null ? [] : this.waits.dueLive()), ...this.advance()];
       case 'fault':
         throw event.error;
       case 'timeout':
@@ -332,6 +336,9 @@ export class SyncSession {
       case 'spread':
       case 'vouch':
         return [...this.routing.vouches.take(message), ...this.advance()];
+      case 'waiting':
+        this.waits.take(message);
+        return this.live === null ? [] : this.advance();
       case 'confirmed':
         return [{ do: 'noteConfirmation', confirmation: message }];
       default:
@@ -455,7 +462,7 @@ export class SyncSession {
     if (live !== null) {
       const stored = live.isReadyForEntries ? strong.storeArrived(false) : [];
       const moved = [...stored, ...live.effects(), ...routing.vouchIfDue(peer, incoming)];
-      return [...moved, ...strong.effects(live.coveredStrongIndex)];
+      return [...this.waits.check(), ...moved, ...strong.effects(live.coveredStrongIndex)];
     }
     const { compared } = this.opening;
     const effects = [...sends(out.frames()), ...incoming.effects(peer.greetings)];
@@ -463,6 +470,9 @@ export class SyncSession {
       effects.push(...strong.storeArrived(!peer.receiving || incoming.rejected.length > 0));
     effects.push(...strong.effects(null, !incoming.done));
     if (compared === null) return effects;
+    // The notice comes first, because the peer may leave after END or DONE.
+    if (incoming.done || (incoming.satisfied && !strong.expectsRecords))
+      effects.unshift(...this.waits.due());
     effects.push(...sends(routing.fetcher?.frames() ?? []), ...routing.vouchIfDue(peer, incoming));
     if (!this.endSent && out.drained && !routing.awaitsFetch) {
       this.endSent = true;
@@ -501,7 +511,11 @@ export class SyncSession {
       damageStage: this.damage.stage,
       ...this.routing.forFollowing(halves.peer),
     });
-    return [this.live.settled(outcomeOf(this.facts, null)), ...this.live.effects()];
+    return [
+      this.live.settled(outcomeOf(this.facts, null)),
+      ...this.waits.check(),
+      ...this.live.effects(),
+    ];
   }
 
   private acknowledged(incoming: IncomingStream): boolean {
@@ -579,7 +593,7 @@ export class SyncSession {
   }
 
   private get facts(): SessionFacts {
-    const { opening, out, live, strong, damage, erasure, room, said } = this;
-    return { opening, out, live, strong, damage, erasure, room, said, ...this.halves };
+    const { opening, out, live, strong, damage, erasure, room, waits, said } = this;
+    return { opening, out, live, strong, damage, erasure, room, waits, said, ...this.halves };
   }
 }

@@ -133,6 +133,8 @@ export interface SyncStoreQueries {
   pendingCommits?(): number;
   /** The first such commit of each log. */
   firstPending?(): readonly AdvertisedLogHead[];
+  /** The number of folded commits in a log from this one on. Zero if it isn't stored here. */
+  countFoldedFrom?(first: AdvertisedLogHead): number;
   /** Tells the store the peer's heads, so that it can show how much is left to receive. */
   expect?(theirs: readonly AdvertisedLogHead[]): void;
   /**
