@@ -281,6 +281,7 @@ const NUMBER = {
   erasing: 154,
   reports: 155,
   wantReports: 156,
+  waiting: 157,
 } as const satisfies Record<SyncMessage['type'], number>;
 
 /** Encodes a message of `type` without the product's encoder. */

@@ -368,6 +368,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     );
     const following: FollowHooks = {
       peerRoom: (room) => live?.sessions.notePeerRoom(followed, room),
+      heldBack: (commits) => live?.sessions.noteHeldBack(followed, commits),
       listen: (listener) =>
         live === undefined ? shared.listen(listener) : live.subscribe(listener),
       settled: (outcome, holds) => {
