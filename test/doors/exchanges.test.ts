@@ -1,6 +1,7 @@
 /** Each condition of a remote, with each command that sends work there. None may claim too much. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { sample } from '../support/seed.js';
 import { loadWorld, type PlantedFault } from '../world/load.js';
 import { MB, noise } from '../world/room/support.js';
 import type { SimCommand, SimMachine, SimWorld } from '../world/world.js';
@@ -142,8 +143,14 @@ const COMMANDS: Record<string, Row> = {
   },
 };
 
+/** All pairs take over a minute. Usual runs take each command only where a failure is easiest to miss. */
+function commandsFor(condition: string): readonly [string, Row][] {
+  const isSubtle = condition === 'has a slow clock' || condition === 'has no room';
+  return sample(Object.entries(COMMANDS), ([name]) => isSubtle || name === 'sync');
+}
+
 /** `wn up` and a schedule go on after a failure, so their words count, too. */
-const TROUBLE = /warning|can’t|holds back|no room|refuse/;
+const TROUBLE = /warning|can’t|holds back|no room|no right|no connection|refuse/;
 
 function reportsDelivery({ answer, output }: SimCommand): boolean {
   return [0, 143].includes(answer!.exit) && !TROUBLE.test(output);
@@ -155,7 +162,7 @@ async function passesCheck(machine: SimMachine): Promise<boolean> {
 
 describe('what a command says about an exchange', () => {
   for (const [condition, cause] of Object.entries(CONDITIONS))
-    for (const [name, { prepare, run, sendsOnlyCommits }] of Object.entries(COMMANDS))
+    for (const [name, { prepare, run, sendsOnlyCommits }] of commandsFor(condition))
       it(`is true for ${name}, if the remote ${condition}`, () =>
         inWorldWithRefusals(async (world) => {
           const team = await startTeam(world);
@@ -223,7 +230,7 @@ describe('a commit that a remote holds back', () => {
     it(`comes and goes in the status while wn ${argv[0]} stays connected`, () =>
       inWorldWithRefusals(async (world) => {
         const team = await startTeam(world);
-        const { ann, host } = team;
+        const { ann, ben, host } = team;
         await CONDITIONS['has a slow clock']!(team);
         ann.start(...argv);
         await world.advance(5_000);
@@ -234,7 +241,9 @@ describe('a commit that a remote holds back', () => {
           assert.equal(await passesCheck(ann), false);
         }
         host.clock.jump(2 * HOUR_MS);
-        await world.advance(90_000);
+        await ben.ok('sync');
+        assert.ok(ben.has('note.md'));
+        await world.advance(5_000);
         assert.equal(await passesCheck(ann), true, await ann.text('status'));
       }));
 });
