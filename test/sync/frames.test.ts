@@ -153,6 +153,7 @@ const message: fc.Arbitrary<SyncMessage> = fc.oneof(
     hasHub: fc.boolean(),
   }),
   fc.record({ type: fc.constant('offer' as const), logs: oneLog }),
+  fc.record({ type: fc.constant('waiting' as const), logs: oneLog }),
   fc.record({
     type: fc.constant('fetch' as const),
     logs: oneLog,
