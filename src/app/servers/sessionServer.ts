@@ -369,8 +369,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     const following: FollowHooks = {
       peerRoom: (room) => live?.sessions.notePeerRoom(followed, room),
       heldBack: (commits) => live?.sessions.noteHeldBack(followed, commits),
-      listen: (listener) =>
-        live === undefined ? shared.listen(listener) : live.subscribe(listener),
+      listen: (listener) => (live ? live.subscribe(listener) : shared.listen(listener)),
       settled: (outcome, holds) => {
         const { received, sent, blobsReceived, peer: device, peerRoom = null } = outcome;
         // A follower's session may last for days, so this doesn't wait for its end.
