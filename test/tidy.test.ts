@@ -421,6 +421,14 @@ describe('tidy', () => {
     assert.deepEqual(faults, []);
   });
 
+  it('only src/app/remotes sees the raw outcome of an exchange', () => {
+    const raw = /\b(RemoteOutcome|NOTHING_EXCHANGED|coveringRemote|exchangeOne(?!\.js))\b/;
+    const faults = all
+      .filter(({ path }) => !path.startsWith('app/remotes/'))
+      .flatMap((source) => bannedIn(source, [['name a need, and read the verdict', raw]]));
+    assert.deepEqual(faults, []);
+  });
+
   it('nothing ends the process', () => {
     const faults = all.flatMap(({ path, code }) =>
       code.flatMap((line, index) => (EXIT.test(line) ? [`src/${path}:${index + 1}`] : [])),

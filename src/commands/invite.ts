@@ -109,13 +109,13 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult | Invi
     if (file === null) this.context.stdout.check?.();
     const issued = await issueTicket(repository, options, file);
     if (file === null) revokeTicketIfPrintFails(this.context, repository.location, issued.cap);
-    const unreached = await pushCommitsForTicket(this.context, repository, issued.addresses);
-    const isDue = via !== undefined && unreached.length === 0;
+    const pushed = await pushCommitsForTicket(this.context, repository, issued.addresses);
+    const isDue = via !== undefined && pushed.haveAnswered;
     const undeclared = isDue
       ? await declareTicketAddresses(this.context, repository, issued.addresses)
       : [];
     const advice = via === undefined ? adviceOnAddresses(repository, issued.addresses) : [];
-    const warnings = [...issued.warnings, ...advice, ...unreached, ...undeclared];
+    const warnings = [...issued.warnings, ...advice, ...pushed.warnings, ...undeclared];
     await this.notices(warnings);
     if (styleFor(this.context).isPlain && !this.context.json && !this.context.quiet)
       return resultOf(issued, file, warnings);

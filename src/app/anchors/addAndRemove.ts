@@ -37,7 +37,7 @@ import { decidingRemoteOf, storageAddressOf } from '../remotes/decidingStorage.j
 import { deviceIdAndName } from '../results/authorship.js';
 import type { GrantEnd } from '../results/grantEnd.js';
 import { FETCH_OLD_VERSIONS } from '../results/oldVersions.js';
-import { exchangeOrThrow } from '../remotes/exchangeAll.js';
+import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { putRemote } from '../remotes/remotes.js';
 import { endpointOf, endpointOrNull } from '../remotes/endpoint.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -64,6 +64,8 @@ import {
 import { currentRemotes, freeRemoteName } from '../remotes/learnedRemotes.js';
 import { letSshCopyDecide } from './sshCopy.js';
 import { endOfVote, grantRightToVote, rightToVote } from './votingRight.js';
+import { throwOrWarn } from '../remotes/shortfalls.js';
+import type { ExchangeNeed } from '../remotes/exchangeVerdict.js';
 
 /** `expires` is the end of the voter's right, and absent for a storage or this repository. */
 export interface AddAnchorResult extends Partial<GrantEnd> {
@@ -163,16 +165,16 @@ async function addServer(
   // is unreachable gets no right.
   const anchor = { device: address.device, seat, address: address.url };
   const chain = await grantRightToVote(group, right, anchor, timeoutMs);
-  const remote = await push(group, anchor.address);
+  const remote = await push(group, anchor.address, 'everything');
   const before = await placesInUse(group);
   if (decidingRemoteOf(repository) !== null) {
     await takeDecisionsBack(group, timeoutMs);
     // Raft carries no move, so the anchor gets it by a sync.
-    await push(group, anchor.address);
+    await push(group, anchor.address, 'bestEffort');
   }
   const { configuration } = (await group.ledger()).state;
   const moved = await removeIfMoved(group, anchor, timeoutMs);
-  if (moved) await push(group, anchor.address);
+  if (moved) await push(group, anchor.address, 'bestEffort');
   // If the founder voted together with anchors, a user chose to keep it as a voter.
   const wasFounderKept = moved && configuration.voters.length > 1;
   const { voters } = await group.whileVoting(() =>
@@ -257,11 +259,18 @@ async function requestHosting(
 }
 
 /** Sends the history to the anchor, and adds it as a remote. Throws if the history can't arrive. */
-async function push({ context, repository }: ConsensusClient, url: string): Promise<string> {
+async function push(
+  { context, repository }: ConsensusClient,
+  url: string,
+  need: ExchangeNeed,
+): Promise<string> {
   const { replica } = repository;
   const remote = remoteAt(replica, url);
   await putRemote(replica, remote);
-  await exchangeOrThrow(context, repository, remote);
+  await throwOrWarn(
+    context,
+    exchangeWithRemotes(context, repository, [remote], 'sync', need, { sendsDecisionsNext: true }),
+  );
   return remote.name;
 }
 

@@ -30,7 +30,7 @@ export async function collectDecisions(
     return { place, ...(await group.exchange(trusted, 'pull', timeoutMs)) };
   });
   const dropped: DroppedDecisions[] = [];
-  for (const { place, error } of await Promise.all(pulls)) {
+  for (const { place, shortfall: error } of await Promise.all(pulls)) {
     if (error?.code === 'interrupted') throw error;
     // The session has brought the other branch, and the recovery chooses between them.
     if (isForkedError(error)) continue;

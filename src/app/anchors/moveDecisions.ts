@@ -33,7 +33,7 @@ import {
   type StorageRemote,
   storageAddressOf,
 } from '../remotes/decidingStorage.js';
-import { exchangeWithRemotes, exchangeOrThrow } from '../remotes/exchangeAll.js';
+import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { checkAnchorsCanFollow, outdatedText } from '../remotes/formatReaders.js';
 import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { slotSealingInputs } from '../remotes/overStorage.js';
@@ -45,6 +45,7 @@ import { saveLastCopies } from './lastCopies.js';
 import { handOver, isAcceptedMove } from './seatCall.js';
 import { checkNoOtherRepositoryVotes, takeOver } from './takeOver.js';
 import { adminOf } from './votingRight.js';
+import { throwOrWarn } from '../remotes/shortfalls.js';
 
 export interface MoveOptions {
   readonly timeoutMs: number;
@@ -67,7 +68,10 @@ export async function letStorageDecide(
   const { replica } = repository;
   checkAddress(remote, storage);
   const admin = await adminOf(repository);
-  await exchangeOrThrow(context, repository, remote, 'pull');
+  await throwOrWarn(
+    context,
+    exchangeWithRemotes(context, repository, [remote], 'pull', 'bestEffort'),
+  );
   // A deciding storage that this copy has only just heard of must not look as if the user removed it.
   await currentRemotes(replica);
   const [present, former] = [decidingRemoteOf(repository), await placesInUse(group)];
@@ -75,7 +79,10 @@ export async function letStorageDecide(
   if (present === null) await checkNoOtherRepositoryVotes(group);
   const notes: UserText[] = await checkAllReadMoves(group, force);
   const renamed = isSame ? undefined : await asRenamedStorage(group, remote, timeoutMs);
-  await exchangeOrThrow(context, repository, remote);
+  await throwOrWarn(
+    context,
+    exchangeWithRemotes(context, repository, [remote], 'sync', 'bestEffort'),
+  );
   if (!isSame || !(await group.route.storage.takesThisClock(timeoutMs))) {
     const seat = toHex(replica.ports.rng.bytes(SEAT_BYTES));
     const open = () => openStorage(context, storage, repository, remote.name, { isCached: false });
@@ -110,7 +117,10 @@ export async function sendMove(
   { context, repository }: ConsensusClient,
   remote: Remote,
 ): Promise<void> {
-  await exchangeOrThrow(context, repository, remote).catch((error: unknown) => {
+  await throwOrWarn(
+    context,
+    exchangeWithRemotes(context, repository, [remote], 'sync', 'everything'),
+  ).catch((error: unknown) => {
     const hint = say`${remote.name} decides once it has synced, so run: ${wn('sync')}`;
     throw withHint(rethrowIfBug(error), hint);
   });
@@ -176,9 +186,15 @@ export async function tellFormerPlaces(
   places: readonly PlaceInUse[],
 ): Promise<readonly UserText[]> {
   if (places.length === 0) return [];
-  const { ends } = await exchangeWithRemotes(context, repository, places, 'sync');
-  return places.flatMap(({ name, url, isLost = false }, at) => {
-    const error = ends[at]?.error ?? null;
+  const { verdict } = await exchangeWithRemotes(
+    context,
+    repository,
+    places,
+    'sync',
+    'commitsAccepted',
+  );
+  return places.flatMap(({ name, url, isLost = false }) => {
+    const error = verdict.shortfalls.find((each) => each.name === name)?.error ?? null;
     if (error === null || isLost) return [];
     // A former anchor ceases to be a remote once others vote.
     const next = isWnUrl(url)

@@ -279,8 +279,8 @@ export async function followStorage(
   };
   const renew = (): Promise<void> => replica.renew(() => store.append(lockTimeoutMs, removeLedger));
   await replica.transact(renew, lockTimeoutMs);
-  const { error } = await group.exchange(remote, 'pull', timeoutMs);
-  if (error !== null) throw error;
+  const { shortfall } = await group.exchange(remote, 'pull', timeoutMs);
+  if (shortfall !== null) throw shortfall;
   await group.updateFiles();
   const { state } = await group.ledger();
   const id = showId(state.group.id);

@@ -17,7 +17,7 @@ import {
   loneRepositoryOf,
   noteDecidingSshRemote,
 } from '../group/sshVoter.js';
-import { exchangeOrThrow } from '../remotes/exchangeAll.js';
+import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { putRemote } from '../remotes/remotes.js';
 import {
   announceFormat,
@@ -32,6 +32,7 @@ import {
 import { askForSeat } from './seatCall.js';
 import { checkNoOtherRepositoryVotes } from './takeOver.js';
 import { adminOf, grantRightToVote, rightToVote } from './votingRight.js';
+import { throwOrWarn } from '../remotes/shortfalls.js';
 
 interface SshCopyMove {
   readonly device: DeviceId;
@@ -58,7 +59,10 @@ export async function letSshCopyDecide(
   const isKnown = repository.replica.config.remotes.includes(given);
   const remote = isKnown ? given : await findOrAddRemote(group, given);
   // The copy may not know this device's right yet.
-  await exchangeOrThrow(context, repository, remote);
+  await throwOrWarn(
+    context,
+    exchangeWithRemotes(context, repository, [remote], 'sync', 'bestEffort'),
+  );
   const { device, seat } = await seatAt(group, remote);
   const voter = loneRepositoryOf((await group.ledger()).state.configuration);
   if (voter?.device === device && voter.seat === seat) {
@@ -79,7 +83,10 @@ export async function letSshCopyDecide(
   const notes = await gatherDecisionsHere(group, timeoutMs);
   await grantRightToVote(group, right, { device, address: remote.url }, timeoutMs);
   // The copy must have all commits that earlier decisions rest on.
-  await exchangeOrThrow(context, repository, remote);
+  await throwOrWarn(
+    context,
+    exchangeWithRemotes(context, repository, [remote], 'sync', 'bestEffort'),
+  );
   await noteDecidingSshRemote(repository, remote);
   await moveFromHere(group, { device, seat, address: '' }, admin);
   await announceFormat(repository, 'A copy on a server');
@@ -102,7 +109,10 @@ async function renewRightToVote(
   const right = await rightToVote(repository, device);
   if (!right.isNew) return;
   await grantRightToVote(group, right, { device, address: remote.url }, timeoutMs);
-  await exchangeOrThrow(context, repository, remote);
+  await throwOrWarn(
+    context,
+    exchangeWithRemotes(context, repository, [remote], 'sync', 'commitsAccepted'),
+  );
 }
 
 /** A hint from another device may name a remote of this one by another address. */

@@ -64,8 +64,8 @@ async function takeOverFromSshCopy(
   const to = { device: replica.device, seat: await readOrMakeSeat(replica.ports), address: '' };
   for (let attempts = 0; ; attempts++) {
     // Also brings the move, which the copy may have taken although its answer was lost.
-    const { error } = await group.exchange(remote, 'sync', timeoutMs);
-    if (error !== null) throw error;
+    const { shortfall } = await group.exchange(remote, 'sync', timeoutMs);
+    if (shortfall !== null) throw shortfall;
     const ledger = await group.ledger();
     if ((await ownMemberIfAlone(replica, ledger)) !== null) return noteDecided(replica, ledger);
     if (attempts === MOVE_ATTEMPTS_MAX) throw notHandedOverError(remote);

@@ -530,8 +530,15 @@ async function introduceDevice(
   const { replica } = repository;
   if (!needsIntroductionCommit(replica) || isSilentRunner(replica)) return [];
   const settings = { opened: openedFor?.('sync') ?? null };
-  const { ends } = await exchangeWithRemotes(context, repository, [remote], 'sync', settings);
-  return ends.flatMap(({ name, error }) => gapsOfRefusal(name, error));
+  const { verdict } = await exchangeWithRemotes(
+    context,
+    repository,
+    [remote],
+    'sync',
+    'bestEffort',
+    settings,
+  );
+  return verdict.failures.flatMap(({ name, error }) => gapsOfRefusal(name, error));
 }
 
 /** Keeps partly received data, since a large workspace takes long to fetch. */

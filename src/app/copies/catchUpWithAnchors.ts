@@ -28,13 +28,18 @@ export async function catchUpWithAnchors<Result extends JoinResult>(
     );
     if (anchors.length === 0 || anchors.some(({ name }) => name === 'origin')) return cloned;
     const options = { withFailover: true, connectMs: CONNECT_MS };
-    const pulled = await exchangeWithRemotes(context, repository, anchors, 'pull', options).catch(
-      rethrowIfBug,
-    );
+    const pulled = await exchangeWithRemotes(
+      context,
+      repository,
+      anchors,
+      'pull',
+      'fetched',
+      options,
+    ).catch(rethrowIfBug);
     const withNote = (text: UserText): UserText =>
       joinTexts([cloned.note ?? [], text].flat(), '; ');
-    if (pulled instanceof WnError || pulled.ends.every(({ error }) => error !== null)) {
-      const { message } = pulled instanceof WnError ? pulled : pulled.ends[0]!.error!;
+    if (pulled instanceof WnError || pulled.verdict.answered.length === 0) {
+      const { message } = pulled instanceof WnError ? pulled : pulled.verdict.failures[0]!.error;
       const text = say`this copy may lack newer commits of the anchors (${message}); later, run there: ${elsewhere(wn('sync'))}`;
       return { ...cloned, note: withNote(text) };
     }

@@ -102,12 +102,20 @@ async function pullFrom(
   const { remote, error, opened = null, openedStorage } = rest;
   if (error !== undefined) return error;
   const settings = { opened, openedStorage };
-  const result = await exchangeWithRemotes(context, repository, [remote], 'pull', settings);
+  const result = await exchangeWithRemotes(
+    context,
+    repository,
+    [remote],
+    'pull',
+    'fetched',
+    settings,
+  );
   const [end] = result.ends;
   assert(end !== undefined, `the exchange with ${remote.name} returned no result`);
   onReceived(end.received);
-  if (end.error?.code === 'interrupted') throw end.error;
-  return end.error ?? result;
+  const { totalFailure } = result.verdict;
+  if (totalFailure?.code === 'interrupted') throw totalFailure;
+  return totalFailure ?? result;
 }
 
 /**

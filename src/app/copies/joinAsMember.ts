@@ -33,7 +33,9 @@ export async function enrolDevice(
   const group = new ConsensusClient(context, repository);
   // wn join has no flag for the time-out, so this one is generous.
   await acceptInvitation(group, invitation, deviceName, 4 * STRONG_TIMEOUT_MS);
-  await exchangeWithRemotes(context, repository, remotes, 'sync', { withFailover: true });
+  await exchangeWithRemotes(context, repository, remotes, 'sync', 'bestEffort', {
+    withFailover: true,
+  });
 }
 
 /** An invitation is for one person's device, so CI jobs would use it up. Throws `usage`. */

@@ -7,8 +7,7 @@ import { syncWithMember } from '../group/callMember.js';
 import { meansAllLanMembers } from '../remotes/connect/address.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
 import { ExchangeContext } from '../remotes/exchangeContext.js';
-import { exchangeOne } from '../remotes/exchangeOne.js';
-import { exchangeWithLan, noMemberFound } from '../remotes/lan.js';
+import { exchangeWithOne } from '../remotes/exchangeOne.js';
 import type { RemoteFailure } from '../remotes/oldVersions.js';
 import { otherAnchors } from '../servers/anchorPeers.js';
 import type { Context } from '../workspace/context.js';
@@ -16,6 +15,7 @@ import { LEDGER_SUBJECT } from '../workspace/ledgerDamage.js';
 import { UpkeepBudget } from '../../repo/upkeep/api.js';
 import { checkForDamage } from '../workspace/healing.js';
 import type { Repository } from '../workspace/repository.js';
+import { pullWithoutFiles } from '../remotes/exchangeAll.js';
 
 interface Source {
   readonly name: string;
@@ -65,7 +65,7 @@ export async function acceptLossInStorages(
   const failed: RemoteFailure[] = [];
   for (const remote of repository.replica.config.remotes) {
     if (!endpointOrNull(remote, repository.location.root)?.storage) continue;
-    const { error } = await exchangeOne(exchange, remote, 'push');
+    const { shortfall: error } = await exchangeWithOne(exchange, remote, 'push', 'bestEffort');
     if (error?.code === 'interrupted') throw error;
     if (error !== null) failed.push({ name: remote.name, message: error.message });
   }
@@ -86,12 +86,10 @@ async function sourcesOf(exchange: ExchangeContext): Promise<readonly Source[]> 
     name: remote.name,
     async pull() {
       if (!meansAllLanMembers(remote.url))
-        return (await exchangeOne(exchange, remote, 'pull')).error;
-      const lan = { name: remote.name, remembered: true, required: true };
-      const { ends } = await exchangeWithLan(exchange.lan, lan, (members) =>
-        Promise.all(members.map((member) => exchangeOne(exchange, member, 'pull'))),
-      );
-      return ends.length === 0 ? noMemberFound() : (ends[0]?.error ?? null);
+        return (await exchangeWithOne(exchange, remote, 'pull', 'bestEffort')).shortfall;
+      const lan = { name: remote.name, remembered: false, required: true };
+      const { verdict } = await pullWithoutFiles(exchange, [], 'bestEffort', { lan });
+      return verdict.reached.length > 0 ? null : (verdict.shortfalls[0]?.error ?? null);
     },
   }));
 }

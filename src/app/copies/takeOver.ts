@@ -92,14 +92,14 @@ export function syncWithSources(
 > {
   return withRepositoryAt(context, copy, async (repository) => {
     const remotes = await addSources(repository.replica, sources);
-    const synced = await exchangeWithRemotes(context, repository, remotes, 'sync');
-    const { ends, notes, unwritten, refusedCommits, gaps = [] } = synced;
-    const failures = ends.flatMap(({ name, error }) => (error ? `${name}: ${error.message}` : []));
+    const synced = await exchangeWithRemotes(context, repository, remotes, 'sync', 'everything');
+    const { ends, verdict, notes, unwritten, refusedCommits, gaps = [] } = synced;
+    const failures = verdict.failures.map(({ name, error }) => `${name}: ${error.message}`);
     const unsynced =
-      failures.length < ends.length
+      verdict.answered.length > 0
         ? []
         : [joinTexts([...failures, say`nothing was fetched yet: ${wn('sync')}`], '; ')];
-    const refusals = ends.flatMap(({ name, error }) => gapsOfRefusal(name, error));
+    const refusals = verdict.failures.flatMap(({ name, error }) => gapsOfRefusal(name, error));
     return {
       commits: ends.reduce((sum, { received }) => sum + received, 0),
       notes: withoutGapNotes(notes, gaps),

@@ -4,7 +4,7 @@ import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import { showDevice } from '../../core/model/ids.js';
 import { VERSION } from '../../core/version.js';
 import { isDeviceUnavailableError } from '../../sync/relay/client.js';
-import { coveringRemote, isRefusal } from '../remotes/failover.js';
+import { stateOfError } from '../remotes/failover.js';
 import { repairOf } from '../findings/finding.js';
 import { CORRECT_CLOCK } from '../findings/historyFindings.js';
 import { whyOutOfReach } from '../remotes/outOfReach.js';
@@ -22,6 +22,7 @@ import { NAMES_SHOWN } from '../findings/mergeEqual.js';
 import { ok, orOk, problem, warning, type Finding } from './finding.js';
 import type { RemoteProbe } from '../remotes/probe.js';
 import type { RemoteNames } from '../remotes/remoteNames.js';
+import { coveredRemotes, workingRemote, type RemoteStanding } from '../remotes/exchangeVerdict.js';
 
 const BUSY_REMOTE =
   'syncs try again by themselves; if this lasts at an anchor, raise connections in its anchor.json';
@@ -41,20 +42,19 @@ export async function checkRemotes(
     ];
   }
   const statuses = new Map((await remoteStatuses(replica)).map((each) => [each.name, each]));
-  const working = probes.filter(({ error }) => error === null).map(({ name }) => name);
+  const states = probes.map(({ name, error }): RemoteStanding => {
+    if (error === null) return workingRemote(name);
+    const wasEverReached = statuses.get(name)?.lastOkAt != null;
+    return { name, state: stateOfError(error, wasEverReached), wasEverReached };
+  });
+  const covered = coveredRemotes(states, replica.config);
   // If nothing answers, the fault is most likely here, and no remote is gone.
   const isOffline =
     probes.every(({ error }) => error !== null) &&
     probes.some(({ error }) => error && whyOutOfReach(error));
   return probes.map((probe) => {
-    const { name } = probe;
-    const status = statuses.get(name);
     const finding = remoteFinding(probe, isOffline);
-    const others = working.filter((other) => other !== name);
-    const wasEverReached = status?.lastOkAt != null;
-    const isRefused = probe.error !== null && isRefusal(probe.error, wasEverReached);
-    const failed = { name, wasEverReached, isRefusal: isRefused };
-    const isCovered = coveringRemote(replica.config, failed, others) !== undefined;
+    const isCovered = covered.has(probe.name);
     return isCovered && finding.level === 'problem' ? { ...finding, level: 'warning' } : finding;
   });
 }

@@ -2,7 +2,6 @@
 import { wn } from '../../core/hints/commandLine.js';
 import { SSH_LOGIN_MS } from '../../core/limits.js';
 import { say } from '../../core/phrase.js';
-import { coveringRemote } from '../remotes/failover.js';
 import type { RemoteProbe } from '../remotes/probe.js';
 import type { ScheduleObstacle } from '../schedule/plan.js';
 import { isLoginFailure, probeUnattended, startOfSchedule } from '../schedule/probe.js';
@@ -23,6 +22,8 @@ import { checkNoRunHangs, lastRunStartMs } from '../schedule/runLock.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { ok, orOk, problem, warning, type Finding } from './finding.js';
+import { coveredRemotes, workingRemote } from '../remotes/exchangeVerdict.js';
+import { WnError } from '../../core/errors.js';
 
 /** `probes` has what the remotes have answered to this terminal. */
 export async function checkSchedule(
@@ -99,8 +100,10 @@ async function checkRuns(
       const working = remotes.filter((name) => !probe.failed.some((each) => each.name === name));
       return probe.failed.map(({ name, message, isLogin }) => {
         const worksHere = probes.some((each) => each.name === name && each.error === null);
-        const failed = { name, wasEverReached: true, isRefusal: isLogin && worksHere };
-        const isCovered = coveringRemote(replica.config, failed, working) !== undefined;
+        const is = isLogin && worksHere ? 'refused' : 'away';
+        const state = { is, error: new WnError('failed', message) } as const;
+        const states = [{ name, state, wasEverReached: true }, ...working.map(workingRemote)];
+        const isCovered = coveredRemotes(states, replica.config).has(name);
         return (isCovered ? warning : problem)(
           `scheduled runs can’t ${isLogin ? 'log in at' : 'reach'} ${name}${worksHere ? `: ${message}` : ' either'}`,
           worksHere ? again : say`repair ${name} for this terminal, then: ${again}`,

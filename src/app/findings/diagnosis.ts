@@ -7,7 +7,7 @@ import type { UserText } from '../../core/phrase.js';
 import { relativeTimeText } from '../../core/text/localTime.js';
 import type { Replica } from '../../repo/replica.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
-import { coveringRemote } from '../remotes/failover.js';
+import { standingOfRecord } from '../remotes/failover.js';
 import type { RemoteStatus } from '../remotes/remotes.js';
 import { countWithNoun } from '../results/counted.js';
 import { namesInProse } from '../results/inWords.js';
@@ -15,6 +15,7 @@ import type { Repository } from '../workspace/repository.js';
 import { accessEndOf } from './accessEnd.js';
 import type { FindingKind } from './finding.js';
 import { unsentText } from '../remotes/unsentWork.js';
+import { coveredRemotes, workingRemote } from '../remotes/exchangeVerdict.js';
 
 export interface Diagnosis {
   /**
@@ -171,10 +172,9 @@ function reachDiagnosis(
       message: `Offline${why}: ${unsent} to send to ${names}.`,
       ...explained,
     };
-  const working = remotes.filter(isWorking).map(({ name }) => name);
-  const covering = away.map((each) =>
-    coveringRemote(replica.config, { name: each.name, wasEverReached: wasReached(each) }, working),
-  );
+  const working = remotes.filter(isWorking).map(({ name }) => workingRemote(name));
+  const covered = coveredRemotes([...working, ...away.map(standingOfRecord)], replica.config);
+  const covering = away.map(({ name }) => covered.get(name));
   const effect = covering.includes(undefined)
     ? `: ${unsent} to send there`
     : `, so wn syncs with ${covering[0]} instead`;

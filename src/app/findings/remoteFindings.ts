@@ -1,6 +1,6 @@
 /** What the last sync with each remote has left undone. Calls no remote. */
 import type { Config } from '../../repo/config/api.js';
-import { coveringRemote } from '../remotes/failover.js';
+import { standingOfRecord } from '../remotes/failover.js';
 import { FILE_TROUBLE_REPAIR, fileTroubleLines, type Elsewhere } from '../remotes/fileTrouble.js';
 import {
   distanceText,
@@ -16,6 +16,7 @@ import { noRoomFinding } from './roomFindings.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { failedServerText } from '../delivery/failedServers.js';
 import { named, say, type UserText } from '../../core/phrase.js';
+import { coveredRemotes, workingRemote } from '../remotes/exchangeVerdict.js';
 
 /**
  * With `maxLagMs`, a remote holds no work as long as the last successful sync is that recent. One
@@ -35,11 +36,14 @@ export function remoteFindings(
   });
   const working = all
     .filter(({ found }) => !found.some(({ holdsWork }) => holdsWork))
-    .map(({ remote }) => remote.name);
-  return all.flatMap(({ remote: { name, lastOkAt, behind, refusedAt, failure }, found }) => {
-    const isRefusal = refusedAt !== undefined || failure?.refusal === true;
-    const remote = { name, wasEverReached: lastOkAt !== null, isRefusal };
-    if (behind > 0 || coveringRemote(config, remote, working) === undefined) return found;
+    .map(({ remote }) => workingRemote(remote.name));
+  // A remote whose findings hold no work is in both lists, and so may make up for itself.
+  const troubled = all
+    .filter(({ found }) => found.length > 0)
+    .map(({ remote }) => standingOfRecord(remote));
+  const covered = coveredRemotes([...working, ...troubled], config);
+  return all.flatMap(({ remote: { name, behind }, found }) => {
+    if (behind > 0 || !covered.has(name)) return found;
     return found
       .filter(({ kind }) => kind !== 'unsynced')
       .map((each): CopyFinding => ({ ...each, level: 'warning', holdsWork: false }));

@@ -16,7 +16,6 @@ import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import { requestId } from '../../consensus/strong/request.js';
 import type { Attestation, FreshnessInquiry, SignedRequest } from '../../consensus/strong/types.js';
 import type { MaterialiseResult } from '../../tree/write/materialise.js';
-import type { RemoteOutcome } from '../remotes/exchangeContext.js';
 import type { Context } from '../workspace/context.js';
 import { logDebug } from '../workspace/debugLog.js';
 import { toWnError } from '../workspace/failure.js';
@@ -26,6 +25,7 @@ import { GATEWAY_HOPS_MAX } from './gateway.js';
 import { missingOutcomeError } from './remote.js';
 import { describeOutcome, describeRequest } from './requests/describe.js';
 import { routeOf, type Route, type RouteOptions } from './route.js';
+import type { JudgedExchange } from '../remotes/exchangeOne.js';
 
 export class ConsensusClient {
   /** Every request and read of this client goes here. */
@@ -133,7 +133,7 @@ export class ConsensusClient {
   }
 
   /** Runs one sync session with a voter, which ends after `idleMs` of silence. */
-  exchange(...session: Parameters<CommitCarrier['exchange']>): Promise<RemoteOutcome> {
+  exchange(...session: Parameters<CommitCarrier['exchange']>): Promise<JudgedExchange> {
     return this.route.carrier.exchange(...session);
   }
 

@@ -16,15 +16,15 @@ import { endpointOrNull } from '../remotes/endpoint.js';
 import {
   ExchangeContext,
   type ExchangeSettings,
-  type RemoteOutcome,
   type SlotExchange,
   type Urgency,
 } from '../remotes/exchangeContext.js';
-import { exchangeOne } from '../remotes/exchangeOne.js';
+import { exchangeWithOne, type JudgedExchange } from '../remotes/exchangeOne.js';
 import { loadRemoteState } from '../remotes/remotes.js';
 import { withInterruptSignal, type Context } from '../workspace/context.js';
 import { isFolderVisited, voterRemotes } from './contacts.js';
 import type { LedgerCopy } from './ledgerCopy.js';
+import { gapsIn } from '../remotes/exchangeVerdict.js';
 
 export interface CarrierOptions {
   /** Set if other tasks of this process share the replica. Sessions take their turns there. */
@@ -66,7 +66,7 @@ export class CommitCarrier {
 
   /** Sends all commits that `remote` lacks. Throws `unreachable` or `denied`. */
   async send(remote: Remote, idleMs: number, ending?: AbortSignal): Promise<void> {
-    const { error } = await this.exchange(remote, 'push', idleMs, ending);
+    const { shortfall: error } = await this.exchange(remote, 'push', idleMs, ending);
     if (error === null) return;
     if (error.code === 'denied' || error.code === 'interrupted') throw error;
     const why = `the commits that go with the request weren’t sent: ${error.message}`;
@@ -86,7 +86,7 @@ export class CommitCarrier {
   ): Promise<string[]> {
     const ending = new AbortController();
     const pull = async (remote: Remote, more = {}): Promise<WnError | null> => {
-      const { error } = await this.exchange(remote, 'pull', idleMs, ending.signal, more);
+      const { shortfall: error } = await this.exchange(remote, 'pull', idleMs, ending.signal, more);
       if (await this.shared.read(isDone)) ending.abort();
       return error;
     };
@@ -117,7 +117,10 @@ export class CommitCarrier {
     const { strong } = copy.repository.replica;
     const indexBefore = strong.index;
     const slots: SlotExchange = { next, requestMs, outcome: null };
-    const { error } = await this.exchange(remote, 'pull', requestMs, undefined, { slots, urgency });
+    const { shortfall: error } = await this.exchange(remote, 'pull', requestMs, undefined, {
+      slots,
+      urgency,
+    });
     if (strong.index !== indexBefore) shared.announce();
     await copy.showFetched();
     if (error !== null) throw error;
@@ -141,7 +144,8 @@ export class CommitCarrier {
 
   /**
    * Runs one session, for as long as data flows: a large file may need much longer than a request.
-   * Ends after `idleMs` of silence.
+   * Ends after `idleMs` of silence. An answer is enough, because the group itself refuses a request
+   * whose commits it lacks.
    */
   async exchange(
     remote: Remote,
@@ -149,7 +153,7 @@ export class CommitCarrier {
     idleMs: number,
     ending?: AbortSignal,
     more: Pick<ExchangeSettings, 'slots' | 'urgency' | 'withoutStrongLog'> = {},
-  ): Promise<RemoteOutcome> {
+  ): Promise<JudgedExchange> {
     const { context, copy, shared } = this;
     await copy.flushBatch();
     const { signal } = context.interruption;
@@ -161,10 +165,9 @@ export class CommitCarrier {
     const unattended = { ...withInterruptSignal(context, ends), interactive: false };
     const settings = { shared, connectMs: idleMs, idleMs, backOffAfterRefusedLogin: true };
     const exchange = new ExchangeContext(unattended, copy.repository, { ...settings, ...more });
-    const outcome = await exchangeOne(exchange, remote, mode);
+    const outcome = await exchangeWithOne(exchange, remote, mode, 'bestEffort');
     if (mode !== 'pull')
-      this.noRoomText =
-        exchange.gaps.get(remote.name)?.find(({ kind }) => kind === 'room')?.message ?? null;
+      this.noRoomText = gapsIn(outcome.state).find(({ kind }) => kind === 'room')?.message ?? null;
     if (outcome.received > 0) {
       shared.announce();
       await this.options.onFetched?.();

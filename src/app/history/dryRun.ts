@@ -4,9 +4,7 @@
  */
 import { getOrInsert } from '../../core/collections.js';
 import { EXIT, rethrowIfBug } from '../../core/errors.js';
-import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
 import type { DeviceId } from '../../core/model/ids.js';
-import { mapConcurrent } from '../../core/pool.js';
 import { makeScratchCopy, removeScratchCopy } from '../../node/disk/scratchCopy.js';
 import { commitsInRange, commonFrontier } from '../../repo/history/api.js';
 import { waitForLock, withWriterLock } from '../../repo/lock.js';
@@ -20,11 +18,9 @@ import { readFilesStatus } from '../findings/fileFindings.js';
 import { changesOf, countChangedLines, type ChangedLineCounts } from './changes.js';
 import { findTakenBack } from './takenBack.js';
 import { currentReplicaPosition, type ReplicaPosition } from '../live/changes.js';
-import { ExchangeContext, type RemoteOutcome } from '../remotes/exchangeContext.js';
+import { ExchangeContext } from '../remotes/exchangeContext.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
-import { markCovered } from '../remotes/exchangeAll.js';
-import { exchangeOne } from '../remotes/exchangeOne.js';
-import { exchangeWithLan, nameLanOutcomes } from '../remotes/lan.js';
+import { pullWithoutFiles, type ExchangeResult } from '../remotes/exchangeAll.js';
 import { saveSeenByDryRun } from '../remotes/remotes.js';
 import { deviceAndMember, type DeviceAndMember } from '../results/authorship.js';
 import { fileDiffResult, type FileDiffResult } from '../results/fileDiff.js';
@@ -45,6 +41,8 @@ import { commitsSince } from '../sync/lastSync.js';
 import type { ConflictedFile } from '../results/notices.js';
 import { conflictedFiles, conflictNotesOf } from '../trouble/newConflicts.js';
 import type { RemoteResult, SynchroniseOptions } from '../sync/types.js';
+import type { ExchangeEnd } from '../remotes/exchangeEnd.js';
+import type { ExchangeVerdict } from '../remotes/exchangeVerdict.js';
 
 const LOCK_PATH = 'dry-run.lock';
 
@@ -100,12 +98,13 @@ export async function dryRun(
     const head = await resolveRevision(replica, '@', context.clock.wallMs());
     const present = { ...head, strong: { index: held.strong } };
     const known = new Set(conflictNotesOf(replica).map(({ key }) => key));
-    const ends = await pullInto(context, copy, chosen, options);
-    const failed = ends.filter(({ error, coveredBy }) => error && coveredBy === undefined);
-    if (failed[0]?.error && failed.length === ends.length) throw failed[0].error;
+    const { ends, verdict } = await pullInto(context, copy, chosen, options);
+    const failed = verdict.shortfalls;
+    if (failed[0] && failed.length === ends.length) throw failed[0].error;
+    const answered = ends.filter(({ name }) => verdict.reached.includes(name));
     const incoming = commitsSince(replica, held);
-    const outgoing = lackedByRemotes(replica, held, ends);
-    await rememberForStatus(repository, ends, incoming);
+    const outgoing = lackedByRemotes(replica, held, answered);
+    await rememberForStatus(repository, answered, incoming);
     const merges = mode !== 'push';
     const takenBack =
       mode === 'pull'
@@ -113,7 +112,7 @@ export async function dryRun(
         : findTakenBack(new Versions(replica), outgoing, present, diffForm !== undefined);
     const result: DryRunResult = {
       dryRun: true,
-      remotes: ends.map(remoteOf),
+      remotes: ends.map(({ name }) => remoteOf(name, verdict)),
       incoming: merges ? changesByAuthor(replica, incoming, diffForm) : [],
       outgoing: mode === 'pull' ? [] : changesByAuthor(replica, outgoing, diffForm),
       historyOnly: takenBack.map(({ changes: added, ...file }) => ({
@@ -168,42 +167,34 @@ async function pullInto(
   copy: Repository,
   { remotes, lan }: ChosenRemotes,
   { retryMs = 0, remotes: names }: SynchroniseOptions,
-): Promise<readonly RemoteOutcome[]> {
+): Promise<Pick<ExchangeResult, 'ends' | 'verdict'>> {
   const exchange = new ExchangeContext(context, copy, { retryMs, isDryRun: true });
-  const pullEach = (all: ChosenRemotes['remotes']): Promise<RemoteOutcome[]> =>
-    mapConcurrent(REMOTES_AT_ONCE_MAX, all, async (remote) => {
-      const end = await exchangeOne(exchange, remote, 'pull');
-      if (names === null && end.error === null) exchange.failover.noteSuccess(remote);
-      return end;
-    });
-  const [named, nearby] = await Promise.all([
-    pullEach(remotes),
-    lan && exchangeWithLan(exchange.lan, lan, pullEach),
-  ]);
-  const all = [...named, ...(nearby?.ends ?? [])];
-  const ends = lan === null ? all : await nameLanOutcomes(exchange, lan, named.length, all);
+  const how = { lan, withFailover: names === null };
+  const pulled = await pullWithoutFiles(exchange, remotes, 'bestEffort', how);
   await exchange.shared.settle();
-  return names === null ? markCovered(copy, remotes, ends) : ends;
+  return pulled;
 }
 
 async function rememberForStatus(
   repository: Repository,
-  ends: readonly RemoteOutcome[],
+  ends: readonly ExchangeEnd[],
   incoming: CommitRanges,
 ): Promise<void> {
   const { ports } = repository.replica;
   // A deciding storage reports no index, and is the only source of strong commits.
   const deciding = decidingRemoteOf(repository)?.name;
-  for (const { name, error, holds, strongIndex = 0 } of ends) {
-    if (error !== null || holds === null) continue;
+  for (const { name, holds, strongIndex = 0 } of ends) {
+    if (holds === null) continue;
     const strong = incoming.strong.filter((index) => name === deciding || index <= strongIndex);
     // A failed write must not hide the list.
     await saveSeenByDryRun(ports.storage, name, { have: holds, strong }).catch(rethrowIfBug);
   }
 }
 
-function remoteOf({ name, error, coveredBy }: RemoteOutcome): DryRunResult['remotes'][number] {
-  if (error === null) return { name, ok: true };
+function remoteOf(name: string, { failures }: ExchangeVerdict): DryRunResult['remotes'][number] {
+  const failed = failures.find((each) => each.name === name);
+  if (failed === undefined) return { name, ok: true };
+  const { error, coveredBy } = failed;
   const { code, message } = error;
   const { hint } = error.wording;
   const failure = { code, message, ...(hint !== undefined && { hint }) };
@@ -213,9 +204,9 @@ function remoteOf({ name, error, coveredBy }: RemoteOutcome): DryRunResult['remo
 function lackedByRemotes(
   { strong }: Replica,
   held: ReplicaPosition,
-  ends: readonly RemoteOutcome[],
+  ends: readonly ExchangeEnd[],
 ): CommitRanges {
-  const answered = ends.filter(({ error, holds }) => error === null && holds !== null);
+  const answered = ends.filter(({ holds }) => holds !== null);
   if (answered.length === 0) return { logs: [], strong: [] };
   const common = commonFrontier(answered.map(({ holds }) => frontierOfLogHeads(holds!)));
   const logs = [...held.frontier]

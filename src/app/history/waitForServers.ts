@@ -29,6 +29,7 @@ import { fetchingAllReports, remotesReportedTo } from '../remotes/sessionReports
 import { notice, type Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
+import { warnOfGaps } from '../remotes/shortfalls.js';
 
 /** The pause is as long as the last sync took, so that a host which starts wn for each isn't kept busy. */
 const PAUSE_MS = { least: 500, most: 5_000 };
@@ -94,14 +95,22 @@ async function syncOnce(
   heard.clear();
   const limits = { connectMs: timeoutMs, idleMs: timeoutMs };
   const options = { ...limits, withFailover: true, backOffAfterRefusedLogin: !isFirst };
-  const { ends } = await exchangeWithRemotes(context, repository, remotes, 'sync', options);
+  const { verdict } = await exchangeWithRemotes(
+    context,
+    repository,
+    remotes,
+    'sync',
+    'everything',
+    options,
+  );
   // This copy may be one of the servers.
   await arrivals.settleIfNoted();
   await ownDelivery(repository);
-  const reached = ends.filter(({ error }) => error === null);
-  if (all.length === 0 || reached.some(({ name }) => heard.get(name)?.knowsReports)) return null;
-  const failed = ends.find(({ error }) => error !== null);
-  if (failed?.error) {
+  if (isFirst) await warnOfGaps(context, verdict);
+  if (all.length === 0 || verdict.answered.some((name) => heard.get(name)?.knowsReports))
+    return null;
+  const [failed] = verdict.failures;
+  if (failed !== undefined) {
     const { code, message } = failed.error;
     const isLasting = code === 'denied' || all.every(isStorage);
     return { text: `${failed.name}: ${message}`, isLasting };

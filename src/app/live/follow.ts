@@ -24,7 +24,7 @@ import { RemotePoller } from './poller.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
 import { ExchangeContext } from '../remotes/exchangeContext.js';
-import { exchangeOne } from '../remotes/exchangeOne.js';
+import { exchangeWithOne } from '../remotes/exchangeOne.js';
 import { POLL_MIN_MS } from '../remotes/pace.js';
 
 /** Interval for reading the list of remotes again, and for saving their states. */
@@ -150,8 +150,8 @@ export class RemoteSupervisor {
       shared,
       backOffAfterRefusedLogin: true,
     });
-    const { error } = await exchangeOne(exchange, remote, 'pull');
-    if (error === null) this.stillPending = Math.min(pending, await countPending());
+    const { shortfall } = await exchangeWithOne(exchange, remote, 'pull', 'bestEffort');
+    if (shortfall === null) this.stillPending = Math.min(pending, await countPending());
     live.files.schedule();
   }
 

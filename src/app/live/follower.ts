@@ -383,9 +383,16 @@ export class RemoteFollower {
   private async exchangeOnce(mode: 'pull' | 'push'): Promise<WnError | null> {
     const { repository: here, shared } = this.live;
     const context = withInterruptSignal(this.context, this.stopping.signal);
-    const { ends } = await exchangeWithRemotes(context, here, [this.remote], mode, { shared });
+    const { verdict } = await exchangeWithRemotes(
+      context,
+      here,
+      [this.remote],
+      mode,
+      'bestEffort',
+      { shared },
+    );
     shared.announce();
-    return ends[0]?.error ?? null;
+    return verdict.shortfalls[0]?.error ?? null;
   }
 
   /** Gives up when the attempt ends. After that, the session closes the connection in good order. */

@@ -72,9 +72,14 @@ export class RemotePoller {
       if (next.commits === last.commits && next.ms - last.ms < OVERTAKING_POLL_MS) continue;
       last = next;
       // The long exchange reports the remote's problems.
-      await exchangeWithRemotes(unattended, repository, [remote], 'sync', options).catch(
-        rethrowIfBug,
-      );
+      await exchangeWithRemotes(
+        unattended,
+        repository,
+        [remote],
+        'sync',
+        'bestEffort',
+        options,
+      ).catch(rethrowIfBug);
       shared.announce();
     }
   }

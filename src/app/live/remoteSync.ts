@@ -16,10 +16,11 @@ import { RemoteSupervisor, type FollowOptions } from './follow.js';
 import type { FollowListener } from './follower.js';
 import type { LiveWorkspace } from './liveWorkspace.js';
 import { ProblemDeduplicator } from './problemFilter.js';
-import { refusedCommitsText, refusedInExchange } from '../results/refusedCommits.js';
 import { currentRemotes } from '../remotes/learnedRemotes.js';
-import { coveringRemote, judgeFailure } from '../remotes/failover.js';
+import { standingAfterFailure } from '../remotes/failover.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
+import { coveredRemotes, workingRemote, type RemoteStanding } from '../remotes/exchangeVerdict.js';
+import { errorToRecord } from '../remotes/exchangeEnd.js';
 
 /** The pause after an error of this copy has ended the supervisor, as with a full disk. */
 const RESTART_MS = 5_000;
@@ -82,7 +83,7 @@ export class BackgroundRemoteSync {
     await this.exchangeWith(context, await this.remotes(), mode);
   }
 
-  /** Returns the names of the remotes with which the exchange succeeded. */
+  /** Returns the names of the remotes that have answered. */
   private async exchangeWith(
     context: Context,
     remotes: readonly Remote[],
@@ -99,23 +100,30 @@ export class BackgroundRemoteSync {
     } as const;
     // A prompt for a password would come back at each poll.
     const unattended = withoutQuestions(context);
-    const result = await exchangeWithRemotes(unattended, repository, remotes, mode, options).catch(
-      rethrowIfBug,
-    );
+    const result = await exchangeWithRemotes(
+      unattended,
+      repository,
+      remotes,
+      mode,
+      'everything',
+      options,
+    ).catch(rethrowIfBug);
     if (context.interruption.signal.aborted) return [];
     await this.report(THIS_COPY, result instanceof WnError ? result.message : null);
     if (result instanceof WnError) return [];
     // Also checks the strong log, because a new claim arrives there and brings no commit.
     const hasChanged = repository.replica.strong.index > decided || result.applied > 0;
     if (hasChanged || result.ends.some(({ received }) => received > 0)) shared.announce();
-    for (const end of result.ends) {
+    const { ends, verdict } = result;
+    for (const { name, state } of ends) {
+      const isExcused =
+        state.is === 'incomplete' && verdict.shortfalls.every((each) => each.name !== name);
+      const error = isExcused ? null : errorToRecord(state);
       // Another process of this copy is doing the same exchange.
-      if (end.error?.code === 'busy' && this.hasPolled) continue;
-      const refused = refusedCommitsText(refusedInExchange(repository.replica, end.name, end));
-      const error = end.error ?? (refused === null ? undefined : new WnError('partly', refused));
-      await this.report(end.name, error?.wording.message ?? null, error);
+      if (error?.code === 'busy' && this.hasPolled) continue;
+      await this.report(name, error?.wording.message ?? null, error ?? undefined);
     }
-    return result.ends.filter(({ error }) => error === null).map(({ name }) => name);
+    return verdict.answered;
   }
 
   private async remotes(): Promise<readonly Remote[]> {
@@ -134,12 +142,17 @@ export class BackgroundRemoteSync {
       live.problems.set('remote', name, null);
     }
     const { config, ports } = live.repository.replica;
-    const working = remotes.map(({ name }) => name).filter((name) => errors.get(name) === null);
-    for (const [name, error] of errors) {
+    const states = remotes.flatMap(({ name }): RemoteStanding | [] => {
+      const text = errors.get(name);
+      if (text === undefined) return [];
+      if (text === null) return workingRemote(name);
+      const is = this.refusing.has(name) ? 'refused' : 'away';
       const wasEverReached = lastDeviceAtRemote(ports.storage, name) !== null;
-      const failed = { name, wasEverReached, isRefusal: this.refusing.has(name) };
-      const isFine =
-        error === null || coveringRemote({ ...config, remotes }, failed, working) !== undefined;
+      return { name, state: { is, error: new WnError('failed', text) }, wasEverReached };
+    });
+    const covered = coveredRemotes(states, { ...config, remotes });
+    for (const [name, error] of errors) {
+      const isFine = error === null || covered.has(name);
       live.problems.set(
         'remote',
         name,
@@ -157,8 +170,9 @@ export class BackgroundRemoteSync {
     );
     const { repository } = this.live;
     const known = repository.replica.config.remotes.find(({ name }) => name === remote);
-    const failed = known && cause && (await judgeFailure(repository, known, cause));
-    if (failed?.isRefusal === true) this.refusing.add(remote);
+    const failed =
+      known && cause && (await standingAfterFailure(repository, [known], remote, cause));
+    if (failed?.state.is === 'refused') this.refusing.add(remote);
     else this.refusing.delete(remote);
     // Reads the remotes again, because a follower makes its last report after its removal.
     if (isChange) await this.remotes().then((all) => this.showProblems(all), rethrowIfBug);

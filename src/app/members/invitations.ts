@@ -153,15 +153,15 @@ async function admit(
   const missing = await commandToLetRemoteDecide(repository, addresses);
   const noun = admission.kind === 'ci' ? 'ticket' : 'invitation';
   const isInvitation = admission.kind === 'person' && options.key === undefined;
-  const unreached = await pushCommitsForTicket(context, repository, addresses, noun);
-  const mayDeclare = options.via !== undefined && unreached.length === 0;
+  const pushed = await pushCommitsForTicket(context, repository, addresses, noun);
+  const mayDeclare = options.via !== undefined && pushed.haveAnswered;
   const warnings = [
     ...(missing === null || options.key !== undefined ? [] : [decidingPlaceText(missing)]),
     ...(isInvitation ? await onlyFoldersWarning(repository, admission.name, addresses) : []),
     ...(admission.kind === 'person' && !isOwn ? sshLoginNotice(admission.name, named) : []),
     ...admitted.warnings,
     ...grantWarnings({ ...terms, nbf: null, fields: null }, addresses, via.length === 0, noun),
-    ...unreached,
+    ...pushed.warnings,
     ...(mayDeclare ? await declareTicketAddresses(context, repository, addresses) : []),
   ];
   return { ...admitted, addresses: named, warnings };

@@ -42,6 +42,7 @@ import { withInviter, type InviterConnection } from './findInviter.js';
 import type { MeetingWay } from './meetingWays.js';
 import { needsTakeOver, takeOverCopy } from '../copies/takeOver.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
+import { warnOfGaps } from '../remotes/shortfalls.js';
 
 export interface PairedJoinResult extends JoinResult {
   readonly files: number;
@@ -172,11 +173,18 @@ async function syncOnce(
 ): Promise<number> {
   // Longer than the name of a configured remote may be, so that it replaces no stored state.
   const remote = { name: `pairing-${repository.replica.ws}`, url };
-  const { ends } = await exchangeWithRemotes(context, repository, [remote], 'sync', { opened });
+  const { ends, verdict } = await exchangeWithRemotes(
+    context,
+    repository,
+    [remote],
+    'sync',
+    'everything',
+    { opened },
+  );
   await deleteRemoteState(repository.replica, remote.name);
-  const [end] = ends;
-  if (end?.error) throw end.error;
-  return end?.received ?? 0;
+  if (verdict.totalFailure !== null) throw verdict.totalFailure;
+  await warnOfGaps(context, verdict);
+  return ends[0]?.received ?? 0;
 }
 
 /**

@@ -35,6 +35,7 @@ import { purgeStatus, type PurgeStatus } from './status.js';
 import { changedTags, pathsByNode, recordKeptFiles } from './tags.js';
 import { isNoRoomThere } from '../../sync/session/refusal.js';
 import { addIgnoreRules, WN_IGNORE } from '../../tree/scan/ruleFiles.js';
+import { warnOfGaps } from '../remotes/shortfalls.js';
 
 export type PurgeRequest =
   | { readonly paths: readonly string[]; readonly keep: boolean; readonly ignore: boolean }
@@ -189,12 +190,12 @@ async function exchange(
   const deciding = decidingRemoteOf(repository);
   const isListed = deciding === null || named.some(({ name }) => name === deciding.name);
   const remotes = await throughUpLinks(repository, isListed ? named : [...named, deciding], true);
-  const { ends } = await exchangeWithRemotes(context, repository, remotes, mode, {
+  const need = mode === 'pull' ? 'fetched' : 'commitsAccepted';
+  const { verdict } = await exchangeWithRemotes(context, repository, remotes, mode, need, {
     retryMs: RETRY_MS,
   });
-  return new Map(
-    ends.flatMap(({ name, error }) => (error === null ? [] : [[name, error.message]])),
-  );
+  if (mode === 'sync') await warnOfGaps(context, verdict);
+  return new Map(verdict.shortfalls.map(({ name, error }) => [name, error.message]));
 }
 
 /** An anchor may end a session while it erases. */

@@ -3,7 +3,6 @@
  * tasks, and a push before it releases a claim. If a remote fails or is slow, the command continues
  * without it.
  */
-import { isMajorityOf } from '../../consensus/strong/configuration.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { timeLimitClock } from '../../core/terminal.js';
 import type { UserText } from '../../core/phrase.js';
@@ -49,16 +48,10 @@ export async function catchUpFully(
   repository: Repository,
   idleMs: number,
 ): Promise<readonly UserText[]> {
-  const limits = { connectMs: idleMs, idleMs };
-  const done = await exchangeUnattended(context, repository, 'pull', null, limits);
+  const options = { connectMs: idleMs, idleMs, needsMostAnchors: true };
+  const done = await exchangeUnattended(context, repository, 'pull', null, options);
   if (done === null || done instanceof WnError) return failureLines(done);
-  const { remotes, knownAnchors = [] } = repository.replica.config;
-  const anchors = done.ends.filter(({ name }) =>
-    remotes.some((remote) => remote.name === name && knownAnchors.includes(remote.url)),
-  );
-  const hasMajority = anchors.length === 0 || isMajorityOf(anchors, ({ error }) => error === null);
-  const ends = hasMajority ? done.ends : done.ends.map(({ coveredBy: _, ...end }) => end);
-  return [...failureLines({ ...done, ends }), ...(done.gaps ?? []).map(({ message }) => message)];
+  return [...failureLines(done), ...(done.gaps ?? []).map(({ message }) => message)];
 }
 
 /** Returns true if a remote has all changes to this file, or if there is no remote. */
@@ -98,7 +91,10 @@ async function exchangeWithAll(
   return failureLines(await exchangeUnattended(context, repository, mode, withinMs, more));
 }
 
-type CatchUpOptions = Pick<ExchangeOptions, 'shared' | 'connectMs' | 'idleMs'> & {
+type CatchUpOptions = Pick<
+  ExchangeOptions,
+  'shared' | 'connectMs' | 'idleMs' | 'needsMostAnchors'
+> & {
   readonly except?: string | undefined;
 };
 
@@ -135,9 +131,15 @@ async function exchangeUnattended(
     lan: isLanOnly ? { name: 'lan', remembered: false, required: false } : null,
     ...more,
   };
-  const done = await exchangeWithRemotes(unattended, repository, remotes, mode, options).catch(
-    rethrowIfBug,
-  );
+  const need = mode === 'pull' ? 'fetched' : 'commitsAccepted';
+  const done = await exchangeWithRemotes(
+    unattended,
+    repository,
+    remotes,
+    mode,
+    need,
+    options,
+  ).catch(rethrowIfBug);
   signal.removeEventListener('abort', end);
   cancel?.();
   return done;
@@ -146,8 +148,8 @@ async function exchangeUnattended(
 function failureLines(done: ExchangeResult | WnError | null): readonly UserText[] {
   if (done === null) return [];
   if (done instanceof WnError) return [done.message];
-  const failures = done.ends.flatMap(({ name, error, coveredBy }) => {
-    if (error === null || coveredBy !== undefined) return [];
+  const failures = done.verdict.shortfalls.flatMap(({ name, error, hasAnswered }) => {
+    if (hasAnswered) return [];
     return `${name}: ${error.code === 'interrupted' ? 'no answer in time' : error.message}`;
   });
   return [...failures, refusedCommitsText(done.refusedCommits) ?? []].flat();

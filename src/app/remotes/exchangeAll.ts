@@ -4,7 +4,6 @@
  * those that lack it.
  */
 import { rethrowIfBug, adviceText } from '../../core/errors.js';
-import { wn } from '../../core/hints/commandLine.js';
 import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
 import { advertisedLogHeads } from '../../repo/runs.js';
 import { commitDeviceIntroduction, isSilentRunner } from '../../repo/introduction.js';
@@ -16,12 +15,14 @@ import type { Context } from '../workspace/context.js';
 import { FileUpdater, type FileUpdateTotals } from '../workspace/fileUpdater.js';
 import { exchangeWithLan, nameLanOutcomes, type LanOptions } from './lan.js';
 import { mapConcurrent } from '../../core/pool.js';
-import { say, uniqueTexts, type UserText } from '../../core/phrase.js';
+import { printText, uniqueTexts, type UserText } from '../../core/phrase.js';
 import { countMissingCommits, loadMissingKeySince, readConfiguredRemotes } from './remotes.js';
 import {
+  sumExchangeCounts,
   sumRemoteOutcomes,
   ExchangeContext,
   NOTHING_EXCHANGED,
+  type ExchangeFacts,
   type ExchangeSettings,
   type RemoteOutcome,
   type OpenedConnection,
@@ -29,7 +30,6 @@ import {
 import { fetchTaggedBlobs } from './oldVersions.js';
 import { exchangeOne, confirmOfferedEntries } from './exchangeOne.js';
 import { seedNewRemotes } from './seeding.js';
-import { isWnUrl } from './connect/address.js';
 import type { Repository } from '../workspace/repository.js';
 import { futureCommitWarnings, commitsWaitingForTime } from '../results/clocks.js';
 import { entryWaitWarnings } from '../results/waits.js';
@@ -40,7 +40,6 @@ import {
   type WithRefusedCommits,
 } from '../results/refusedCommits.js';
 import { currentRemotes, formerAnchorRemotes, remotesNotIn } from './learnedRemotes.js';
-import { coveringRemote, judgeFailure } from './failover.js';
 import {
   gapsOfCopy,
   gapsOfRight,
@@ -56,6 +55,16 @@ import { endpointOrNull } from './endpoint.js';
 import { exchangeThroughNearest } from './throughNearest.js';
 import { takeVoidReminder } from './voidReminder.js';
 import { tryAnnounce } from '../delivery/ownReport.js';
+import { endOfOutcome, type ExchangeEnd } from './exchangeEnd.js';
+import {
+  gapsIn,
+  isListedGap,
+  judgeExchange,
+  type KnownRemotes,
+  type ExchangeNeed,
+  type ExchangeTolerance,
+  type ExchangeVerdict,
+} from './exchangeVerdict.js';
 
 /**
  * Files are written once, after all exchanges, unless a remote takes this much longer than another.
@@ -64,7 +73,10 @@ const SLOW_REMOTE_MS = 2_000;
 
 export interface ExchangeResult extends FileUpdateTotals, WithRefusedCommits, WithGaps {
   /** In the order of the remotes. */
-  readonly ends: readonly RemoteOutcome[];
+  readonly ends: readonly ExchangeEnd[];
+  readonly verdict: ExchangeVerdict;
+  /** The given remotes, and the anchors that the exchange has revealed. */
+  readonly asked: readonly Remote[];
   readonly conflicts: number;
   /** The result for files that were in the folder before it joined. */
   readonly takenIn?: ReconciledFiles;
@@ -72,7 +84,7 @@ export interface ExchangeResult extends FileUpdateTotals, WithRefusedCommits, Wi
   readonly notes: readonly UserText[];
 }
 
-export interface ExchangeOptions extends ExchangeSettings {
+export interface ExchangeOptions extends ExchangeSettings, ExchangeTolerance {
   /** Set to exchange with members in the local network, too. */
   readonly lan?: LanOptions | null;
   /**
@@ -93,6 +105,7 @@ export async function exchangeWithRemotes(
   here: Repository,
   remotes: readonly Remote[],
   mode: SyncMode,
+  need: ExchangeNeed,
   options: ExchangeOptions = {},
 ): Promise<ExchangeResult> {
   const { lan = null, withFailover = false } = options;
@@ -152,122 +165,107 @@ export async function exchangeWithRemotes(
       : seeded;
   const outcomes =
     lan === null ? forwarded : await nameLanOutcomes(state, lan, named.ends.length, forwarded);
-  const ends = withFailover ? await markCovered(here, named.remotes, outcomes) : outcomes;
-  if (mode !== 'push' && ends.some(({ error }) => error === null))
-    await fetchTaggedBlobs(context, here, shared);
+  const hasAnswer = outcomes.some(({ error }) => error === null);
+  if (mode !== 'push' && hasAnswer) await fetchTaggedBlobs(context, here, shared);
   const files = await updater.flush();
-  excuseLaggingRemotes(state, ends);
-  const marked = markIncomplete(state, ends);
-  if (withFailover) excuseSlowClocks(state, ends);
-  if (withFailover) excuseFullRemotes(state, ends);
-  const allSucceeded = ends.every(
-    ({ error, coveredBy }) => error === null || coveredBy !== undefined,
-  );
-  const gapsOfRemotes = ends.flatMap(({ name }) => state.gaps.get(name) ?? []);
+  const ends = await Promise.all(outcomes.map((one) => endOfOutcome(here, all, one)));
+  const known = asConfigured(here, named.remotes);
+  // The result lists all gaps, whatever the caller needs.
+  const whole = judgeExchange(ends, known, 'everything', options);
+  const allSucceeded = whole.failures.every(({ coveredBy }) => coveredBy !== undefined);
+  const gapsOfRemotes = whole.gaps.filter(isListedGap);
   const isAllRead = allSucceeded && gapsOfRemotes.every(({ kind }) => kind !== 'files');
   const takenIn = isAllRead ? await endReconcilingFiles(here.replica.ports.storage) : null;
   const conflicts = countConflicts(here.replica);
   const lost = quarantineCountIfGrown(here.replica, voided);
   const missing = missingContentCauses(here, files.incomplete);
-  const gaps = ends.some(({ error }) => error === null)
+  const gaps = hasAnswer
     ? await gapsAfterExchange(here, mode, gapsOfRemotes, missing, lost > 0)
     : [];
-  const refused = ends.flatMap((end) => refusedInExchange(here.replica, end.name, end));
+  const refused = outcomes.flatMap((end) => refusedInExchange(here.replica, end.name, end));
   return {
-    ends: marked,
+    ends,
+    verdict: judgeExchange(ends, known, need, options),
+    asked: named.remotes,
     ...files,
     conflicts,
-    notes: notesAfterExchange(state, missing, pending, lost),
+    notes: notesAfterExchange(state, ends, whole, missing, pending, lost),
     ...withRefusedCommits(refused),
     ...withGaps(gaps),
     ...(takenIn && { takenIn }),
   };
 }
 
-/** Like `exchangeWithRemotes` for one remote, but throws its failure. */
-export async function exchangeOrThrow(
-  context: Context,
+/** Pulls from all remotes at once, and judges the result. Writes no files, and forwards nothing. */
+export async function pullWithoutFiles(
+  state: ExchangeContext,
+  remotes: readonly Remote[],
+  need: ExchangeNeed,
+  { lan = null, withFailover = false }: Pick<ExchangeOptions, 'lan' | 'withFailover'>,
+): Promise<Pick<ExchangeResult, 'ends' | 'verdict'>> {
+  const { here, failover } = state;
+  const pullEach = (some: readonly Remote[]): Promise<RemoteOutcome[]> =>
+    mapConcurrent(REMOTES_AT_ONCE_MAX, some, async (remote) => {
+      const end = await exchangeOne(state, remote, 'pull');
+      if (withFailover && end.error === null) failover.noteSuccess(remote);
+      return end;
+    });
+  const [named, nearby] = await Promise.all([
+    pullEach(remotes),
+    lan && exchangeWithLan(state.lan, lan, pullEach),
+  ]);
+  const all = [...named, ...(nearby?.ends ?? [])];
+  const outcomes = lan === null ? all : await nameLanOutcomes(state, lan, named.length, all);
+  const ends = await Promise.all(outcomes.map((one) => endOfOutcome(here, remotes, one)));
+  const known = { ...here.replica.config, remotes };
+  return { ends, verdict: judgeExchange(ends, known, need, { withFailover }) };
+}
+
+/** Adds a later exchange of the same command, and judges the newest state of each remote. */
+export function withLaterExchange(
   here: Repository,
-  remote: Remote,
-  mode: SyncMode = 'sync',
-): Promise<ExchangeResult> {
-  const result = await exchangeWithRemotes(context, here, [remote], mode);
-  if (result.ends[0]?.error) throw result.ends[0].error;
-  return result;
+  first: ExchangeResult,
+  later: ExchangeResult,
+  need: ExchangeNeed,
+  tolerance: ExchangeTolerance,
+): ExchangeResult {
+  const both = <T>(
+    listOf: (result: ExchangeResult) => readonly T[] | undefined,
+    keyOf: (item: T) => string,
+  ): T[] => {
+    const items = [first, later].flatMap((result) => listOf(result) ?? []);
+    return [...new Map(items.map((item) => [keyOf(item), item])).values()];
+  };
+  const ends = mergeByName(first.ends, later.ends, sumExchangeCounts);
+  const asked = both(
+    (result) => result.asked,
+    ({ name }) => name,
+  );
+  const gaps = both(
+    (result) => result.gaps,
+    ({ message }) => printText(message),
+  );
+  const refused = both(
+    (result) => result.refusedCommits,
+    ({ from, by, device, seq }) => [from, by, device, seq].join(),
+  );
+  const verdict = judgeExchange(ends, asConfigured(here, asked), need, tolerance);
+  return { ...first, ends, asked, verdict, ...withRefusedCommits(refused), ...withGaps(gaps) };
 }
 
-/** Call this before gaps become mere warnings. */
-function markIncomplete(
-  { gaps }: ExchangeContext,
-  ends: readonly RemoteOutcome[],
-): readonly RemoteOutcome[] {
-  return ends.map((end) => (gaps.get(end.name)?.length ? { ...end, isIncomplete: true } : end));
-}
-
-/** A remote that only lacks a decision leaves no gap if one that has the decision took the commits. */
-function excuseLaggingRemotes(
-  { here, gaps }: ExchangeContext,
-  ends: readonly RemoteOutcome[],
-): void {
-  const lagging = [...gaps].filter(([, all]) => all.some(({ kind }) => kind === 'decision'));
-  const isAccepted = ends.some(
-    ({ name, error, strongIndex = 0, rejectedByPeer }) =>
-      error === null &&
-      strongIndex >= here.replica.strong.index &&
-      rejectedByPeer.length + (gaps.get(name)?.length ?? 0) === 0,
-  );
-  if (isAccepted) for (const [name] of lagging) gaps.delete(name);
-}
-
-/**
- * An anchor whose clock is behind holds commits back. That is only worth a warning if at least as
- * many anchors have taken them, since most clocks then agree with this one.
- */
-function excuseSlowClocks(
-  { here, gaps, warnings }: ExchangeContext,
-  ends: readonly RemoteOutcome[],
-): void {
-  const { remotes, knownAnchors = [] } = here.replica.config;
-  const anchors = ends.filter(({ name }) =>
-    remotes.some(
-      (remote) => remote.name === name && isWnUrl(remote.url) && knownAnchors.includes(remote.url),
-    ),
-  );
-  const holding = anchors.flatMap(({ name }) =>
-    (gaps.get(name) ?? []).filter(({ kind }) => kind === 'clock').map(() => name),
-  );
-  const accepting = anchors.filter(
-    ({ name, error, rejectedByPeer }) =>
-      error === null && rejectedByPeer.length === 0 && !gaps.has(name),
-  );
-  if (accepting.length < holding.length) return;
-  for (const name of holding) {
-    gaps.delete(name);
-    warnings.push(
-      say`${name} holds back commits that other anchors have taken; to check its clock: ${wn('doctor')}`,
-    );
-  }
-}
-
-/** A remote without room is only worth a warning if another one that makes up for it has the files. */
-function excuseFullRemotes(
-  { here, gaps, warnings }: ExchangeContext,
-  ends: readonly RemoteOutcome[],
-): void {
-  const whole = ends
-    .filter(({ name, error, mailbox }) => error === null && !mailbox && !gaps.get(name)?.length)
-    .map(({ name }) => name);
-  for (const [name, all] of gaps) {
-    const remote = { name, wasEverReached: true, isRefusal: false };
-    const gap = all.find(({ kind }) => kind === 'room');
-    if (!gap || coveringRemote(here.replica.config, remote, whole) === undefined) continue;
-    gaps.set(name, all.toSpliced(all.indexOf(gap), 1));
-    warnings.push(gap.message);
-  }
+/** The address of a link of `wn up` would hide that its remote is an anchor. */
+function asConfigured({ replica: { config } }: Repository, asked: readonly Remote[]): KnownRemotes {
+  const urls = new Map(config.remotes.map(({ name, url }) => [name, url]));
+  return {
+    ...config,
+    remotes: asked.map((one) => ({ ...one, url: urls.get(one.name) ?? one.url })),
+  };
 }
 
 function notesAfterExchange(
   { here: { replica }, lan, warnings, gaps }: ExchangeContext,
+  ends: readonly ExchangeEnd[],
+  verdict: ExchangeVerdict,
   missing: readonly UserText[],
   pendingBefore: number,
   voided: number,
@@ -276,9 +274,13 @@ function notesAfterExchange(
   // Without its genesis commit a copy shows nothing, so each exchange says why.
   const isEmpty = replica.authority.genesis() === null;
   const early = hasMore || isEmpty ? commitsWaitingForTime(replica).early : [];
+  const judged = ends.flatMap(({ state }) => gapsIn(state));
+  const unexcused = [...gaps.values()]
+    .flat()
+    .filter((gap) => verdict.gaps.includes(gap) || !judged.includes(gap));
   return [
     ...lan.notes,
-    ...uniqueTexts([...warnings, ...[...gaps.values()].flat().map(({ message }) => message)]),
+    ...uniqueTexts([...warnings, ...verdict.warnings, ...unexcused.map(({ message }) => message)]),
     ...futureCommitWarnings(replica, early),
     ...entryWaitWarnings(replica).map(adviceText),
     ...missing,
@@ -340,25 +342,6 @@ async function exchangeAndLearn(
   return { remotes: [...byName.values()], ends };
 }
 
-/** Notes for each failed remote which other one makes up for it. */
-export async function markCovered(
-  here: Repository,
-  remotes: readonly Remote[],
-  ends: readonly RemoteOutcome[],
-): Promise<readonly RemoteOutcome[]> {
-  const { config } = here.replica;
-  const working = ends.filter(({ error }) => error === null).map(({ name }) => name);
-  const marked = ends.map(async (end) => {
-    const { name, error } = end;
-    const remote = remotes.find((each) => each.name === name);
-    if (error === null || remote === undefined) return end;
-    const failed = await judgeFailure(here, remote, error);
-    const coveredBy = coveringRemote({ ...config, remotes }, failed, working);
-    return coveredBy === undefined ? end : { ...end, coveredBy };
-  });
-  return Promise.all(marked);
-}
-
 /**
  * Commits this device's name and capability, and the tag that it follows, if it hasn't yet. A
  * device that can't commit now still exchanges, and a later exchange introduces it.
@@ -413,13 +396,21 @@ async function forwardToOthers(
 }
 
 /** Combines the results of a second round with those of the first. */
-export function mergeExchangeRounds(
+function mergeExchangeRounds(
   ends: readonly RemoteOutcome[],
   again: readonly RemoteOutcome[],
 ): readonly RemoteOutcome[] {
+  return mergeByName(ends, again, sumRemoteOutcomes);
+}
+
+function mergeByName<End extends ExchangeFacts>(
+  ends: readonly End[],
+  again: readonly End[],
+  sum: (before: End, after: End) => End,
+): readonly End[] {
   const merged = ends.map((end) => {
     const next = again.find(({ name }) => name === end.name);
-    return next === undefined ? end : sumRemoteOutcomes(end, next);
+    return next === undefined ? end : sum(end, next);
   });
   return [...merged, ...again.filter(({ name }) => ends.every((end) => end.name !== name))];
 }

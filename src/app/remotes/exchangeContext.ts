@@ -155,16 +155,12 @@ export class ExchangeContext {
   }
 }
 
-/** The result of the exchange with one remote, over all its attempts. */
-export interface RemoteOutcome extends SentCommits {
+/** What the exchange with one remote has moved and learned, over all its attempts. */
+export interface ExchangeFacts extends SentCommits {
   readonly name: string;
   readonly received: number;
   readonly bytes: number;
   readonly ms: number;
-  /** The error that ended the exchange. Null if it succeeded. */
-  readonly error: WnError | null;
-  /** The remote that has answered instead, so that `error` is no failure of the command. */
-  readonly coveredBy?: string;
   /** The anchor that has passed the commits on to this one, which got no call. */
   readonly through?: string;
   /** What the remote holds after the exchange. Null if unknown. */
@@ -179,8 +175,13 @@ export interface RemoteOutcome extends SentCommits {
   readonly files?: FileTrouble | undefined;
   /** Chunks that the remote has no room for, and that this copy lacked at the time. */
   readonly declined?: readonly string[] | undefined;
-  /** Set if the remote hasn't taken everything, even if other remotes make up for that. */
-  readonly isIncomplete?: true;
+}
+
+/** Private to this folder, because no single field tells success. Others get an `ExchangeVerdict`. */
+export interface RemoteOutcome extends ExchangeFacts {
+  /** The error that ended the exchange. Null if the connection worked. */
+  readonly error: WnError | null;
+  readonly gaps?: readonly Gap[] | undefined;
   /** Commits that this copy refused, and those that the remote refused. */
   readonly rejected: readonly RejectedRun[];
   readonly rejectedByPeer: readonly RejectedRun[];
@@ -198,14 +199,21 @@ export const NOTHING_EXCHANGED: Omit<RemoteOutcome, 'name'> = {
   rejectedByPeer: [],
 };
 
-/** Adds up the counts and refusals of two attempts. All other properties come from the later attempt. */
-export function sumRemoteOutcomes(before: RemoteOutcome, after: RemoteOutcome): RemoteOutcome {
+/** Adds up the counts of two attempts. All other properties come from the later attempt. */
+export function sumExchangeCounts<End extends ExchangeFacts>(before: End, after: End): End {
   return {
     ...after,
     ...sumSentCommits(before, after),
     received: before.received + after.received,
     bytes: before.bytes + after.bytes,
     ms: before.ms + after.ms,
+  };
+}
+
+/** Also keeps the refusals of both attempts. */
+export function sumRemoteOutcomes(before: RemoteOutcome, after: RemoteOutcome): RemoteOutcome {
+  return {
+    ...sumExchangeCounts(before, after),
     rejected: [...before.rejected, ...after.rejected],
     rejectedByPeer: [...before.rejectedByPeer, ...after.rejectedByPeer],
   };

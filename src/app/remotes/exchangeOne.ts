@@ -4,7 +4,6 @@
  * remotes, and writes the files here.
  */
 import { say } from '../../core/phrase.js';
-import { AboutRemote } from './gaps.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import {
   backOffMs,
@@ -21,7 +20,6 @@ import type { SyncReport } from '../../sync/driver.js';
 import { isDeviceUnavailableError } from '../../sync/relay/client.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { countWithNoun } from '../results/counted.js';
-import { refusedCommitsText, refusedInExchange } from '../results/refusedCommits.js';
 import { logDebug } from '../workspace/debugLog.js';
 import { interruptedError } from '../workspace/failure.js';
 import { forkOrRollbackWarning } from './advice.js';
@@ -39,7 +37,6 @@ import {
   type ExchangeContext,
   type RemoteOutcome,
 } from './exchangeContext.js';
-import { judgeFailure } from './failover.js';
 import { savePeerFileTrouble } from './fileTrouble.js';
 import { leaveMailIfOffline, collectMailBeforeSession, NO_MAIL } from './mailbox.js';
 import { explainDenial, isRefusedByRemote } from './refusals.js';
@@ -54,14 +51,10 @@ import {
 import { updateSeedingState } from './seedingState.js';
 import { exchangeAndRepairForks } from './forkRounds.js';
 import { isUnknownMemberError } from '../../sync/session/hello.js';
-import {
-  causeOfNoRoom,
-  NO_ROOM_DETAILS,
-  noteDeclinedChunks,
-  noteRefusedCommits,
-  noteRoom,
-} from './noRoom.js';
+import { causeOfNoRoom, noteDeclinedChunks, noteRefusedCommits, noteRoom } from './noRoom.js';
 import { withPeerErasure } from './peerErasure.js';
+import { endOfOutcome, errorToRecord, type ExchangeEnd } from './exchangeEnd.js';
+import { judgeExchange, type ExchangeNeed } from './exchangeVerdict.js';
 
 export const EXCHANGE_RETRY_POLICY: RetryPolicy = {
   backOff: EXCHANGE_BACK_OFF,
@@ -81,27 +74,34 @@ export async function exchangeOne(
   remote: Remote,
   mode: SyncMode,
 ): Promise<RemoteOutcome> {
-  const outcome = await exchangeWithRetries(exchange, remote, mode);
-  const failure = outcome.error ?? undoneIn(exchange, outcome);
+  const attempts = await exchangeWithRetries(exchange, remote, mode);
+  const outcome = { ...attempts, gaps: exchange.gaps.get(remote.name) };
+  const { state } = await endOfOutcome(exchange.here, [remote], outcome);
+  const failure = errorToRecord(state);
   const { storage } = exchange.here.replica.ports;
   // A pull doesn't show whether the remote has room by now.
   if (mode === 'pull' && !failure && (await loadSyncFailure(storage, remote.name))?.noRoom)
     return outcome;
-  const judged = failure && (await judgeFailure(exchange.here, remote, failure));
-  await saveSyncFailure(exchange.here.replica, remote.name, failure, judged?.isRefusal);
+  await saveSyncFailure(exchange.here.replica, remote.name, failure, state.is !== 'away');
   return outcome;
 }
 
-/** What an exchange has left undone although its connection worked, for the list of findings. */
-function undoneIn({ here, gaps }: ExchangeContext, outcome: RemoteOutcome): WnError | null {
-  const { name } = outcome;
-  // The list knows of a missing key, and of commits that a lagging remote lacks, in other ways.
-  const gap = gaps.get(name)?.find(({ kind }) => kind !== 'key' && kind !== 'decision');
-  const text =
-    refusedCommitsText(refusedInExchange(here.replica, name, outcome)) ??
-    (gap?.message instanceof AboutRemote ? gap.message.text : gap?.message);
-  const details = gap?.kind === 'room' && text === gap.message ? NO_ROOM_DETAILS : {};
-  return text === undefined ? null : new WnError('partly', text, { details });
+export interface JudgedExchange extends ExchangeEnd {
+  /** Null if the remote has done what the caller needs. */
+  readonly shortfall: WnError | null;
+}
+
+/** Exchanges with one remote, and judges the result. Unlike `exchangeWithRemotes`, writes no files. */
+export async function exchangeWithOne(
+  exchange: ExchangeContext,
+  remote: Remote,
+  mode: SyncMode,
+  need: ExchangeNeed,
+): Promise<JudgedExchange> {
+  const remotes = [remote];
+  const end = await endOfOutcome(exchange.here, remotes, await exchangeOne(exchange, remote, mode));
+  const { shortfalls } = judgeExchange([end], { remotes }, need, {});
+  return { ...end, shortfall: shortfalls[0]?.error ?? null };
 }
 
 async function exchangeWithRetries(

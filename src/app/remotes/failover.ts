@@ -4,13 +4,14 @@ import type { DialOptions } from '../../node/net/tcp.js';
 import type { Config, Remote } from '../../repo/config/api.js';
 import { onFirstFrame, overrideChannel } from '../../core/channels.js';
 import { givenUpError } from '../../core/firstConnection.js';
-import { orNull, type WnError } from '../../core/errors.js';
+import { WnError, orNull } from '../../core/errors.js';
 import { isLastingLoginFailure } from '../../core/retry.js';
 import type { Repository } from '../workspace/repository.js';
 import { isWnUrl, parseAddressOfKind } from './connect/address.js';
-import { loadRemoteState } from './remotes.js';
+import { loadRemoteState, type RemoteStatus } from './remotes.js';
 import { hasLeftGroup, isDeviceRefused, lacksRightThere } from './refusals.js';
 import type { Clock } from '../../core/ports.js';
+import type { RemoteResultState, RemoteStanding } from './exchangeVerdict.js';
 
 /** After an exchange with one anchor, the others have this long to answer. */
 export const GRACE_MS = 800;
@@ -18,19 +19,12 @@ export const GRACE_MS = 800;
 /** `partly` means that the connection worked, but commits were refused or couldn't be read. */
 const REFUSAL_CODES: ReadonlySet<WnError['code']> = new Set(['invalid', 'damage', 'partly']);
 
-interface FailedRemote {
-  readonly name: string;
-  readonly wasEverReached: boolean;
-  /** See `isRefusal`. */
-  readonly isRefusal?: boolean;
-}
-
 /**
  * True if a remote has answered with a refusal or with wrong data. The user has to know, whichever
  * other remote works. A login that never worked doesn't count: a ticket may name a storage whose
  * password this device isn't meant to have.
  */
-export function isRefusal(error: WnError, wasEverReached: boolean): boolean {
+function isRefusal(error: WnError, wasEverReached: boolean): boolean {
   const { code, details } = error;
   if (REFUSAL_CODES.has(code) || isDeviceRefused(error)) return true;
   if (details['refusal'] === 'version') return true;
@@ -38,38 +32,39 @@ export function isRefusal(error: WnError, wasEverReached: boolean): boolean {
   return isLogin && wasEverReached;
 }
 
-/** Judges a remote's error for `coveringRemote`. */
-export async function judgeFailure(
-  here: Repository,
-  remote: Remote,
-  error: WnError,
-): Promise<Required<FailedRemote>> {
-  const { name } = remote;
-  const wasEverReached = (await loadRemoteState(here.replica.ports.storage, name)) !== null;
-  const isExcused = error.code === 'denied' && hasLeftGroup(here, remote);
-  return { name, wasEverReached, isRefusal: !isExcused && isRefusal(error, wasEverReached) };
+export function stateOfError(error: WnError, wasEverReached: boolean): RemoteResultState {
+  return { is: isRefusal(error, wasEverReached) ? 'refused' : 'away', error };
 }
 
-/**
- * The remote among `working` that makes up for the failure of the remote `name`, if there is one.
- * Any remote does so for an anchor that this copy has never reached, as behind a firewall, and in a
- * copy whose user has chosen none of the learned remotes.
- */
-export function coveringRemote(
-  { remotes, knownAnchors = [] }: Pick<Config, 'remotes' | 'knownAnchors'>,
-  { name, wasEverReached, isRefusal = false }: FailedRemote,
-  working: readonly string[],
-): string | undefined {
-  if (isRefusal || remotes.find((remote) => remote.name === name)?.learned !== true)
-    return undefined;
-  const equal = remotes.find(
-    (other) =>
-      working.includes(other.name) && (other.learned === true || knownAnchors.includes(other.url)),
-  );
-  const isChosen = remotes.some(
-    (remote) => remote.learned === true && (remote.addedHere === true || remote.name === 'origin'),
-  );
-  return equal?.name ?? (wasEverReached && isChosen ? undefined : working[0]);
+/** The stored record of a remote that has failed or isn't up to date, for `judgeExchange`. */
+export function standingOfRecord({
+  name,
+  lastOkAt,
+  refusedAt,
+  failure,
+}: RemoteStatus): RemoteStanding {
+  const is = refusedAt !== undefined || failure?.refusal === true ? 'refused' : 'away';
+  const error = new WnError(failure?.code ?? 'partly', failure?.message ?? 'not up to date');
+  return { name, state: { is, error }, wasEverReached: lastOkAt !== null };
+}
+
+/** Reads what `judgeExchange` must know about a remote that has failed. */
+export async function standingAfterFailure(
+  here: Repository,
+  remotes: readonly Remote[],
+  name: string,
+  error: WnError,
+): Promise<RemoteStanding> {
+  const { storage, clock } = here.replica.ports;
+  const remote = remotes.find((each) => each.name === name);
+  const last = await loadRemoteState(storage, name);
+  const hasLeft = error.code === 'denied' && remote !== undefined && hasLeftGroup(here, remote);
+  return {
+    name,
+    state: hasLeft ? { is: 'away', error } : stateOfError(error, last !== null),
+    wasEverReached: last !== null,
+    ...(last && { sinceLastSyncMs: clock.wallMs() - Date.parse(last.lastOkAt) }),
+  };
 }
 
 /**

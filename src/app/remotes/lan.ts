@@ -75,7 +75,11 @@ export async function nameLanOutcomes(
   for (const end of ends.slice(configuredCount)) {
     if (!required && end.error?.code === 'unreachable') continue;
     const device = /^lan-([0-9a-f]{64})$/.exec(end.name)?.[1];
-    named.push(device === undefined ? end : { ...end, name: `${name}/${lan.nameOf(device)}` });
+    // The gaps of a member that only happens to be nearby stay notes.
+    const gaps = required ? end.gaps : [];
+    named.push(
+      device === undefined ? end : { ...end, gaps, name: `${name}/${lan.nameOf(device)}` },
+    );
     if (remembered && end.error === null) {
       await saveRemoteState(here.replica.ports, name, end.holds ?? []);
     }

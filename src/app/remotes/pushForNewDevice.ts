@@ -8,6 +8,7 @@ import { decidingRemoteOf } from './decidingStorage.js';
 import { storageRemotesOf } from './endpoint.js';
 import { exchangeWithRemotes, type ExchangeOptions } from './exchangeAll.js';
 import { currentRemotes } from './learnedRemotes.js';
+import type { ExchangeNeed } from './exchangeVerdict.js';
 
 /** One anchor is enough, and a ticket can be made offline, so a silent host gets little time. */
 const TO_HOSTS: ExchangeOptions = { withFailover: true, connectMs: 5_000 };
@@ -16,12 +17,20 @@ const TO_HOSTS: ExchangeOptions = { withFailover: true, connectMs: 5_000 };
  * Pushes to the storages among `addresses` and to the one that decides, which gives a new right
  * their keys. Returns a message for each storage that couldn't be reached.
  */
-export function pushStorageKeysForTicket(
+export async function pushStorageKeysForTicket(
   context: Context,
   repository: Repository,
   addresses: readonly string[],
 ): Promise<readonly UserText[]> {
-  return pushTo(context, repository, storagesAmong(repository, addresses));
+  const storages = storagesAmong(repository, addresses);
+  return (await pushTo(context, repository, storages, 'commitsAccepted')).warnings;
+}
+
+export interface TicketPush {
+  /** One for each remote that lacks something that the new copy needs. */
+  readonly warnings: readonly UserText[];
+  /** False if a remote has failed, so that its address may be wrong. */
+  readonly haveAnswered: boolean;
 }
 
 /** Also pushes to the other remotes among `addresses`, so that the new copy gets this copy's commits. */
@@ -30,13 +39,17 @@ export async function pushCommitsForTicket(
   repository: Repository,
   addresses: readonly string[],
   noun: 'ticket' | 'invitation' = 'ticket',
-): Promise<readonly UserText[]> {
+): Promise<TicketPush> {
   const storages = storagesAmong(repository, addresses);
   const hosts = (await currentRemotes(repository.replica)).filter(
     ({ url }) => addresses.includes(url) && !storages.some((storage) => storage.url === url),
   );
-  const unreached = await pushTo(context, repository, storages, noun);
-  return [...unreached, ...(await pushTo(context, repository, hosts, noun, TO_HOSTS))];
+  const first = await pushTo(context, repository, storages, 'everything', noun);
+  const second = await pushTo(context, repository, hosts, 'everything', noun, TO_HOSTS);
+  return {
+    warnings: [...first.warnings, ...second.warnings],
+    haveAnswered: first.haveAnswered && second.haveAnswered,
+  };
 }
 
 function storagesAmong(repository: Repository, addresses: readonly string[]): readonly Remote[] {
@@ -48,16 +61,26 @@ async function pushTo(
   context: Context,
   repository: Repository,
   remotes: readonly Remote[],
+  need: ExchangeNeed,
   noun = 'ticket',
   options: ExchangeOptions = {},
-): Promise<readonly UserText[]> {
-  if (remotes.length === 0) return [];
-  const { ends } = await exchangeWithRemotes(context, repository, remotes, 'push', options);
-  return ends.flatMap(({ name, error, coveredBy }) =>
-    error === null || coveredBy !== undefined
-      ? []
-      : [
-          say`run ${wn('sync')} before the ${noun} is used, because ${name} wasn’t reached: ${error.message}`,
-        ],
+): Promise<TicketPush> {
+  if (remotes.length === 0) return { warnings: [], haveAnswered: true };
+  const { verdict } = await exchangeWithRemotes(
+    context,
+    repository,
+    remotes,
+    'push',
+    need,
+    options,
   );
+  const lacks = verdict.shortfalls.map(({ name, error, hasAnswered }) =>
+    hasAnswered
+      ? say`a copy made with the ${noun} would lack work from here: ${error.wording.message}`
+      : say`run ${wn('sync')} before the ${noun} is used, because ${name} wasn’t reached: ${error.message}`,
+  );
+  return {
+    warnings: [...lacks, ...verdict.warnings],
+    haveAnswered: verdict.shortfalls.every(({ hasAnswered }) => hasAnswered),
+  };
 }

@@ -16,6 +16,8 @@ import { throughUpLinks } from '../remotes/linked.js';
 import { withInterruptSignal, type Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
+import { warnOfGaps } from '../remotes/shortfalls.js';
+import { isListedGap } from '../remotes/exchangeVerdict.js';
 
 const CONNECT_MS = 5_000;
 const SILENCE_MS = 10_000;
@@ -135,25 +137,25 @@ async function exchange(
     repository,
     remotes,
     mode,
+    mode === 'pull' ? 'fetched' : 'commitsAccepted',
     { ...options, ...(shared && { shared }) },
   )
     .catch(rethrowIfBug)
     .finally(cancel);
   if (done instanceof WnError)
     return { reached: [], unreached: all.map(({ name }) => ({ name, why: done.message })) };
-  const unread = (done.gaps ?? []).filter(({ kind }) => kind === 'files' || kind === 'key');
+  const { verdict } = done;
+  if (mode === 'sync') await warnOfGaps(context, verdict);
+  // A remote whose work couldn't all be fetched must still get the revocation.
+  const names = mode === 'pull' ? verdict.answered : verdict.reached;
   const isReached = (remote: Remote): boolean =>
-    done.ends.some(
-      ({ name, error }) =>
-        error === null && (name === remote.name || name.startsWith(`${remote.name}/`)),
-    );
+    names.some((name) => name === remote.name || name.startsWith(`${remote.name}/`));
   return {
     reached: all.filter(isReached),
-    unreached: done.ends.flatMap(({ name, error }) => {
-      if (error !== null)
-        return { name, why: error.code === 'interrupted' ? 'no answer in time' : error.message };
-      const hasUnread = unread.some(({ remote }) => remote === name);
-      return hasUnread ? { name, why: 'some of its files can’t be read yet' } : [];
+    unreached: verdict.shortfalls.map(({ name, error }) => {
+      const hasUnread = verdict.gaps.some((gap) => isListedGap(gap) && gap.remote === name);
+      if (hasUnread) return { name, why: 'some of its files can’t be read yet' };
+      return { name, why: error.code === 'interrupted' ? 'no answer in time' : error.message };
     }),
   };
 }

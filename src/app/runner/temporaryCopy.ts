@@ -69,6 +69,8 @@ import { fileOfTask, scopeOf, tryReserving } from './newTask.js';
 import { spellingInView } from '../../repo/spelling.js';
 import type { ServerWait } from '../delivery/verdict.js';
 import { serversNow, waitInCopy } from '../history/waitForServers.js';
+import { warnOfGaps } from '../remotes/shortfalls.js';
+import { hasStoredCommits } from '../remotes/exchangeVerdict.js';
 
 type Answer<Call extends keyof RunnerAccess> = ReturnType<RunnerAccess[Call]>;
 
@@ -220,12 +222,20 @@ export class TemporaryCopy implements RunnerAccess {
       anchors.includes(url),
     );
     const options = { withFailover: true };
-    const { ends } = await exchangeWithRemotes(context, repository, remotes, 'pull', options);
-    if (ends.every(({ error }) => error !== null))
+    const { verdict } = await exchangeWithRemotes(
+      context,
+      repository,
+      remotes,
+      'pull',
+      'fetched',
+      options,
+    );
+    if (verdict.answered.length === 0)
       await notice(
         context,
         'no anchor answered, so this may be out of date; with --strong, wn fails instead',
       );
+    await warnOfGaps(context, verdict);
   }
 
   private async nameTask(file: RunnerNewFile, title: string): Promise<RunnerNewFile> {
@@ -296,13 +306,22 @@ export class TemporaryCopy implements RunnerAccess {
     const { context, repository } = this;
     const remotes = await currentRemotes(repository.replica);
     const options = { withFailover: true };
-    const pushed = await exchangeWithRemotes(context, repository, remotes, 'push', options);
-    const { ends, refusedCommits } = pushed;
-    const takers = ends
-      .filter(({ error, rejectedByPeer }) => error === null && rejectedByPeer.length === 0)
-      .map(({ name }) => name);
-    if (takers.length > 0) return this.confirmStored(takers, timeoutMs);
-    const cause = ends.find(({ error }) => error !== null)?.error;
+    const pushed = await exchangeWithRemotes(
+      context,
+      repository,
+      remotes,
+      'push',
+      'everything',
+      options,
+    );
+    const { ends, verdict, refusedCommits } = pushed;
+    // A commit that is held back shows later, so the job must not be told to repeat it.
+    const takers = ends.filter(hasStoredCommits).map(({ name }) => name);
+    if (takers.length > 0) {
+      await warnOfGaps(context, verdict);
+      return this.confirmStored(takers, timeoutMs);
+    }
+    const cause = verdict.failures[0]?.error;
     const why = cause?.message ?? refusedCommitsText(refusedCommits) ?? 'no remote has taken it';
     return new WnError(cause?.code ?? 'denied', say`the change wasn’t stored: ${why}`, {
       hint: 'a job without a copy keeps nothing; run the command again',

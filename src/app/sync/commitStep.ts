@@ -115,7 +115,7 @@ async function pullIfRestored(
   if (options.commit === null || options.mode === 'push') return;
   if (!hasUnexplainedFiles(replica.ports.storage)) return;
   const { remotes, lan } = await chooseRemotes(repository, options);
-  await exchangeWithRemotes(context, repository, remotes, 'pull', { lan });
+  await exchangeWithRemotes(context, repository, remotes, 'pull', 'bestEffort', { lan });
 }
 
 function rightsHere({ replica }: Repository): ReadonlySet<CapId> {

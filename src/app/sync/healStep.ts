@@ -5,7 +5,7 @@ import type { Remote } from '../../repo/config/api.js';
 import { SharedReplica } from '../../sync/shared.js';
 import type { ExchangeResult } from '../remotes/exchangeAll.js';
 import { ExchangeContext } from '../remotes/exchangeContext.js';
-import { exchangeOne } from '../remotes/exchangeOne.js';
+import { exchangeWithOne } from '../remotes/exchangeOne.js';
 import { withGaps } from '../remotes/gaps.js';
 import { exchangeWithLan } from '../remotes/lan.js';
 import { damageText, dataLosses } from '../results/damage.js';
@@ -48,7 +48,8 @@ export async function pullLostCommits(
   const exchange = new ExchangeContext(context, repository, settings);
   await checkForDamage(exchange.shared, { dir: repository.work.dir });
   const pullFrom = async (some: readonly Remote[]): Promise<[]> => {
-    for (const remote of some) if (!isWhole()) await exchangeOne(exchange, remote, 'pull');
+    for (const remote of some)
+      if (!isWhole()) await exchangeWithOne(exchange, remote, 'pull', 'bestEffort');
     return [];
   };
   await pullFrom(remotes);
@@ -73,7 +74,8 @@ export function withDamageReport({ replica }: Repository, result: ExchangeResult
   const ledger = replica.knownDamage.state.others[LEDGER_SUBJECT];
   const lost = ledger ? [{ kind: 'decision' as const, message: damageText(ledger) }] : [];
   // A session ends with this as its error. A storage or a bundle has no session.
-  const isUntold = isForked(replica) && !result.ends.some(({ error }) => isForkedError(error));
+  const isUntold =
+    isForked(replica) && !result.verdict.failures.some(({ error }) => isForkedError(error));
   const fork = isUntold
     ? [{ kind: 'decision' as const, message: say`${FORKED_TEXT}; ${FORKED_REPAIR}` }]
     : [];

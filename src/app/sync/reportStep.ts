@@ -2,9 +2,7 @@
 import { nonEmpty } from '../../core/collections.js';
 import { EXIT, WnError, joinHints, messageAndHint } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
-import { isRetryable } from '../../core/retry.js';
 import { joinTexts, say, type UserText } from '../../core/phrase.js';
-import type { Remote } from '../../repo/config/api.js';
 import { chunkPlanOf } from '../../repo/upkeep/api.js';
 import { claimedAndChangedSince } from '../../tree/commit/claimedFiles.js';
 import { NOTICES } from '../findings/noticeTable.js';
@@ -19,7 +17,6 @@ import { countWithNoun } from '../results/counted.js';
 import { namesInProse } from '../results/inWords.js';
 import { untoldSeedingProblem } from '../remotes/seedingState.js';
 import { ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
-import type { RemoteOutcome } from '../remotes/exchangeContext.js';
 import {
   exitCodeOfGaps,
   gapsOfRefusal,
@@ -29,7 +26,7 @@ import {
   type Gap,
 } from '../remotes/gaps.js';
 import { readTroubleElsewhere, undeliveredAtText } from '../remotes/fileTrouble.js';
-import { loadRemoteState, noteGapsSince } from '../remotes/remotes.js';
+import { noteGapsSince } from '../remotes/remotes.js';
 import { type Repository } from '../workspace/repository.js';
 import { refusedCommitsText } from '../results/refusedCommits.js';
 import {
@@ -46,6 +43,8 @@ import type { RemoteResult, SynchroniseOptions, SyncResult, SyncSummary } from '
 import { LOST_A_RACE, toDecideAt } from '../../tree/commit/lostRace.js';
 import { leftOutAfterExchange } from '../../tree/conflicts/strongChanges.js';
 import { listDisputes } from '../../tree/conflicts/disputes.js';
+import type { ExchangeEnd } from '../remotes/exchangeEnd.js';
+import type { ExchangeVerdict } from '../remotes/exchangeVerdict.js';
 
 /** Throws if no remote could be used. */
 export async function reportSync(
@@ -55,8 +54,7 @@ export async function reportSync(
   exchange: SyncExchange,
 ): Promise<Outcome<SyncResult>> {
   const { remotes, lan, exchanged, committed, received } = exchange;
-  const { ends, notes: exchangeNotes, takenIn, ...rest } = exchanged;
-  const { tolerateMs = 0 } = options;
+  const { ends, verdict, asked: _asked, notes: exchangeNotes, takenIn, ...rest } = exchanged;
   const disputes = await listDisputes(repository.work);
   const disputed = new Set(disputes.map(({ path }) => path));
   const found = await noticesOfSync(context, repository, options, exchange);
@@ -65,7 +63,7 @@ export async function reportSync(
     ? await leftOutAfterExchange(repository.work, found.refused, disputes)
     : null;
   const notices = { ...found, ...(refused && { refused }) };
-  const results = await Promise.all(ends.map((end) => resultOf(repository, end, tolerateMs)));
+  const results = ends.map((end) => resultOf(end, verdict));
   const blocked = await blockedAmong(repository, rest.waiting);
   const { gaps = [] } = rest;
   const isTolerated = await areGapsTolerated(repository, options, exchange);
@@ -113,7 +111,7 @@ async function noticesOfSync(
   context: Context,
   repository: Repository,
   { reportsConflicts }: SynchroniseOptions,
-  { committed, exchanged: { ends, unwritten } }: SyncExchange,
+  { committed, exchanged: { ends, verdict, unwritten } }: SyncExchange,
 ): Promise<Notices> {
   // The exchange may have brought claims that this copy didn't know when it committed.
   const sent = claimedAndChangedSince(repository.replica, committed.sentSeq);
@@ -122,7 +120,8 @@ async function noticesOfSync(
   // A program may read only the result of the sync, and not that of the commit.
   const claimed = context.json ? sent : news;
   // The error of a sync that reached nobody has no result, in which to report new conflicts.
-  const isInVain = ends.length > 0 && ends.every((end) => end.error && end.received === 0);
+  const isInVain =
+    ends.length > 0 && verdict.answered.length === 0 && ends.every((end) => end.received === 0);
   const untold = await untoldNotices(
     repository,
     (row) => row !== NOTICES.conflicted || (reportsConflicts && !isInVain),
@@ -134,11 +133,11 @@ async function noticesOfSync(
 function summaryOf(
   { replica }: Repository,
   { mode }: SynchroniseOptions,
-  { received, held, committed, exchanged: { ends } }: SyncExchange,
+  { received, held, committed, exchanged: { ends, verdict } }: SyncExchange,
   changed: NodesWithAuthors,
 ): SyncSummary {
   const { remotes, knownAnchors = [] } = replica.config;
-  const hasSent = ends.some(({ error, sent }) => error === null && sent > 0);
+  const hasSent = ends.some(({ name, sent }) => verdict.answered.includes(name) && sent > 0);
   return {
     mode,
     received: receivedFiles(replica, changed, held),
@@ -146,7 +145,7 @@ function summaryOf(
     otherDecisions: received.decisions - received.strong.length,
     sent: hasSent ? ownPathsAfter(replica, committed.sentSeq) : [],
     anchors: remotes.filter(({ url }) => knownAnchors.includes(url)).map(({ name }) => name),
-    incomplete: ends.filter(({ isIncomplete }) => isIncomplete).map(({ name }) => name),
+    incomplete: ends.filter(({ state }) => state.is === 'incomplete').map(({ name }) => name),
   };
 }
 
@@ -161,11 +160,11 @@ function leftBehindText({ waiting }: SyncResult, { mode }: SynchroniseOptions): 
 async function areGapsTolerated(
   { replica }: Repository,
   { mode, tolerateMs = 0 }: SynchroniseOptions,
-  { exchanged: { gaps = [], ends } }: SyncExchange,
+  { exchanged: { gaps = [], verdict } }: SyncExchange,
 ): Promise<boolean> {
   const { ports } = replica;
   // Only a sync that has looked everywhere can tell that the gaps have closed.
-  const isSure = mode !== 'push' && ends.every(({ error, coveredBy }) => !error || coveredBy);
+  const isSure = mode !== 'push' && verdict.failures.every(({ coveredBy }) => coveredBy);
   if (gaps.length === 0 && !isSure) return false;
   const sinceMs = await noteGapsSince(ports, gaps.length > 0);
   const isRecent = sinceMs !== null && Math.abs(ports.clock.wallMs() - sinceMs) < tolerateMs;
@@ -188,7 +187,7 @@ async function judgeResult(
   repository: Repository,
   result: SyncResult,
   options: SynchroniseOptions,
-  { remotes, committed: { waits }, exchanged: { ends }, arrivalFailure }: SyncExchange,
+  { committed: { waits }, exchanged: { ends, verdict }, arrivalFailure }: SyncExchange,
   {
     notes,
     gaps,
@@ -196,7 +195,7 @@ async function judgeResult(
   }: { notes: readonly UserText[]; gaps: readonly Gap[]; hasNotices: boolean },
 ): Promise<Outcome<SyncResult>> {
   const { remotes: results, refused } = result;
-  const failed = failuresAmong(repository, results);
+  const failed = verdict.shortfalls.filter(({ hasAnswered }) => !hasAnswered);
   const sentTo = options.mode === 'pull' ? [] : ends.map(({ name }) => name);
   const refusal =
     refusedCommitsText(result.refusedCommits) ??
@@ -209,18 +208,17 @@ async function judgeResult(
     leftBehindText(result, options);
   const ofHook = arrivalFailure && messageAndHint(arrivalFailure);
   const partly = joinHints(undone, ofHook) || null;
-  const [only] = ends;
-  if (only?.error && isTotalFailure(remotes, failed, results)) {
+  if (verdict.totalFailure !== null) {
     // The error must include local results, such as paths that weren't committed.
     const hasLocalResults = partly !== null || hasNotices || 'combined' in result;
     throw withNotes(
-      only.error,
+      verdict.totalFailure,
       [refusal ?? [], notes, ofHook ?? []].flat(),
       hasLocalResults || ends.length > 1 || options.namesFiles === true ? result : undefined,
     );
   }
   if (failed.length > 0) {
-    const denials = ends.flatMap(({ name, error, coveredBy }) =>
+    const denials = verdict.failures.flatMap(({ name, error, coveredBy }) =>
       coveredBy ? [] : gapsOfRefusal(name, error),
     );
     const names = failed.map(({ name }) => name).join(', ');
@@ -243,32 +241,6 @@ async function undeliveredText(repository: Repository, { remotes }: SyncResult) 
   );
 }
 
-/** The failures that count. A recent exchange with one learned remote excuses the others, too. */
-function failuresAmong(
-  { replica }: Repository,
-  results: readonly RemoteResult[],
-): readonly RemoteResult[] {
-  const isLearned = ({ name }: RemoteResult): boolean =>
-    replica.config.remotes.some((remote) => remote.name === name && remote.learned === true);
-  const isOffline = results.every(({ ok }) => !ok);
-  const isRecent = results.some(
-    (one) => one.toleratedMs !== undefined && (isOffline || isLearned(one)),
-  );
-  return results
-    .filter(({ ok, toleratedMs, coveredBy }) => !ok && (toleratedMs ?? coveredBy) === undefined)
-    .filter((one) => !(isRecent && isLearned(one) && one.error?.code === 'unreachable'));
-}
-
-/** True if the only remote has failed, and so have all that wn has added to it. */
-function isTotalFailure(
-  remotes: readonly Remote[],
-  failed: readonly RemoteResult[],
-  all: readonly RemoteResult[],
-): boolean {
-  const added = remotes.slice(1).filter(({ learned, addedHere }) => learned && !addedHere);
-  return failed.length === all.length && all.length === added.length + 1;
-}
-
 /** The ending of a sync in which no remote failed. `partly` says what was left undone. */
 function withExitCode(
   result: SyncResult,
@@ -284,29 +256,19 @@ function withExitCode(
   return new ResultWithExitCode(result, EXIT.conditionNotMet, say`${open}; the rest is done`);
 }
 
-async function resultOf(
-  repository: Repository,
-  { name, sent, received, bytes, ms, error, mailbox, coveredBy, through, files }: RemoteOutcome,
-  tolerateMs: number,
-): Promise<RemoteResult> {
+function resultOf(
+  { name, sent, received, bytes, ms, mailbox, through, files }: ExchangeEnd,
+  { failures }: ExchangeVerdict,
+): RemoteResult {
   const counts = { sent, received, bytes, ms, ...(through !== undefined && { through }) };
-  if (error === null)
+  const failed = failures.find((each) => each.name === name);
+  if (failed === undefined)
     return { name, ok: true, ...counts, ...(mailbox && { mailbox }), ...(files && { files }) };
+  const { name: _name, error, ...excuse } = failed;
   const { code, message } = error;
   const { hint } = error.wording;
   const failure = { code, message, ...(hint !== undefined && { hint }) };
-  if (coveredBy !== undefined) return { name, ok: false, ...counts, error: failure, coveredBy };
-  const sinceMs = isRetryable(error) ? await msSinceLastSync(repository, name) : null;
-  // After the clock was set back, the last exchange seems to be in the future.
-  const tolerated = sinceMs !== null && Math.abs(sinceMs) < tolerateMs;
-  return { name, ok: false, ...counts, error: failure, ...(tolerated && { toleratedMs: sinceMs }) };
-}
-
-/** The time since the last successful exchange. Null if there was none. */
-async function msSinceLastSync({ replica }: Repository, name: string): Promise<number | null> {
-  const { storage, clock } = replica.ports;
-  const memory = await loadRemoteState(storage, name);
-  return memory === null ? null : clock.wallMs() - Date.parse(memory.lastOkAt);
+  return { name, ok: false, ...counts, error: failure, ...excuse };
 }
 
 /** Adds notes to an error's hint, since an error has no other place for them. */

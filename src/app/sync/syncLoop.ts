@@ -4,7 +4,7 @@
  * that another device has deleted, and the remotes should get that commit from the same sync.
  */
 import { rethrowIfBug, WnError } from '../../core/errors.js';
-import { printText, uniqueTexts, type UserText } from '../../core/phrase.js';
+import { uniqueTexts, type UserText } from '../../core/phrase.js';
 import { UNREPORTED_ERASURE } from '../../repo/purge/api.js';
 import { isDeviceMarkOutdated } from '../../repo/trustedCommands.js';
 import type { UpkeepBudget } from '../../repo/upkeep/api.js';
@@ -13,12 +13,11 @@ import { newestOwnSeq } from '../../tree/commit/claimedFiles.js';
 import { newestKeepingCommit } from '../../tree/commit/keepEdited.js';
 import { currentReplicaPosition, type ReplicaPosition } from '../live/changes.js';
 import {
+  withLaterExchange,
   exchangeWithRemotes,
-  mergeExchangeRounds,
   tryIntroduceDevice,
   type ExchangeResult,
 } from '../remotes/exchangeAll.js';
-import { withGaps } from '../remotes/gaps.js';
 import { throughUpLinks } from '../remotes/linked.js';
 import { leaveStartingPointsIfDue } from '../remotes/startingPoints.js';
 import { purgeNotesAfterExchange } from '../strong/latePurges.js';
@@ -72,8 +71,10 @@ export class SyncLoop {
     remotesReportedTo(repository).clear();
     const ended = await this.runRounds().catch(rethrowIfBug);
     const errors =
-      ended instanceof WnError ? [ended] : ended.exchanged.ends.map(({ error }) => error);
-    noteReceiveError(repository, errors.find((error) => error?.code === 'disk_full') ?? null);
+      ended instanceof WnError
+        ? [ended]
+        : ended.exchanged.verdict.failures.map(({ error }) => error);
+    noteReceiveError(repository, errors.find((error) => error.code === 'disk_full') ?? null);
     if (options.mode === 'pull' && !(ended instanceof WnError))
       await announceToRemotes(context, repository).catch(rethrowIfBug);
     const remotes = ended instanceof WnError ? [] : ended.remotes;
@@ -115,18 +116,17 @@ export class SyncLoop {
     // Throws `damage` if no remote had this copy's newest commit, on which the next one builds.
     const keeping = newestKeepingCommit(replica);
     this.offered = { seq: newestOwnSeq(replica), purges: replica.purges.all.length, keeping };
-    const how = { lan, withFailover, backOffAfterRefusedLogin, budget, ...(!done && { retryMs }) };
-    const run = () => exchangeWithRemotes(context, repository, remotes, mode, how);
+    const tolerance = { withFailover, tolerateMs: options.tolerateMs ?? 0 };
+    const how = { lan, ...tolerance, backOffAfterRefusedLogin, budget, ...(!done && { retryMs }) };
+    const run = () => exchangeWithRemotes(context, repository, remotes, mode, 'everything', how);
     // Writing the files can meet damage that nobody knew of.
     const exchanged = await run().catch((error: unknown) => {
       if (!isHealable(repository, error)) throw error;
       return run();
     });
     if (done === null) return { remotes, lan, held, exchanged };
-    const gaps = [...(done.exchanged.gaps ?? []), ...(exchanged.gaps ?? [])];
-    const distinct = [...new Map(gaps.map((gap) => [printText(gap.message), gap])).values()];
-    const ends = mergeExchangeRounds(done.exchanged.ends, exchanged.ends);
-    return { ...done, exchanged: { ...done.exchanged, ends, ...withGaps(distinct) } };
+    const both = withLaterExchange(repository, done.exchanged, exchanged, 'everything', tolerance);
+    return { ...done, exchanged: both };
   }
 
   /**
@@ -137,7 +137,10 @@ export class SyncLoop {
     this.purgeNotes.push(...(await purgeNotesAfterExchange(this.context, this.repository, mode)));
     if (round === 1 || mode === 'sync')
       this.voidNotes.push(...(await voidNotesAfterExchange(this.context, this.repository)));
-    const hasDropped = done.exchanged.ends.some((end) => end.hadVoidEntries && end.error === null);
+    const { ends, verdict } = done.exchanged;
+    const hasDropped = ends.some(
+      (end) => end.hadVoidEntries && verdict.answered.includes(end.name),
+    );
     if (round === 1 && hasDropped && mode === 'sync') return mode;
     // The hook runs once, so it waits for a second round, which may bring more files.
     if (round > 1 || this.unsent() === null) this.delivery ??= await this.deliver(done);
@@ -155,11 +158,10 @@ export class SyncLoop {
     return isDue || hasOrders || newestOwnSeq(replica) !== offered.seq ? 'push' : null;
   }
 
-  private async deliver({ exchanged: { ends }, held }: Exchanges): Promise<Delivery> {
+  private async deliver({ exchanged: { verdict }, held }: Exchanges): Promise<Delivery> {
     const { context, repository, options, budget } = this;
     const { replica, own, arrivals } = repository;
-    const names = ends.flatMap(({ name, error }) => (error ? [] : name));
-    const reached = replica.config.remotes.filter(({ name }) => names.includes(name));
+    const reached = replica.config.remotes.filter(({ name }) => verdict.answered.includes(name));
     if (options.mode !== 'pull' && replica.history.hasRunners)
       await leaveStartingPointsIfDue(context, repository, reached, budget);
     // So that hooks which an earlier version has stored go on running in the next container.

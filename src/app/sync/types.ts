@@ -3,7 +3,7 @@ import type { Notices } from '../results/notices.js';
 import type { FileTrouble } from '../../sync/reports/exchange.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { type AdoptedFilesResult } from '../results/adoptedFiles.js';
-import type { ExchangeSettings, RemoteOutcome } from '../remotes/exchangeContext.js';
+import type { ExchangeSettings, ExchangeFacts } from '../remotes/exchangeContext.js';
 import type { WithGaps } from '../remotes/gaps.js';
 import { type SkippedPath } from '../../tree/paths/names.js';
 import type { FileUpdateTotals } from '../workspace/fileUpdater.js';
@@ -48,10 +48,12 @@ export interface SynchroniseOptions extends Pick<
 }
 
 export interface RemoteResult extends Pick<
-  RemoteOutcome,
-  'name' | 'sent' | 'received' | 'bytes' | 'ms' | 'coveredBy' | 'through'
+  ExchangeFacts,
+  'name' | 'sent' | 'received' | 'bytes' | 'ms' | 'through'
 > {
   readonly ok: boolean;
+  /** The remote that has answered instead, so that `error` is no failure of the command. */
+  readonly coveredBy?: string;
   /**
    * Present if the device was absent and its mailbox has everything that it lacks, as far as is
    * known.

@@ -64,9 +64,9 @@ export default class CapGrant extends WnCommand<typeof CapGrant, GrantResult> {
       expiresMs: expires === 0 ? null : expires,
       via: resolveFetchAddresses(via, repository.replica, this.context.cwd),
     });
-    const unreached = await pushCommitsForTicket(this.context, repository, granted.addresses);
+    const pushed = await pushCommitsForTicket(this.context, repository, granted.addresses);
     const advice = this.flags.via === undefined ? adviceAfterGrant(repository, granted) : [];
-    const warnings = [...granted.warnings, ...unreached, ...advice];
+    const warnings = [...granted.warnings, ...pushed.warnings, ...advice];
     await this.notices(warnings);
     return { ...granted, warnings };
   }

@@ -51,8 +51,8 @@ async function fetchSkippedJobs(context: Context, repository: Repository): Promi
   const group = new ConsensusClient(context, repository);
   const { configuration } = (await group.ledger()).state;
   for (const remote of voterRemotes(repository, configuration)) {
-    const { error } = await group.exchange(remote, 'pull', SILENCE_MS);
-    if (error instanceof WnError) continue;
+    const { shortfall } = await group.exchange(remote, 'pull', SILENCE_MS);
+    if (shortfall instanceof WnError) continue;
     // A sync may lack the newest entries, such as the claim under which this command runs.
     await group.refresh(SILENCE_MS).catch(rethrowIfBug);
     if (replica.dirtyNodes().length > 0) await group.updateFiles();

@@ -172,7 +172,13 @@ export class LaggingCopy {
     const { remote } = connection.leader;
     // Each worker pushes when it connects, and would get a batch of the entries that it has skipped.
     const settings = { withoutStrongLog: mode === 'push' };
-    const { error, holds } = await this.group.exchange(remote, mode, IDLE_MS, undefined, settings);
+    const { shortfall: error, holds } = await this.group.exchange(
+      remote,
+      mode,
+      IDLE_MS,
+      undefined,
+      settings,
+    );
     if (error !== null) {
       const why = `${remote.name}: ${error.message}`;
       throw new WnError('unreachable', why, { cause: error });

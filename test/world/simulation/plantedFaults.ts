@@ -184,8 +184,8 @@ export const OPERATOR_FAULTS: Readonly<Record<string, KnownFault>> = {
     ...operated(3, 'wipeEachAnchor'),
   },
   'a sync that needs every learned remote': {
-    file: 'app/remotes/exchangeAll.ts',
-    pattern: 'error === null || remote === undefined',
+    file: 'app/remotes/exchangeVerdict.ts',
+    pattern: '!isLearned(known, name)',
     replacement: 'true',
     symptom: /property 10/,
     ...operated(0, 'moveToStorage'),

@@ -19,7 +19,7 @@ import { isWnUrl, parseAddressOfKind, type SshAddress } from '../../remotes/conn
 import { checkServeCommand } from '../../remotes/connect/dialSsh.js';
 import { decidingRemoteOf } from '../../remotes/decidingStorage.js';
 import { endpointOf } from '../../remotes/endpoint.js';
-import { exchangeOrThrow } from '../../remotes/exchangeAll.js';
+import { exchangeWithRemotes, type ExchangeResult } from '../../remotes/exchangeAll.js';
 import { deleteRemoteState, putRemote } from '../../remotes/remotes.js';
 import { untoldSeedingProblem } from '../../remotes/seedingState.js';
 import { countWithNoun } from '../../results/counted.js';
@@ -41,6 +41,7 @@ import {
 } from './installOnHost.js';
 import type { ReceivedCopy } from './receiveCopy.js';
 import { runOnHost, type SshLogin } from './runOnHost.js';
+import { throwOrWarn } from '../../remotes/shortfalls.js';
 
 /** `path`, `device` and the reports on files are those of the host. */
 export interface HostCloneResult extends CloneResult {
@@ -221,13 +222,16 @@ async function fillCopy(
 ): Promise<Outcome<HostCloneResult>> {
   const { replica, work } = repository;
   const { remote } = login;
-  await exchangeOrThrow(context, repository, remote);
+  // The result lists the gaps and refusals of the last sync.
+  const sync = (): Promise<ExchangeResult> =>
+    throwOrWarn(context, exchangeWithRemotes(context, repository, [remote], 'sync', 'bestEffort'));
+  await sync();
   const finished = await receiveOnHost(context, repository, login, '--finish');
   const { request: _request, ...files } = finished;
   // Fetches the commit with the host's name.
-  const named = await exchangeOrThrow(context, repository, remote);
+  const named = await sync();
   const membership = server === null ? null : await makeMember(context, repository, server);
-  const synced = membership === null ? named : await exchangeOrThrow(context, repository, remote);
+  const synced = membership === null ? named : await sync();
   const { refusedCommits, gaps = [] } = synced;
   const { length: uncommitted } = (await work.status()).changes;
   const notes = [
