@@ -3,7 +3,10 @@ import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import type { ExchangeVerdict } from './exchangeVerdict.js';
 
 /** Warns of what the remotes that answered have left undone. */
-export async function warnOfGaps(context: Context, { gaps }: ExchangeVerdict): Promise<void> {
+export async function warnOfGaps(
+  context: Context,
+  { gaps }: Pick<ExchangeVerdict, 'gaps'>,
+): Promise<void> {
   for (const { message } of gaps) await warnEvenIfQuiet(context, message);
 }
 

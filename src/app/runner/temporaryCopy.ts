@@ -311,16 +311,22 @@ export class TemporaryCopy implements RunnerAccess {
       repository,
       remotes,
       'push',
-      'everything',
+      'commitsAccepted',
       options,
     );
-    const { ends, verdict, refusedCommits } = pushed;
-    // A commit that is held back shows later, so the job must not be told to repeat it.
-    const takers = ends.filter(hasStoredCommits).map(({ name }) => name);
-    if (takers.length > 0) {
-      await warnOfGaps(context, verdict);
-      return this.confirmStored(takers, timeoutMs);
-    }
+    const { ends, verdict, refusedCommits, gaps = [] } = pushed;
+    await warnOfGaps(context, { gaps: gaps.filter(({ kind }) => kind === 'room') });
+    if (verdict.reached.length > 0) return this.confirmStored(verdict.reached, timeoutMs);
+    // A commit that is held back may show later, so the job must not simply repeat it.
+    const holding = ends.find(hasStoredCommits);
+    if (holding !== undefined)
+      return new WnError(
+        'unknown_outcome',
+        `${holding.name} has stored the change, but holds it back`,
+        {
+          hint: 'it may show later, so check before you repeat it; compare the clocks of both machines',
+        },
+      );
     const cause = verdict.failures[0]?.error;
     const why = cause?.message ?? refusedCommitsText(refusedCommits) ?? 'no remote has taken it';
     return new WnError(cause?.code ?? 'denied', say`the change wasn’t stored: ${why}`, {
