@@ -10,6 +10,7 @@ import type { Context } from '../workspace/context.js';
 import { repositoryLocationAt } from '../workspace/location.js';
 import { withRepositoryAt } from '../workspace/repository.js';
 import type { JoinResult } from './renewal.js';
+import { warnOfGaps } from '../remotes/shortfalls.js';
 
 /** A clone from a folder also works offline, and shouldn't wait long then. */
 const CONNECT_MS = 3_000;
@@ -43,6 +44,7 @@ export async function catchUpWithAnchors<Result extends JoinResult>(
       const text = say`this copy may lack newer commits of the anchors (${message}); later, run there: ${elsewhere(wn('sync'))}`;
       return { ...cloned, note: withNote(text) };
     }
+    await warnOfGaps(context, pulled.verdict);
     const received = pulled.ends.reduce((sum, end) => sum + end.received, 0);
     return {
       ...cloned,
