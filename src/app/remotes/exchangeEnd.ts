@@ -52,8 +52,8 @@ export function errorToRecord(state: RemoteResultState): WnError | null {
   if ('error' in state) return state.error;
   const refusals = gapsIn(state).flatMap((gap) => (isListedGap(gap) ? [] : [gap.message]));
   if (refusals.length > 0) return new WnError('partly', joinTexts(refusals, '; '));
-  // The list knows of a missing key, and of commits that a lagging remote lacks, in other ways.
-  const gap = gapsIn(state).find(({ kind }) => kind !== 'key' && kind !== 'decision');
+  // The list knows of a missing key in another way.
+  const gap = gapsIn(state).find(({ kind }) => kind !== 'key');
   if (gap === undefined) return null;
   const text = gap.message instanceof AboutRemote ? gap.message.text : gap.message;
   return new WnError('partly', text, { details: gap.kind === 'room' ? NO_ROOM_DETAILS : {} });

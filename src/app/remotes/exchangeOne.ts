@@ -54,7 +54,7 @@ import { isUnknownMemberError } from '../../sync/session/hello.js';
 import { causeOfNoRoom, noteDeclinedChunks, noteRefusedCommits, noteRoom } from './noRoom.js';
 import { withPeerErasure } from './peerErasure.js';
 import { endOfOutcome, errorToRecord, type ExchangeEnd } from './exchangeEnd.js';
-import { judgeExchange, type ExchangeNeed } from './exchangeVerdict.js';
+import { gapsIn, judgeExchange, type ExchangeNeed } from './exchangeVerdict.js';
 
 export const EXCHANGE_RETRY_POLICY: RetryPolicy = {
   backOff: EXCHANGE_BACK_OFF,
@@ -82,7 +82,9 @@ export async function exchangeOne(
   // A pull doesn't show whether the remote has room by now.
   if (mode === 'pull' && !failure && (await loadSyncFailure(storage, remote.name))?.noRoom)
     return outcome;
-  await saveSyncFailure(exchange.here.replica, remote.name, failure, state.is !== 'away');
+  // Another remote can make up for one that only lacks a decision.
+  const isRefusal = state.is === 'refused' || gapsIn(state).some(({ kind }) => kind !== 'decision');
+  await saveSyncFailure(exchange.here.replica, remote.name, failure, isRefusal);
   return outcome;
 }
 
