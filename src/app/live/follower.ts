@@ -33,6 +33,7 @@ import { noteReceiveError } from '../delivery/ownReport.js';
 import { isDeviceUnavailableError } from '../../sync/relay/client.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import { claimedAndChangedSince, newestOwnSeq } from '../../tree/commit/claimedFiles.js';
+import { heldBackWarning } from '../results/clocks.js';
 import type { Notices } from '../results/notices.js';
 import { storeUntold } from '../workspace/untoldFile.js';
 import { withInterruptSignal, type Context } from '../workspace/context.js';
@@ -128,6 +129,8 @@ export class RemoteFollower {
   private unreportedRefusal: UserText | null = null;
   /** Set while the remote has no room for files from here. */
   private noRoom: WnError | null = null;
+  /** Set while commits from here wait at the remote. */
+  private heldBack: WnError | null = null;
   private peerRoom: PeerRoom | null = null;
   private notingRoom = Promise.resolve();
   /** The last time when both sides had the same commits. Null once `saveState` has stored it. */
@@ -155,6 +158,10 @@ export class RemoteFollower {
     return (this.parsed ??= endpointOf(this.remote, this.live.repository.location.root));
   }
 
+  private get shortfall(): WnError | null {
+    return this.noRoom ?? this.heldBack;
+  }
+
   /** Runs until `stop` is called. Throws errors that a retry can't fix. */
   async run(): Promise<void> {
     const { signal } = this.stopping;
@@ -177,7 +184,7 @@ export class RemoteFollower {
           await saveSyncFailure(
             this.live.repository.replica,
             this.remote.name,
-            error ?? this.noRoom,
+            error ?? this.shortfall,
           );
         if (error?.code === 'usage') throw error;
         if (error?.code === 'denied' && this.options.retriesRefusals !== true) throw error;
@@ -211,7 +218,7 @@ export class RemoteFollower {
     for (const { name } of [this.remote, ...vouchedFor]) {
       const isAssumed = name !== this.remote.name;
       await saveRemoteState(ports, name, have, { lastOkMs: inSyncMs, isAssumed });
-      await saveSyncFailure(repository.replica, name, isAssumed ? null : this.noRoom);
+      await saveSyncFailure(repository.replica, name, isAssumed ? null : this.shortfall);
       if (this.peerRoom === null) await noteRoom(repository.replica, name);
     }
     const device = this.endpoint.mailbox?.device;
@@ -312,9 +319,11 @@ export class RemoteFollower {
               session = this.sessionWith(outcome.peer);
               this.notePeerFiles(session, reports.peerFiles);
               this.notePeerRoom(outcome.peerRoom ?? null);
+              if (!outcome.peerHoldsBack) this.noteHeldBack(0);
               live.sessions.update(session);
             },
             peerRoom: (room) => this.notePeerRoom(room),
+            heldBack: (commits) => this.noteHeldBack(commits),
             moved: (received, sent, chunks) => {
               this.inSyncMs = clock.wallMs();
               if (received + sent + chunks > 0) this.countChanges(received, sent, chunks);
@@ -428,10 +437,17 @@ export class RemoteFollower {
     }
   }
 
-  private noteLinked({ device, isLinked, holds, peerRoom = null }: FollowSession): void {
+  private noteLinked({
+    device,
+    isLinked,
+    holds,
+    peerRoom = null,
+    heldBack = 0,
+  }: FollowSession): void {
     if (!isLinked || device !== this.endpoint.device) return;
     [this.peerHolds, this.inSyncMs, this.failures] = [holds, this.context.clock.wallMs(), 0];
     this.notePeerRoom(peerRoom);
+    this.noteHeldBack(heldBack);
     this.attempt.abort();
   }
 
@@ -462,9 +478,25 @@ export class RemoteFollower {
       this.noRoom =
         room && (await live.read(() => noteDeclinedChunks(live.repository, remote.name, room)));
       if (before?.message === this.noRoom?.message) return;
-      await saveSyncFailure(live.repository.replica, remote.name, this.noRoom);
+      await saveSyncFailure(live.repository.replica, remote.name, this.shortfall);
       const report = { remote: remote.name, ...NO_CHANGES, error: this.noRoom?.message ?? null };
       if (this.noRoom !== null) await this.report(report, this.noRoom);
+    };
+    this.notingRoom = this.notingRoom.then(note).catch((error: unknown) => live.fail(error));
+  }
+
+  private noteHeldBack(commits: number): void {
+    const { context, live, remote } = this;
+    const { replica } = live.repository;
+    // If a storage decides, commits usually wait there until the remote has fetched its entries.
+    const isHeld = commits > 0 && replica.strong.storage === null;
+    if (isHeld === (this.heldBack !== null)) return;
+    const text = heldBackWarning(remote.name, commits, context.clock.wallMs());
+    const cause = (this.heldBack = isHeld ? new WnError('partly', text) : null);
+    const note = async (): Promise<void> => {
+      await saveSyncFailure(replica, remote.name, this.shortfall);
+      const report = { remote: remote.name, ...NO_CHANGES, error: cause && text };
+      await this.report(report, cause ?? undefined);
     };
     this.notingRoom = this.notingRoom.then(note).catch((error: unknown) => live.fail(error));
   }

@@ -163,6 +163,8 @@ export interface ExchangeFacts extends SentCommits {
   readonly ms: number;
   /** The anchor that has passed the commits on to this one, which got no call. */
   readonly through?: string;
+  /** True if commits from here wait at the remote. */
+  readonly peerHoldsBack?: boolean | undefined;
   /** What the remote holds after the exchange. Null if unknown. */
   readonly holds: readonly AdvertisedLogHead[] | null;
   /** The last entry of the remote's strong log, if it has said. */

@@ -79,6 +79,8 @@ export async function exchangeOne(
   const { state } = await endOfOutcome(exchange.here, [remote], outcome);
   const failure = errorToRecord(state);
   const { storage } = exchange.here.replica.ports;
+  // A pull doesn't fail for commits that wait there, but must not erase the record of them.
+  if (mode === 'pull' && !failure && outcome.peerHoldsBack) return outcome;
   // A pull doesn't show whether the remote has room by now.
   if (mode === 'pull' && !failure && (await loadSyncFailure(storage, remote.name))?.noRoom)
     return outcome;
@@ -204,6 +206,7 @@ async function trySession(
       strongIndex,
       files,
       declined,
+      peerHoldsBack: report.peerHoldsBack,
       hadVoidEntries: report.peerHadVoidEntries,
     };
     const outcome = { name, ...counts, ...there, error, mailbox: false, rejected, rejectedByPeer };

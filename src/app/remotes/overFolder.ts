@@ -32,6 +32,7 @@ import { tryAnnounce } from '../delivery/ownReport.js';
 import { REMOTE_LACKS_RIGHT_TEXT } from './refusals.js';
 import { incompleteAsRejected } from '../../repo/history/api.js';
 import { exchangeOverStorage } from './overStorage.js';
+import { noteHeldBack } from './overStream.js';
 import { SharedReplica } from '../../sync/shared.js';
 import { UpkeepBudget } from '../../repo/upkeep/api.js';
 import { checkForDamage } from '../workspace/healing.js';
@@ -84,6 +85,8 @@ export async function exchangeOverFolder(
         await there.arrivals.settle();
       });
     }
+    // The decisions that were fetched after the session may have released the commits.
+    if (far.pendingCommits() > 0) noteHeldBack(exchange, remote.name, report);
     if (reports && farReports) {
       const news = await farReports.ownNews();
       await shared.read(() => reports.takeAfterSession(news));

@@ -91,7 +91,7 @@ export async function exchangeOverStream(
 }
 
 /** Notes the commits from here that the remote has stored, but doesn't apply yet. */
-function noteHeldBack(
+export function noteHeldBack(
   { here, warnings, gaps }: ExchangeContext,
   remote: string,
   { heldBack, rejectedByPeer, peerStrongIndex }: SyncReport,
