@@ -37,7 +37,7 @@ describe('lag of a remote', () => {
     const refusing = { ...remote(1, 0, 1), refusedAt: new Date(NOW_MS).toISOString() };
     assert.equal(complain(refusing, 1e9), 'usb refuses this device');
     assert.match(
-      remoteStatusText(refusing, NOW_MS),
+      String(remoteStatusText(refusing, NOW_MS)),
       /^usb: refuses .* 1 commit to send; .*wn request$/,
     );
   });

@@ -46,7 +46,7 @@ describe('a copy with a damaged commit that its own log goes on from', function 
     for (const command of ['reindex', 'list', 'status']) {
       const { exit, failure } = await desk.run('-C', '../copy', command);
       assert.equal(exit, 16, command);
-      assert.match(failure?.hint ?? '', /wn fsck --repair/);
+      assert.match(failure?.hint ?? '', /wn -C \.\.\/copy fsck --repair/);
     }
     const { exit, result } = await desk.run('-C', '../copy', 'fsck');
     assert.equal(exit, 16);

@@ -33,7 +33,7 @@ describe('Ctrl-C', () => {
       const status = await desk.text('-C', lap.folder, 'status');
       const warnings = status.split('\n').filter((line) => line.startsWith('!'));
       assert.equal(warnings.length, 1, status);
-      assert.match(warnings[0]!, /a clone or sync hasn’t finished.*run: wn pull$/);
+      assert.match(warnings[0]!, /a clone or sync hasn’t finished.*run: wn -C \S+ pull$/);
       await desk.ok('-C', lap.folder, 'pull');
       assert.equal(lap.read('notes/259.md'), text);
       assert.deepEqual((await desk.ok('-C', lap.folder, 'status')).waiting, []);

@@ -27,7 +27,7 @@ describe('wn job submit', function () {
       const rights = ['--as', 'lap', '--act', 'write,strong,execute'];
       await desk.ok('clone', '.', '../lap', ...rights);
       const { notices } = await desk.run('-C', '../lap', ...submit, 'there', '--', 'true');
-      assert.match(notices, /with the next wn sync/);
+      assert.match(notices, /with the next wn -C \.\.\/lap sync/);
     } finally {
       dispose();
     }

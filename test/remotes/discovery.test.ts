@@ -24,6 +24,7 @@ describe('the user’s yes to the public DHT', () => {
   const contextOf = (answer: boolean | null, env = {}): Context =>
     ({
       cwd: home,
+      shared: {},
       env: { WN_HOME: home, ...env },
       interactive: answer !== null,
       stderr: { write: async () => undefined },
