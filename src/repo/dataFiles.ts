@@ -136,6 +136,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'tree/saved/':
         'uncommitted edits that a pull or a restore replaced, and notes on their versions',
       'tree/races/': 'the disputed places of uncommitted edits that have lost a race',
+      'tree/lost-commits': 'which commits of this copy have lost a race, and wait for a choice',
       'former-texts/': 'texts from before a commit was completed',
     },
   ),

@@ -187,6 +187,76 @@ class Team {
   }
 }
 
+describe('lost races for ordinary files, in random histories', () => {
+  const COMMITS = [[], ['schedule', 'run', '--commit'], ['commit'], ['sync', '-m', 'work']];
+  const ENDINGS = ['md', 'txt', 'sh'];
+  const BASE = Array.from({ length: 8 }, (_, n) => `k${n}=free${n}`);
+
+  /** Changes the line of a slot, or adds one after it. Returns the new line. */
+  function edit(who: SimMachine, path: string, slot: number, adds: boolean): string {
+    const line = `${adds ? 'new' : 'k'}${slot}=${who.name}${slot}`;
+    who.write(path, who.read(path).replace(BASE[slot]!, adds ? `$&\n${line}` : line));
+    return line;
+  }
+
+  async function race(ann: SimMachine, ben: SimMachine, random: Seeded, round: number) {
+    const path = `${round}.${random.pick(ENDINGS)}`;
+    const save = COMMITS[round % COMMITS.length]!;
+    const [clashes, isEarly, goesOn, commitsFirst] = [1, 2, 3, 4].map(() => random.bool());
+    const side = random.pick(['mine', 'theirs']);
+    const about = JSON.stringify({ path, save, clashes, isEarly, goesOn, commitsFirst, side });
+    ann.write(path, `${BASE.join('\n\n')}\n`);
+    await ann.ok('commit');
+    for (const who of [ann, ben]) await who.ok('sync');
+    const wanted = [edit(ben, path, 6, random.bool()), edit(ann, path, 2, random.bool())];
+    const [mine, theirs] = clashes ? [ben, ann].map((who) => edit(who, path, 0, false)) : [];
+    const saveAndSend = async () => {
+      if (save.length > 0) for (const argv of [save, ['sync']]) await ben.ok(...argv);
+    };
+    if (isEarly) await saveAndSend();
+    await ann.ok('commit', '--strong', path);
+    if (!isEarly) await saveAndSend();
+    if (goesOn) {
+      await ann.ok('sync');
+      wanted.push(edit(ann, path, 4, random.bool()));
+      const { stderr } = await ann.run('commit', '--strong', path);
+      if (save.length > 0) assert.match(stderr, /lacks an edit by ben.*ben6/, about);
+    }
+    await ben.run('sync');
+    if (commitsFirst)
+      assert.equal((await ben.run('commit', '--strong', path)).exit, clashes ? 14 : 0, about);
+    const { items } = await ben.ok('conflicts');
+    if (clashes)
+      assert.deepEqual(
+        items.map(({ kind }) => kind),
+        ['text'],
+        about,
+      );
+    else assert.match(ben.read(path) + JSON.stringify(items), /ben6/, about);
+    if (items.length > 0) await ben.ok('conflicts', path, '--resolve', side);
+    if (clashes) wanted.push(side === 'mine' ? mine! : theirs!);
+    await ben.ok('commit', '--strong', path);
+    for (const who of [ben, ann]) {
+      await who.ok('sync');
+      const changed = who
+        .read(path)
+        .split('\n')
+        .filter((line) => line && !BASE.includes(line));
+      assert.deepEqual(changed.sort(), wanted.sort(), about);
+      assert.deepEqual((await who.ok('conflicts')).items, [], about);
+    }
+  }
+
+  it('keep each undisputed edit of both sides, whoever has committed the loser’s', () =>
+    inWorld(async (world) => {
+      const [ann, ben] = [world.machine('desk'), world.machine('ben')];
+      ann.write('plan.md', 'Plan.\n');
+      await shareFolder(world, 'anchor', [ben]);
+      const random = new Seeded(SEED);
+      for (let round = 0; round < rounds(120, 24); round++) await race(ann, ben, random, round);
+    }));
+});
+
 describe('lost races in random histories', () => {
   const totals = { races: 0, decisions: 0 };
 

@@ -1,5 +1,8 @@
-/** A disputed place of a lost race, in the form of a conflict. The file has the user's side. */
+/** A disputed place of a lost race, in the form of a conflict. */
 import { stamp, hlcFromMs } from '../../core/model/hlc.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
+import { LOST_A_RACE } from '../../tree/commit/lostRace.js';
 import { showId } from '../../core/model/ids.js';
 import { isNote } from '../../crdt/merge/cautious/fileKinds.js';
 import type { Replica } from '../../repo/replica.js';
@@ -17,21 +20,28 @@ export function disputeResult(replica: Replica, dispute: RaceDispute): ConflictR
   const { at, author } = winnerOf(replica, dispute);
   const [mine, theirs] = sidesOf(dispute);
   const now = stamp(hlcFromMs(replica.ports.clock.wallMs()), '');
+  const { commits } = dispute;
+  const ownAt = commits ? replica.history.stampOf({ log: commits.log, seq: commits.last }) : now;
+  const own = { value: mine, ...authorship(replica, ownAt, replica.device), commit: null };
+  const winner = { value: theirs, ...authorship(replica, at || now, author), commit: null };
+  const [{ value: kept, ...keptBy }, lost] = commits ? [winner, own] : [own, winner];
   return {
     id: showId(node),
     path,
     field: dispute.kind === 'field' ? dispute.name : kind === 'body' ? 'body' : null,
     kind,
-    kept: mine,
+    kept,
     mine,
     theirs,
-    lost: [{ value: theirs, ...authorship(replica, at || now, author), commit: null }],
-    reason: REASON,
-    isUncommitted: true,
+    lost: [lost],
+    ...(commits ? { reason: LOST_A_RACE } : { reason: REASON, isUncommitted: true }),
+    ...(dispute.isUndisputed && {
+      hint: say`nobody else has changed this place; to commit yours: ${wn('commit', { strong: true }, [workspacePath(path)])}`,
+    }),
     ...(dispute.kind === 'text' && {
       place: {
         ...locationOf(dispute),
-        keptBy: { ...authorship(replica, now, replica.device), commit: null },
+        keptBy,
       },
     }),
   };

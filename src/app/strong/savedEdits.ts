@@ -16,7 +16,7 @@ import {
   liveOpsAt,
 } from '../../repo/fold/api.js';
 import { belongToSameChange, type CommitRef, type Frontier } from '../../repo/history/api.js';
-import { hasOpsBeyond, stateAtFrontier, type FoldedState } from '../../repo/past/api.js';
+import { hasOpsBeyond, type FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { matchesPathFilter, parentPath } from '../../tree/paths/names.js';
 import { STRONG_TEXT_BYTES_MAX, wholeContentValue } from '../../tree/scan/readContent.js';
@@ -34,8 +34,15 @@ import { readSaveRecord, type OpenSince, type SaveRecord } from '../../tree/comm
 import type { StrongDraft } from '../../tree/commit/strongDraft.js';
 import type { CommitOptions } from '../../tree/commit/commitTypes.js';
 import { encodeText } from '../../core/text/textForm.js';
-import { mergeFile } from '../../crdt/merge/mergeFile.js';
-import { withMineAtClashes } from '../../tree/race/textPlaces.js';
+import { committedSchema } from '../../tree/fields/committedSchema.js';
+import {
+  frontierUpTo,
+  lostCommitsAmong,
+  stateOfAuthor,
+  withLostEdit,
+  type LostCommits,
+} from '../../tree/race/lostCommits.js';
+import { ownOverruledCommits, readLostNotes } from '../../tree/race/lostNotes.js';
 import { lostSaveError } from './winner.js';
 
 /** What the saves of one file did. */
@@ -117,10 +124,33 @@ export async function addSavesToDraft(
       const field = fields.find((each) => pathKey(each.path) === pathKey(path));
       if (field === undefined) return null;
       return [field.first, field.last].map((save) =>
-        shownValue(stateAt(replica, save, save.seq - 1), node, path),
+        shownValue(stateOfAuthor(replica, save, save.seq - 1), node, path),
       );
     },
   };
+}
+
+/** The committed edits that a strong commit of `paths` means, and that have lost. `draft` is empty. */
+export function lostCommitsAt(
+  replica: Replica,
+  draft: StrongDraft,
+  paths: readonly string[] | undefined,
+): readonly LostCommits[] {
+  const under = paths?.includes('') === true ? undefined : paths;
+  const [record, notes] = [readSaveRecord(replica), readLostNotes(replica)];
+  const { taken = [], synced = [] } = record ? chooseSaves(replica, record, under, false) : {};
+  const lost = new Map<NodeId, LostCommits>();
+  for (const edit of editsOf(replica, [...taken, ...synced])) {
+    const { node, fields, isDeleted } = edit;
+    if (isDeleted || winningEntry(replica, draft, edit, null) === null) continue;
+    const saves = fields.flatMap(({ first, last }) => [first, last]);
+    lost.set(node, ownOverruledCommits(replica, node) ?? lostCommitsAmong(node, saves)[0]!);
+  }
+  for (const [node, note] of notes) {
+    const isNamed = under && matchesPathFilter(replica.view.pathOf(node) ?? '', under);
+    if (!note.isReopened && (isNamed || lost.has(node))) lost.set(node, note);
+  }
+  return [...lost.values()];
 }
 
 /** A save that has lost a race counts even if it isn't the last, or both racers would exit with 0. */
@@ -365,17 +395,7 @@ function ownVersion(
   const timeMs = hlcMs(replica.history.record(last)?.hlc ?? 0n);
   const isRecent = timeMs > replica.ports.clock.wallMs() - RECENT_SAVE_MS;
   const isCrossed = isRecent && !draft.writesTo(node) && hasOpsBeyond(record, frontier);
-  return hasLost || isCrossed ? { state: stateAt(replica, last), frontier } : null;
-}
-
-function frontierUpTo({ history }: Replica, commit: CommitRef, seq = commit.seq): Frontier {
-  return new Map(history.frontierOf(commit)).set(commit.log, seq);
-}
-
-/** What the author of a commit had, with its own log up to `seq`. */
-function stateAt(replica: Replica, commit: CommitRef, seq = commit.seq): FoldedState {
-  const seen = replica.index.strongIndexSeenAt(commit);
-  return stateAtFrontier(replica, frontierUpTo(replica, commit, seq), seen);
+  return hasLost || isCrossed ? { state: stateOfAuthor(replica, last), frontier } : null;
 }
 
 function shownValue({ view }: FoldedState, node: NodeId, path: FieldPath): Value | undefined {
@@ -403,16 +423,15 @@ async function valueToWrite(
   const isMerged =
     typeof now === 'string' &&
     now !== own &&
-    hasEdit(file, stateAt(replica, last, last.seq - 1).view.text(node), own, now);
+    hasEdit(file, stateOfAuthor(replica, last, last.seq - 1).view.text(node), own, now);
   const hasLost = lostTo !== null && typeof now === 'string';
   // The save wins only at its own places. The winner's other changes stay.
-  const withTheirs = (earlier: string): string => {
-    const base = stateAt(replica, first, first.seq - 1).view.text(node);
-    return base === ''
-      ? own
-      : withMineAtClashes(mergeFile(file, { base, earlier, later: own })).text;
-  };
-  const text = isMerged ? now : hasLost ? withTheirs(now) : own;
+  const lost = { node, log: last.log, first: first.seq, last: last.seq };
+  const text = isMerged
+    ? now
+    : hasLost
+      ? withLostEdit(replica, committedSchema(replica), lost, now, 'loser')
+      : own;
   const isLong = Buffer.byteLength(text) > STRONG_TEXT_BYTES_MAX;
   const rendered = isLong ? renderNode(isMerged ? replica : mine, node, file) : null;
   const isNew = isLong && text !== own && !isMerged;

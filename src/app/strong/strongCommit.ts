@@ -7,7 +7,14 @@ import { encodeReceipt } from '../../consensus/receipts/receiptText.js';
 import { effectsOf } from '../../consensus/strong/outcome.js';
 import { decodeRequest, parseSignedRequest, requestId } from '../../consensus/strong/request.js';
 import type { SignedRequest, Expectation } from '../../consensus/strong/types.js';
-import { orNull, rethrowIfBug, safeAndNext, withHint, WnError } from '../../core/errors.js';
+import {
+  hasCode,
+  orNull,
+  rethrowIfBug,
+  safeAndNext,
+  withHint,
+  WnError,
+} from '../../core/errors.js';
 import { checkCommitMessage } from '../../core/model/gate.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { type FieldPath, BODY_FIELD_PATH } from '../../core/model/op.js';
@@ -34,12 +41,18 @@ import { LostSaveError, UnmergedFileError } from '../../tree/commit/lostRace.js'
 import { forgetGoneFiles } from '../../tree/commit/revival.js';
 import type { TreeState } from '../../tree/snapshot/state.js';
 import { checkStrongFieldCounts, withLargestFile } from './oversized.js';
-import { addSavesToDraft, NO_SAVES, type TakenSaves } from './savedEdits.js';
+import { addSavesToDraft, lostCommitsAt, NO_SAVES, type TakenSaves } from './savedEdits.js';
 import { closeSaves, readSaveRecord } from '../../tree/commit/saveRecord.js';
 import { commitAfterDecision, recordStrongCommitMessage } from './strongMessage.js';
+import { closeReopenedConflicts, missingEditWarnings } from './overruledEdits.js';
+import { reopenEdits } from '../../tree/race/reopenEdits.js';
 import { refuseTakenSave } from './lowerNumbers.js';
-import { isLostRace, withSaveChoices } from './loserChoices.js';
-import { failedExpectationText, parseExpectation, requireExpectation } from './expectations.js';
+import {
+  expectationHolds,
+  failedExpectationText,
+  parseExpectation,
+  requireExpectation,
+} from './expectations.js';
 import type { ConsensusClient } from '../group/client.js';
 import { newNonce } from '../group/requests/requests.js';
 import { requireOwnClaimedNode } from '../claims/claims.js';
@@ -118,6 +131,7 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
   private async mergeAndCommit(options: CommitOptions): Promise<CommitOutcome> {
     const { repository } = this.group;
     if (!options.force && !options.restored) await settleOldBuffers(repository, options);
+    await this.reopenLostCommits(options);
     return this.commitFiles(options).catch(async (error: unknown) => {
       if (!(error instanceof UnmergedFileError)) throw error;
       // No request was sent yet. If the user must decide anyway, all at once is less work.
@@ -127,6 +141,7 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
         await this.group
           .refresh(Math.min(this.options.timeoutMs, NEWS_WAIT_MS))
           .catch(rethrowIfBug);
+        await this.reopenLostCommits(options);
         // No choice of the user's would make it true.
         for (const text of this.options.expect)
           requireExpectation(repository.replica, this.expectation(text, NO_SAVES), text);
@@ -134,6 +149,13 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       }
       return this.commitFiles(options);
     });
+  }
+
+  private async reopenLostCommits(options: CommitOptions): Promise<void> {
+    if (options.force || options.restored || options.keepsLostSaves) return;
+    const { own, replica } = this.group.repository;
+    const empty = new StrongDraft(replica, new Uint8Array());
+    await reopenEdits(own, lostCommitsAt(replica, empty, options.under));
   }
 
   private async commitFiles(options: CommitOptions): Promise<CommitOutcome> {
@@ -147,11 +169,13 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       const plan = await this.group.write(async () => {
         const refused = await own.plan(draft, options, async () => {
           saves = await addSavesToDraft(replica, draft, options);
+          closeReopenedConflicts(replica, draft, options.under);
           lastSeq = newestOwnSeq(replica);
           if (draft.size > 0) endDeciding = await beginDeciding(replica.ports.storage);
         });
         return { refused, ...this.guard(draft, saves), warnsOfAnyNumber: true };
       });
+      const missing = options.keepsLostSaves ? [] : missingEditWarnings(own, draft);
       await refuseRenamed(repository, draft, options);
       const commitNow = followingMoves(replica, options);
       const saved = options.force ? saves.files.map(({ path }) => path) : [];
@@ -159,9 +183,11 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       const outcome = await this.send(options.message, draft, plan).catch(
         async (error: unknown) => {
           if (!isLostRace(replica, error, plan)) throw error;
+          await this.reopenLostCommits({ ...options, ...commitNow() });
           await refuseDisputes(repository, commitNow(), error);
-          const ofSave = withSaveChoices(replica, error, plan, saves);
-          if (ofSave !== null) throw ofSave;
+          // Throws for a save that has lost, and that no edit of the file can stand for.
+          const empty = new StrongDraft(replica, draft.nonce);
+          await addSavesToDraft(replica, empty, { under: saves.files.map(({ path }) => path) });
           saves.refuseOvertaken();
           const again = await commitAgainHint(repository, commitNow());
           const hint = say`the winner’s changes merge with yours; to commit yours on top: ${again}`;
@@ -169,7 +195,7 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
         },
       );
       if (outcome.strong)
-        for (const text of [...takenBack(), ...overruled.warnings])
+        for (const text of [...takenBack(), ...overruled.warnings, ...missing])
           await warnEvenIfQuiet(context, text);
       await this.forgetOldVersions(draft);
       if (readSaveRecord(replica) !== null)
@@ -302,6 +328,13 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       { expect: 'token', node: await requireOwnClaimedNode(this.group, token, timeoutMs), token },
     ];
   }
+}
+
+/** False for other errors, and so also for the failure of an `--expect`. */
+function isLostRace(replica: Replica, error: unknown, { given }: StrongPlan): error is WnError {
+  if (!hasCode(error, 'conflict')) return false;
+  if (!['index', 'owned', 'deleted'].includes(String(error.details['reason']))) return false;
+  return given.every((one) => expectationHolds(replica, one));
 }
 
 /** Sends a strong commit and updates the files. */

@@ -1,6 +1,6 @@
 /**
  * The errors of a strong commit whose plan meets somebody else's change. For uncommitted changes,
- * `../conflicts/disputes.ts` has the way out. An edit that a save has committed is a shared conflict instead.
+ * `../conflicts/disputes.ts` has the way out. `../race/reopenEdits.ts` leads saved edits there.
  */
 import { WnError, type WnErrorOptions } from '../../core/errors.js';
 import { showId, type NodeId } from '../../core/model/ids.js';

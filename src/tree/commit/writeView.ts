@@ -1,5 +1,6 @@
 /** Brings the folder of a copy that follows no tag to the newest state. */
 import type { Signer } from '../../core/model/crypto.js';
+import { updateLostNotes } from '../race/lostNotes.js';
 import type { TreeState } from '../snapshot/state.js';
 import { unmarkUnchangedFiles } from '../write/batches.js';
 import {
@@ -28,6 +29,7 @@ export async function writeView(
   { signer, onAside, heldFiles }: ViewWriter,
 ): Promise<MaterialiseResult> {
   const { replica, state } = input;
+  await updateLostNotes(input);
   await unmarkUnchangedFiles(input);
   if (putsEditsAside(replica))
     await putAside(input, findEditsInTheWay(input, heldFiles(state).nodes), onAside);

@@ -23,9 +23,10 @@ import { compareWithDisk, statOf } from '../write/onDisk.js';
 import { isUpToDate } from '../write/upToDate.js';
 import { disputeInputOf, fileOnDisk, listDisputes, type RaceDispute } from './disputes.js';
 import { isOpen, withFieldValues, type PlaceState, type TextRace } from '../race/mergeRace.js';
-import { writeRaceNote, type RaceNote } from '../race/raceNotes.js';
+import { DELETE_NOTE, writeRaceNote, type RaceNote } from '../race/raceNotes.js';
 import { mergedContent, racedFile } from '../write/racedFile.js';
-import { replacePlaces } from '../race/textPlaces.js';
+import { reopenEdits } from '../race/reopenEdits.js';
+import { overlap, replacePlaces } from '../race/textPlaces.js';
 import { renderFieldsIntoText } from '../text/renderFields.js';
 import { keepChange } from '../commit/endRace.js';
 import { forgetOvertakenEdits } from '../commit/saveRecord.js';
@@ -49,9 +50,7 @@ export async function mergeForStrongCommit(
       const isShown = replica.view.record(node).shown;
       if (isShown && isUpToDate(replica, known) && !input.raced.has(node)) continue;
       const isEdit = isShown && mine !== null && theirs?.type === 'file';
-      // A delete has no places, so its note only says that it was meant for the group.
-      const whole = { origin: '', mine: '', theirs: '', race: 'unseen' } as const;
-      const note = isEdit ? (racedFile(input, { known, mine, theirs })?.note ?? null) : whole;
+      const note = isEdit ? (racedFile(input, { known, mine, theirs })?.note ?? null) : DELETE_NOTE;
       if (theirs !== null) await storeNote(work, node, note);
     }
   });
@@ -77,7 +76,10 @@ async function storeNote(
 
 /** From now on, an edit of one of these places decides it. */
 export async function markShown(work: WorkCopy, disputes: readonly RaceDispute[]): Promise<void> {
-  const files = groupBy(disputes, ({ node }) => node);
+  const files = groupBy(
+    disputes.filter(({ commits }) => !commits),
+    ({ node }) => node,
+  );
   const mark = async (): Promise<void> => {
     for (const [node, shown] of files) {
       const file = shown[0] && 'file' in shown[0] ? shown[0].file : null;
@@ -104,17 +106,19 @@ function withState(note: RaceNote, disputes: readonly RaceDispute[], state: Plac
 export async function decideDisputes(
   work: WorkCopy,
   listed: readonly RaceDispute[],
-  choice: ConflictChoice,
+  answer: ConflictChoice,
 ): Promise<void> {
+  const choice = listed.every(({ commits }) => commits) ? forCommitted(answer) : answer;
   if (choice.take === 'value' && listed.length > 1) {
     throw new WnError('usage', `${listed.length} places are disputed, and one value was given`, {
       safe: 'nothing was changed',
       hint: 'name one: --field NAME, or --line N',
     });
   }
+  const uncommitted = await asUncommitted(work, listed);
   const takesTheirs = choice.take === 'theirs' || choice.take === 'lost';
   await work.transact(async (state) => {
-    const decisions = [...groupBy(listed, ({ node }) => node).values()].map((disputes) => {
+    const decisions = [...groupBy(uncommitted, ({ node }) => node).values()].map((disputes) => {
       const first = disputes[0]!;
       requireUnchanged(work, first);
       if (first.kind === 'text' || first.kind === 'field') {
@@ -128,6 +132,40 @@ export async function decideDisputes(
     for (const decide of decisions) await decide();
   });
   await work.updateFiles();
+}
+
+/** For a committed edit, the version in the file is the winner's. */
+function forCommitted(choice: ConflictChoice): ConflictChoice {
+  if (choice.take === 'kept') return { take: 'theirs' };
+  return choice.take === 'lost' ? { take: 'mine' } : choice;
+}
+
+/** Brings committed edits back into their files, and finds their listed places there. Throws `exists`. */
+async function asUncommitted(
+  work: WorkCopy,
+  listed: readonly RaceDispute[],
+): Promise<readonly RaceDispute[]> {
+  const committed = groupBy(
+    listed.filter(({ commits }) => commits),
+    ({ node }) => node,
+  );
+  if (committed.size === 0) return listed;
+  const files = [...committed.values()].map(([first]) => first!);
+  const state = await work.treeState();
+  for (const { node } of files) requireCommittedFile(work, state, node);
+  await reopenEdits(
+    work,
+    files.map(({ commits }) => commits!),
+  );
+  const reopened = (await listDisputes(work)).filter((now) =>
+    committed.get(now.node)?.some((was) => isSamePlace(was, now)),
+  );
+  return [...listed.filter(({ commits }) => !commits), ...reopened];
+}
+
+function isSamePlace(a: RaceDispute, b: RaceDispute): boolean {
+  if (a.kind === 'field') return b.kind === 'field' && a.name === b.name;
+  return a.kind === 'text' && b.kind === 'text' && overlap(a.place, b.place);
 }
 
 /** Throws `conflict` if the user or the group has changed the file since the dispute was listed. */

@@ -3,7 +3,7 @@
  * another device. They are conflicts that only this copy has, and that no strong commit may send.
  */
 import { orNull } from '../../core/errors.js';
-import type { Stamp } from '../../core/model/hlc.js';
+import { stampLog, type Stamp } from '../../core/model/hlc.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import { BODY_FIELD_PATH } from '../../core/model/op.js';
 import { pathKey } from '../../crdt/registry.js';
@@ -16,20 +16,38 @@ import type { UncommittedChange } from '../scan/uncommitted.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
 import { editsOwnedField } from '../text/editedFields.js';
-import { readFileBytes, type FileBytes } from '../text/fileBytes.js';
+import { fileBytesOf, readFileBytes, type FileBytes } from '../text/fileBytes.js';
 import { plainTextOf } from '../text/plainText.js';
 import { renderNode, type RenderedFile } from '../text/renderFile.js';
 import { readStrongSentFiles } from '../text/strongSentFiles.js';
 import { hadSeenCurrentVersion } from '../write/conflictingDeletes.js';
 import { statOf } from '../write/onDisk.js';
 import { isUpToDate } from '../write/upToDate.js';
-import { fieldReader, isOpen, type TextPlace } from '../race/mergeRace.js';
+import {
+  fieldReader,
+  isOpen,
+  withEachChangeAsPlace,
+  type TextPlace,
+  type TextRace,
+} from '../race/mergeRace.js';
 import { nodesWithRaceNotes } from '../race/raceNotes.js';
 import { racedFile, raceRulesOf, type RacedFile, type RaceInput } from '../write/racedFile.js';
+import type { Conflict } from './conflicts.js';
+import { matchesPathFilter } from '../paths/names.js';
+import type { LostCommits } from '../race/lostCommits.js';
+import { readLostNotes } from '../race/lostNotes.js';
+import { filesAround } from '../race/reopenEdits.js';
 import { followPlaces } from '../race/textPlaces.js';
 
 /** The kinds are named like those of a `Conflict`. */
-export type RaceDispute = { readonly node: NodeId; readonly path: string } & (
+export type RaceDispute = {
+  readonly node: NodeId;
+  readonly path: string;
+  /** Set if the user's side is in these commits, and the file has the winner's. */
+  readonly commits?: LostCommits;
+  /** True for a committed change that merges, and only waits for a strong commit. */
+  readonly isUndisputed?: boolean;
+} & (
   | ({ readonly kind: 'text'; readonly place: TextPlace; readonly line: number } & InFile)
   | ({
       readonly kind: 'field';
@@ -86,6 +104,57 @@ export async function listDisputes(
   const found =
     changes ?? (await work.status(under?.includes('') ? undefined : under, state)).changes;
   return disputesAmong(await disputeInputOf(work, state), found);
+}
+
+/** The places of committed edits that have lost. A file's uncommitted changes are decided first. */
+export async function listCommittedDisputes(
+  work: WorkCopyWithoutCommit,
+  under?: readonly string[],
+): Promise<readonly RaceDispute[]> {
+  const notes = [...readLostNotes(work.replica).values()].filter(({ isReopened }) => !isReopened);
+  if (notes.length === 0 || work.followed.name !== null) return [];
+  const input = await disputeInputOf(work, await work.treeState());
+  return notes.flatMap((commits) => {
+    const known = input.state.entryOf(commits.node);
+    if (!known || input.raced.has(known.node) || !matchesPathFilter(known.path, under)) return [];
+    return disputesOfCommits(input, known, commits).map((each) => ({ ...each, commits }));
+  });
+}
+
+/** Leaves out the shared conflicts that these disputes show place by place. */
+export function withoutDisputed(
+  replica: Replica,
+  conflicts: readonly Conflict[],
+  disputes: readonly RaceDispute[],
+): readonly Conflict[] {
+  const [notes, disputed] = [readLostNotes(replica), new Set(disputes.map(({ node }) => node))];
+  return conflicts.filter((conflict) => {
+    const { log } = notes.get(conflict.node) ?? {};
+    if (!disputed.has(conflict.node)) return true;
+    if (conflict.kind === 'edit') return conflict.edits.some((at) => stampLog(at) !== log);
+    return !('field' in conflict) || conflict.field.losers.some(({ at }) => stampLog(at) !== log);
+  });
+}
+
+function disputesOfCommits(
+  input: DisputeInput,
+  known: TreeEntry,
+  commits: LostCommits,
+): readonly RaceDispute[] {
+  const files = filesAround(input.replica, commits, known.path);
+  const theirs = renderNode(input.replica, known.node, known.path);
+  if (files === null || theirs?.type !== 'file') return [];
+  const mine = fileBytesOf(files.mine);
+  const file = racedFile(input, { known, mine, theirs, olderBase: files.base.read() })!;
+  const { race } = file.note;
+  if (typeof race === 'string') return [];
+  if (file.isDisputed) return disputesInText(input, known, file, race, race.text);
+  const changes = withEachChangeAsPlace(raceRulesOf(input, known), race);
+  const isUndisputed = theirs.hash !== files.base.hash;
+  return disputesInText(input, known, file, changes, race.text).map((each) => ({
+    ...each,
+    isUndisputed,
+  }));
 }
 
 function disputesAmong(
@@ -145,6 +214,19 @@ function disputesOfEdit(input: DisputeInput, known: TreeEntry): readonly RaceDis
   if (file?.isDisputed !== true) return [];
   const { race } = file.note;
   if (typeof race === 'string') return [{ node, path, kind: 'body', file, mine, theirs }];
+  // Code lacks the winner's other changes, so its lines have other numbers than in the merge.
+  return disputesInText(input, known, file, race, plainTextOf(mine.bytes) ?? race.text);
+}
+
+/** The line numbers are those of `text`. */
+function disputesInText(
+  input: DisputeInput,
+  known: TreeEntry,
+  file: RacedFile,
+  race: TextRace,
+  text: string,
+): readonly RaceDispute[] {
+  const { node, path } = known;
   const [own, others] = [race.text, race.theirs].map((text) =>
     fieldReader(raceRulesOf(input, known), text),
   );
@@ -155,8 +237,6 @@ function disputesOfEdit(input: DisputeInput, known: TreeEntry): readonly RaceDis
     } as const;
     return { node, path, kind: 'field', file, name, ...sides };
   });
-  // Code lacks the winner's other changes, so its lines have other numbers than in the merge.
-  const text = plainTextOf(mine.bytes) ?? race.text;
   let [line, counted] = [1, 0];
   const places = followPlaces(race, text).flatMap(({ range: [start], members }) => {
     line += text.slice(counted, start).split('\n').length - 1;
@@ -170,6 +250,7 @@ function disputesOfEdit(input: DisputeInput, known: TreeEntry): readonly RaceDis
 
 /** True if no command has shown the user what the winner has at this place now. */
 export function isUnseen(dispute: RaceDispute): boolean {
+  if (dispute.commits) return false;
   if (dispute.kind === 'text') return dispute.place.state === 'unseen';
   const race = 'file' in dispute ? dispute.file?.note.race : undefined;
   if (dispute.kind !== 'field' || typeof race !== 'object') return race === 'unseen';

@@ -43,6 +43,8 @@ import { markedWith } from '../text/textOps.js';
 import type { Schema } from '../fields/schema.js';
 import { parseValue } from '../fields/assignments.js';
 import type { CommitOutcome } from '../commit/workCopy.js';
+import { stampLog, type Stamp } from '../../core/model/hlc.js';
+import { overruledCommits, withLostEdit } from '../race/lostCommits.js';
 import { losingVersions } from './versionCopies.js';
 import { addFileBeside } from '../commit/fileBeside.js';
 import { FILE_MESSAGES } from '../history/fileMessages.js';
@@ -354,9 +356,26 @@ function fieldOps(
     const [type, value] = typedValue(work, conflict, choice.text);
     return resolveFieldOps(work.replica, node, field.path, type, value);
   }
-  const { type, value } = chooseSide(work.replica, node, [field, ...field.losers], choice.take);
+  const { type, value, at } = chooseSide(work.replica, node, [field, ...field.losers], choice.take);
   if (isContent) return contentOps(work.replica, node, value);
-  return resolveFieldOps(work.replica, node, field.path, type, value);
+  const merged = typeof value === 'string' ? withOverruledEdits(work, conflict, at) : null;
+  return resolveFieldOps(work.replica, node, field.path, type, merged ?? value);
+}
+
+/** A decided text with all undisputed edits, and the `chosen` write at disputed places. Else null. */
+function withOverruledEdits(
+  work: WorkCopyWithoutCommit,
+  { node, kind, field }: FieldConflict,
+  chosen: Stamp,
+): string | null {
+  const { replica } = work;
+  if (kind !== 'body' || typeof field.value !== 'string') return null;
+  const all = overruledCommits(replica, node);
+  if (chosen !== field.at && !all.some(({ log }) => log === stampLog(chosen))) return null;
+  return all.reduce((text, lost) => {
+    const side = lost.log === stampLog(chosen) ? 'loser' : 'winner';
+    return withLostEdit(replica, work.schemaInForce(), lost, text, side);
+  }, field.value);
 }
 
 function contentOps(replica: Replica, node: NodeId, value: Value | undefined): readonly Op[] {

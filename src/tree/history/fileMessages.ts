@@ -12,9 +12,11 @@ export const FILE_MESSAGES = {
   jobOutputs: (name: string): string => `job ${name}`,
 };
 
+export const RESOLVE_FORM = /^resolve (.+)?: [a-z ]+$/s;
+
 const FORMS: readonly RegExp[] = [
   /^(?:note on|work on|keep the save of) (.+)$/s,
-  /^resolve (.+): [a-z ]+$/s,
+  RESOLVE_FORM,
   / under the claim on (.+)$/s,
 ];
 

@@ -3,6 +3,7 @@
  * functions, which take a race one step further: first by the user's later edits, then by the group's
  * later decisions. The first step begins with `startOfRace`.
  */
+import { lineReplacements } from '../../crdt/merge/common/merged.js';
 import type { FieldOrUnset } from '../fields/field.js';
 import { equalFieldsOrUnset } from '../fields/field.js';
 import { parseFrontMatterFields } from '../fields/frontMatter.js';
@@ -84,6 +85,22 @@ export function advanceRace(
   if (theirs !== race.theirs)
     merged = afterDecision(rules, merged, plain(race.theirs), plain(theirs));
   return { base: race.base, theirs, ...merged, fields };
+}
+
+/** The race with a place at each difference between the user's version and the group's. */
+export function withEachChangeAsPlace(rules: RaceRules, race: TextRace): TextRace {
+  const { values } = mergeFields(
+    rules,
+    startOfRace(race.theirs, race.text),
+    race.text,
+    race.theirs,
+  );
+  const changes = lineReplacements(race.text, renderFieldsIntoText(race.theirs, values).text);
+  return {
+    ...race,
+    places: changes.map(({ range, by }) => unseen({ range, theirs: by })),
+    fields: [...values.keys()].map((name) => ({ name, state: 'unseen' })),
+  };
 }
 
 /** The race with other values in its fields. */

@@ -21,6 +21,9 @@ export interface RaceNote {
   readonly race: TextRace | PlaceState;
 }
 
+/** A delete has no places, so its note only says that it was meant for the group. */
+export const DELETE_NOTE: RaceNote = { origin: '', mine: '', theirs: '', race: 'unseen' };
+
 export function readRaceNote(storage: Storage, node: NodeId): RaceNote | null {
   return decodeCheckedJson(storage.readSync(`${FOLDER}/${node}`)) as RaceNote | null;
 }
