@@ -4,11 +4,10 @@
  */
 import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import { shownMessageOf } from '../history/quotedMessages.js';
-import { STRONG_LOG_ID } from '../../repo/fold/strong.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { BODY_FIELD_PATH } from '../../core/model/op.js';
 import { pathKey } from '../../crdt/registry.js';
-import { markOf, seenCommitsIn, type StrongField } from '../../repo/fold/api.js';
+import { markOf, seenCommitsIn, STRONG_LOG_ID, type StrongField } from '../../repo/fold/api.js';
 import { frontierNow } from '../../repo/history/api.js';
 import { stateAtFrontier } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
