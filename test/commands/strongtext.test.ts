@@ -195,11 +195,13 @@ describe('text in files that the group decides over', function () {
         kept,
         lost.length,
       ]);
+      // The loser's copy shows only the disputed place.
+      const [body, same] = machine === lap ? [null, ''] : ['wn:body', 'one\ntwo\n'];
       assert.deepEqual(told, [
-        ['a.md', 'wn:body', 'one\ntwo\ns\n', 1],
+        ['a.md', body, `${same}s\n`, 1],
         ['b.md', 'status', 'done', 1],
       ]);
-      assert.deepEqual([items[0].lost[0].value, items[0].lost[0].byName], ['one\ntwo\nw\n', 'lap']);
+      assert.deepEqual([items[0].lost[0].value, items[0].lost[0].byName], [`${same}w\n`, 'lap']);
       assert.deepEqual([items[1].lost[0].value, items[1].lost[0].byName], ['doing', 'lap']);
     }
     const { exit, failure } = await desk.run('conflicts', 'a.md', '--resolve', 'theirs');

@@ -219,8 +219,8 @@ describe('lost races for ordinary files, in random histories', () => {
     if (goesOn) {
       await ann.ok('sync');
       wanted.push(edit(ann, path, 4, random.bool()));
-      const { stderr } = await ann.run('commit', '--strong', path);
-      if (save.length > 0) assert.match(stderr, /lacks an edit by ben.*ben6/, about);
+      const { notices } = await ann.run('commit', '--strong', path);
+      if (save.length > 0) assert.match(notices, /lacks an edit by ben.*ben6/, about);
     }
     await ben.run('sync');
     if (commitsFirst)
