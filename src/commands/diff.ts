@@ -1,7 +1,7 @@
 /** Shows changes as a unified diff. */
 import { countChangedLines, type ChangedLineCounts } from '../app/history/changes.js';
 import { withFilesOfMovedFolders } from '../app/history/diffFiles.js';
-import { conflictMarks } from '../app/results/conflictMarks.js';
+import { conflictMarks } from '../app/conflicts/conflictMarks.js';
 import { openConflictsText } from '../app/results/openConflicts.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { fileDiffResult, type FileDiffResult } from '../app/results/fileDiff.js';
@@ -100,7 +100,7 @@ export default class Diff extends HistoryCommand<typeof Diff, DiffResult | undef
     const printed = isForGit ? pick(withFilesOfMovedFolders(before, found)) : changes;
     const wantsUnmerged = after === null && this.flags['diff-filter']?.includes('U') === true;
     const conflicted = wantsUnmerged
-      ? [...conflictMarks(repository.replica, undefined).keys()]
+      ? [...(await conflictMarks(repository, undefined)).keys()]
       : [];
     const unmerged = conflicted.filter((path) => isSelected(selection, path));
     if (view.list === 'name-only' || unmerged.length === 0) return { changes, printed, unmerged };

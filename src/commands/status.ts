@@ -121,7 +121,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     const under =
       repository.existing(this.args.path ?? []) ?? (this.flags.ignored ? [''] : undefined);
     const files = await readFilesStatus(repository, under, this.flags.check);
-    this.#short = shortStatusOptions(repository, files, this.flags, under);
+    this.#short = await shortStatusOptions(repository, files, this.flags, under);
     const shared = await readStoredStatus(repository);
     const stored = { ...shared, conflicts: shared.conflicts + (files.uncommittedConflicts ?? 0) };
     const listed = findingsIn(repository, files, stored, {

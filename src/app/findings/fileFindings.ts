@@ -72,11 +72,7 @@ export async function readFilesStatus(
   const disputed = waiting.flatMap((path) => reasonAt(path) ?? []);
   const clean = tree.changes.length === 0;
   const heldBack = clean ? null : readHeldBackCommit(replica);
-  const { needStrong, disputes } = await strongChangesAmong(
-    work,
-    tree.changes,
-    under === undefined,
-  );
+  const { needStrong, disputes } = await strongChangesAmong(work, tree.changes);
   return {
     clean,
     ...tree,

@@ -1,17 +1,15 @@
-/** The part of `wn conflicts` that is about this copy's lost races. */
+/** Carries out the user's choice for this copy's lost races. */
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { stampLog, type Stamp } from '../../core/model/hlc.js';
 import type { CommitOutcome, WorkCopy } from '../../tree/commit/workCopy.js';
 import { LostSaveError } from '../../tree/commit/lostRace.js';
 import { StrongDraft } from '../../tree/commit/strongDraft.js';
 import type { ConflictChoice } from '../../tree/conflicts/resolve.js';
-import { decideDisputes, markShown } from '../../tree/conflicts/decideDisputes.js';
+import { decideDisputes } from '../../tree/conflicts/decideDisputes.js';
 import { editsLostToDelete, settleLostEdits } from '../../tree/conflicts/deletedEdits.js';
 import { isUnseen, winnerOf, type RaceDispute } from '../../tree/conflicts/disputes.js';
 import { newNonce } from '../group/requests/requests.js';
-import { deviceLabel } from '../results/authorship.js';
-import type { ConflictResult } from '../results/conflict.js';
-import { disputeResult } from '../results/dispute.js';
+import { authorText, deviceAndMember } from '../results/authorship.js';
 import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import type { Committer } from './commitLevel.js';
@@ -19,48 +17,6 @@ import { placeOf, takenNumberHint, takenNumbersAmong } from './lostRaces.js';
 import { addSavesToDraft } from './savedEdits.js';
 
 const UNSEEN_NAMED_MAX = 10;
-
-export async function disputeResults(
-  { replica }: Repository,
-  disputes: readonly RaceDispute[],
-): Promise<ReadonlyMap<ConflictResult, RaceDispute>> {
-  const taken = await takenNumbersAmong(replica, disputes);
-  return new Map(
-    disputes.map((dispute) => {
-      const number = taken.find((each) => each === dispute);
-      const hint = number && { hint: takenNumberHint(number) };
-      return [{ ...disputeResult(replica, dispute), ...hint }, dispute];
-    }),
-  );
-}
-
-/** A copy that can't be written just now can still list its disputes. */
-export async function noteShownDisputes(
-  { own }: Repository,
-  disputes: readonly RaceDispute[],
-): Promise<void> {
-  await markShown(own, disputes).catch(rethrowIfBug);
-}
-
-const SIDES = ['mine', 'theirs', 'kept', 'lost', 'both'] as const;
-
-/** For a field, `both` and `ours` are values. Asks a person before it takes a word as a value. */
-export async function choiceForDisputes(
-  context: Context,
-  disputes: readonly RaceDispute[],
-  answer: string,
-  isLiteral: boolean,
-): Promise<ConflictChoice> {
-  const value = { take: 'value', text: answer } as const;
-  const isField = disputes.every(({ kind }) => kind === 'field');
-  if (isLiteral || (isField && ['both', 'ours'].includes(answer))) return value;
-  const take = answer === 'ours' ? 'mine' : SIDES.find((side) => side === answer);
-  if (take !== undefined) return { take };
-  const text = `"${answer}" is none of the choices. Write it into ${disputes[0]?.path}`;
-  if (!context.interactive || disputes.length > 1) return value;
-  if (await context.prompter.confirm(context, { text, flag: '--literal' })) return value;
-  throw new WnError('conflict', 'nothing was changed', { hint: 'choose mine or theirs' });
-}
 
 /** Commits none of the changes. Throws `conflict` for a choice that keeps a taken number. */
 export async function resolveDisputes(
@@ -87,7 +43,7 @@ export async function resolveDisputes(
   // A sync in the background may have brought further decisions since the user has looked.
   const unseen = disputes.filter(isUnseen);
   for (const dispute of unseen.slice(0, UNSEEN_NAMED_MAX)) {
-    const winner = deviceLabel(replica, winnerOf(replica, dispute).author);
+    const winner = authorText(deviceAndMember(replica, winnerOf(replica, dispute).author));
     await warnEvenIfQuiet(
       context,
       `your choice replaces a version by ${winner} that wn hasn’t shown you: ${placeOf(dispute)}`,

@@ -72,7 +72,7 @@ export async function commitFiles(
   const keptBack = keptBackIn(readPrivateRecord(repository.replica.ports.storage), named);
   const untold = await untoldNotices(repository, ({ only }) => only !== 'exchange');
   const disputes = committed.refused.length === 0 ? [] : await listDisputes(repository.own);
-  const refused = withDisputeHints(repository.replica, committed.refused, disputes);
+  const refused = withDisputeHints(committed.refused, disputes);
   return commitCommandResult(
     { ...committed, refused, ...(remade > 0 && { remade }) },
     mergeNotices({ clashing, secrets: [...secrets.values()], ignored }, untold, { keptBack }),

@@ -11,7 +11,7 @@ import { readJsonCache } from '../../sync/remoteFiles.js';
 import { listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
 import { resolveConflicts } from '../../tree/conflicts/resolve.js';
 import { CONFLICTS_FILE } from '../../tree/scan/ignore.js';
-import type { ConflictResult } from '../results/conflict.js';
+import { withMemberNames, type ConflictResult } from '../results/conflict.js';
 import type { Repository } from '../workspace/repository.js';
 import {
   isOutdatedDatabaseNote,
@@ -60,8 +60,14 @@ export async function readTypedOverConflicts(storage: Storage): Promise<readonly
   return notes.filter(({ isTypedOver }) => isTypedOver).map(({ conflict }) => conflict);
 }
 
-/** Throws `busy` while another process does this, and errors of the disk. */
-export async function updateConflictsFile(repository: Repository): Promise<ConflictsFileUpdate> {
+/**
+ * Dismisses the typed-over texts of the file `seen`. Throws `busy` while another process does this, and
+ * errors of the disk.
+ */
+export async function updateConflictsFile(
+  repository: Repository,
+  seen?: string,
+): Promise<ConflictsFileUpdate> {
   const { replica } = repository;
   const { storage } = replica.ports;
   replica.knownDamage.refuseCutHistory();
@@ -76,7 +82,7 @@ export async function updateConflictsFile(repository: Repository): Promise<Confl
   const release = await storage.lock(LOCK_PATH);
   if (release === null) throw new WnError('busy', `another wn is writing ${CONFLICTS_FILE}`);
   try {
-    return await update(repository);
+    return await update(repository, seen);
   } finally {
     release();
   }
@@ -88,7 +94,7 @@ export async function refreshConflictsFile(repository: Repository): Promise<void
   await updateConflictsFile(repository).catch(rethrowIfBug);
 }
 
-async function update(repository: Repository): Promise<ConflictsFileUpdate> {
+async function update(repository: Repository, seen?: string): Promise<ConflictsFileUpdate> {
   const { replica } = repository;
   const { storage } = replica.ports;
   const stored = await readJsonCache<StoredNotes>(storage, NOTES_PATH);
@@ -118,8 +124,9 @@ async function update(repository: Repository): Promise<ConflictsFileUpdate> {
   });
   const openKeys = new Set(open.map(({ key }) => key));
   // Deleting the file dismisses what only the file had.
-  const isDismissed = ({ key, isTypedOver }: ConflictNote): boolean =>
-    answers.get(key) === 'keep' || (isTypedOver === true && text === null);
+  const isDismissed = ({ key, isTypedOver, conflict }: ConflictNote): boolean =>
+    answers.get(key) === 'keep' ||
+    (isTypedOver === true && (text === null || conflict.path === seen));
   const closed = [...before.values()].filter(
     (note) =>
       !openKeys.has(note.key) && !isDismissed(note) && !isOutdatedDatabaseNote(repository, note),
@@ -200,7 +207,11 @@ function writeFile(
     return;
   if (readFile(repository) !== before)
     throw new WnError('busy', `${CONFLICTS_FILE} was just saved`);
-  const text = conflictsText(notes, questions);
+  const named = notes.map((note) => ({
+    ...note,
+    conflict: withMemberNames(replica, note.conflict),
+  }));
+  const text = conflictsText(named, questions);
   if (notes.length + questions.length === 0) work.dir.remove(CONFLICTS_FILE);
   // The file quotes notes that other users of this machine may not be allowed to read.
   else if (text !== before) work.dir.write(CONFLICTS_FILE, utf8(text), { isPrivate: true });

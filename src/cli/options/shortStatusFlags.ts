@@ -1,6 +1,6 @@
 /** Git's flags of `wn status`. */
 import type { Interfaces } from '@oclif/core';
-import { conflictMarks } from '../../app/results/conflictMarks.js';
+import { conflictMarks } from '../../app/conflicts/conflictMarks.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { orNull } from '../../core/errors.js';
 import type { WorkDirStatus } from '../../tree/scan/uncommitted.js';
@@ -24,12 +24,12 @@ export const shortStatusFlags = {
 };
 
 /** Null for the usual output. */
-export function shortStatusOptions(
+export async function shortStatusOptions(
   repository: Repository,
   { changes, refused, ignored = [] }: Pick<WorkDirStatus, 'changes' | 'refused' | 'ignored'>,
   flags: Interfaces.InferredFlags<typeof shortStatusFlags>,
   under: readonly string[] | undefined,
-): ShortStatusOptions | null {
+): Promise<ShortStatusOptions | null> {
   const isForScript = flags.porcelain || flags.null;
   if (!isForScript && !flags.short && !flags['no-untracked']) return null;
   const kindOf = (path: string): 'folder' | 'committed' | 'new' => {
@@ -37,7 +37,7 @@ export function shortStatusOptions(
     if ((statOf(repository.work.dir, path)?.kind ?? entry?.type) === 'folder') return 'folder';
     return entry === null ? 'new' : 'committed';
   };
-  const conflicts = conflictMarks(repository.replica, under);
+  const conflicts = await conflictMarks(repository, under);
   const paths = [...changes, ...refused, ...ignored].map(({ path }) => path);
   return {
     conflicts,

@@ -40,41 +40,23 @@ export function pathForAll(
   return listConflicts(replica, [top]).length === 0 ? top : first;
 }
 
-/**
- * Why a commit leaves out these files. `disputes` has those of the files, or with `isAll` those of the
- * whole workspace, which one command can then decide.
- */
-export function leftOutAsDisputed(
-  replica: Replica,
-  paths: readonly string[],
-  disputes: readonly RaceDispute[],
-  isAll: boolean,
-): readonly SkippedPath[] {
+/** Why a commit leaves out the files of these disputes. Each hint decides only its own file. */
+export function leftOutAsDisputed(disputes: readonly RaceDispute[]): readonly SkippedPath[] {
   // A number that is taken can't be kept.
   const withNumbers = new Set(
     disputes.flatMap((each) => (passedNumberOf(each) === null ? [] : each.path)),
   );
-  const top =
-    isAll && withNumbers.size === 0 && disputes.length > 0
-      ? pathForAll(replica, disputes, disputes)
-      : null;
-  return paths.map((path) => {
-    const repair = withNumbers.has(path)
-      ? toDecideAt(path)
-      : choicesAt(top !== null && matchesPathFilter(path, [top]) ? top : path);
+  return [...new Set(disputes.map(({ path }) => path))].map((path) => {
+    const repair = withNumbers.has(path) ? toDecideAt(path) : choicesAt(path);
     return skippedPath(path, { message: LOST_A_RACE, repair });
   });
 }
 
-/** Gives the disputed files that a commit has left out their choices. `disputes` are all of the copy. */
+/** Gives the disputed files that a commit has left out their choices. */
 export function withDisputeHints(
-  replica: Replica,
   refused: readonly SkippedPath[],
   disputes: readonly RaceDispute[],
 ): readonly SkippedPath[] {
-  const paths = [...new Set(disputes.map(({ path }) => path))];
-  const hints = new Map(
-    leftOutAsDisputed(replica, paths, disputes, true).map((each) => [each.path, each]),
-  );
+  const hints = new Map(leftOutAsDisputed(disputes).map((each) => [each.path, each]));
   return refused.map((each) => hints.get(each.path) ?? each);
 }

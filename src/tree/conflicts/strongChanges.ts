@@ -16,13 +16,11 @@ export interface StrongChanges {
 export async function strongChangesAmong(
   work: WorkCopyWithoutCommit,
   changes: readonly UncommittedChange[],
-  /** False if the scan had paths. */
-  isAll = true,
 ): Promise<StrongChanges> {
   if (changes.length === 0) return { needStrong: [], disputes: 0 };
   const disputes = await listDisputes(work, undefined, changes);
   const paths = new Set(disputes.map(({ path }) => path));
-  const disputed = leftOutAsDisputed(work.replica, [...paths], disputes, isAll);
+  const disputed = leftOutAsDisputed(disputes);
   const others = changes.filter(({ path }) => !paths.has(path));
   const needStrong = [...disputed, ...changesNeedingStrong(work, await work.treeState(), others)];
   return { needStrong, disputes: disputes.length };
@@ -38,7 +36,7 @@ export async function leftOutAfterExchange(
   // A path that can't be read, as on a disk that is away, keeps its reason.
   const isThere = ({ path }: SkippedPath): boolean =>
     state.entries.has(path) || orNull(() => work.dir.stat(path) === null) !== true;
-  if (refused.every(isThere)) return withDisputeHints(work.replica, refused, disputes);
+  if (refused.every(isThere)) return withDisputeHints(refused, disputes);
   const { needStrong } = await strongChangesAmong(work, (await work.status()).changes);
   if (needStrong.length === 0) return refused;
   const paths = new Set(needStrong.map(({ path }) => path));

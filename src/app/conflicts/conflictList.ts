@@ -1,0 +1,106 @@
+/** The one list of conflicts: joins its four sources, and passes an answer to the right one. */
+import { nonEmpty } from '../../core/collections.js';
+import { rethrowIfBug } from '../../core/errors.js';
+import { countConflicts } from '../../tree/conflicts/conflicts.js';
+import { markShown } from '../../tree/conflicts/decideDisputes.js';
+import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
+import { commitResult } from '../results/committed.js';
+import { withMemberNames, type ConflictResult } from '../results/conflict.js';
+import { compareKeys, isSortKey, pageOf, type Page, type SortKey } from '../results/paging.js';
+import type { StaleSaveResult } from '../results/staleSave.js';
+import { committerOf } from '../strong/commitLevel.js';
+import { keepLostSaves } from '../strong/resolveRaces.js';
+import {
+  selectsAll,
+  type ConflictRequest,
+  type ConflictSource,
+  type SourceConflict,
+  type ResolvedResult,
+} from './conflictSource.js';
+import { parseAnswer, placeOfValue } from './parseAnswer.js';
+import { LOST_RACES } from './raceSource.js';
+import { STALE_SAVES, TYPED_OVER } from './saveSources.js';
+import { SHARED_CONFLICTS } from './sharedSource.js';
+
+export interface ConflictPage extends Page<ConflictResult> {
+  /** Conflicts that an automatic commit has closed. Only on the last page, and absent if empty. */
+  readonly typedOver?: readonly ConflictResult[];
+  /** Saves that lacked received changes. Only on the last page, and absent if empty. */
+  readonly staleSaves?: readonly StaleSaveResult[];
+}
+
+/** The disputes on the page count as shown from now on. */
+export async function pageOfConflicts(
+  request: ConflictRequest,
+  paging: Parameters<typeof pageOf>[4],
+  namesMembers: boolean,
+): Promise<ConflictPage> {
+  const { own, replica } = request.repository;
+  const races = await LOST_RACES.list(request);
+  const open = [...(await SHARED_CONFLICTS.list(request)), ...races];
+  const found = pageOf(open, keyOf, compareKeys, isSortKey, paging);
+  const onPage = new Set(found.items);
+  const disputes = races.filter((each) => onPage.has(each)).map(({ dispute }) => dispute);
+  // A copy that can't be written just now can still list its disputes.
+  await markShown(own, disputes).catch(rethrowIfBug);
+  const shown = ({ result }: SourceConflict<ConflictResult>): ConflictResult =>
+    namesMembers ? withMemberNames(replica, result) : result;
+  const page = { ...found, items: found.items.map(shown) };
+  if (page.next !== null) return page;
+  const typedOver = (await TYPED_OVER.list(request)).map(shown);
+  const staleSaves = (await STALE_SAVES.list(request)).map(({ save }) => save);
+  return { ...page, ...nonEmpty({ typedOver, staleSaves }) };
+}
+
+function keyOf({ result }: SourceConflict<ConflictResult>): SortKey {
+  const { path, kind, field, place, late } = result;
+  const number =
+    place?.line.toString().padStart(10, '0') ?? late?.token.toString().padStart(16, '0');
+  return [path, kind, field ?? number ?? ''];
+}
+
+/** `where` says where a typed value was written. Throws `not_found` if the path has no conflict. */
+export async function answerConflicts(
+  request: ConflictRequest,
+  word: string,
+): Promise<{ readonly result: ResolvedResult; readonly where: string | null }> {
+  const [source, listed] = await firstSourceAt(request);
+  const answer = await parseAnswer(request, listed, word);
+  const kept = source !== LOST_RACES && answer.take === 'mine' ? await keepSaves(request) : null;
+  const result = kept ?? (await source.choose(request, listed, answer));
+  if (answer.take !== 'value') return { result, where: null };
+  return { result: { ...result, wrote: word }, where: placeOfValue(request, listed) };
+}
+
+/** One answer goes to one source. The other conflicts at the path stay for the next. */
+async function firstSourceAt(
+  request: ConflictRequest,
+): Promise<readonly [ConflictSource<SourceConflict>, readonly SourceConflict[]]> {
+  // A script that resolves all open conflicts of a folder must not also take back saves there.
+  const isFile = request.repository.replica.view.entry(request.path)?.type === 'file';
+  for (const source of [
+    LOST_RACES,
+    SHARED_CONFLICTS,
+    ...(isFile ? [STALE_SAVES, TYPED_OVER] : []),
+  ]) {
+    const listed = await source.list(request);
+    if (listed.length > 0) return [source, listed];
+  }
+  return [SHARED_CONFLICTS, []];
+}
+
+/** Null unless `--strong` is given for a file whose saves have lost a race. */
+async function keepSaves(request: ConflictRequest): Promise<ResolvedResult | null> {
+  const { context, repository, path, flags } = request;
+  if (!flags.strong || !selectsAll(request)) return null;
+  const committer = committerOf(context, repository, flags);
+  const kept = await keepLostSaves(
+    repository,
+    path,
+    committer,
+    FILE_MESSAGES.resolve(path, 'mine'),
+  );
+  return (
+    kept && { ...commitResult(kept), resolved: 1, remaining: countConflicts(repository.replica) }
+  );
+}

@@ -1,0 +1,79 @@
+/** The disputed places of lost races, which only this copy lists. A choice changes only the file. */
+import { nonEmpty } from '../../core/collections.js';
+import type { CommitOutcome } from '../../tree/commit/commitTypes.js';
+import { countConflicts } from '../../tree/conflicts/conflicts.js';
+import { listDisputes, winnerOf, type RaceDispute } from '../../tree/conflicts/disputes.js';
+import { conflictsForChoice, type ConflictChoice } from '../../tree/conflicts/resolve.js';
+import { commitResult } from '../results/committed.js';
+import type { ConflictResult } from '../results/conflict.js';
+import { disputeResult } from '../results/dispute.js';
+import { committerOf } from '../strong/commitLevel.js';
+import {
+  commitsToRepeat,
+  readRememberedCommits,
+  type RememberedCommit,
+} from '../strong/rememberedCommits.js';
+import { takenNumberHint, takenNumbersAmong } from '../strong/lostRaces.js';
+import { resolveDisputes } from '../strong/resolveRaces.js';
+import { NOTHING_COMMITTED } from '../strong/strongCommit.js';
+import {
+  isSelected,
+  type ConflictRequest,
+  type ConflictSource,
+  type SourceConflict,
+  type ResolvedResult,
+} from './conflictSource.js';
+
+type ListedDispute = SourceConflict<ConflictResult> & { readonly dispute: RaceDispute };
+
+export const LOST_RACES: ConflictSource<ListedDispute> = {
+  async list(request) {
+    const { own, replica } = request.repository;
+    const disputes = await listDisputes(own, [request.path]);
+    const taken = await takenNumbersAmong(replica, disputes);
+    return disputes.flatMap((dispute) => {
+      const number = taken.find((each) => each === dispute);
+      const hint = number && { hint: takenNumberHint(number) };
+      const result = { ...disputeResult(replica, dispute), ...hint };
+      const authors = { shown: [replica.device], hidden: [winnerOf(replica, dispute).author] };
+      return isSelected(request, result) ? { result, authors, dispute } : [];
+    });
+  },
+
+  async choose(request, listed, answer) {
+    const { context, repository } = request;
+    const choice: ConflictChoice =
+      answer.take === 'author'
+        ? { take: answer.isAuthor(repository.replica.device) ? 'mine' : 'theirs' }
+        : answer;
+    const isMeant = ({ authors: { shown, hidden } }: ListedDispute): boolean =>
+      answer.take !== 'author' || [...shown, ...hidden].some(answer.isAuthor);
+    const meant = listed.filter(isMeant).map(({ dispute }) => dispute);
+    const disputes = conflictsForChoice(choice, meant);
+    const lost = await readRememberedCommits(repository);
+    await resolveDisputes(context, repository, disputes, choice);
+    return afterDisputes(request, disputes, lost);
+  },
+};
+
+/** Names the commits whose last place is decided. With `--strong`, makes them. */
+export async function afterDisputes(
+  { context, repository, flags }: ConflictRequest,
+  decided: readonly RaceDispute[],
+  lost: readonly RememberedCommit[],
+): Promise<ResolvedResult> {
+  const left = await listDisputes(repository.own);
+  const ready = await commitsToRepeat(repository, lost, { decided, left, token: flags.token });
+  let committed: CommitOutcome | null = null;
+  for (const { options, conditions } of flags.strong ? ready : [])
+    committed = await committerOf(context, repository, { ...flags, ...conditions }).commit(options);
+  return {
+    ...commitResult(committed ?? NOTHING_COMMITTED),
+    resolved: decided.length,
+    remaining: left.length + countConflicts(repository.replica),
+    ...(committed === null && {
+      toCommit: ready.flatMap(({ files }) => files),
+      ...nonEmpty({ commitWith: ready.map(({ command }) => command) }),
+    }),
+  };
+}

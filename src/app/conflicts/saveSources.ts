@@ -1,0 +1,93 @@
+/** The versions that a save has replaced unseen. This copy lists them, but they block nothing. */
+import { orNull, WnError } from '../../core/errors.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { parseDevice } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
+import { listStaleSaves } from '../../tree/text/staleSaveNotes.js';
+import { commitResult } from '../results/committed.js';
+import type { ConflictResult } from '../results/conflict.js';
+import { staleSaveResult, type StaleSaveResult } from '../results/staleSave.js';
+import { NOTHING_COMMITTED } from '../strong/strongCommit.js';
+import { answerStaleSaves, type StaleSaveAnswer } from '../trouble/answerSaves.js';
+import { readTypedOverConflicts, updateConflictsFile } from '../trouble/conflictsFile.js';
+import {
+  selectsAll,
+  type ConflictRequest,
+  type ConflictSource,
+  type SourceConflict,
+  type ResolvedResult,
+} from './conflictSource.js';
+
+export const STALE_SAVES: ConflictSource<SourceConflict & { readonly save: StaleSaveResult }> = {
+  list(request) {
+    const saves = selected(request, listStaleSaves(request.repository.replica));
+    return Promise.resolve(
+      saves.map((save) => ({
+        save: staleSaveResult(save),
+        result: { path: save.path, kind: 'body', field: null, kept: null, lost: [] },
+        authors: { shown: [], hidden: [] },
+      })),
+    );
+  },
+
+  choose(request, listed, { take }) {
+    const { path, flags } = request;
+    if (take === 'value' || take === 'author' || flags.strong) {
+      throw new WnError('usage', `${path} has a stale save, which can’t take that answer`, {
+        safe: 'nothing was changed',
+        hint: say`to see the choices: ${wn('conflicts', [workspacePath(path)])}`,
+      });
+    }
+    const lost = listed.every(({ save }) => save.kind === 'restored') ? 'undo' : 'restore';
+    const answers = {
+      mine: 'undo',
+      theirs: 'restore',
+      both: 'restore',
+      kept: 'dismiss',
+      lost,
+    } as const;
+    return chooseForStaleSaves(request, answers[take]);
+  },
+};
+
+export async function chooseForStaleSaves(
+  { repository, path }: ConflictRequest,
+  answer: StaleSaveAnswer,
+): Promise<ResolvedResult> {
+  const { answered, committed } = await answerStaleSaves(repository, path, answer);
+  const remaining = listStaleSaves(repository.replica).length;
+  return { ...commitResult(committed ?? NOTHING_COMMITTED), resolved: answered, remaining };
+}
+
+export const TYPED_OVER: ConflictSource<SourceConflict<ConflictResult>> = {
+  async list(request) {
+    const all = await readTypedOverConflicts(request.repository.replica.ports.storage);
+    return selected(request, all).map((result) => {
+      const hidden = result.lost.flatMap(({ by }) => orNull(() => parseDevice(by)) ?? []);
+      return { result, authors: { shown: [], hidden } };
+    });
+  },
+
+  /** The place of the other version is gone, so a choice can only keep the file. */
+  async choose({ repository, path }, listed, { take }) {
+    const keepsFile = ({ authors }: SourceConflict): boolean =>
+      take === (authors.hidden.includes(repository.replica.device) ? 'theirs' : 'mine');
+    if (take !== 'kept' && !listed.every(keepsFile)) {
+      const conflicts = (resolve?: string) => wn('conflicts', [workspacePath(path)], { resolve });
+      throw new WnError('not_found', `the place of the conflict in ${path} was typed over`, {
+        safe: 'nothing was changed',
+        hint: say`copy what you need from: ${conflicts()}; then: ${conflicts('kept')}`,
+      });
+    }
+    const { notes } = await updateConflictsFile(repository, path);
+    return { ...commitResult(NOTHING_COMMITTED), resolved: listed.length, remaining: notes.length };
+  },
+};
+
+function selected<Item extends { readonly path: string }>(
+  request: ConflictRequest,
+  items: readonly Item[],
+): readonly Item[] {
+  return items.filter(({ path }) => selectsAll(request) && matchesPathFilter(path, [request.path]));
+}

@@ -1,0 +1,60 @@
+/** The conflicts between commits, which every device lists. A choice is a commit. */
+import { nonEmpty } from '../../core/collections.js';
+import { stampLog, type Stamp } from '../../core/model/hlc.js';
+import type { DeviceId } from '../../core/model/ids.js';
+import { rivalWrites } from '../../tree/conflicts/authorsSide.js';
+import { listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
+import { resolveConflicts } from '../../tree/conflicts/resolve.js';
+import { commitResult, notUndonePartResult } from '../results/committed.js';
+import { conflictFieldName, conflictResult, type ConflictResult } from '../results/conflict.js';
+import { committerOf } from '../strong/commitLevel.js';
+import {
+  isSelected,
+  type ConflictRequest,
+  type ConflictSource,
+  type SourceConflict,
+} from './conflictSource.js';
+
+export const SHARED_CONFLICTS: ConflictSource<SourceConflict<ConflictResult>> = {
+  list(request) {
+    const { replica } = request.repository;
+    const authorsOf = (stamps: readonly Stamp[]): DeviceId[] =>
+      stamps.map((at) => authorAt(request, at));
+    const conflicts = listConflicts(replica, request.path ? [request.path] : undefined).filter(
+      matcherOf(request),
+    );
+    return Promise.resolve(
+      conflicts.map((conflict) => {
+        const { shown, hidden } = rivalWrites(replica, conflict);
+        const authors = { shown: authorsOf(shown), hidden: authorsOf(hidden) };
+        return { result: conflictResult(replica, conflict), authors };
+      }),
+    );
+  },
+
+  async choose(request, _listed, answer) {
+    const { context, repository, path, flags } = request;
+    const choice =
+      answer.take === 'author'
+        ? { ...answer, hasWritten: (at: Stamp) => answer.isAuthor(authorAt(request, at)) }
+        : answer;
+    const committer = committerOf(context, repository, flags);
+    const outcome = await resolveConflicts(
+      repository.work,
+      { path, matches: matcherOf(request), choice },
+      committer,
+      flags.strong ? committerOf(context, repository, { ...flags, strong: false }) : committer,
+    );
+    const { resolved, remaining } = outcome;
+    const notUndone = outcome.notUndone.map(notUndonePartResult);
+    return { ...commitResult(outcome), resolved, remaining, ...nonEmpty({ notUndone }) };
+  },
+};
+
+function matcherOf(request: ConflictRequest): (conflict: Conflict) => boolean {
+  return (conflict) => isSelected(request, { ...conflict, field: conflictFieldName(conflict) });
+}
+
+function authorAt({ repository }: ConflictRequest, at: Stamp): DeviceId {
+  return repository.replica.history.log(stampLog(at))?.dev ?? '';
+}

@@ -1,0 +1,176 @@
+/**
+ * Remembers the strong commits that have lost a race. The group takes all of a commit or nothing, so
+ * the command after the user's last choice must have all its files, its message and its conditions.
+ */
+import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import type { NodeId } from '../../core/model/ids.js';
+import type { UserText } from '../../core/phrase.js';
+import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
+import type { CommitOptions, CommitOutcome } from '../../tree/commit/commitTypes.js';
+import { listDisputes, type RaceDispute } from '../../tree/conflicts/disputes.js';
+import { isBelowAnyFolder } from '../../tree/paths/names.js';
+import type { TreeState } from '../../tree/snapshot/state.js';
+import { statOf } from '../../tree/write/onDisk.js';
+import type { Repository } from '../workspace/repository.js';
+import { splitExpectation } from './expectations.js';
+import { followingMoves, outermost } from './lostRaces.js';
+import { savedFilesBelow } from './openSaves.js';
+
+const STORED_AT = 'tree/commits-to-repeat.json';
+const FILES_NAMED_MAX = 10;
+
+/** `node` finds the file after a move. */
+interface NamedFile {
+  readonly path: string;
+  readonly node?: NodeId | undefined;
+}
+
+export interface RememberedCommit {
+  readonly message: string | null;
+  readonly under: readonly NamedFile[];
+  /** `file` is null for an expectation about the commit's only path. */
+  readonly expect: readonly { readonly file: NamedFile | null; readonly condition: string }[];
+  readonly token?: number | undefined;
+  /** Its disputed edits. If all are committed or dropped, a later race must not get this message. */
+  readonly edits: readonly string[];
+}
+
+interface Conditions {
+  readonly expect: readonly string[];
+  readonly token: number | undefined;
+  readonly changedPath?: string | undefined;
+}
+
+export interface RepeatedCommit {
+  readonly options: CommitOptions;
+  readonly conditions: Conditions;
+  readonly files: readonly string[];
+  readonly command: UserText;
+}
+
+/** Runs a strong commit, and remembers it if it leaves disputes. */
+export async function rememberingLoss(
+  repository: Repository,
+  options: CommitOptions,
+  conditions: Conditions,
+  commit: () => Promise<CommitOutcome>,
+): Promise<CommitOutcome> {
+  const commitNow = followingMoves(repository.replica, options);
+  const outcome = await commit().catch(async (error: unknown) => {
+    if (error instanceof WnError && error.code === 'conflict')
+      await remember(repository, commitNow(), conditions).catch(rethrowIfBug);
+    throw error;
+  });
+  await readRememberedCommits(repository)
+    .then((open) => store(repository, open))
+    .catch(rethrowIfBug);
+  return outcome;
+}
+
+async function remember(
+  repository: Repository,
+  { message, under }: CommitOptions,
+  { expect, token }: Conditions,
+): Promise<void> {
+  const { own } = repository;
+  const [disputes, state] = [await listDisputes(own, under), await own.treeState()];
+  if (disputes.length === 0) return;
+  const named = (path: string): NamedFile => ({ path, node: state.entries.get(path)?.node });
+  const edits = new Set(disputes.map(({ path }) => editAt(state, path)));
+  // Without paths, the repeated commit would also bind what the user edits meanwhile.
+  const paths = under ?? outermost(await editedPaths(repository));
+  const conditions = expect.map(splitExpectation).map(({ file, condition }) => {
+    return { file: file === null ? null : named(repository.path(file)), condition };
+  });
+  const others = (await readRememberedCommits(repository)).filter(
+    (other) => !other.edits.some((edit) => edits.has(edit)),
+  );
+  const lost = { message, under: paths.map(named), expect: conditions, token, edits: [...edits] };
+  await store(repository, [...others, lost]);
+}
+
+/** Names an uncommitted edit by its file, and by the version that it began from. */
+function editAt({ entries }: TreeState, path: string): string {
+  const entry = entries.get(path);
+  return entry === undefined ? path : `${entry.node} ${entry.hash}`;
+}
+
+async function editedPaths({ own }: Repository): Promise<readonly string[]> {
+  const { changes } = await own.status();
+  return [...new Set([...changes, ...(await listDisputes(own))].map(({ path }) => path))];
+}
+
+async function store({ replica }: Repository, commits: readonly RememberedCommit[]): Promise<void> {
+  const { storage } = replica.ports;
+  if (commits.length > 0) await writeJsonCache(storage, STORED_AT, { commits });
+  else if ((await storage.size(STORED_AT)) !== null) await storage.remove(STORED_AT);
+}
+
+/** Call it before a choice, which gives the edits another base. */
+export async function readRememberedCommits(
+  repository: Repository,
+): Promise<readonly RememberedCommit[]> {
+  const { own, replica } = repository;
+  const stored = await readJsonCache<{ commits: RememberedCommit[] }>(
+    replica.ports.storage,
+    STORED_AT,
+  );
+  if (stored === null) return [];
+  const state = await own.treeState();
+  const open = new Set((await editedPaths(repository)).map((path) => editAt(state, path)));
+  return stored.commits.filter(({ edits }) => edits.some((edit) => open.has(edit)));
+}
+
+/** The commits whose last place is among `decided`. The files of no lost commit make one more. */
+export async function commitsToRepeat(
+  repository: Repository,
+  lost: readonly RememberedCommit[],
+  choice: Record<'decided' | 'left', readonly RaceDispute[]> & Pick<Conditions, 'token'>,
+): Promise<readonly RepeatedCommit[]> {
+  const { own, replica } = repository;
+  const [state, edited] = [await own.treeState(), await editedPaths(repository)];
+  const pathNow = ({ node, path }: NamedFile): string => (node && state.pathOf(node)) ?? path;
+  const within = ({ under }: RememberedCommit, paths: Iterable<string>): readonly string[] => {
+    const tops = new Set(under.map(pathNow));
+    return [...paths].filter(
+      (path) => tops.has('') || tops.has(path) || isBelowAnyFolder(path, tops),
+    );
+  };
+  const [decided, left] = [new Set(choice.decided.map(pathNow)), new Set(choice.left.map(pathNow))];
+  // A sync may bring another winner before the user commits again.
+  const renewed = lost.map((commit) => {
+    const paths = within(commit, edited).filter((path) => decided.has(path) || left.has(path));
+    return paths.length > 0
+      ? { ...commit, edits: paths.map((path) => editAt(state, path)) }
+      : commit;
+  });
+  await store(repository, renewed);
+
+  const known = new Set(lost.flatMap((commit) => within(commit, decided)));
+  const rest = edited.filter((path) => decided.has(path) && !left.has(path) && !known.has(path));
+  const ofRest = { message: null, under: rest.map((path) => ({ path })), expect: [], edits: [] };
+  const saved = new Set(savedFilesBelow(replica, '').map(({ path }) => path));
+  // After the choice of a winner's delete, a commit would refuse that path.
+  const isKnown = (path: string): boolean =>
+    path === '' || saved.has(path) || state.entries.has(path) || statOf(own.dir, path) !== null;
+  return [...lost, ofRest].flatMap((commit: RememberedCommit) => {
+    if (within(commit, decided).length === 0 || within(commit, left).length > 0) return [];
+    const changed = within(commit, edited);
+    const files = [...new Set([...changed, ...within(commit, saved)])];
+    if (files.length === 0) return [];
+    const under = commit.under.map(pathNow).filter(isKnown);
+    const expect = commit.expect.map(({ file, condition }) =>
+      file ? `${repository.pathFromCurrentFolder(pathNow(file)) || '.'}#${condition}` : condition,
+    );
+    const [message, token] = [commit.message, choice.token ?? commit.token];
+    const isAll = changed.length === edited.length && changed.length === files.length;
+    const paths = isAll && under.length > FILES_NAMED_MAX ? [] : under.map(workspacePath);
+    return {
+      options: { message, under },
+      conditions: { expect, token, changedPath: under[0] },
+      files,
+      command: wn('commit', { strong: true, m: message }, paths, { token, expect }),
+    };
+  });
+}
