@@ -143,6 +143,8 @@ export const DATA_FILES: readonly DataFileRow[] = [
   ...rows(
     { holds: 'content', purge: 'remove', damage: 'harmless' },
     {
+      'tree/commits-to-repeat.json':
+        'the paths, messages and conditions of commits that lost a race',
       'damage/refused/': 'commits that were refused for their signature',
       'damage/files/': 'damaged files, until their content is back',
       'hooks/*.log hooks/failed hooks/refused': 'the output of hooks',

@@ -64,6 +64,7 @@ import {
   type WritesRequest,
 } from './sendWrites.js';
 import { refersToChunks } from '../group/requests/basisHere.js';
+import { rememberingLoss } from './rememberedCommits.js';
 import { refuseRenamed, withMovesFirst } from './renamedFiles.js';
 import {
   commitAgainHint,
@@ -124,7 +125,9 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
     const { repository } = this.group;
     const hasConditions = this.options.token !== undefined || this.options.expect.length > 0;
     return repository.replica.blobs.pins.during(() =>
-      withMovesFirst(repository, options, hasConditions, (rest) => this.mergeAndCommit(rest)),
+      withMovesFirst(repository, options, hasConditions, (rest) =>
+        rememberingLoss(repository, rest, this.options, () => this.mergeAndCommit(rest)),
+      ),
     );
   }
 

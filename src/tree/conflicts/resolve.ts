@@ -40,7 +40,6 @@ import { decisionOps } from './waitingChanges.js';
 import { endWaitingOps } from '../text/hiddenWaiting.js';
 import type { Value } from '../../crdt/value.js';
 import { markedWith } from '../text/textOps.js';
-import type { Schema } from '../fields/schema.js';
 import { parseValue } from '../fields/assignments.js';
 import type { CommitOutcome } from '../commit/workCopy.js';
 import { stampLog, type Stamp } from '../../core/model/hlc.js';
@@ -54,37 +53,6 @@ export type ConflictChoice =
   | { readonly take: 'both' }
   /** As typed; the schema decides how to read it. */
   | { readonly take: 'value'; readonly text: string };
-
-/**
- * Reads the answer that a user typed for these conflicts. `ours` and `both` are keywords, except
- * for fields: there they can be values, as in `audience: both`. `kept` and `lost` are keywords,
- * except for a field that is known to take the word, as in `deal: lost`.
- */
-export function parseChoice(
-  answer: string,
-  conflicts: readonly Conflict[],
-  schema: Schema,
-): ConflictChoice {
-  if (answer === 'mine' || answer === 'theirs') return { take: answer };
-  const value = { take: 'value', text: answer } as const;
-  if (answer === 'kept' || answer === 'lost') {
-    const [only, ...others] = conflictsForChoice(value, conflicts);
-    const isValue = only !== undefined && others.length === 0 && takesWord(only, answer, schema);
-    return isValue ? value : { take: answer };
-  }
-  const isField = ({ kind }: Conflict): boolean => kind === 'field' || kind === 'type';
-  if (conflictsForChoice(value, conflicts).every(isField)) return value;
-  if (answer === 'ours') return { take: 'mine' };
-  return answer === 'both' ? { take: 'both' } : value;
-}
-
-/** Whether a side of a field's conflict has this value, or the schema lists it for the field. */
-function takesWord(conflict: Conflict, word: string, schema: Schema): boolean {
-  if (conflict.kind !== 'field' && conflict.kind !== 'type') return false;
-  const { field, path } = conflict;
-  const listed = schema.fieldOf(path, null, String(field.path[0]))?.values ?? [];
-  return listed.includes(word) || [field, ...field.losers].some(({ value }) => value === word);
-}
 
 export interface ResolveRequest {
   readonly path: string;
@@ -214,10 +182,10 @@ function takesOtherSide({ take }: ConflictChoice): boolean {
 }
 
 /** A typed value, a label and `both` apply only to the conflicts that can take them, if there are any. */
-export function conflictsForChoice(
-  { take }: ConflictChoice,
-  conflicts: readonly Conflict[],
-): readonly Conflict[] {
+export function conflictsForChoice<Listed extends Pick<Conflict, 'kind'>>(
+  { take }: Pick<ConflictChoice, 'take'>,
+  conflicts: readonly Listed[],
+): readonly Listed[] {
   if (take === 'mine' || take === 'theirs') return conflicts;
   const kinds =
     take === 'both' ? ['text', 'name', 'body'] : ['text', 'name', 'field', 'type', 'body'];
