@@ -35,7 +35,12 @@ import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
 import { keepChange } from '../../tree/commit/endRace.js';
 import { requireUnchanged, sidesOfFile } from '../../tree/conflicts/decideDisputes.js';
 import { toDecideAt } from '../../tree/commit/lostRace.js';
-import { listDisputes, type RaceDispute } from '../../tree/conflicts/disputes.js';
+import { reopenEdits } from '../../tree/race/reopenEdits.js';
+import {
+  listCommittedDisputes,
+  listDisputes,
+  type RaceDispute,
+} from '../../tree/conflicts/disputes.js';
 
 export interface ToolOutcome {
   /** The last commit. Null if no file was resolved. */
@@ -69,6 +74,9 @@ export async function resolveWithTool(
 ): Promise<ToolOutcome> {
   const { replica, location } = repository;
   repository.work.followed.refuseOtherVersions();
+  const places = await listCommittedDisputes(repository.own, [path]);
+  const lost = places.flatMap(({ commits, isUndisputed }) => (isUndisputed ? [] : commits!));
+  await reopenEdits(repository.own, [...new Set(lost)]);
   const all = listConflicts(replica, [path]);
   const inContent = all.filter((conflict) => isContentConflict(replica, conflict));
   const disputes = await listDisputes(repository.own, [path]);

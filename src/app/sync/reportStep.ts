@@ -42,7 +42,7 @@ import type { SyncExchange } from './syncLoop.js';
 import type { RemoteResult, SynchroniseOptions, SyncResult, SyncSummary } from './types.js';
 import { LOST_A_RACE, toDecideAt } from '../../tree/commit/lostRace.js';
 import { leftOutAfterExchange } from '../../tree/conflicts/strongChanges.js';
-import { listDisputes } from '../../tree/conflicts/disputes.js';
+import { countDisputes, listDisputes } from '../../tree/conflicts/disputes.js';
 import type { ExchangeEnd } from '../remotes/exchangeEnd.js';
 import type { ExchangeVerdict } from '../remotes/exchangeVerdict.js';
 
@@ -90,7 +90,7 @@ export async function reportSync(
   const result = {
     remotes: results,
     ...rest,
-    conflicts: rest.conflicts + disputes.length,
+    conflicts: rest.conflicts + countDisputes(repository.replica, disputes),
     refused: [],
     ...notices,
     ...(options.namesFiles === true && {

@@ -121,11 +121,17 @@ export async function listCommittedDisputes(
   });
 }
 
+/** Leaves out the places of reopened edits, because those count as a shared conflict already. */
+export function countDisputes(replica: Replica, disputes: readonly RaceDispute[]): number {
+  const notes = disputes.length === 0 ? null : readLostNotes(replica);
+  return disputes.filter(({ node }) => notes?.get(node)?.isReopened !== true).length;
+}
+
 /** Leaves out the shared conflicts that these disputes show place by place. */
 export function withoutDisputed(
   replica: Replica,
   conflicts: readonly Conflict[],
-  disputes: readonly RaceDispute[],
+  disputes: readonly Pick<RaceDispute, 'node'>[],
 ): readonly Conflict[] {
   const [notes, disputed] = [readLostNotes(replica), new Set(disputes.map(({ node }) => node))];
   return conflicts.filter((conflict) => {
