@@ -195,10 +195,10 @@ describe('text in files that the group decides over', function () {
         kept,
         lost.length,
       ]);
-      // The loser's copy shows only the disputed place.
-      const [body, same] = machine === lap ? [null, ''] : ['wn:body', 'one\ntwo\n'];
+      // The loser's copy shows only the added line.
+      const [body, same, won] = machine === lap ? [null, '', ''] : ['wn:body', 'one\ntwo\n', 's\n'];
       assert.deepEqual(told, [
-        ['a.md', body, `${same}s\n`, 1],
+        ['a.md', body, same + won, 1],
         ['b.md', 'status', 'done', 1],
       ]);
       assert.deepEqual([items[0].lost[0].value, items[0].lost[0].byName], [`${same}w\n`, 'lap']);
@@ -211,7 +211,7 @@ describe('text in files that the group decides over', function () {
     await lap.ok('sync');
     for (const machine of [desk, lap]) {
       assert.equal((await machine.ok('conflicts')).total, 0);
-      assert.equal(machine.read('a.md'), 'one\ntwo\nw\n');
+      assert.equal(machine.read('a.md'), 'one\ntwo\nw\ns\n');
       assert.match(machine.read('b.md'), /^status: done$/m);
     }
   });

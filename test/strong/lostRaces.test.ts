@@ -216,17 +216,22 @@ describe('lost races for ordinary files, in random histories', () => {
     if (isEarly) await saveAndSend();
     await ann.ok('commit', '--strong', path);
     if (!isEarly) await saveAndSend();
-    if (goesOn) {
+    const winnerChooses = save.length > 0 && round % 5 === 0;
+    if (winnerChooses) {
+      await ann.ok('sync');
+      await ann.ok('conflicts', path, '--resolve', side === 'mine' ? 'lost' : 'kept', '--strong');
+    } else if (goesOn) {
       await ann.ok('sync');
       wanted.push(edit(ann, path, 4, random.bool()));
       const { notices } = await ann.run('commit', '--strong', path);
       if (save.length > 0) assert.match(notices, /lacks an edit by ben.*ben6/, about);
     }
     await ben.run('sync');
-    if (commitsFirst)
+    if (commitsFirst && !winnerChooses)
       assert.equal((await ben.run('commit', '--strong', path)).exit, clashes ? 14 : 0, about);
     const { items } = await ben.ok('conflicts');
-    if (clashes)
+    if (winnerChooses) assert.deepEqual(items, [], about);
+    else if (clashes)
       assert.deepEqual(
         items.map(({ kind }) => kind),
         ['text'],
@@ -235,7 +240,8 @@ describe('lost races for ordinary files, in random histories', () => {
     else assert.match(ben.read(path) + JSON.stringify(items), /ben6/, about);
     if (items.length > 0) await ben.ok('conflicts', path, '--resolve', side);
     if (clashes) wanted.push(side === 'mine' ? mine! : theirs!);
-    await ben.ok('commit', '--strong', path);
+    // A strong commit of Ben's saves would still have lost, whatever Ann has chosen.
+    if (!winnerChooses) await ben.ok('commit', '--strong', path);
     for (const who of [ben, ann]) {
       await who.ok('sync');
       const changed = who

@@ -35,7 +35,7 @@ import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
 import { keepChange } from '../../tree/commit/endRace.js';
 import { requireUnchanged, sidesOfFile } from '../../tree/conflicts/decideDisputes.js';
 import { toDecideAt } from '../../tree/commit/lostRace.js';
-import { reopenEdits } from '../../tree/race/reopenEdits.js';
+import { reopenEdits } from '../../tree/conflicts/reopenEdits.js';
 import {
   listCommittedDisputes,
   listDisputes,

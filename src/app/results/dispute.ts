@@ -36,7 +36,7 @@ export function disputeResult(replica: Replica, dispute: RaceDispute): ConflictR
     lost: [lost],
     ...(commits ? { reason: LOST_A_RACE } : { reason: REASON, isUncommitted: true }),
     ...(dispute.isUndisputed && {
-      hint: say`nobody else has changed this place; to commit yours: ${wn('commit', { strong: true }, [workspacePath(path)])}`,
+      hint: say`your change merges with the winner’s; to commit it: ${wn('commit', { strong: true }, [workspacePath(path)])}`,
     }),
     ...(dispute.kind === 'text' && {
       place: {

@@ -8,7 +8,7 @@ import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { overruledWrites } from '../../tree/fields/overruled.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { overruledCommits, withLostEdit } from '../../tree/race/lostCommits.js';
-import { readLostNotes } from '../../tree/race/lostNotes.js';
+import { readLostNotes } from '../../tree/commit/lostNotes.js';
 import { deviceLabel } from '../results/authorship.js';
 
 const QUOTED_LINES_MAX = 5;

@@ -42,7 +42,7 @@ import {
   withLostEdit,
   type LostCommits,
 } from '../../tree/race/lostCommits.js';
-import { ownOverruledCommits, readLostNotes } from '../../tree/race/lostNotes.js';
+import { ownOverruledCommits, readLostNotes } from '../../tree/commit/lostNotes.js';
 import { lostSaveError } from './winner.js';
 
 /** What the saves of one file did. */

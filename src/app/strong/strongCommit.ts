@@ -45,7 +45,7 @@ import { addSavesToDraft, lostCommitsAt, NO_SAVES, type TakenSaves } from './sav
 import { closeSaves, readSaveRecord } from '../../tree/commit/saveRecord.js';
 import { commitAfterDecision, recordStrongCommitMessage } from './strongMessage.js';
 import { closeReopenedConflicts, missingEditWarnings } from './overruledEdits.js';
-import { reopenEdits } from '../../tree/race/reopenEdits.js';
+import { reopenEdits } from '../../tree/conflicts/reopenEdits.js';
 import { refuseTakenSave } from './lowerNumbers.js';
 import {
   expectationHolds,

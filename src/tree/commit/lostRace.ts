@@ -1,6 +1,6 @@
 /**
  * The errors of a strong commit whose plan meets somebody else's change. For uncommitted changes,
- * `../conflicts/disputes.ts` has the way out. `../race/reopenEdits.ts` leads saved edits there.
+ * `../conflicts/disputes.ts` has the way out. `../conflicts/reopenEdits.ts` leads saved edits there.
  */
 import { WnError, type WnErrorOptions } from '../../core/errors.js';
 import { showId, type NodeId } from '../../core/model/ids.js';

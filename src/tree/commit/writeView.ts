@@ -1,6 +1,6 @@
 /** Brings the folder of a copy that follows no tag to the newest state. */
 import type { Signer } from '../../core/model/crypto.js';
-import { updateLostNotes } from '../race/lostNotes.js';
+import { updateLostNotes } from './lostNotes.js';
 import type { TreeState } from '../snapshot/state.js';
 import { unmarkUnchangedFiles } from '../write/batches.js';
 import {

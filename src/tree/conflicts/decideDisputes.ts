@@ -25,7 +25,7 @@ import { disputeInputOf, fileOnDisk, listDisputes, type RaceDispute } from './di
 import { isOpen, withFieldValues, type PlaceState, type TextRace } from '../race/mergeRace.js';
 import { DELETE_NOTE, writeRaceNote, type RaceNote } from '../race/raceNotes.js';
 import { mergedContent, racedFile } from '../write/racedFile.js';
-import { reopenEdits } from '../race/reopenEdits.js';
+import { reopenEdits } from './reopenEdits.js';
 import { overlap, replacePlaces } from '../race/textPlaces.js';
 import { renderFieldsIntoText } from '../text/renderFields.js';
 import { keepChange } from '../commit/endRace.js';

@@ -35,8 +35,8 @@ import { racedFile, raceRulesOf, type RacedFile, type RaceInput } from '../write
 import type { Conflict } from './conflicts.js';
 import { matchesPathFilter } from '../paths/names.js';
 import type { LostCommits } from '../race/lostCommits.js';
-import { readLostNotes } from '../race/lostNotes.js';
-import { filesAround } from '../race/reopenEdits.js';
+import { readLostNotes } from '../commit/lostNotes.js';
+import { filesAround } from './reopenEdits.js';
 import { followPlaces } from '../race/textPlaces.js';
 
 /** The kinds are named like those of a `Conflict`. */

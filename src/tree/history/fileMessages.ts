@@ -12,11 +12,9 @@ export const FILE_MESSAGES = {
   jobOutputs: (name: string): string => `job ${name}`,
 };
 
-export const RESOLVE_FORM = /^resolve (.+)?: [a-z ]+$/s;
-
 const FORMS: readonly RegExp[] = [
   /^(?:note on|work on|keep the save of) (.+)$/s,
-  RESOLVE_FORM,
+  /^resolve (.+): [a-z ]+$/s,
   / under the claim on (.+)$/s,
 ];
 

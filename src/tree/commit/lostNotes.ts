@@ -3,7 +3,6 @@
  * closes the shared conflict, although her file never had that edit. The note keeps it listed here.
  */
 import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
-import { shownMessageOf } from '../history/quotedMessages.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { BODY_FIELD_PATH } from '../../core/model/op.js';
 import { pathKey } from '../../crdt/registry.js';
@@ -12,7 +11,6 @@ import { frontierNow } from '../../repo/history/api.js';
 import { stateAtFrontier } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { ordinaryWritesTo } from '../fields/overruled.js';
-import { RESOLVE_FORM } from '../history/fileMessages.js';
 import { unpackBase } from '../snapshot/entry.js';
 import type { WritePlanInput } from '../write/plan.js';
 import {
@@ -20,9 +18,11 @@ import {
   overruledCommits,
   withLostEdit,
   type LostCommits,
-} from './lostCommits.js';
+} from '../race/lostCommits.js';
 
 const NOTES_PATH = 'tree/lost-commits';
+/** What `FILE_MESSAGES.resolve` writes. */
+const RESOLVE_FORM = /^resolve .*: [a-z]+$/s;
 
 export interface LostNote extends LostCommits {
   /** True once the edit is in the file again. Only the shared conflict is left to close. */
@@ -110,5 +110,6 @@ function isClosedByChoice(replica: Replica, { node, isReopened }: LostNote): boo
   if (ownOverruledCommits(replica, node) !== undefined) return false;
   if (isReopened) return true;
   const ref = replica.strong.history.messageCommit(strongBodyOf(replica, node)?.index ?? 0);
-  return ref !== null && RESOLVE_FORM.test(shownMessageOf(replica, ref) ?? '');
+  const groups = ref === null ? [] : replica.fold.groups.of(replica.history.commit(ref));
+  return groups.some((group) => RESOLVE_FORM.test(group?.msg ?? ''));
 }

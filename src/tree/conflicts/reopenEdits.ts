@@ -14,10 +14,10 @@ import { forgetReplacedVersions } from '../text/staleSave.js';
 import { treeEntryOf } from '../write/entryOfShown.js';
 import { compareWithDisk, statOf } from '../write/onDisk.js';
 import { racedFile, raceRulesOf, type RaceInput, type RaceVersions } from '../write/racedFile.js';
-import { statesAround, type LostCommits } from './lostCommits.js';
-import { readLostNotes, writeLostNotes } from './lostNotes.js';
-import { withEachChangeAsPlace } from './mergeRace.js';
-import { DELETE_NOTE, writeRaceNote, type RaceNote } from './raceNotes.js';
+import { statesAround, type LostCommits } from '../race/lostCommits.js';
+import { readLostNotes, writeLostNotes } from '../commit/lostNotes.js';
+import { withEachChangeAsPlace } from '../race/mergeRace.js';
+import { DELETE_NOTE, writeRaceNote, type RaceNote } from '../race/raceNotes.js';
 
 /** Null unless the file was there before and after these commits, and can be read. */
 export function filesAround(
