@@ -136,12 +136,15 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'tree/saved/':
         'uncommitted edits that a pull or a restore replaced, and notes on their versions',
       'tree/races/': 'the disputed places of uncommitted edits that have lost a race',
+      'tree/lost-commits': 'which commits of this copy have lost a race, and wait for a choice',
       'former-texts/': 'texts from before a commit was completed',
     },
   ),
   ...rows(
     { holds: 'content', purge: 'remove', damage: 'harmless' },
     {
+      'tree/commits-to-repeat.json':
+        'the paths, messages and conditions of commits that lost a race',
       'damage/refused/': 'commits that were refused for their signature',
       'damage/files/': 'damaged files, until their content is back',
       'hooks/*.log hooks/failed hooks/refused': 'the output of hooks',

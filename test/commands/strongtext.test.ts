@@ -195,11 +195,13 @@ describe('text in files that the group decides over', function () {
         kept,
         lost.length,
       ]);
+      // The loser's copy shows only the added line.
+      const [body, same, won] = machine === lap ? [null, '', ''] : ['wn:body', 'one\ntwo\n', 's\n'];
       assert.deepEqual(told, [
-        ['a.md', 'wn:body', 'one\ntwo\ns\n', 1],
+        ['a.md', body, same + won, 1],
         ['b.md', 'status', 'done', 1],
       ]);
-      assert.deepEqual([items[0].lost[0].value, items[0].lost[0].byName], ['one\ntwo\nw\n', 'lap']);
+      assert.deepEqual([items[0].lost[0].value, items[0].lost[0].byName], [`${same}w\n`, 'lap']);
       assert.deepEqual([items[1].lost[0].value, items[1].lost[0].byName], ['doing', 'lap']);
     }
     const { exit, failure } = await desk.run('conflicts', 'a.md', '--resolve', 'theirs');
@@ -209,7 +211,7 @@ describe('text in files that the group decides over', function () {
     await lap.ok('sync');
     for (const machine of [desk, lap]) {
       assert.equal((await machine.ok('conflicts')).total, 0);
-      assert.equal(machine.read('a.md'), 'one\ntwo\nw\n');
+      assert.equal(machine.read('a.md'), 'one\ntwo\nw\ns\n');
       assert.match(machine.read('b.md'), /^status: done$/m);
     }
   });
