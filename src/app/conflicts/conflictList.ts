@@ -38,6 +38,8 @@ export async function pageOfConflicts(
   const { own, replica } = request.repository;
   const races = await LOST_RACES.list(request);
   const open = [...(await SHARED_CONFLICTS.list(request)), ...races];
+  // Paging needs one order across both sources.
+  open.sort((a, b) => compareKeys([a.result.path], [b.result.path]));
   const found = pageOf(open, keyOf, compareKeys, isSortKey, paging);
   const onPage = new Set(found.items);
   const disputes = races.filter((each) => onPage.has(each)).map(({ dispute }) => dispute);

@@ -3,7 +3,7 @@ import { stampLog } from '../../core/model/hlc.js';
 import type { LogId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import { listConflicts, pathsOfConflict, type Conflict } from '../../tree/conflicts/conflicts.js';
-import { listDisputes } from '../../tree/conflicts/disputes.js';
+import { listCommittedDisputes, listDisputes } from '../../tree/conflicts/disputes.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { Repository } from '../workspace/repository.js';
 
@@ -20,6 +20,7 @@ export async function conflictMarks(
   }
   for (const { path, kind } of await listDisputes(work, under))
     marks.set(path, kind === 'delete' ? 'UD' : kind === 'edit' ? 'DU' : 'UU');
+  for (const { path } of await listCommittedDisputes(work, under)) marks.set(path, 'UU');
   return marks;
 }
 

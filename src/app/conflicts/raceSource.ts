@@ -1,8 +1,14 @@
 /** The disputed places of lost races, which only this copy lists. A choice changes only the file. */
 import { nonEmpty } from '../../core/collections.js';
 import type { CommitOutcome } from '../../tree/commit/commitTypes.js';
-import { countConflicts } from '../../tree/conflicts/conflicts.js';
-import { listDisputes, winnerOf, type RaceDispute } from '../../tree/conflicts/disputes.js';
+import { listConflicts } from '../../tree/conflicts/conflicts.js';
+import {
+  listCommittedDisputes,
+  listDisputes,
+  winnerOf,
+  withoutDisputed,
+  type RaceDispute,
+} from '../../tree/conflicts/disputes.js';
 import { conflictsForChoice, type ConflictChoice } from '../../tree/conflicts/resolve.js';
 import { commitResult } from '../results/committed.js';
 import type { ConflictResult } from '../results/conflict.js';
@@ -29,7 +35,11 @@ type ListedDispute = SourceConflict<ConflictResult> & { readonly dispute: RaceDi
 export const LOST_RACES: ConflictSource<ListedDispute> = {
   async list(request) {
     const { own, replica } = request.repository;
-    const disputes = await listDisputes(own, [request.path]);
+    const under = [request.path];
+    const disputes = [
+      ...(await listDisputes(own, under)),
+      ...(await listCommittedDisputes(own, under)),
+    ];
     const taken = await takenNumbersAmong(replica, disputes);
     return disputes.flatMap((dispute) => {
       const number = taken.find((each) => each === dispute);
@@ -63,6 +73,8 @@ export async function afterDisputes(
   lost: readonly RememberedCommit[],
 ): Promise<ResolvedResult> {
   const left = await listDisputes(repository.own);
+  const { replica } = repository;
+  const shared = withoutDisputed(replica, listConflicts(replica), [...decided, ...left]);
   const ready = await commitsToRepeat(repository, lost, { decided, left, token: flags.token });
   let committed: CommitOutcome | null = null;
   for (const { options, conditions } of flags.strong ? ready : [])
@@ -70,7 +82,7 @@ export async function afterDisputes(
   return {
     ...commitResult(committed ?? NOTHING_COMMITTED),
     resolved: decided.length,
-    remaining: left.length + countConflicts(repository.replica),
+    remaining: left.length + shared.length,
     ...(committed === null && {
       toCommit: ready.flatMap(({ files }) => files),
       ...nonEmpty({ commitWith: ready.map(({ command }) => command) }),

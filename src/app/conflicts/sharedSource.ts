@@ -2,8 +2,16 @@
 import { nonEmpty } from '../../core/collections.js';
 import { stampLog, type Stamp } from '../../core/model/hlc.js';
 import type { DeviceId } from '../../core/model/ids.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
+import { readLostNotes } from '../../tree/commit/lostNotes.js';
 import { rivalWrites } from '../../tree/conflicts/authorsSide.js';
 import { listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
+import {
+  listCommittedDisputes,
+  listDisputes,
+  withoutDisputed,
+} from '../../tree/conflicts/disputes.js';
 import { resolveConflicts } from '../../tree/conflicts/resolve.js';
 import { commitResult, notUndonePartResult } from '../results/committed.js';
 import { conflictFieldName, conflictResult, type ConflictResult } from '../results/conflict.js';
@@ -16,20 +24,25 @@ import {
 } from './conflictSource.js';
 
 export const SHARED_CONFLICTS: ConflictSource<SourceConflict<ConflictResult>> = {
-  list(request) {
-    const { replica } = request.repository;
+  async list(request) {
+    const { own, replica } = request.repository;
     const authorsOf = (stamps: readonly Stamp[]): DeviceId[] =>
       stamps.map((at) => authorAt(request, at));
-    const conflicts = listConflicts(replica, request.path ? [request.path] : undefined).filter(
-      matcherOf(request),
-    );
-    return Promise.resolve(
-      conflicts.map((conflict) => {
-        const { shown, hidden } = rivalWrites(replica, conflict);
-        const authors = { shown: authorsOf(shown), hidden: authorsOf(hidden) };
-        return { result: conflictResult(replica, conflict), authors };
-      }),
-    );
+    const under = request.path ? [request.path] : undefined;
+    const disputes = [
+      ...(await listDisputes(own, under)),
+      ...(await listCommittedDisputes(own, under)),
+    ];
+    const conflicts = withoutDisputed(replica, listConflicts(replica, under), disputes);
+    const reopened = [...readLostNotes(replica).values()].filter(({ isReopened }) => isReopened);
+    const unanswered = new Set(withoutDisputed(replica, conflicts, reopened));
+    return conflicts.filter(matcherOf(request)).map((conflict) => {
+      const { shown, hidden } = rivalWrites(replica, conflict);
+      const authors = { shown: authorsOf(shown), hidden: authorsOf(hidden) };
+      const commit = wn('commit', { strong: true }, [workspacePath(conflict.path)]);
+      const hint = !unanswered.has(conflict) && { hint: say`to commit your choice: ${commit}` };
+      return { result: { ...conflictResult(replica, conflict), ...hint }, authors };
+    });
   },
 
   async choose(request, _listed, answer) {

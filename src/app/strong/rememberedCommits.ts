@@ -10,6 +10,7 @@ import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { CommitOptions, CommitOutcome } from '../../tree/commit/commitTypes.js';
 import { listDisputes, type RaceDispute } from '../../tree/conflicts/disputes.js';
 import { isBelowAnyFolder } from '../../tree/paths/names.js';
+import { reopenedPaths } from '../../tree/commit/lostNotes.js';
 import type { TreeState } from '../../tree/snapshot/state.js';
 import { statOf } from '../../tree/write/onDisk.js';
 import type { Repository } from '../workspace/repository.js';
@@ -96,9 +97,10 @@ function editAt({ entries }: TreeState, path: string): string {
   return entry === undefined ? path : `${entry.node} ${entry.hash}`;
 }
 
-async function editedPaths({ own }: Repository): Promise<readonly string[]> {
+async function editedPaths({ own, replica }: Repository): Promise<readonly string[]> {
   const { changes } = await own.status();
-  return [...new Set([...changes, ...(await listDisputes(own))].map(({ path }) => path))];
+  const paths = [...changes, ...(await listDisputes(own))].map(({ path }) => path);
+  return [...new Set([...paths, ...reopenedPaths(replica)])];
 }
 
 async function store({ replica }: Repository, commits: readonly RememberedCommit[]): Promise<void> {

@@ -4,7 +4,7 @@ import { changesNeedingStrong } from '../commit/boundFiles.js';
 import type { WorkCopyWithoutCommit } from '../commit/edit.js';
 import type { SkippedPath } from '../paths/names.js';
 import { leftOutAsDisputed, withDisputeHints } from './disputeHints.js';
-import { listDisputes, type RaceDispute } from './disputes.js';
+import { countDisputes, listDisputes, type RaceDispute } from './disputes.js';
 import type { UncommittedChange } from '../scan/uncommitted.js';
 
 export interface StrongChanges {
@@ -23,7 +23,7 @@ export async function strongChangesAmong(
   const disputed = leftOutAsDisputed(disputes);
   const others = changes.filter(({ path }) => !paths.has(path));
   const needStrong = [...disputed, ...changesNeedingStrong(work, await work.treeState(), others)];
-  return { needStrong, disputes: disputes.length };
+  return { needStrong, disputes: countDisputes(work.replica, disputes) };
 }
 
 /** What a commit has left out, after an exchange that may have moved those files or lost a race. */
