@@ -5,9 +5,9 @@ import { encodeRecord, payloadsIn } from '../../src/core/model/frame.js';
 import type { TreeEntry } from '../../src/tree/snapshot/entry.js';
 import {
   forgetReplacedVersions,
-  nodesWithReplacedVersions,
   noteReplacedVersions,
   readReplacedVersions,
+  replacedBasesOfAnyAge,
 } from '../../src/tree/text/staleSave.js';
 import { SimDisk } from '../sim/disk.js';
 import { Seeded } from '../sim/random.js';
@@ -60,7 +60,7 @@ describe('tree/staleSave: the stored versions', () => {
       stored.map(([id]) => toHex(id!)),
       NODES.slice(1),
     );
-    assert.deepEqual([...nodesWithReplacedVersions(storage)], NODES.slice(1));
+    assert.deepEqual([...replacedBasesOfAnyAge(storage).keys()], NODES.slice(1));
   });
 
   it('of other files are neither decoded nor written again by a commit', async () => {
@@ -71,6 +71,15 @@ describe('tree/staleSave: the stored versions', () => {
     assert.deepEqual([basesOf(ONE), basesOf(OTHER)], [['01'], []]);
     await forgetReplacedVersions(storage, new Set([ONE, OTHER]));
     assert.equal(toHex(storage.readSync(FILE)!), toHex(undecodable));
+  });
+
+  it('stay for longer than a day only if their file is strong', async () => {
+    const { storage, note, basesOf } = begin();
+    await note([ONE, OTHER], Uint8Array.of(1), NOW_MS - 72 * 3_600_000);
+    const large = { node: NODES[2], base: new Uint8Array(8192) } as TreeEntry;
+    await noteReplacedVersions(storage, [large], NOW_MS, (node) => node === ONE);
+    assert.deepEqual([...replacedBasesOfAnyAge(storage).keys()], [ONE]);
+    assert.deepEqual(basesOf(ONE), []);
   });
 
   for (const [how, spoil] of [

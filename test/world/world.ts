@@ -303,10 +303,10 @@ export class SimCommand {
   #prompter(answers: string[]): MemoryContext['prompter'] {
     return {
       ...memoryContext().prompter,
-      confirm: async (_context, { text }) => {
+      confirm: async (_context, { text, isYesUsual = false }) => {
         const answer = answers.shift() ?? '';
-        await this.#context.stderr.write(`${text}? [y/N] ${answer}\n`);
-        return answer === 'y';
+        await this.#context.stderr.write(`${text}? ${isYesUsual ? '[Y/n]' : '[y/N]'} ${answer}\n`);
+        return answer === 'y' || (answer === '' && isYesUsual);
       },
     };
   }

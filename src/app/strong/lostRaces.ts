@@ -2,7 +2,6 @@
 import { WnError } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { byReader, say, type UserText } from '../../core/phrase.js';
-import type { NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import type { CommitOptions } from '../../tree/commit/commitTypes.js';
 import { toJson } from '../../tree/fields/field.js';
@@ -10,7 +9,6 @@ import { isBelowAnyFolder, matchesPathFilter } from '../../tree/paths/names.js';
 import { markShown, mergeForStrongCommit } from '../../tree/conflicts/decideDisputes.js';
 import { choicesAt, passedNumberOf, pathForAll } from '../../tree/conflicts/disputeHints.js';
 import { listDisputes, winnerOf, type RaceDispute } from '../../tree/conflicts/disputes.js';
-import { fileContentOf } from '../../tree/text/readFile.js';
 import { isCounter } from '../group/counters.js';
 import { deviceLabel } from '../results/authorship.js';
 import { countWithNoun } from '../results/counted.js';
@@ -155,30 +153,4 @@ export async function overruledByForce(
     paths: lacking.map(({ path }) => path),
     warnings: taken.map((each) => say`${each.path}: ${takenNumberHint(each)}`),
   };
-}
-
-/** Call it before a forced commit of these files is sent, and its result once the group has accepted. */
-export function watchDecidedLines(
-  replica: Replica,
-  paths: readonly string[],
-): () => readonly UserText[] {
-  const textOf = (node: NodeId): string | null => {
-    const path = replica.view.pathOf(node);
-    return path === null ? '' : (fileContentOf(replica, node, path)?.text ?? null);
-  };
-  const before = [...new Set(paths)].flatMap((path) => {
-    const { node, type } = replica.view.entry(path) ?? {};
-    if (node === undefined || type === 'folder' || replica.view.record(node).strong === null)
-      return [];
-    return [{ node, path, text: textOf(node) }];
-  });
-  return () =>
-    before.flatMap(({ node, path, text }) => {
-      const now = textOf(node);
-      if (text === null || now === null) return [`--force has replaced the decided ${path}`];
-      const kept = new Set(now.split('\n'));
-      const gone = text.split('\n').filter((line) => line.trim() !== '' && !kept.has(line));
-      const lines = gone.map((line) => `"${line.trim()}"`).join(', ');
-      return gone.length === 0 ? [] : [say`--force has taken back in ${path}: ${lines}`];
-    });
 }

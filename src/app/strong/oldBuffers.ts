@@ -12,20 +12,44 @@ import { findOldBufferSaves } from '../../tree/commit/staleSavePolicy.js';
 import { mergeAsEditOf } from '../../tree/conflicts/decideDisputes.js';
 import { nodesWithRaceNotes } from '../../tree/race/raceNotes.js';
 import { forgetReplacedVersions } from '../../tree/text/staleSave.js';
+import { isCounter } from '../group/counters.js';
+import { openLedger } from '../workspace/ledger.js';
 import { lackedLines } from '../results/staleSave.js';
 import type { Repository } from '../workspace/repository.js';
 import { sameCommit } from './lostRaces.js';
+import { compareSaves, type ComparedSave } from './touchedDecisions.js';
+
+interface StrongOldBuffer extends OldBufferSave {
+  /** False if the commit may go on when nobody can be asked. It then names what it takes back. */
+  readonly needsAnswer: boolean;
+}
 
 /** Leaves out the files of a lost race, whose merge brings back what a save lacks. */
 export async function oldBuffersForGroup(
-  { own, replica }: Repository,
+  repository: Repository,
   under: readonly string[] | undefined,
-): Promise<readonly OldBufferSave[]> {
+): Promise<readonly StrongOldBuffer[]> {
+  const { own, replica } = repository;
   const places = { replica, dir: own.dir, state: await own.treeState() };
-  const saves = findOldBufferSaves(places, under, true);
-  if (saves.length === 0) return [];
+  const saves = new Map<string, StrongOldBuffer>();
+  for (const save of await compareSaves(repository, under)) {
+    const needsAnswer = await lowersCounter(repository, save);
+    if (needsAnswer || save.mayBeOldBuffer) saves.set(save.path, { ...save, needsAnswer });
+  }
+  for (const save of findOldBufferSaves(places, under, true))
+    saves.set(save.path, { ...save, needsAnswer: true });
+  if (saves.size === 0) return [];
   const raced = await nodesWithRaceNotes(replica.ports.storage);
-  return saves.filter(({ node }) => !raced.has(node));
+  return [...saves.values()].filter(({ node }) => !raced.has(node));
+}
+
+async function lowersCounter(
+  { replica }: Repository,
+  { node, lowered }: ComparedSave,
+): Promise<boolean> {
+  if (lowered.length === 0) return false;
+  const ledger = await openLedger(replica);
+  return lowered.some((name) => isCounter(replica, ledger, { node, path: [name] }));
 }
 
 /** Commits nothing. Without `putsBack`, the save counts as meant. */
@@ -38,7 +62,7 @@ export async function answerOldBuffer(
   await own.transact(() => forgetReplacedVersions(replica.ports.storage, new Set([node])));
 }
 
-/** Carries out the user's answers. Throws `conflict` for a save without one. */
+/** Carries out the user's answers. Throws `conflict` if one that is needed is missing. */
 export async function settleOldBuffers(
   repository: Repository,
   options: CommitOptions,
@@ -50,6 +74,7 @@ export async function settleOldBuffers(
       await answerOldBuffer(repository, save, answer);
       continue;
     }
+    if (!save.needsAnswer) continue;
     const lines = lackedLines(dropped, revived).map((line) => line.replace(/ {2,}(.*)/, ' "$1"'));
     const answering = (word: string) =>
       wn('conflicts', [workspacePath(path)], { 'stale-save': word });

@@ -66,16 +66,11 @@ import {
 import { refersToChunks } from '../group/requests/basisHere.js';
 import { rememberingLoss } from './rememberedCommits.js';
 import { refuseRenamed, withMovesFirst } from './renamedFiles.js';
-import {
-  commitAgainHint,
-  followingMoves,
-  overruledByForce,
-  refuseDisputes,
-  watchDecidedLines,
-} from './lostRaces.js';
+import { commitAgainHint, followingMoves, overruledByForce, refuseDisputes } from './lostRaces.js';
 import { oldBuffersForGroup, settleOldBuffers } from './oldBuffers.js';
+import { watchDecidedLines } from './touchedDecisions.js';
 import { warnEvenIfQuiet } from '../workspace/context.js';
-import { forgetReplacedVersions, readReplacedVersions } from '../../tree/text/staleSave.js';
+import { forgetReplacedVersions, replacedBasesOfAnyAge } from '../../tree/text/staleSave.js';
 import { mergeForStrongCommit } from '../../tree/conflicts/decideDisputes.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 
@@ -182,7 +177,10 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       await refuseRenamed(repository, draft, options);
       const commitNow = followingMoves(replica, options);
       const saved = options.force ? saves.files.map(({ path }) => path) : [];
-      const takenBack = watchDecidedLines(replica, [...overruled.paths, ...saved]);
+      const takenBack = await watchDecidedLines(repository, options, [
+        ...overruled.paths,
+        ...saved,
+      ]);
       const outcome = await this.send(options.message, draft, plan).catch(
         async (error: unknown) => {
           if (!isLostRace(replica, error, plan)) throw error;
@@ -227,8 +225,8 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
   /** Whoever has committed these files no longer has the versions before. */
   private async forgetOldVersions({ writes }: StrongDraft): Promise<void> {
     const { own, replica } = this.group.repository;
-    const { storage, clock } = replica.ports;
-    const replaced = readReplacedVersions(storage, clock.wallMs());
+    const { storage } = replica.ports;
+    const replaced = replacedBasesOfAnyAge(storage);
     const saved = new Set(
       writes.flatMap((write) =>
         write.action === 'set' && replaced.get(write.node) ? write.node : [],

@@ -3,25 +3,31 @@ import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import type { CommitOptions } from '../../tree/commit/commitTypes.js';
 import { findOldBufferSaves } from '../../tree/commit/staleSavePolicy.js';
 import { lackedLines } from '../results/staleSave.js';
+import { oldBuffersForGroup } from '../strong/oldBuffers.js';
 import { messageLine, type Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 
 /** Returns the answers as options for the commit. Without a terminal, there are none. */
 export async function askAboutSaves(
   context: Context,
-  { own, replica }: Repository,
+  repository: Repository,
   under?: readonly string[],
   isStrong = false,
 ): Promise<Pick<CommitOptions, 'staleSaveAnswers'>> {
   if (!context.interactive) return {};
   const { stderr, prompter } = context;
+  const { own, replica } = repository;
   const places = { replica, dir: own.dir, state: await own.treeState() };
   const staleSaveAnswers = new Map<string, boolean>();
-  for (const { path, dropped, revived } of findOldBufferSaves(places, under, isStrong)) {
+  const saves = isStrong
+    ? await oldBuffersForGroup(repository, under)
+    : findOldBufferSaves(places, under);
+  for (const { path, dropped, revived } of saves) {
     const warning = `${path} lacks changes of another device. Your editor may have shown an old version.`;
     const lines = lackedLines(dropped, revived).map((line) => `  ${escapeTerminal(line)}\n`);
     await stderr.write(messageLine(stderr, warning) + lines.join(''));
-    const question = { text: 'Put those changes back', flag: '--force' };
+    // A mere Enter must not take back a decision.
+    const question = { text: 'Put those changes back', flag: '--force', isYesUsual: isStrong };
     staleSaveAnswers.set(path, await prompter.confirm(context, question));
   }
   return { staleSaveAnswers };

@@ -10,7 +10,7 @@ import type { CommitOptions } from './commitTypes.js';
 import type { Schema } from '../fields/schema.js';
 import { matchesPathFilter } from '../paths/names.js';
 import type { WritePlanInput } from '../write/plan.js';
-import { nodesWithReplacedVersions, readReplacedVersions } from '../text/staleSave.js';
+import { readReplacedVersions, replacedBasesOfAnyAge } from '../text/staleSave.js';
 import { findOldBuffer, type OldBufferSave } from '../text/oldBuffer.js';
 
 /** Endings that notes share with settings, tables and the names of sites. */
@@ -48,7 +48,7 @@ export function findOldBufferSaves(
 ): OldBufferSave[] {
   const { storage, clock } = places.replica.ports;
   const replaced = readReplacedVersions(storage, clock.wallMs());
-  return [...nodesWithReplacedVersions(storage)].flatMap((node) => {
+  return [...replacedBasesOfAnyAge(storage).keys()].flatMap((node) => {
     const entry = places.state.entryOf(node);
     if (!entry || !matchesPathFilter(entry.path, under)) return [];
     return unlessDamaged(() => findOldBuffer(places, entry, replaced, isStrong)) ?? [];

@@ -34,16 +34,13 @@ export function findOldBuffer(
   replaced: ReplacedVersionsByNode,
   isStrong: boolean,
 ): OldBufferSave | null {
-  const { path, node, base } = entry;
-  const stat = orNull(() => dir.stat(path));
-  if (base === null || stat?.kind !== 'file' || isUntouched(entry, stat)) return null;
+  const { path, node } = entry;
   const earlier = replaced.get(node);
   if (earlier === undefined) return null;
-  const bytes = orNull(() => readForDecoding(dir, path));
-  const saved = bytes && decodeText(bytes);
-  if (saved?.ok !== true) return null;
+  const saved = savedTextOf(dir, entry);
+  if (saved === null) return null;
   const current = baseOfEntry(replica, entry)!;
-  const openings = possibleOpenings(replica, earlier, entry, current, saved.text);
+  const openings = possibleOpenings(replica, earlier, entry, current, saved);
   const isRevert = openings.some(({ whole }) => whole.opened === whole.saved);
   const guess = nearestCandidate(openings);
   const nearest =
@@ -55,4 +52,13 @@ export function findOldBuffer(
   if (isStrong && mergeFile(path, { base: opened, earlier: received, later }).text === later)
     return null;
   return { node, path, opened: encodeText(opened, nearest.base.form), ...lackedChanges(nearest) };
+}
+
+/** The text on disk. Null if nobody has touched the file, or if it isn't text. */
+export function savedTextOf(dir: WorkDir, entry: TreeEntry): string | null {
+  const stat = orNull(() => dir.stat(entry.path));
+  if (entry.base === null || stat?.kind !== 'file' || isUntouched(entry, stat)) return null;
+  const bytes = orNull(() => readForDecoding(dir, entry.path));
+  const saved = bytes && decodeText(bytes);
+  return saved?.ok === true ? saved.text : null;
 }

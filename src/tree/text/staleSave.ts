@@ -33,6 +33,8 @@ const REPLACED_UNREAD_MS = 5_000;
  * theirs: under `wn up`, somebody who types replaces a file every two seconds.
  */
 const WHOLE_RECORDS_MAX = 500;
+/** This many versions of strong files stay for longer than a day. */
+const OLD_STRONG_VERSIONS_MAX = 500;
 
 const REPLACED = 'tree/replaced';
 const REPLACED_BYTES_MAX = REPLACED_VERSIONS_MAX * 32 * 1024;
@@ -62,6 +64,7 @@ export async function noteReplacedVersions(
   storage: Storage,
   entries: readonly TreeEntry[],
   nowMs: number,
+  isStrong?: (node: NodeId) => boolean,
 ): Promise<readonly FileAppend[]> {
   const texts = entries.flatMap(({ node, base }): ReplacedText[] =>
     base === null ? [] : [[fromHex(node), base]],
@@ -71,28 +74,39 @@ export async function noteReplacedVersions(
   const size = (await storage.size(REPLACED)) ?? 0;
   if (size > REPLACED_BYTES_MAX) await storage.remove(REPLACED);
   else if (size > 0 && (size % COMPACT_EVERY_BYTES) + bytes.byteLength >= COMPACT_EVERY_BYTES) {
-    const records = recordsInUse(new ReplacedFile(storage.readSync(REPLACED)).records(), nowMs);
+    const records = recordsInUse(
+      new ReplacedFile(storage.readSync(REPLACED)).records(),
+      nowMs,
+      isStrong,
+    );
     await storage.replace(REPLACED, records.flatMap(encodeReplaced));
   }
   return [{ path: REPLACED, bytes }];
 }
 
 /** Leaves out the versions that are too old, and those that newer ones have pushed out. */
-function recordsInUse(records: readonly ReplacedRecord[], nowMs: number): ReplacedRecord[] {
+function recordsInUse(
+  records: readonly ReplacedRecord[],
+  nowMs: number,
+  isStrong?: (node: NodeId) => boolean,
+): ReplacedRecord[] {
+  let oldCount = 0;
   const newer = new Map<NodeId, { readonly count: number; readonly base: Uint8Array }>();
-  const isUsed = ([id, base]: ReplacedText, age: number): boolean => {
+  const isOld = (ms: number): boolean => nowMs - ms > REPLACED_KEPT_MS;
+  const isUsed = ([id, base]: ReplacedText, age: number, ms: number): boolean => {
     const node = toHex(id);
     const { count = 0, base: next } = newer.get(node) ?? {};
     // A version that couldn't be replaced is noted at each attempt.
     if (next !== undefined && equalBytes(next, base)) return false;
     if (count >= REPLACED_VERSIONS_MAX && age >= WHOLE_RECORDS_MAX) return false;
+    if (isOld(ms) && !(isStrong?.(node) && oldCount++ < OLD_STRONG_VERSIONS_MAX)) return false;
     newer.set(node, { count: count + 1, base });
     return true;
   };
   return records
-    .filter(([ms]) => nowMs - ms <= REPLACED_KEPT_MS)
     .toReversed()
-    .map(([ms, texts], age): ReplacedRecord => [ms, texts.filter((text) => isUsed(text, age))])
+    .map(([ms, texts], age): ReplacedRecord => [ms, texts.filter((text) => isUsed(text, age, ms))])
+    .filter(([ms, texts]) => !isOld(ms) || texts.length > 0)
     .toReversed();
 }
 
@@ -130,13 +144,15 @@ export function readReplacedVersions(
   return { get };
 }
 
-/** The worknodes that may have replaced versions. Decodes the whole file. */
-export function nodesWithReplacedVersions(storage: Storage): ReadonlySet<NodeId> {
-  const nodes = new Set<NodeId>();
+/** The packed versions of each worknode, oldest first. Decodes the whole file. */
+export function replacedBasesOfAnyAge(
+  storage: Storage,
+): ReadonlyMap<NodeId, readonly Uint8Array[]> {
+  const bases = new Map<NodeId, Uint8Array[]>();
   const bytes = storage.readSync(REPLACED);
   for (const [, texts] of bytes ? new ReplacedFile(bytes).records() : [])
-    for (const [id] of texts) nodes.add(toHex(id));
-  return nodes;
+    for (const [id, base] of texts) pushTo(bases, toHex(id), base);
+  return bases;
 }
 
 function versionsIn(

@@ -320,7 +320,12 @@ async function writeRound(pass: Pass, steps: readonly WriteStep[]): Promise<read
       from ? replacedWithCorrectedBase(replica, from) : [],
     );
     await pass.beforeChange?.(filePathsOf([...writes.map(({ entry }) => entry), ...replaced]));
-    const noted = await noteReplacedVersions(replica.ports.storage, replaced, nowMs());
+    const noted = await noteReplacedVersions(
+      replica.ports.storage,
+      replaced,
+      nowMs(),
+      (node) => replica.view.record(node).strong !== null,
+    );
     if (!pass.isStaged)
       await replica.flush(null, [...noted, state.intentRecord(writes.map(intentOf), [])]);
   }
