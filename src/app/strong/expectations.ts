@@ -16,7 +16,7 @@ import { pathKey } from '../../crdt/registry.js';
 import { asValue, sameValue, type Value } from '../../crdt/value.js';
 import { isOwned, markLocation, type StrongField } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { parseAssignment, applyAssignments } from '../../tree/fields/assignments.js';
+import { parseAssignment, applyAssignments, parseValue } from '../../tree/fields/assignments.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import type { TakenSaves } from './savedEdits.js';
 import { fieldHolder } from '../../tree/commit/setFields.js';
@@ -25,13 +25,30 @@ import { nodeAt } from '../../tree/commit/workCopy.js';
 import type { Repository } from '../workspace/repository.js';
 import { fieldName, fieldValueForJson } from '../results/operations.js';
 
-/** Both a path and a value may have a `#`. The last one that a condition follows ends the path. */
+/**
+ * Both a path and a value may have a `#`. The last one that a condition follows ends the path.
+ * Throws `usage` for a comparison, which would otherwise be read as a field such as `n<`.
+ */
 export function splitExpectation(text: string): {
   readonly file: string | null;
   readonly condition: string;
 } {
   const [, file = null, condition = text] = /^(.+)#([^#=]+(?:=.*|@\d+))$/s.exec(text) ?? [];
-  return { file, condition };
+  const [, operator] = /^[^=]*([!<>]=)/.exec(condition) ?? [];
+  if (operator === undefined) return { file, condition };
+  throw new WnError('usage', `--expect can’t compare with ${operator}: ${text}`, {
+    safe: 'nothing was changed',
+    hint: 'write FIELD=VALUE with the exact value, or FIELD= for an empty or missing field',
+  });
+}
+
+/** True for `FIELD=` and `FIELD=null`. */
+export function expectsEmpty(text: string): boolean {
+  return /^[^=]+=(?:null)?$/.test(splitExpectation(text).condition);
+}
+
+export function isEmptyValue(value: unknown): boolean {
+  return (value ?? '') === '' || (Array.isArray(value) && value.length === 0);
 }
 
 /**
@@ -54,6 +71,15 @@ export function parseExpectation(
   const assignment = parseAssignment(condition);
   const { key } = assignment;
   const schema = repository.work.schemaInForce();
+  if (expectsEmpty(text)) {
+    // The group compares exactly, so the request names the kind of emptiness that this copy sees.
+    // In a field that is declared as text, `null` is also that word.
+    const literal = parseValue(assignment.text, schema.kindOf(path, null, key));
+    const seen = comparedValues(repository.replica, node, [key], saves).find(
+      (each) => isEmptyValue(each) || sameValue(each, literal),
+    );
+    return expectValue(repository.replica, node, [key], seen, text, saves);
+  }
   const value = applyAssignments([assignment], new Map(), schema, path, null).set.get(key)?.value;
   return expectValue(repository.replica, node, [key], value ?? undefined, text, saves);
 }
@@ -82,9 +108,21 @@ function expectValue(
   if (strongField(replica, node, path)?.released === null) {
     return { expect: 'value', node, path, value };
   }
-  const values = saves.valuesBefore(node, path) ?? [currentValue(replica, node, path)];
+  const values = comparedValues(replica, node, path, saves);
   if (values.some((each) => sameValue(each, value))) return { expect: 'unowned', node, path };
   throw falseExpectation(`${text}: it is ${valueText(values.at(-1))}`, 'value', values.at(-1));
+}
+
+function comparedValues(
+  replica: Replica,
+  node: NodeId,
+  path: FieldPath,
+  saves: Pick<TakenSaves, 'valuesBefore'>,
+): readonly (Value | undefined)[] {
+  const before = isOwned(replica.view.record(node).strong, path)
+    ? null
+    : saves.valuesBefore(node, path);
+  return before ?? [currentValue(replica, node, path)];
 }
 
 /** For a commit that sends no request. The caller has brought this copy up to date. */

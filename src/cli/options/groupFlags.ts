@@ -43,5 +43,5 @@ export const expectFlag = Flags.string({
   multiple: true,
   helpValue: 'E',
   description:
-    'With --strong: write only if FIELD=VALUE or FIELD@INDEX is true of the named file. For another file: PATH#FIELD=VALUE.',
+    'With --strong: write only if FIELD=VALUE or FIELD@INDEX is true of the named file. FIELD= means empty or missing. For another file: PATH#FIELD=VALUE.',
 });

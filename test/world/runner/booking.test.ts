@@ -36,5 +36,28 @@ describe('a booking that a sync has brought', () => {
         const removed = await set('rooms', 'floor=');
         assert.deepEqual(removed.result.replaced.map(named), [['floor', 2, 'desk']]);
       }));
+
+    it(`can be made if the field is empty, but never by a comparison (${route})`, () =>
+      inWorld(async (world) => {
+        const place = await setUp(world, route === 'storage' ? 'bucket' : 1);
+        const { desk } = place;
+        desk.write('room.md', '---\na:\nb: ""\nc: []\nzero: 0\nflag: false\n---\n');
+        await desk.ok('sync', '-m', 'room');
+        const exitOf = async (assignments: string, conditions = ''): Promise<number> => {
+          const flags = conditions.match(/\S+/g)?.flatMap((each) => ['--expect', each]) ?? [];
+          const argv = ['room.md', ...assignments.split(' '), '--strong', ...flags];
+          return (await (route === 'copy' ? desk : place).run('set', ...argv)).exit;
+        };
+        for (const each of ['a!=', 'zero<=1', 'room.md#zero>=0'])
+          assert.equal(await exitOf('a=1', each), 2, each);
+        for (const each of ['zero=', 'flag=null', 'a=""'])
+          assert.equal(await exitOf('a=1', each), 14, each);
+        // The group owns the fields from the second round on.
+        for (const empty of ['a= b=null c= d=null', 'a=null b= c=null d=']) {
+          assert.equal(await exitOf('a=x!=y b=1 c=[1] d=1', empty), 0, empty);
+          assert.equal(await exitOf('a=2', empty), 14, empty);
+          assert.equal(await exitOf('a=null b="" c=[] d=', 'a=x!=y'), 0);
+        }
+      }));
   }
 });
