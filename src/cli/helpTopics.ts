@@ -232,7 +232,7 @@ const STRONG: HelpTopic = {
   name: 'strong',
   summary: 'Let only one of several racing writers win',
   synonyms: ['counter', 'counters', 'lock', 'locks'],
-  commands: ['commit', 'set', 'strong release'],
+  commands: ['commit', 'set', 'strong list', 'strong release'],
   blocks: [
     'An ordinary commit works offline, and merges later. A strong commit is decided at once: by ' +
       'your anchors (wn help anchors), or at first by the copy in which you made the workspace.',

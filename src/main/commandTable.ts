@@ -106,6 +106,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<{ readonly default:
   show: () => import('../commands/show.js'),
   stats: () => import('../commands/stats.js'),
   status: () => import('../commands/status.js'),
+  'strong list': () => import('../commands/strong/list.js'),
   'strong release': () => import('../commands/strong/release.js'),
   sync: () => import('../commands/sync.js'),
   tag: () => import('../commands/tag.js'),

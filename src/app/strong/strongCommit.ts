@@ -16,21 +16,18 @@ import {
   WnError,
 } from '../../core/errors.js';
 import { checkCommitMessage } from '../../core/model/gate.js';
-import type { NodeId } from '../../core/model/ids.js';
-import { type FieldPath, BODY_FIELD_PATH } from '../../core/model/op.js';
+import { BODY_FIELD_PATH } from '../../core/model/op.js';
 import { namePlaceholderId, type StrongWrite } from '../../core/model/strong.js';
 import { say } from '../../core/phrase.js';
 import { pathKey } from '../../crdt/registry.js';
 import { asValue, type Value } from '../../crdt/value.js';
 import type { OpSink } from '../../repo/draft.js';
-import { isOwned } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { boundFieldsOf, filesBoundBy } from '../../tree/commit/boundFiles.js';
+import { filesBoundBy } from '../../tree/commit/boundFiles.js';
 import { claimedByOthers, newestOwnSeq } from '../../tree/commit/claimedFiles.js';
 import type { ChangeCommitter } from '../../tree/commit/edit.js';
 import { StrongDraft } from '../../tree/commit/strongDraft.js';
 import {
-  nodeAt,
   type CommitOutcome,
   type CommitOptions,
   type StrongCommitInfo,
@@ -433,60 +430,4 @@ function valuesWritten(request: Uint8Array, names: readonly string[]): ReadonlyM
     values.set(action.path.join('.'), asValue(action.value ?? null));
   }
   return values;
-}
-
-/**
- * The fields that make up a file's content: its body, and owned fields about its representation.
- */
-function contentPaths({ view }: Replica, node: NodeId): readonly FieldPath[] {
-  const fields = [...(view.record(node).strong?.fields.values() ?? [])];
-  const owned = fields.filter(
-    ({ path, released }) => released === null && path[0] !== BODY_FIELD_PATH[0],
-  );
-  return [
-    BODY_FIELD_PATH,
-    ...owned.map(({ path }) => path).filter(([name]) => typeof name === 'number'),
-  ];
-}
-
-/** All fields of a file that strong commits have bound. Throws `not_found` if there is none. */
-export async function fetchBoundFields(
-  group: ConsensusClient,
-  path: string,
-  timeoutMs: number,
-): Promise<readonly string[]> {
-  const { replica, own } = group.repository;
-  await group.refresh(timeoutMs);
-  nodeAt(replica, path);
-  const fields = boundFieldsOf(own, path);
-  if (fields.length > 0) return fields;
-  throw new WnError('not_found', `${path} has nothing to release`, {
-    safe: 'nothing was changed',
-    hint: 'ordinary commits can change it, except for the fields that wn.yaml declares as strong',
-  });
-}
-
-/**
- * Gives fields back to ordinary commits. `body` stands for the whole content. Throws `conflict`.
- */
-export async function releaseFields(
-  group: ConsensusClient,
-  path: string,
-  fields: readonly string[],
-  timeoutMs: number,
-): Promise<CommitOutcome> {
-  const { replica } = group.repository;
-  const node = nodeAt(replica, path);
-  const paths = [...new Set(fields)].flatMap((field) =>
-    field === 'body' ? contentPaths(replica, node) : [field.split('.')],
-  );
-  const actions = paths.map((each) => ({ action: 'release', node, path: each }) as const);
-  // The release passes on the mark of the write that it ends, so this copy must have that write.
-  const { strong: owned } = replica.view.record(node);
-  if (!paths.every((each) => isOwned(owned, each))) await group.refresh(timeoutMs);
-  const guarded = guardWrites(replica, new StrongDraft(replica, newNonce(replica)), actions);
-  const stored = { purpose: 'commit', message: null } as const;
-  const proposal = { ...guarded, about: () => [path, ...fields].join(', '), stored };
-  const { strong } = await commitStrong(group, proposal, timeoutMs);
-  return { ...NOTHING_COMMITTED, ops: actions.length, strong };
 }

@@ -1,7 +1,9 @@
 /** Releases a field that only strong commits may change, so that ordinary commits can again. */
 import { Args, type Outcome, type TextOutput } from '../../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../../app/results/committed.js';
-import { fetchBoundFields, releaseFields } from '../../app/strong/strongCommit.js';
+import { fieldsToRelease, releaseFields } from '../../app/strong/releaseFields.js';
+import { namesInProse } from '../../app/results/inWords.js';
+import type { BoundFile } from '../../tree/commit/boundFiles.js';
 import { CommitCommand } from '../../cli/options/commitCommand.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
 import { renderNotices } from '../../cli/render/notices.js';
@@ -13,38 +15,47 @@ export default class StrongRelease extends CommitCommand<typeof StrongRelease> {
   static override readonly description =
     'After a strong commit has written a field, only strong commits can change it. This command ' +
     'keeps the value and lifts that limit. An ordinary commit to the field counts only if its ' +
-    'author has received the release.';
+    'author has received the release.\n\n' +
+    'Name one file and its fields, or any number of files and folders. A word that is both a path and a ' +
+    'field of the first file means the field; for the path, write ./NAME.';
   static override readonly args = {
-    path: Args.string({ required: true, description: 'The file.' }),
+    path: Args.string({
+      required: true,
+      description: 'A file, or a folder for all files below it.',
+    }),
     field: Args.string({
       multiple: true,
       description:
-        'A field; body means the file’s text. Default: all that strong commits have written.',
+        'A field, or another path; body means the file’s text. Default: all that strong commits have written.',
     }),
   };
   static override readonly flags = { timeout: timeoutFlag };
   static override readonly examples = [
     'wn strong release tasks/7.md status',
     'wn strong release plan.md body',
+    'wn strong release notes plan.md',
   ];
   static override readonly result = '{commit, hlc, ops, level, index, term, outcome, receipt}';
 
-  #released = { path: '', fields: [] as readonly string[] };
+  #released: readonly BoundFile[] = [];
 
   protected async execute(): Promise<Outcome<CommitCommandResult>> {
     const group = await this.group();
-    const path = group.repository.path(this.args.path);
+    const { path, field = [] } = this.args;
     const { timeout } = this.flags;
-    const named = this.args.field ?? [];
-    const fields = named.length > 0 ? named : await fetchBoundFields(group, path, timeout);
-    this.#released = { path, fields };
-    return commitCommandResult(await releaseFields(group, path, fields, timeout));
+    this.#released = await fieldsToRelease(group, path, field, timeout);
+    return commitCommandResult(await releaseFields(group, this.#released, timeout));
   }
 
   protected override render(result: CommitCommandResult, out: TextOutput): void {
     if (!out.style.isPlain || out.isQuiet) return super.render(result, out);
-    const { path, fields } = this.#released;
-    out.prose`Ordinary commits can change ${fieldsText(fields)} of ${out.style.path(path)} again.`;
+    const files = this.#released;
+    const names = namesInProse(
+      files.map(({ path }) => out.style.path(path)),
+      3,
+    );
+    const what = files.length === 1 ? `${fieldsText(files[0]!.fields)} of ${names}` : names;
+    out.prose`Ordinary commits can change ${what} again.`;
     renderNotices(result, out);
   }
 }

@@ -111,6 +111,7 @@ export interface Signatures {
   'show': { args: [...Word[]]; switches: 'raw' | 'patch' | 'p' | 'no-patch' | 's' | 'stat' | 'numstat' | 'shortstat' | 'name-only' | 'name-status' | 'null' | 'z' | 'ignore-all-space' | 'w' | 'ignore-space-change' | 'b' | 'ignore-space-at-eol' | 'word-diff' | 'color-words' | 'exact' | 'find-renames' | 'M' | 'oneline' | 'abbrev-commit' | 'decorate' | 'each' | 'strong' | 'receipt'; options: 'at' | 'diff-filter' | 'unified' | 'U' | 'color' | 'format' | 'date' | 'nonce' | 'timeout' | 'ticket' | 'as' };
   'stats': { args: []; switches: 'advice' | 'prometheus'; options: never };
   'status': { args: [...PathArgument[]]; switches: 'all' | 'short' | 's' | 'porcelain' | 'null' | 'z' | 'ignored' | 'no-untracked' | 'branch' | 'b' | 'check'; options: 'device' | 'max-lag' };
+  'strong list': { args: [...PathArgument[]]; switches: never; options: never };
   'strong release': { args: [PathArgument, ...Word[]]; switches: never; options: 'timeout' };
   'sync': { args: [...Word[]]; switches: 'commit' | 'allow-mass-change' | 'dry-run' | 'n' | 'patch' | 'p' | 'all' | 'lan' | 'fail-on-conflict' | 'fail-on-undelivered' | 'tags' | 'prune' | 'progress' | 'no-progress' | 'stat' | 'no-stat' | 'v' | 'follow'; options: 'message' | 'm' | 'token' | 'retry' | 'tolerate' };
   'tag': { args: [(Word | undefined)?, (Word | undefined)?]; switches: 'list' | 'l' | 'show' | 'force' | 'f' | 'delete' | 'd' | 'annotate' | 'a' | 'sign' | 's' | 'strong'; options: 'message' | 'm' | 'expect' | 'wait' | 'max-lag' | 'token' | 'timeout' | 'ticket' | 'as' };

@@ -25,6 +25,7 @@ const LINES = [
   'renew a.md',
   'release a.md',
   'set a.md s=1 --strong',
+  'strong list',
   'strong release a.md s',
   'show a.md --strong',
   'anchors status',
