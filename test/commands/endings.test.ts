@@ -184,7 +184,10 @@ describe('ending rights further', function () {
     const backup = join(desk.root, 'backup');
     await desk.ok('backup', backup);
     const again = join(desk.root, 'again');
-    assert.match(await desk.text('restore-backup', backup, again), /revoked since.*wn device list/);
+    assert.match(
+      await desk.text('restore-backup', backup, again),
+      /revoked since.*wn -C \S+ device list/,
+    );
   });
 });
 

@@ -88,7 +88,7 @@ describe('what was committed while a clock was ahead', function () {
       await tab.ok('join', ticket, tab.folder);
       lap.write('a.md', 'later\n');
       await sharedClock(desk).whileAhead(HOUR_MS, () => lap.ok('commit'));
-      await lap.ok('sync');
+      await lap.partly('sync');
       assert.equal(desk.read('a.md'), 'one\n');
       await sharedClock(desk).whileAhead(2 * HOUR_MS, () => tab.ok('pull'));
       assert.equal(tab.read('a.md'), 'later\n');

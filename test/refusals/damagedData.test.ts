@@ -39,7 +39,7 @@ const CONTENT: readonly Row[] = [
   [
     '-C ../copy show raw.bin --raw',
     'damage',
-    /run wn sync with a copy that has the data/,
+    /run wn -C \S+ sync with a copy that has the data/,
     (desk) => desk.ok('-C', '../copy', 'sync'),
   ],
 ];

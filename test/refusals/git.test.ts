@@ -61,7 +61,7 @@ describe('a hint on Git', () => {
       [
         '-C ../out commit',
         'mass_change',
-        /commit these changes for everybody: wn commit --allow-mass-change/,
+        /commit these changes for everybody: wn -C \S+ commit --allow-mass-change/,
         '-C ../out commit --allow-mass-change',
       ],
     ]);

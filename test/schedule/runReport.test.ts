@@ -75,7 +75,7 @@ describe('what cron mails', () => {
 
   it('has a problem once that doesn’t fail the run yet', async () => {
     sharedClock(lap).aheadMs = 6 * 86_400_000;
-    assert.match((await cron())[1], /may commit here until .*wn request/);
+    assert.match((await cron())[1], /may commit here until .*wn -C \S+ request/);
     assert.deepEqual(await cron(), [0, '']);
   });
 });

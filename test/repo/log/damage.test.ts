@@ -80,7 +80,7 @@ async function look(log: Log, bytes: Uint8Array, acknowledged: LogOffset | null)
   const check = await checkLogs(store, { ws: WORKSPACE, acknowledged: () => acknowledged });
   for (const problem of check.problems) {
     assert.equal(problem.file, log.file);
-    assert.match(problem.remedy, /wn fsck --repair/);
+    assert.match(String(problem.remedy), /wn fsck --repair/);
   }
   const torn = scanned.filter(({ kind }) => kind === 'torn').length;
   return { scanned, readable, problems: check.problems.length, torn };
