@@ -310,6 +310,16 @@ describe('the runbooks', function () {
     await assertJobDraws();
   });
 
+  it('fetch a copy with only the recovery key and an anchor’s address', async () => {
+    const [recover] = inlineCommands(section('when-every-device-is-lost'));
+    const values = { FILE: '/media/safe/notes.recovery', ADDRESS: addressOf('a1') };
+    await type('new', `${recover} fetched`, values);
+    assert.equal(
+      await type('new', 'cat fetched/unsent.md && rm -r fetched ~/.config/wn'),
+      'unsent\n',
+    );
+  });
+
   it('go on from the backup after the loss of every machine', async () => {
     await each(ANCHORS, (name) => operator.killAndWipe(name));
     await type('desk', 'rm -r /media/store');

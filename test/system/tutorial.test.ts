@@ -157,7 +157,7 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
         await desk.run('cd notes && wn member invite --out ~/lap.ticket && wn sync');
         await lap.run('scp desk:lap.ticket . && cd notes && wn join ~/lap.ticket');
         // The quarantine has the work that was done without a right.
-        assert.match(await lap.run('wn -C notes sync 2>&1'), /wn quarantine adopt/);
+        assert.match(await lap.run('wn -C notes sync 2>&1'), /wn -C notes quarantine adopt/);
         await lap.run('wn -C notes quarantine adopt --all');
       },
     },
