@@ -113,7 +113,7 @@ const ROUTES: Readonly<Record<string, Route>> = {
   },
   'GET deleted': ({ live, repository }) => live.read(() => loadDeletedFiles(repository.replica)),
   'POST deleted/*/restore': (session, { id }) => restoreDeletedFile(session, id),
-  'GET conflicts': ({ live, repository }) => live.read(() => loadConflicts(repository.replica)),
+  'GET conflicts': (session) => session.live.read(() => loadConflicts(session)),
   'POST conflicts/*': resolve,
   'GET work': work,
   'GET jobs/*/steps': ({ group }, { id: name }) => loadJobSteps(group, name),
@@ -261,8 +261,12 @@ async function board(
   return live.read(() => loadBoard(repository, files, by, filter));
 }
 
-function card({ live, repository }: BoardSession, id: string): Promise<api.Card> {
-  return live.read(() => loadCard(repository, id));
+function card(session: BoardSession, id: string): Promise<api.Card> {
+  return session.live.read(async () => {
+    const shown = loadCard(session.repository, id);
+    const { items } = await loadConflicts(session, [shown.path]);
+    return { ...shown, conflicts: items.map(({ conflict }) => conflict) };
+  });
 }
 
 async function links(
@@ -322,13 +326,13 @@ async function undo(session: BoardSession, { id, body }: RouteRequest): Promise<
 }
 
 async function resolve(
-  { live, repository }: BoardSession,
+  session: BoardSession,
   { id, body }: RouteRequest,
 ): Promise<api.UndoableResult> {
   const { key, keep } = expectObject(body);
   if (keep !== 'mine' && keep !== 'theirs' && keep !== 'both') throw malformed('keep');
   const options = { key: expectText(key, 'key'), keep } as const;
-  const outcome = await live.commit(() => resolveConflict(repository, id, options));
+  const outcome = await session.live.commit(() => resolveConflict(session, id, options));
   return { commit: commitIdOrNull(outcome) };
 }
 

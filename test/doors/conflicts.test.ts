@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { shareFolder } from '../world/folders/devices.js';
 import { inWorld } from '../world/load.js';
 import type { SimMachine, SimWorld } from '../world/world.js';
+import { DOORS } from './doors.js';
 
 interface Pair {
   readonly world: SimWorld;
@@ -152,6 +153,53 @@ describe('each view and each answer', () => {
         assert.deepEqual(left.map(({ path }) => path).sort(), refused.sort());
       }));
   }
+});
+
+describe('a lost race', () => {
+  it('shows a committed edit by its place in the status, in the file and on the board', () =>
+    withPair(async ({ ann, ben }) => {
+      ann.write('a.md', asText('new'));
+      await ann.ok('commit');
+      await ben.ok('sync');
+      ben.write('a.md', asText('lost'));
+      await ben.ok('commit', '-m', 'deal');
+      for (const text of [asText('won'), `${asText('won')}\nMore.\n`]) {
+        ann.write('a.md', text);
+        await ann.ok('commit', '--strong');
+        await ben.run('sync');
+        await ann.run('sync');
+      }
+      assert.equal((await ben.ok('status')).conflicts, 0);
+      assert.match(await ben.text('status'), /a.md: your committed edit has lost a race/);
+      await ben.run('schedule', 'run', '--commit');
+      assert.match(ben.read('WN-CONFLICTS.md'), /a.md, line 3/);
+      const board = await DOORS.board(ben);
+      try {
+        const [{ id, conflict }] = (await board.ask('GET', 'conflicts')).items;
+        assert.equal(conflict.about, 'line 3');
+        assert.deepEqual((await board.ask('GET', `cards/${id}`)).conflicts, [conflict]);
+        await board.ask('POST', `conflicts/${id}`, { key: conflict.key, keep: 'mine' });
+      } finally {
+        await board.close();
+      }
+      assert.equal(ben.read('a.md'), `${asText('lost')}\nMore.\n`);
+    }));
+
+  it('is decided in the conflicts file, or by its kind', () =>
+    withPair(async (pair) => {
+      const { ben } = pair;
+      await clash(pair, asText, '--strong');
+      await ben.run('schedule', 'run', '--commit');
+      const page = ben.read('WN-CONFLICTS.md');
+      assert.match(page, /lost[^]*won[^]*wn commit --strong deal0.md/);
+      ben.write('WN-CONFLICTS.md', page.replace('[ ] Keep both', '[x] Keep both'));
+      await ben.ok('conflicts', 'deal1.md', '--field', 'text', '--resolve', 'theirs');
+      assert.deepEqual(
+        PATHS.slice(0, 3).map((path) => valuesIn(ben.read(path))),
+        ['lost won', 'won', 'lost'],
+      );
+      assert.doesNotMatch(ben.read('WN-CONFLICTS.md'), /deal[01]\.md/);
+    }));
 });
 
 describe('a strong commit that has lost', () => {

@@ -117,7 +117,7 @@ async function mcp(machine: Machine): Promise<McpDoor> {
 }
 
 export interface BoardDoor extends Door {
-  ask(method: string, route: string): Promise<Json>;
+  ask(method: string, route: string, body?: object): Promise<Json>;
 }
 
 /** Without its background sync, which would hide an action that sends nothing. */

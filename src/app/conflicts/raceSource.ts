@@ -3,7 +3,6 @@ import { nonEmpty } from '../../core/collections.js';
 import type { CommitOutcome } from '../../tree/commit/commitTypes.js';
 import { listConflicts } from '../../tree/conflicts/conflicts.js';
 import {
-  listCommittedDisputes,
   listDisputes,
   winnerOf,
   withoutDisputed,
@@ -20,7 +19,7 @@ import {
   type RememberedCommit,
 } from '../strong/rememberedCommits.js';
 import { takenNumberHint, takenNumbersAmong } from '../strong/lostRaces.js';
-import { resolveDisputes } from '../strong/resolveRaces.js';
+import { resolveDisputes, warnOfUnseen } from '../strong/resolveRaces.js';
 import { NOTHING_COMMITTED } from '../strong/strongCommit.js';
 import {
   isSelected,
@@ -29,24 +28,23 @@ import {
   type SourceConflict,
   type ResolvedResult,
 } from './conflictSource.js';
+import { listRaces } from './openConflicts.js';
 
 type ListedDispute = SourceConflict<ConflictResult> & { readonly dispute: RaceDispute };
 
 export const LOST_RACES: ConflictSource<ListedDispute> = {
   async list(request) {
-    const { own, replica } = request.repository;
-    const under = [request.path];
-    const disputes = [
-      ...(await listDisputes(own, under)),
-      ...(await listCommittedDisputes(own, under)),
-    ];
+    const { replica } = request.repository;
+    const disputes = await listRaces(request.repository, [request.path]);
     const taken = await takenNumbersAmong(replica, disputes);
     return disputes.flatMap((dispute) => {
       const number = taken.find((each) => each === dispute);
       const hint = number && { hint: takenNumberHint(number) };
       const result = { ...disputeResult(replica, dispute), ...hint };
       const authors = { shown: [replica.device], hidden: [winnerOf(replica, dispute).author] };
-      return isSelected(request, result) ? { result, authors, dispute } : [];
+      // `--field` also takes the kind of a place that is in no field.
+      const field = result.field ?? result.kind;
+      return isSelected(request, { ...result, field }) ? { result, authors, dispute } : [];
     });
   },
 
@@ -61,7 +59,8 @@ export const LOST_RACES: ConflictSource<ListedDispute> = {
     const meant = listed.filter(isMeant).map(({ dispute }) => dispute);
     const disputes = conflictsForChoice(choice, meant);
     const lost = await readRememberedCommits(repository);
-    await resolveDisputes(context, repository, disputes, choice);
+    await resolveDisputes(repository, disputes, choice);
+    await warnOfUnseen(context, repository, disputes, choice);
     return afterDisputes(request, disputes, lost);
   },
 };

@@ -6,12 +6,8 @@ import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { readLostNotes } from '../../tree/commit/lostNotes.js';
 import { rivalWrites } from '../../tree/conflicts/authorsSide.js';
-import { listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
-import {
-  listCommittedDisputes,
-  listDisputes,
-  withoutDisputed,
-} from '../../tree/conflicts/disputes.js';
+import type { Conflict } from '../../tree/conflicts/conflicts.js';
+import { withoutDisputed } from '../../tree/conflicts/disputes.js';
 import { resolveConflicts } from '../../tree/conflicts/resolve.js';
 import { commitResult, notUndonePartResult } from '../results/committed.js';
 import { conflictFieldName, conflictResult, type ConflictResult } from '../results/conflict.js';
@@ -22,18 +18,15 @@ import {
   type ConflictSource,
   type SourceConflict,
 } from './conflictSource.js';
+import { listOpenConflicts } from './openConflicts.js';
 
 export const SHARED_CONFLICTS: ConflictSource<SourceConflict<ConflictResult>> = {
   async list(request) {
-    const { own, replica } = request.repository;
+    const { replica } = request.repository;
     const authorsOf = (stamps: readonly Stamp[]): DeviceId[] =>
       stamps.map((at) => authorAt(request, at));
     const under = request.path ? [request.path] : undefined;
-    const disputes = [
-      ...(await listDisputes(own, under)),
-      ...(await listCommittedDisputes(own, under)),
-    ];
-    const conflicts = withoutDisputed(replica, listConflicts(replica, under), disputes);
+    const { shared: conflicts } = await listOpenConflicts(request.repository, under);
     const reopened = [...readLostNotes(replica).values()].filter(({ isReopened }) => isReopened);
     const unanswered = new Set(withoutDisputed(replica, conflicts, reopened));
     return conflicts.filter(matcherOf(request)).map((conflict) => {

@@ -3,10 +3,11 @@ import { nextStepOf, adviceOf } from '../../core/errors.js';
 import { unfinished } from '../../core/hints/commandName.js';
 import { INNER_REPOSITORY, repositoryFinder } from '../../core/innerRepository.js';
 import { named, say, type UserText } from '../../core/phrase.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { chunkPlanOf } from '../../repo/upkeep/api.js';
 import { strongChangesAmong } from '../../tree/conflicts/strongChanges.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
+import { ownOverruledCommits, readLostNotes } from '../../tree/commit/lostNotes.js';
 import {
   isBelowAnyFolder,
   matchesPathFilter,
@@ -99,6 +100,7 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
     ...(changes.length > 0 ? changeFindings(files, work.followed.name === null) : []),
     ...(failure === null ? [] : [failedCommitFinding(failure)]),
     ...leftOut.filter(({ kind }) => hasRight || kind !== 'denied').map(outsideCommitFinding),
+    ...lostEditFindings(repository),
     ...ambiguous.map((path) =>
       finding('ambiguous_move', {
         subject: path,
@@ -115,6 +117,17 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
     }),
     ...(files.waiting.length > 0 ? unwrittenFindings(repository, files) : []),
   ];
+}
+
+/** Committed edits that have lost a race, and that no shared conflict counts any more. */
+function lostEditFindings({ replica }: Repository): readonly CopyFinding[] {
+  return [...readLostNotes(replica).values()].flatMap(({ node, isReopened }) => {
+    const path = replica.view.pathOf(node);
+    if (isReopened || path === null || ownOverruledCommits(replica, node)) return [];
+    const message = say`${named(path)}: your committed edit has lost a race`;
+    const repair = say`see both versions: ${wn('conflicts', [workspacePath(path)])}`;
+    return finding('conflicts', { subject: path, message, repair });
+  });
 }
 
 const LEFT_OUT_REPAIR = say`remove that cause and run ${wn('commit')}, or name the path in .wnignore`;

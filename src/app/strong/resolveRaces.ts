@@ -20,7 +20,6 @@ const UNSEEN_NAMED_MAX = 10;
 
 /** Commits none of the changes. Throws `conflict` for a choice that keeps a taken number. */
 export async function resolveDisputes(
-  context: Context,
   { own, replica }: Repository,
   disputes: readonly RaceDispute[],
   choice: ConflictChoice,
@@ -39,6 +38,14 @@ export async function resolveDisputes(
   }
   await decideDisputes(own, disputes, choice);
   await endOwnLostEdits(own, disputes);
+}
+
+export async function warnOfUnseen(
+  context: Context,
+  { replica }: Repository,
+  disputes: readonly RaceDispute[],
+  choice: ConflictChoice,
+): Promise<void> {
   if (['theirs', 'lost', 'both'].includes(choice.take)) return;
   // A sync in the background may have brought further decisions since the user has looked.
   const unseen = disputes.filter(isUnseen);

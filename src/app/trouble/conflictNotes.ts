@@ -23,6 +23,8 @@ export interface ConflictNote {
   readonly conflict: ConflictResult;
   /** True if an automatic commit has closed the conflict. */
   readonly isTypedOver?: true;
+  /** True for a place of a lost race. */
+  readonly isRace?: true;
   /** The files on this device that have the other versions. */
   readonly copies?: readonly string[];
   /** Why the user's last answer had no effect. */
@@ -67,7 +69,7 @@ export function typedOverNotes(
   };
   return closed.flatMap((note): ConflictNote[] => {
     const path = replica.view.pathOf(note.node);
-    if (path === null || !CLOSED_BY_EDITS.has(note.conflict.kind)) return [];
+    if (path === null || note.isRace || !CLOSED_BY_EDITS.has(note.conflict.kind)) return [];
     if (!(note.isTypedOver ?? concernsThisDevice(note)) || isLostTextBack(replica, note)) return [];
     const { key, node, conflict } = note;
     return [{ key, node, conflict: { ...conflict, path }, isTypedOver: true }];

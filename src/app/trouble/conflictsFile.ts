@@ -11,6 +11,8 @@ import { readJsonCache } from '../../sync/remoteFiles.js';
 import { listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
 import { resolveConflicts } from '../../tree/conflicts/resolve.js';
 import { CONFLICTS_FILE } from '../../tree/scan/ignore.js';
+import { listOpenConflicts, listRaces } from '../conflicts/openConflicts.js';
+import { answerRace, noteOfRace } from '../conflicts/shownRaces.js';
 import { withMemberNames, type ConflictResult } from '../results/conflict.js';
 import type { Repository } from '../workspace/repository.js';
 import {
@@ -76,7 +78,8 @@ export async function updateConflictsFile(
   if (repository.work.followed.name !== null) return none;
   if (
     (await storage.size(NOTES_PATH)) === null &&
-    listConflicts(replica).length + listQuestions(repository).length === 0
+    listConflicts(replica).length + listQuestions(repository).length === 0 &&
+    (await listRaces(repository)).length === 0
   )
     return none;
   const release = await storage.lock(LOCK_PATH);
@@ -107,7 +110,10 @@ async function update(repository: Repository, seen?: string): Promise<ConflictsF
   const asked = stored?.questions ?? [];
   const refusals = new Map<string, string>();
   let hasCommitted = false;
-  for (const note of [...unpurged.filter(({ isTypedOver }) => !isTypedOver), ...asked]) {
+  const committed = unpurged.filter(({ isTypedOver, isRace }) => !isTypedOver && !isRace);
+  // From the end, because an answer moves the lines below it.
+  const raced = unpurged.filter(({ isRace }) => isRace).reverse();
+  for (const note of [...raced, ...committed, ...asked]) {
     const isDeleted = text === null && 'subject' in note && isAboutSave(note);
     const answer = isDeleted ? 'keep' : answers.get(note.key);
     if (answer === undefined) continue;
@@ -116,12 +122,20 @@ async function update(repository: Repository, seen?: string): Promise<ConflictsF
     else refusals.set(note.key, refusal);
   }
   const questions = questionNotes(repository, asked, refusals);
-  const conflicts = listConflicts(replica);
-  const open = conflicts.map((conflict): ConflictNote => {
-    const note = noteOf(replica, conflict);
-    const refusal = refusals.get(note.key) ?? before.get(note.key)?.refusal;
-    return { ...note, ...(refusal !== undefined && { refusal }) };
+  const { shared: conflicts, races } = await listOpenConflicts(repository);
+  const ofRaces = races.map((race) => {
+    const note = noteOfRace(replica, race);
+    const earlier = before.get(note.key);
+    // An uncommitted version has the time of the listing, which must not rewrite the file.
+    const isSame = earlier?.conflict.isUncommitted && earlier.conflict.path === race.path;
+    return isSame && !race.commits ? earlier : note;
   });
+  const open = [...conflicts.map((each) => noteOf(replica, each)), ...ofRaces].map(
+    (note): ConflictNote => {
+      const refusal = refusals.get(note.key) ?? before.get(note.key)?.refusal;
+      return { ...note, ...(refusal !== undefined && { refusal }) };
+    },
+  );
   const openKeys = new Set(open.map(({ key }) => key));
   // Deleting the file dismisses what only the file had.
   const isDismissed = ({ key, isTypedOver, conflict }: ConflictNote): boolean =>
@@ -238,6 +252,7 @@ async function decide(
   const { replica, work, own } = repository;
   if ('conflict' in note) {
     const take = answer === 'both' ? answer : sideOf(note.conflict, answer === 'keep');
+    if (note.isRace) return answerRace(repository, note, { take });
     const matches = (each: Conflict): boolean => noteOf(replica, each).key === note.key;
     await resolveConflicts(work, { path: note.conflict.path, matches, choice: { take } }, own);
   } else if (answer !== 'both') {

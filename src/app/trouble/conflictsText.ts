@@ -33,6 +33,9 @@ const INTRODUCTION = [
   'To decide, put an x into one box, like `[x]`, and save. The decision reaches all devices. This page is only on this device, and goes away when all is decided. wn rewrites it, so type nothing else here.',
 ];
 
+const AFTER_RACE =
+  'This choice changes only the file on this device. To send it, repeat your strong commit afterwards. For this file alone, run in this folder:';
+
 export function isConflictsText(text: string): boolean {
   return text.includes(MARK);
 }
@@ -92,8 +95,10 @@ function conflictSection(note: ConflictNote): readonly string[] {
     (path) =>
       `To see the other version, open ${inline(path)}. That copy goes away with this entry, unless you keep, edit or rename it.`,
   );
+  const commit = elsewhere(wn('commit', { strong: true }, [workspacePath(conflict.path)]));
+  const next = note.isRace ? [AFTER_RACE, block(say`${commit}`)] : [];
   return section(note, placeText(conflict), {
-    paragraphs: [...reason, ...paragraphs, ...opening],
+    paragraphs: [...reason, ...paragraphs, ...opening, ...next],
     choices,
   });
 }
@@ -194,7 +199,7 @@ function describe(conflict: ConflictResult): Description {
           keep: place?.keptWaits ? 'Take the change that waits at this place' : keep,
           other: `Take the version by ${taken === undefined ? 'the other device' : author(taken)}`,
           ...(canJoin && { both: 'Keep both' }),
-          ...(kind === 'body' && { both: 'Keep both, as two files' }),
+          ...(kind === 'body' && !conflict.isUncommitted && { both: 'Keep both, as two files' }),
         },
       };
     }

@@ -2,7 +2,6 @@
 import { WnError } from '../../core/errors.js';
 import { parseId, type NodeId } from '../../core/model/ids.js';
 import type { ViewEntry } from '../../repo/view.js';
-import { listConflicts } from '../../tree/conflicts/conflicts.js';
 import { packBase } from '../../tree/snapshot/entry.js';
 import { whyFrontMatterInvalid } from '../../tree/text/invalid.js';
 import { readFields } from '../../tree/text/readFields.js';
@@ -39,15 +38,14 @@ export function fileIsGone(): WnError {
   });
 }
 
-/** Loads a card in full. */
-export function loadCard(repository: Repository, id: string): Card {
+/** Loads a card with its history. */
+export function loadCard(repository: Repository, id: string): Omit<Card, 'conflicts'> {
   const { replica, work } = repository;
   const entry = cardFileById(repository, id);
   const cards = new CardReader(replica, work.schemaInForce());
   return {
     ...readCard(repository, cards, summariseFile(replica, entry)),
     history: loadHistory(replica, entry).entries,
-    conflicts: listConflicts(replica, [entry.path]).map((found) => toCardConflict(replica, found)),
   };
 }
 

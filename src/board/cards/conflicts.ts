@@ -7,11 +7,14 @@ import type { CommitOutcome } from '../../tree/commit/workCopy.js';
 import { listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
 import { commitsOfLateWork } from '../../tree/conflicts/lateWork.js';
 import { resolveConflicts } from '../../tree/conflicts/resolve.js';
+import { listOpenConflicts, type OpenConflicts } from '../../app/conflicts/openConflicts.js';
+import { answerRace, noteOfRace } from '../../app/conflicts/shownRaces.js';
+import { NOTHING_COMMITTED } from '../../app/strong/strongCommit.js';
 import { authorship } from '../../app/results/authorship.js';
 import { conflictFieldName, conflictResult, type LosingValue } from '../../app/results/conflict.js';
 import { countWithNoun } from '../../app/results/counted.js';
-import { sideOf } from '../../app/trouble/conflictNotes.js';
-import type { Repository } from '../../app/workspace/repository.js';
+import { sideOf, type ConflictNote } from '../../app/trouble/conflictNotes.js';
+import type { BoardSession } from './session.js';
 import { filesChangedBy } from './history.js';
 import type {
   CardConflict,
@@ -23,24 +26,59 @@ import type {
 
 const LISTED_MAX = 100;
 
+type Viewer = Pick<BoardSession, 'repository' | 'isGuest'>;
+
+/** A guest gets no lost races, because they concern the folder of the device that runs the board. */
+export async function conflictsFor(
+  { repository, isGuest }: Viewer,
+  under?: readonly string[],
+): Promise<OpenConflicts> {
+  if (isGuest) return { shared: listConflicts(repository.replica, under), races: [] };
+  return listOpenConflicts(repository, under);
+}
+
 /** Also has the conflicts of folders and of deleted files, which no card shows. */
-export function loadConflicts(replica: Replica): ConflictList {
-  const all = listConflicts(replica);
-  const items = all.slice(0, LISTED_MAX).map((found) => ({
-    id: showId(found.node),
-    path: found.path,
-    isThere: replica.view.entryOf(found.node)?.type === 'file',
-    conflict: toCardConflict(replica, found),
-  }));
-  return { items, total: all.length };
+export async function loadConflicts(
+  viewer: Viewer,
+  under?: readonly string[],
+): Promise<ConflictList> {
+  const { replica } = viewer.repository;
+  const { shared, races } = await conflictsFor(viewer, under);
+  const item = ({ node, path }: Pick<Conflict, 'node' | 'path'>, conflict: CardConflict) => ({
+    id: showId(node),
+    path,
+    isThere: replica.view.entryOf(node)?.type === 'file',
+    conflict,
+  });
+  const items = [
+    ...shared.slice(0, LISTED_MAX).map((each) => item(each, toCardConflict(replica, each))),
+    ...races.slice(0, LISTED_MAX).map((each) => item(each, raceOnCard(noteOfRace(replica, each)))),
+  ];
+  return { items, total: shared.length + races.length };
+}
+
+function raceOnCard({ key, conflict }: ConflictNote): CardConflict {
+  const { kind, field, place, mine, theirs, lost, isUncommitted } = conflict;
+  const authors = [place?.keptBy ?? null, lost[0] ?? null];
+  const [own = null, winner = null] = isUncommitted ? authors : authors.toReversed();
+  // A card shows what is committed, which is the winner's version.
+  const sides = [side('theirs', theirs, winner), side('mine', mine, own)];
+  return { key, kind, about: place ? `line ${place.line}` : (field ?? kind), sides, isRace: true };
 }
 
 /** Throws `not_found` if the conflict is no longer open. */
-export function resolveConflict(
-  { replica, work, own }: Repository,
+export async function resolveConflict(
+  viewer: Viewer,
   id: string,
   { key, keep }: ResolveConflictRequest,
 ): Promise<CommitOutcome> {
+  const { replica, work, own } = viewer.repository;
+  const { races } = await conflictsFor(viewer);
+  const race = races.map((each) => noteOfRace(replica, each)).find((note) => note.key === key);
+  if (race !== undefined) {
+    await answerRace(viewer.repository, race, { take: keep });
+    return NOTHING_COMMITTED;
+  }
   const matches = (found: Conflict): boolean =>
     conflictKey(found) === key &&
     [found, ...(found.kind === 'name' ? found.others : [])].some(({ node }) => showId(node) === id);

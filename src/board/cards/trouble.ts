@@ -5,7 +5,7 @@ import { stoppedScheduleFindings } from '../../app/schedule/stoppedSchedule.js';
 import { groupSimilar } from '../../app/findings/mergeEqual.js';
 import type { CopyFinding } from '../../app/findings/finding.js';
 import { showId } from '../../core/model/ids.js';
-import { listConflicts } from '../../tree/conflicts/conflicts.js';
+import { conflictsFor } from './conflicts.js';
 import { invalidSchemaOnDisk } from '../../tree/text/invalid.js';
 import type { Trouble, TroubleItem } from './types.js';
 import { answerQuestion } from '../../app/trouble/answers.js';
@@ -28,8 +28,11 @@ export async function trouble({ live, isGuest }: BoardSession): Promise<Trouble>
   const others = findings.filter((each) => !explains(diagnosis, each));
   // An anchor that is away while others make up for it needs no bar.
   const isShown = diagnosis?.cause !== 'away' || others.length < findings.length;
+  const { shared, races } = await live.read(() =>
+    conflictsFor({ repository: live.repository, isGuest }),
+  );
   const conflicts = await live.read(() =>
-    listConflicts(replica).map(({ node, path }): TroubleItem => {
+    [...shared, ...races].map(({ node, path }): TroubleItem => {
       const isCard = replica.view.entryOf(node)?.type === 'file';
       return { text: `Conflict in ${path}`, ...(isCard && { card: showId(node) }) };
     }),

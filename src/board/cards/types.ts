@@ -319,6 +319,8 @@ export interface CardConflict {
   readonly sides: readonly CardConflictSide[];
   /** For late work: the number of files that it changed. */
   readonly files?: number;
+  /** True for a lost race, where a choice commits nothing. */
+  readonly isRace?: true;
 }
 
 export interface ConflictList {

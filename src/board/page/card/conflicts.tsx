@@ -75,6 +75,9 @@ export function ConflictChoice({ file, conflict, isLocked }: ChoiceProps) {
   return (
     <div class="conflict">
       <h3>{question(conflict)}</h3>
+      {conflict.isRace && (
+        <p>Your choice changes only the file on this device. A strong commit then sends it.</p>
+      )}
       <div class="sides">
         {conflict.sides.map(({ keep, value, by, time }, index) => (
           <div class="side">
@@ -90,7 +93,7 @@ export function ConflictChoice({ file, conflict, isLocked }: ChoiceProps) {
           </div>
         ))}
       </div>
-      {conflict.kind === 'body' && (
+      {conflict.kind === 'body' && !conflict.isRace && (
         <p class="answers">{keepButton('both', 'Keep both, as two files')}</p>
       )}
     </div>
