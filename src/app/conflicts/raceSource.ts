@@ -28,7 +28,7 @@ import {
   type SourceConflict,
   type ResolvedResult,
 } from './conflictSource.js';
-import { listRaces } from './openConflicts.js';
+import { listRaces } from '../trouble/openConflicts.js';
 
 type ListedDispute = SourceConflict<ConflictResult> & { readonly dispute: RaceDispute };
 

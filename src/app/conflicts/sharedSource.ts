@@ -18,7 +18,7 @@ import {
   type ConflictSource,
   type SourceConflict,
 } from './conflictSource.js';
-import { listOpenConflicts } from './openConflicts.js';
+import { listOpenConflicts } from '../trouble/openConflicts.js';
 
 export const SHARED_CONFLICTS: ConflictSource<SourceConflict<ConflictResult>> = {
   async list(request) {

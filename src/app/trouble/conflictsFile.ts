@@ -11,8 +11,8 @@ import { readJsonCache } from '../../sync/remoteFiles.js';
 import { listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
 import { resolveConflicts } from '../../tree/conflicts/resolve.js';
 import { CONFLICTS_FILE } from '../../tree/scan/ignore.js';
-import { listOpenConflicts, listRaces } from '../conflicts/openConflicts.js';
-import { answerRace, noteOfRace } from '../conflicts/shownRaces.js';
+import { listOpenConflicts, listRaces } from './openConflicts.js';
+import { answerRace, noteOfRace } from './shownRaces.js';
 import { withMemberNames, type ConflictResult } from '../results/conflict.js';
 import type { Repository } from '../workspace/repository.js';
 import {

@@ -6,8 +6,8 @@ import type { ConflictChoice } from '../../tree/conflicts/resolve.js';
 import { disputeResult } from '../results/dispute.js';
 import { commitsToRepeat, readRememberedCommits } from '../strong/rememberedCommits.js';
 import { resolveDisputes } from '../strong/resolveRaces.js';
-import type { ConflictNote } from '../trouble/conflictNotes.js';
-import { keyOf } from '../trouble/questions.js';
+import type { ConflictNote } from './conflictNotes.js';
+import { keyOf } from './questions.js';
 import type { Repository } from '../workspace/repository.js';
 import { listRaces } from './openConflicts.js';
 
