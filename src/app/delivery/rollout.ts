@@ -15,9 +15,6 @@ import type { HeldReport } from '../../sync/reports/store.js';
 import { deviceIdAndName, deviceLabel, type DeviceIdAndName } from '../results/authorship.js';
 import { announcements } from './followers.js';
 
-/** A longer search would read old moves for states that no report remembers. */
-const ROLLBACK_PLACES_MAX = 32;
-
 export const OUTCOME_TEXTS: Readonly<Record<DeliveryOutcome, string>> = {
   taken: 'has it',
   pending: 'is working on it',
@@ -47,7 +44,7 @@ export interface Rollout {
   readonly servers: readonly ServerResult[];
   /** Devices that may only read, and have never reported. They may be servers with an earlier wn. */
   readonly unreported: number;
-  /** The newest earlier state that servers took, and none refused. Null if none is known. */
+  /** The state to go back to, by the rule of `rollbackState`. Null if none is known. */
   readonly rollback: string | null;
 }
 
@@ -196,22 +193,26 @@ function countUnreported(replica: Replica, reports: readonly HeldReport[]): numb
   return [...devices].filter((device) => !reported.has(device) && mayOnlyRead(device)).length;
 }
 
+/**
+ * Of the states that the tag first named before its present one, the newest that at least half of the
+ * servers which tried it took. So a second rollback never returns to what the first one undid.
+ */
 function rollbackState(
   replica: Replica,
   servers: readonly TagServer[],
   name: string,
 ): string | null {
-  const wasTakenByAll = new Map<string, boolean>();
+  const votes = new Map<string, number>();
   for (const { state, wasTaken } of servers.flatMap(({ held }) => held?.report.tried ?? []))
-    wasTakenByAll.set(state, wasTaken && wasTakenByAll.get(state) !== false);
-  let [current, left] = [undefined as string | null | undefined, ROLLBACK_PLACES_MAX];
-  for (const { state } of placesOfTag(replica, name)) {
-    if (current === undefined) current = state?.id ?? null;
-    else if (state !== null && state.id !== current && wasTakenByAll.get(statePrefix(state.id)))
-      return showId(state.id);
-    if (--left === 0) break;
+    votes.set(state, (votes.get(state) ?? 0) + (wasTaken ? 1 : -1));
+  const places = Array.from(placesOfTag(replica, name), ({ state }) => state?.id ?? null);
+  let newest: string | null = null;
+  for (const id of new Set(places.toReversed())) {
+    if (id === null) continue;
+    if (id === places[0]) break;
+    if ((votes.get(statePrefix(id)) ?? -1) >= 0) newest = id;
   }
-  return null;
+  return newest === null ? null : showId(newest);
 }
 
 /** What a move to a state should warn of. */
