@@ -16,7 +16,6 @@ import { blockWith, CI_PAGE, guidePage } from './support/ciRecipes.js';
 import { guideCommands } from './support/operator.js';
 
 const SETTINGS_PAGE = guidePage('deploying.md');
-const DEPLOY_SCRIPT = blockWith(CI_PAGE, 'fields.deployed') + blockWith(CI_PAGE, 'live staging');
 const SERVERS = ['web1', 'web2'];
 const CANARY = 'web0';
 /** With five, two jobs that go on to release wait for the lock together. */
@@ -25,9 +24,9 @@ const JOBS_PER_ROUND = rounds(6, 5);
 /** Stands in for nginx. At each reload, it notes the build in the folder that it was given. */
 const NGINX = `#!/bin/sh -e
 [ "$1" = -s ] || exit 0
-cd "$(sed 's/^include //; s|/conf/[^/]*$||' "$HOME/etc/nginx/conf.d/site.conf")"
+cd "$(sed 's/^include //; s|/conf/.*||' "$HOME/etc/nginx/conf.d/site.conf")"
 build=$(sed -n 's/^deployed: //p' counters.md)
-echo "$build $([ "$build" = 0 ] || cat "builds/$build.txt")" >> "$HOME/served"
+echo "$build $([ "$build" = 0 ] || cat site/sha)" >> "$HOME/served"
 `;
 
 interface Round {
@@ -108,7 +107,7 @@ describe('a pipeline that releases to servers', function () {
   async function startJobs(systems: readonly CiSystem[]): Promise<CiJob[]> {
     const started = systems.map((system) => {
       const sha = `commit-${jobs.length}`;
-      jobs.push(new CiJob(join(top, sha), system, sha, { ticket, deployScript: DEPLOY_SCRIPT }));
+      jobs.push(new CiJob(join(top, sha), system, sha, ticket));
       return jobs.at(-1)!;
     });
     await Promise.all(started.map((job) => job.builds()));
@@ -139,8 +138,7 @@ describe('a pipeline that releases to servers', function () {
     const { status } = await job.ended;
     assert.ok(fate === 'fails' ? status === 7 : status !== 0, `the holder ended with ${status}`);
     // The dead job's claim expires after a second, instead of the page's two minutes.
-    if (fate === 'kill')
-      await runAsJob(`wn renew --token ${token} --for 1s --ticket env:WN_TICKET`);
+    if (fate === 'kill') await run(job.sha, `cd state; wn renew --token ${token} --for 1s`);
   }
 
   /** One job holds the lock while four ask for it in a random order. The oldest stays behind. */
@@ -184,7 +182,11 @@ describe('a pipeline that releases to servers', function () {
 
   before(() => {
     fs.mkdirSync(join((top = scratch()), 'bin'));
-    for (const [name, script] of Object.entries({ wn: WN_LAUNCHER, nginx: NGINX }))
+    for (const [name, script] of Object.entries({
+      wn: WN_LAUNCHER,
+      nginx: NGINX,
+      curl: '#!/bin/sh\npwd -P\n',
+    }))
       fs.writeFileSync(join(top, 'bin', name), script, { mode: 0o755 });
   });
 
@@ -240,14 +242,16 @@ describe('a pipeline that releases to servers', function () {
   });
 
   it('goes back by one release from a desk that has missed them all', () =>
-    rollsBackByOne(() => run('desk', `cd site\n${settingsLines('live@{1}')}\nwn sync`)));
+    rollsBackByOne(() => run('desk', 'cd site; wn tag --force live live@{1}; wn sync')));
 
   it('releases again after that', async () => {
     for (const round of played.slice(-2)) await play(round);
   });
 
-  it('goes back by one release with only a ticket', () =>
-    rollsBackByOne(() => runAsJob(blockWith(CI_PAGE, '--get rollback'))));
+  it('goes back by one release with the last job’s script', () => {
+    const { sha, build } = jobs.find((job) => job.build === Math.max(...released))!;
+    return rollsBackByOne(() => run(sha, `cd state; BUILD=${build} ../rollback.sh`));
+  });
 
   it('has given no number twice', () => {
     assert.equal(new Set(jobs.map(({ build }) => build)).size, played.length * JOBS_PER_ROUND);

@@ -21,7 +21,7 @@ import { GitHubJob } from '../support/gitHubJob.js';
 type Env = Readonly<Record<string, string>>;
 
 const SET_UP = blockWith(CI_PAGE, 'wn anchors add');
-const GUARD = blockWith(CI_PAGE, 'fields.deployed');
+const GUARD = blockWith(CI_PAGE, 'WN_TICKET --get fields.deployed');
 const TOKEN = 's3cret';
 
 /** Fails if another job deploys at the same time. */

@@ -8,7 +8,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { eventually, textOf } from '../../support/anchor.js';
 import { environment, finished, ROOT, type Finished } from '../../support/program.js';
-import { gitHubStep, gitLabStep } from './ciRecipes.js';
+import { blockWith, CI_PAGE, gitHubStep, gitLabStep } from './ciRecipes.js';
 
 export const WAIT_MS = 600_000;
 
@@ -21,7 +21,7 @@ command=$1
 shift
 case $command in
   anchors | new | renew | set | show | tag) set -- "$@" --timeout 120s ;;
-  claim) set -- --timeout 120s "$@"; echo $$ > claim.pid ;;
+  claim) set -- --timeout 120s "$@"; echo $$ > "$HOME/claim.pid" ;;
 esac
 exec '${process.execPath}' '${ROOT}/bin/wn.js' "$command" "$@"
 `;
@@ -43,21 +43,29 @@ export class CiJob {
     private readonly checkout: string,
     private readonly system: CiSystem,
     readonly sha: string,
-    { ticket, deployScript }: { readonly ticket: string; readonly deployScript: string },
+    ticket: string,
   ) {
-    fs.mkdirSync(join(checkout, 'ci'), { recursive: true });
+    for (const folder of ['ci', 'dist']) fs.mkdirSync(join(checkout, folder), { recursive: true });
     for (const [path, script] of Object.entries({
       'ci/wn': WN_LAUNCHER,
       'build.sh': stageScript('build'),
       'test.sh': stageScript('test'),
-      'deploy.sh': deployScript,
+      'dist/sha': `${sha}\n`,
+      'release.sh': blockWith(CI_PAGE, 'rsync').replace(
+        /^for tag/m,
+        'wn show staging:site/sha > ../build.txt; (cd ..; ./test.sh)\n$&',
+      ),
+      'rollback.sh': blockWith(CI_PAGE, '--expect'),
     }))
       fs.writeFileSync(join(checkout, path), script, { mode: 0o755 });
     const values = { ticket, sha, gitServer: 'https://git.invalid', gitToken: 'unused' };
     const { script, env } = (system === 'GitHub' ? gitHubStep : gitLabStep)(values);
     const PATH = `${checkout}/ci:${process.env['PATH']}`;
     // With anchors, the page needs no credential helper.
-    this.shell = spawn('bash', ['-eo', 'pipefail', '-c', script.replace(/^git config .*/m, '')], {
+    const lines = script
+      .replace(/^git config .*/m, '')
+      .replace(/^.*wn claim .*/m, blockWith(CI_PAGE, '../release.sh'));
+    this.shell = spawn('bash', ['-eo', 'pipefail', '-c', lines], {
       cwd: checkout,
       env: environment({ ...env, PATH, CI: 'true', HOME: checkout, TMPDIR: checkout }),
       detached: true,
@@ -100,7 +108,7 @@ export class CiJob {
     await this.ended;
   }
 
-  /** The file that `deploy.sh` has read at the tag, and given to the test. */
+  /** The file that `release.sh` has read at the tag, and given to the test. */
   get tested(): string {
     return this.read('build.txt');
   }

@@ -1,9 +1,8 @@
 /** A job's answer is true on each route: at anchors, from a summary, and in a temporary copy. */
 import assert from 'node:assert/strict';
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Json } from '../../commands/machine.js';
-import { ROOT } from '../../support/program.js';
 import { ALL_ROUNDS } from '../../support/seed.js';
 import { inWorld } from '../load.js';
 import type { SimWorld } from '../world.js';
@@ -374,13 +373,15 @@ describe('a copy that moves a tag to where a tag has been', () => {
     }));
 });
 
-describe('the guide’s recipe for a release', () => {
-  const page = readFileSync(join(ROOT, 'docs/guide/ci.md'), 'utf8');
-  const section = /^## Release and roll back$.*?^## /ms.exec(page)?.[0] ?? '';
-  const lines = section.replaceAll('$BUILD', '7').match(/(?<=^|=\$\()wn .*(?= --ticket)/gm) ?? [];
-  const commands = lines.map((line) =>
-    (line.match(/"[^"]*"|\S+/g) ?? []).slice(1).map((word) => word.replace(/["']/g, '')),
-  );
+describe('a script that releases with only a ticket', () => {
+  const commands = [
+    'tag --force staging',
+    'show staging:builds/7.txt',
+    'tag --force canary staging --wait 5m',
+    'tag --force live staging --strong -m build --wait 5m',
+    'tag --show live --get rollback',
+    'tag --force live $good --wait 5m',
+  ].map((line) => line.split(' '));
 
   it('releases what it has read, stops at the canary, and goes back to what the servers took', () =>
     inWorld(async (world) => {
