@@ -129,6 +129,7 @@ export const OTHER_SECTIONS: readonly Section[] = [
       ['NAME_CHARS_MAX', 'the name of a member'],
       ['MEMBER_KEYS_MAX', 'devices of a member'],
       ['DEVICE_LOGS_MAX', 'copies, ever, that commit with one device key'],
+      ['PLACES_PER_DEVICE_MAX', 'servers, ever, that report with one device key'],
       ['CAP_DEPTH_MAX', 'capabilities in a chain'],
       ['CAP_FIELDS_MAX', 'fields that a right names'],
       ['TICKET_BYTES_MAX', 'a ticket'],

@@ -141,6 +141,21 @@ tests:
               summary: servers of w have failed at a release
               repair: 'on a member: wn sync, then wn status'
 
+  # A server that answers a moment later gives no alert.
+  - interval: 1m
+    input_series:
+      - series: wn_anchor_findings{instance="a1",workspace="w",kind="server_silent"}
+        values: 1 0 2 2 2
+    alert_rule_test:
+      - { alertname: WnServerSilent, eval_time: 3m }
+      - alertname: WnServerSilent
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { severity: warning, workspace: w }
+            exp_annotations:
+              summary: servers of w have not answered a release for an hour
+              repair: 'on a member: wn sync, then wn status'
+
   # One silent peer is enough.
   - interval: 1m
     input_series:

@@ -66,6 +66,14 @@ groups:
           summary: 'servers of {{ $labels.workspace }} have failed at a release'
           repair: 'on a member: wn sync, then wn status'
 
+      - alert: WnServerSilent
+        expr: max by (workspace) (wn_anchor_findings{kind="server_silent"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'servers of {{ $labels.workspace }} have not answered a release for an hour'
+          repair: 'on a member: wn sync, then wn status'
+
       - alert: WnAnchorLags
         expr: max without (peer) (wn_anchor_peer_sync_age_seconds) > 60
         for: 5m

@@ -26,7 +26,8 @@ import { awaitedConflict } from '../../tree/hold/heldFiles.js';
 import { readUnwrittenRecord } from '../../tree/write/unwrittenRecord.js';
 import type { Repository } from '../workspace/repository.js';
 import type { Context } from '../workspace/context.js';
-import { announceFollowedTag, placeOf } from './followers.js';
+import { announceFollowedTag } from './followers.js';
+import { placeOf, placeOn } from './place.js';
 
 type Facts = Pick<ServerReport, 'tag' | 'move' | 'outcome'> & { readonly showsMove: boolean };
 
@@ -72,7 +73,8 @@ export async function tryAnnounce(
 
 function lastOwnReport(repository: Repository): SignedReport | null {
   const { replica } = repository;
-  return reportStoreOf(replica).of(replica.device, placeOf(repository))?.report ?? null;
+  const at = (place: string) => reportStoreOf(replica).of(replica.device, place)?.report;
+  return at(placeOf(repository)) ?? at(placeOn(null, repository)) ?? null;
 }
 
 /** Leaves out the output of a hook and the text of errors, which may have secrets of this machine. */
@@ -107,7 +109,14 @@ async function ownReport(
   for (;;) {
     const last = lastOwnReport(repository);
     const next = nextReport(repository, facts, last);
-    if (last !== null && saySame(last, next)) return reportStoreOf(replica).putOwn(last);
+    if (last?.place === next.place && saySame(last, next))
+      return reportStoreOf(replica).putOwn(last);
+    if (signer !== null && last !== null && last.place !== next.place) {
+      // Ends the row from before an upgrade. As a collected report, it goes to whoever answers.
+      const ended = { ...nextReport(repository, NO_SERVER, last), place: last.place };
+      const { bytes } = signReport(replica.ws, ended, signer);
+      reportStoreOf(replica).take({ bytes, ageMs: 0, from: replica.device, isFromCaller: false });
+    }
     if (signer !== null) return reportStoreOf(replica).putOwn(signReport(replica.ws, next, signer));
     // Another session may report while the key is being read.
     signer = await repository.signer().catch(rethrowIfBug);

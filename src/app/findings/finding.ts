@@ -48,6 +48,7 @@ const KINDS = {
   in_use: { check: 'files', level: 'warning', holdsWork: true },
   unwritten: { check: 'files', level: 'problem', holdsWork: true },
   unwritten_elsewhere: { check: 'files', level: 'problem', holdsWork: true },
+  server_silent: { check: 'files', level: 'warning', holdsWork: false },
   missing_content: { check: 'files', level: 'problem', holdsWork: true },
   conflicts: { check: 'files', level: 'warning', holdsWork: true },
   typed_over: { check: 'files', level: 'warning', holdsWork: false },

@@ -71,13 +71,14 @@ export async function liveFindings(
 
 export async function readStoredStatus(repository: Repository): Promise<StoredStatus> {
   const { replica } = repository;
-  const { elsewhere, failedServers } = await readTroubleElsewhere(repository);
+  const { elsewhere, failedServers, silentServers } = await readTroubleElsewhere(repository);
   return {
     ...(await readHistoryStatus(replica)),
     conflicts: countConflicts(replica),
     remotes: await remoteStatuses(replica),
     ...(elsewhere.length > 0 && { elsewhere }),
     ...(failedServers.length > 0 && { failedServers }),
+    ...(silentServers.length > 0 && { silentServers }),
     ...(await backgroundStatus(repository)),
   };
 }

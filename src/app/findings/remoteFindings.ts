@@ -56,7 +56,7 @@ export function remoteFindings(
  * or one bad release would fail the checks of all others, and make each of them send mail.
  */
 export function elsewhereFindings(
-  { elsewhere = [], failedServers = [] }: Partial<Elsewhere>,
+  { elsewhere = [], failedServers = [], silentServers = [] }: Partial<Elsewhere>,
   isServer: boolean,
 ): readonly CopyFinding[] {
   const found = (subject: string, message: UserText, repair: UserText, counts: boolean) => ({
@@ -80,6 +80,13 @@ export function elsewhereFindings(
           : say`${wn('status', { C: null })} there shows the repair; for all servers: ${wn('tag', { show: true }, [tag])}`;
       return found(name, failedServerText(server), repair, tag !== null);
     }),
+    ...silentServers.map(({ name, tag }) =>
+      finding('server_silent', {
+        subject: name,
+        message: say`${named(name)} hasn’t answered a move of ${tag} for over an hour`,
+        repair: say`check that it runs and syncs; for all servers: ${wn('tag', { show: true }, [tag])}`,
+      }),
+    ),
   ];
 }
 

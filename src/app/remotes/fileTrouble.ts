@@ -11,8 +11,9 @@ import { isFailure } from '../../sync/reports/format.js';
 import { reportStoreOf } from '../../sync/reports/store.js';
 import { awaitedConflict } from '../../tree/hold/heldFiles.js';
 import { failedServers, failedServerText, type FailedServer } from '../delivery/failedServers.js';
-import { placeOf } from '../delivery/followers.js';
+import { placeOf } from '../delivery/place.js';
 import { hasRight } from '../delivery/rollout.js';
+import { knownSilentServers, type SilentServer } from '../delivery/silentServers.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
 import { countWithNoun } from '../results/counted.js';
 import { rethrowIfBug } from '../../core/errors.js';
@@ -45,6 +46,7 @@ export interface Elsewhere {
   readonly elsewhere: readonly TroubleElsewhere[];
   /** Without the remotes in `elsewhere`. */
   readonly failedServers: readonly Omit<FailedServer, 'device'>[];
+  readonly silentServers: readonly SilentServer[];
 }
 
 /** What other copies have last said. Leaves out removed remotes and former members. */
@@ -73,6 +75,7 @@ export async function readTroubleElsewhere(repository: Repository): Promise<Else
   return {
     elsewhere,
     failedServers: failed.flatMap(({ device, ...server }) => (listed.has(device) ? [] : server)),
+    silentServers: await knownSilentServers(replica),
   };
 }
 

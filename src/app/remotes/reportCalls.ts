@@ -1,10 +1,12 @@
 /** The calls that a copy makes only for reports: to send its own after the hook, or to fetch all. */
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { followedTagName, type Remote } from '../../repo/config/api.js';
+import { isRunner } from '../../repo/introduction.js';
 import { advertisedLogHeads } from '../../repo/runs.js';
 import { reportStoreOf } from '../../sync/reports/store.js';
 import { SharedReplica } from '../../sync/shared.js';
-import { ownDelivery } from '../delivery/ownReport.js';
+import { isServer, ownDelivery } from '../delivery/ownReport.js';
+import { checkSilentServers } from '../delivery/silentServers.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { pushUnsentCommits } from './catchUp.js';
@@ -52,9 +54,10 @@ export function fetchReports(
   context: Context,
   repository: Repository,
   withinMs: number,
+  among: readonly Remote[] = repository.replica.config.remotes,
 ): Promise<boolean> {
-  const { replica, location } = repository;
-  const remotes = replica.config.remotes.filter((remote) => {
+  const { location } = repository;
+  const remotes = among.filter((remote) => {
     const { canFollow = false, folder = null } = endpointOrNull(remote, location.root) ?? {};
     return canFollow || folder !== null;
   });
@@ -62,6 +65,21 @@ export function fetchReports(
     const calls = remotes.map((remote) => callForReports(context, repository, remote, withinMs));
     return (await Promise.all(calls)).includes(true);
   });
+}
+
+/** Call it after a sync, with the names of the remotes that have answered. A failure is no error. */
+export async function askAboutSilentServers(
+  context: Context,
+  repository: Repository,
+  answered: readonly string[],
+): Promise<void> {
+  const { replica } = repository;
+  const remotes = replica.config.remotes.filter(
+    ({ name }) => answered.includes(name) && remotesReportedTo(repository).get(name)?.knowsReports,
+  );
+  if (remotes.length === 0 || isServer(repository) || isRunner(replica)) return;
+  const fetchAll = () => fetchReports(context, repository, CALL_MS, remotes);
+  await checkSilentServers(replica, fetchAll).catch(rethrowIfBug);
 }
 
 /** For a server that has just joined, or that only pulls. Without this, no wait would know of it. */

@@ -5,6 +5,7 @@ import type { Clock } from '../../core/ports.js';
 import { metricLabel, type FindingCounts } from '../../node/net/metrics.js';
 import type { Replica } from '../../repo/replica.js';
 import { failedServers } from '../delivery/failedServers.js';
+import { silentServers } from '../delivery/silentServers.js';
 import type { FindingKind } from '../findings/finding.js';
 import { historyFindings, readHistoryStatus } from '../findings/historyFindings.js';
 import { anchorTicketFindings, runnerTicketFindings } from '../findings/ticketFindings.js';
@@ -23,6 +24,7 @@ export const ALERT_KINDS = [
   'draws_stopped',
   'ticket_expired',
   'unwritten_elsewhere',
+  'server_silent',
 ] as const satisfies readonly FindingKind[];
 
 /** A host may have thousands of workspaces, so a scrape opens only this many of the closed ones. */
@@ -89,7 +91,12 @@ export class AnchorFindings {
       ...anchorTicketFindings(replica, replica.device, 'this anchor'),
       ...(await runnerTicketFindings(replica)),
     ];
-    const ofServers = (await failedServers(replica)).map(() => 'unwritten_elsewhere' as const);
+    const ofServers = [
+      ...(await failedServers(replica)).map(() => 'unwritten_elsewhere' as const),
+      ...(await silentServers(replica, replica.ports.clock.wallMs())).map(
+        () => 'server_silent' as const,
+      ),
+    ];
     return [...(await this.voteKinds(replica)), ...found.map(({ kind }) => kind), ...ofServers];
   }
 

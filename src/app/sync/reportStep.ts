@@ -26,6 +26,7 @@ import {
   type Gap,
 } from '../remotes/gaps.js';
 import { readTroubleElsewhere, undeliveredAtText } from '../remotes/fileTrouble.js';
+import { askAboutSilentServers } from '../remotes/reportCalls.js';
 import { noteGapsSince } from '../remotes/remotes.js';
 import { type Repository } from '../workspace/repository.js';
 import { refusedCommitsText } from '../results/refusedCommits.js';
@@ -55,6 +56,7 @@ export async function reportSync(
 ): Promise<Outcome<SyncResult>> {
   const { remotes, lan, exchanged, committed, received } = exchange;
   const { ends, verdict, asked: _asked, notes: exchangeNotes, takenIn, ...rest } = exchanged;
+  await askAboutSilentServers(context, repository, verdict.answered);
   const disputes = await listDisputes(repository.work);
   const disputed = new Set(disputes.map(({ path }) => path));
   const found = await noticesOfSync(context, repository, options, exchange);

@@ -36,6 +36,7 @@ const LIMITS: Partial<Record<FindingKind, LineLimit>> = {
   unwritten: UNWRITTEN,
   missing_content: UNWRITTEN,
   unwritten_elsewhere: OF_DEVICES,
+  server_silent: OF_DEVICES,
   future_commits: OF_DEVICES,
   pending: OF_DEVICES,
 };

@@ -13,7 +13,7 @@ import { decodeReport, isSignedByServer, type SignedReport } from './format.js';
 
 const FOLDER = 'reports';
 /** A device can sign reports for any number of places, and must not fill an anchor with them. */
-export const PLACES_PER_DEVICE_MAX = 16;
+export const PLACES_PER_DEVICE_MAX = 1_024;
 /**
  * A report's age leaves out the time on the wire. So smaller gains aren't passed on, or a report that
  * circles among anchors would stay young for ever.

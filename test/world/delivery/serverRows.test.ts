@@ -1,0 +1,50 @@
+/** Which servers have a row, and who sees one that doesn't answer. */
+import assert from 'node:assert/strict';
+import { SYSTEM } from '../../../src/node/system/current.js';
+import { inWorld } from '../load.js';
+import { startSite, verdictOf } from './site.js';
+
+describe('a server', () => {
+  const { id } = SYSTEM.machine;
+  afterEach(() => void Object.assign(SYSTEM.machine, { id }));
+
+  it('keeps one row when its place begins to include the machine id', () =>
+    inWorld(async (world) => {
+      Object.assign(SYSTEM.machine, { id: () => null });
+      const { addServer, release, job } = await startSite(world, 1);
+      const web = await addServer('web');
+      Object.assign(SYSTEM.machine, { id: () => 'one' });
+      await release('v2');
+      await web.ok('sync');
+      assert.deepEqual(verdictOf(await job('--show', 'live', '--wait', '2s')), [
+        0,
+        'web delivered taken',
+      ]);
+    }));
+
+  it('shows after an hour without an answer, also if the tag has moved again', () =>
+    inWorld(async (world) => {
+      const { desk, addServer, release } = await startSite(world, 1);
+      const [web1, web2] = [await addServer('web1'), await addServer('web2')];
+      const seen = async () => {
+        await desk.ok('sync');
+        await desk.ok('status', '--check');
+        const page = await world.network.statusPage('a1', '/metrics');
+        const texts = (await desk.text('status')) + (await desk.run('doctor')).text;
+        return [
+          /kind="server_silent"} (\d+)/.exec(page)![1],
+          ...(texts.match(/web\d(?= hasn’t answered)/g) ?? []),
+        ];
+      };
+      await release('v2');
+      await web1.ok('sync');
+      world.jump(50 * 60_000);
+      assert.deepEqual(await seen(), ['0']);
+      await release('v3');
+      world.jump(15 * 60_000);
+      assert.deepEqual(await seen(), ['1', 'web2', 'web2']);
+      await web2.ok('sync');
+      await world.advance(1_000);
+      assert.deepEqual(await seen(), ['0']);
+    }));
+});
