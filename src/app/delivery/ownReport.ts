@@ -3,8 +3,7 @@
  * publisher and the hook have recorded, so that any process can report it, and at any moment.
  */
 import { rethrowIfBug, unlessDamaged, WnError, type ErrorCode } from '../../core/errors.js';
-import { saysDiskIsFull } from '../../core/model/room.js';
-import { printText, printTextsIn } from '../../core/phrase.js';
+import { printTextsIn } from '../../core/phrase.js';
 import { followedTagName, settingOf } from '../../repo/config/api.js';
 import { isRunner } from '../../repo/introduction.js';
 import { findTag } from '../../repo/tags/api.js';
@@ -83,9 +82,10 @@ function ownFileTrouble(repository: Repository): FileTrouble | null {
   const writesFiles = settingOf(config, 'receive.materialise');
   const record = writesFiles ? readUnwrittenRecord(ports.storage) : null;
   const failure = failureText(repository);
+  const { unwritten = [], total = 0 } = record ?? {};
   return record === null && failure === null
     ? null
-    : { unwritten: [], total: 0, failure, ...printTextsIn(record) };
+    : { ...printTextsIn({ unwritten, total }), failure };
 }
 
 function failureText({ arrivals, own }: Repository): string | null {
@@ -199,10 +199,7 @@ function whyUnwritten(
     return updateFailure.code === 'disk_full' ? 'disk_full' : 'unwritten';
   if (written === 'whole') return null;
   if (written === 'unreadable') return 'tag_unreadable';
-  if (written === 'blocked') {
-    const { unwritten = [] } = readUnwrittenRecord(replica.ports.storage) ?? {};
-    return unwritten.some(({ why }) => saysDiskIsFull(printText(why))) ? 'disk_full' : 'unwritten';
-  }
+  if (written === 'blocked') return readUnwrittenRecord(replica.ports.storage)?.code ?? 'unwritten';
   return written === 'lacking' && chunkPlanOf(replica) !== null ? 'disk_full' : 'pending';
 }
 

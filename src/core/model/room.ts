@@ -69,11 +69,6 @@ export function noRoomForFileText(room: Room, bytes: number, wholeBytes = bytes)
   return `${noRoomCause(room.quotaBytes)}; free ${lacking} or more`;
 }
 
-/** For the stored reason why a file wasn't written. */
-export function saysDiskIsFull(why: string): boolean {
-  return why.startsWith(noRoomCause(null));
-}
-
 /** True if `wn` has refused a write itself. The disk can then still take small ones. */
 export function isRefusedForRoom(error: unknown): boolean {
   return hasReason(error, 'reserve', 'quota');

@@ -114,6 +114,7 @@ function begin(
     merged: [] as string[],
     /** Paths that another program changed during this pass. The next pass tries them again. */
     overtaken: [] as string[],
+    withoutRoom: [] as string[],
   };
 }
 
@@ -133,7 +134,8 @@ export async function materialise(
   while (attempts.length < ATTEMPTS && attempts.at(-1)!.overtaken.size > 0);
   for (const { path, why } of held?.reasons ?? []) attempts.at(-1)!.faults.set(path, why);
   const result = resultOf(input, attempts);
-  await saveUnwrittenRecord(input.replica.ports.storage, result.unwritten, result.waiting);
+  const code = attempts.at(-1)!.withoutRoom.size > 0 ? 'disk_full' : undefined;
+  await saveUnwrittenRecord(input.replica.ports.storage, result.unwritten, result.waiting, code);
   return result;
 }
 

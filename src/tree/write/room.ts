@@ -6,7 +6,15 @@ import type { WriteStep } from './plan.js';
 
 /** Returns the steps whose files fit, in their order, and notes a fault for each of the others. */
 export function stepsThatFit(
-  { replica, faults }: { readonly replica: Replica; readonly faults: Map<string, UserText> },
+  {
+    replica,
+    faults,
+    withoutRoom,
+  }: {
+    readonly replica: Replica;
+    readonly faults: Map<string, UserText>;
+    readonly withoutRoom: string[];
+  },
   steps: readonly WriteStep[],
 ): readonly WriteStep[] {
   const room = steps.length === 0 ? undefined : replica.ports.room?.read();
@@ -18,7 +26,10 @@ export function stepsThatFit(
     const bytes = growth + Math.max(0, size - (over?.size ?? 0));
     const fits = bytes === growth || hasRoomFor(room, bytes);
     if (fits) growth = bytes;
-    else faults.set(entry.path, noRoomForFileText(room, bytes));
+    else {
+      faults.set(entry.path, noRoomForFileText(room, bytes));
+      withoutRoom.push(entry.path);
+    }
     return fits;
   });
 }

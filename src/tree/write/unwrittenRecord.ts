@@ -16,6 +16,8 @@ export interface UnwrittenRecord {
   /** The first few. */
   readonly unwritten: readonly SkippedPath[];
   readonly total: number;
+  /** Present if a file had no room, even one that isn't named. */
+  readonly code?: 'disk_full';
 }
 
 export function readUnwrittenRecord(storage: Storage): UnwrittenRecord | null {
@@ -27,6 +29,7 @@ export async function saveUnwrittenRecord(
   storage: Storage,
   faults: readonly SkippedPath[],
   waiting: readonly string[],
+  code?: UnwrittenRecord['code'],
 ): Promise<void> {
   const before = storage.readSync(PATH);
   const paths = new Set(waiting);
@@ -34,7 +37,7 @@ export async function saveUnwrittenRecord(
   const all = [...faults, ...blocked.map((path) => ({ path, why: IN_THE_WAY }))];
   if (all.length === 0) return before === null ? undefined : storage.remove(PATH);
   const unwritten = all.slice(0, SYNC_UNWRITTEN_NAMED_MAX).map(({ path, why }) => ({ path, why }));
-  const bytes = encodeCheckedJson({ unwritten, total: all.length });
+  const bytes = encodeCheckedJson({ unwritten, total: all.length, code });
   if (before !== null && equalBytes(before, bytes)) return;
   await storage.replace(PATH, bytes, false).catch(rethrowIfBug);
 }
