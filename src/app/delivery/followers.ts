@@ -2,11 +2,8 @@
  * Which copies follow a tag. Each says so once, in a commit that changes nothing, so that an anchor
  * knows all servers before any of them has called it (docs/design/reports.md).
  */
-import { realpathSync } from 'node:fs';
 import { concat, fromHex, toHex, utf8 } from '../../core/bytes.js';
 import { getOrInsert } from '../../core/collections.js';
-import { tryOr } from '../../core/errors.js';
-import { hash } from '../../core/model/crypto.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { DeviceId, LogId } from '../../core/model/ids.js';
 import { followedTagName } from '../../repo/config/api.js';
@@ -16,6 +13,7 @@ import type { Replica } from '../../repo/replica.js';
 import { checkSignerOwnsCopy } from '../../repo/rights/api.js';
 import { PLACE_BYTES, serverKey } from '../../sync/reports/format.js';
 import type { Repository } from '../workspace/repository.js';
+import { placeOf } from './place.js';
 
 /** Begins the salt of an announcement, and the place follows. No user's message can pass for one. */
 const SALT_MARK = utf8('serve');
@@ -30,18 +28,7 @@ export interface FollowAnnouncement {
   readonly hlc: Hlc;
 }
 
-const places = new WeakMap<Repository, string>();
 const scanned = new WeakMap<Replica, Map<LogId, readonly [head: string, FollowAnnouncement[]]>>();
-
-/** A copy that is restored or made again in its old folder is the same server as before. */
-export function placeOf(repository: Repository): string {
-  if (!places.has(repository)) {
-    const { root } = repository.location;
-    const path = tryOr(root, () => realpathSync.native(root));
-    places.set(repository, toHex(hash('wn/report-place/1', utf8(path)).subarray(0, PLACE_BYTES)));
-  }
-  return places.get(repository)!;
-}
 
 /** The newest announcement of each server, by `serverKey`. With `device`, only of that device. */
 export function announcements(
