@@ -8,6 +8,7 @@ import {
   type WaitResult,
 } from '../app/delivery/verdict.js';
 import { ConsensusClient } from '../app/group/client.js';
+import { forgetServers, type ForgetResult } from '../app/history/forgetServers.js';
 import type { MovedTag } from '../app/history/moveTag.js';
 import { carryOutTagOrder, type TagOrder } from '../app/history/tagOrder.js';
 import {
@@ -39,7 +40,7 @@ import { revisionArgument } from '../cli/options/revisionArgument.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
 import { renderServers, renderTagDetails, renderTagMoves } from '../cli/render/tag.js';
 
-type TagCommandResult = TagListing | (MovedTag & Partial<Rollout>);
+type TagCommandResult = TagListing | ForgetResult | (MovedTag & Partial<Rollout>);
 
 type Waiter = (wait: ServerWait) => Promise<WaitResult>;
 
@@ -104,7 +105,14 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     'max-lag': Flags.duration({
       dependsOn: ['wait'],
       description:
-        'Don’t wait for servers that have been silent for this long. Choose more than their interval, and at least 1m.',
+        'Don’t wait for servers that have been silent, or without a right, for this long. Choose more than their interval, and at least 1m.',
+    }),
+    forget: Flags.string({
+      multiple: true,
+      helpValue: 'SERVER',
+      exclusive: ['list', 'show', 'wait', 'strong', 'token', 'ticket', ...CHANGING],
+      description:
+        'Take a server off the tag’s list until it reports again, and send that. It ends no right.',
     }),
     ...strongCommitFlags,
     strong: Flags.boolean({
@@ -119,23 +127,37 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     'wn tag --force live live@{1}',
     'wn tag live v1.3 --strong --expect v1.2',
     'wn tag --show live',
+    'wn tag live --forget web2',
     'wn tag --list "v1.*"',
     'wn tag --force live staging --ticket env:WN_TICKET --wait 5m',
   ];
   static override readonly result =
-    '{name, state, previous, changed, commit, device, deviceName, time, msg, level, index?, unchecked?, leftOut?: [{path, kind, why}], refused?: {refusedBy, rollback}}; a list is {items: [{name, state, commit, …, rivals}]}; --show adds {files, problem?, missing, revoked, purged, moves} to such an item; --show and --wait add {servers: [{device, deviceName, status: delivered|failed|waiting|silent, outcome, serves, heardAgoMs}], unreported, rollback}';
+    '{name, state, previous, changed, commit, device, deviceName, time, msg, level, index?, unchecked?, leftOut?: [{path, kind, why}], refused?: {refusedBy, rollback}}; a list is {items: [{name, state, commit, …, rivals}]}; --show adds {files, problem?, missing, revoked, purged, moves} to such an item; --show and --wait add {servers: [{device, deviceName, place?, status: delivered|failed|waiting|silent, outcome, serves, heardAgoMs, endedAgoMs?}], unreported, rollback}; --forget gives {name, forgotten, sentTo, unsent}';
 
   protected async execute(): Promise<Outcome<TagCommandResult>> {
     const { name, rev } = this.args;
-    const { list, show, force, message, expect, wait } = this.flags;
+    const { list, show, force, message, expect, wait, forget } = this.flags;
     const isDelete = this.flags.delete;
     if (
       name === undefined &&
-      (show || force || isDelete || (message ?? expect ?? wait) !== undefined)
+      (show || force || isDelete || (message ?? expect ?? wait ?? forget) !== undefined)
     )
       throw new WnError('usage', 'the tag’s name is missing', {
         hint: say`to list the tags: ${wn('tag')}`,
       });
+    if (name !== undefined && forget !== undefined) {
+      if (rev !== undefined)
+        throw new WnError('usage', `one word too many: ${rev}`, {
+          hint: 'give --forget once for each server',
+        });
+      return forgetServers(
+        this.context,
+        await this.flushedRepository(),
+        name,
+        forget,
+        this.flags.timeout,
+      );
+    }
     if (rev !== undefined && (list || show || isDelete))
       throw new WnError('usage', `one word too many: ${rev}`, { hint: 'name one tag at a time' });
     if (name !== undefined && !list && !show) return this.move(name);
@@ -236,7 +258,10 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
   protected render(result: TagCommandResult, out: TextOutput): void {
     if ('moves' in result) renderTagDetails(result, out);
     else if ('items' in result) this.renderList(result.items, out);
-    else if (!this.context.quiet) {
+    else if (this.context.quiet) return;
+    else if ('forgotten' in result)
+      out.line`took ${result.forgotten.join(', ')} off the servers of ${result.name}`;
+    else {
       out.line`${movedText(result)}`;
       renderServers(result, out);
     }

@@ -297,8 +297,12 @@ export class ReplicaStore implements SyncStore, BundleSource {
     if (proof !== undefined && valid.length === 0) return [proof];
     // Without a valid chain, shows an ended one: a peer that doesn't know of the end still admits
     // this device, and learns of the end in that sync.
-    // A removed device that comes back with an invitation may not know yet that its right has ended.
-    const invited = author.given?.caps.at(-1)?.cap.isMember ? author.given.caps : undefined;
+    // A removed device that comes back with an invitation or a secret may not know yet that its right has ended.
+    const invited = author.given?.caps.some(
+      ({ id, cap }) => cap.isMember && !authority.roster.enrolment(id),
+    )
+      ? author.given.caps
+      : undefined;
     const chain = invited ?? newestOf(valid) ?? author.given?.caps ?? newestOf(all) ?? [];
     const room = CAP_DEPTH_MAX + 1 - chain.length;
     return chain[0] === undefined ? [] : [...authority.roster.linksAbove(chain[0], room), ...chain];

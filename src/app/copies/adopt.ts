@@ -160,7 +160,7 @@ async function joinWith(
   const isOwn = copy !== null && !(await needsTakeOver(context, copy, runnerName !== undefined));
   if (copy !== null) await addSettings(context, copy, settings);
   if (isOwn && !(await isJoinUnfinished(createDiskPorts(context, copy).storage, ticket))) {
-    const renewed = await renewMembership(context, copy, ticket, runnerName);
+    const renewed = await renewMembership(context, copy, ticket, options);
     // An invitation only lets the device in. It must still ask for its enrolment.
     if (!isInvitation(ticket))
       return { ...renewed, ...(await fetchCurrentFiles(context, copy, ticket, options)) };
@@ -179,7 +179,7 @@ async function joinWith(
     for (const remote of remotes)
       sources.push(await sourceOfTicket(context, remote, ticket, settings));
     if (isOwn) return await resumeJoin(context, copy, ticket, sources);
-    if (copy !== null) return await joinWithCopy(context, copy, ticket, sources, runnerName);
+    if (copy !== null) return await joinWithCopy(context, copy, ticket, sources, options);
     const hasStorage = sources.some(({ memory }) => memory !== undefined);
     const key = await deviceKey(context, null);
     const device = toHex(key.publicKey);
@@ -226,10 +226,10 @@ async function joinWithCopy(
   copy: RepositoryLocation,
   ticket: Ticket,
   sources: readonly CopySource[],
-  runnerName: string | undefined,
+  options: JoinOrCloneOptions,
 ): Promise<JoinResult> {
   const note = await takeOverCopy(context, copy);
-  const renewed = await renewMembership(context, copy, ticket, runnerName);
+  const renewed = await renewMembership(context, copy, ticket, options);
   const { workspace, name, path, device } = renewed;
   if (isInvitation(ticket)) {
     const joined = await resumeJoin(context, copy, ticket, sources);

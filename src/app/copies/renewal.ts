@@ -35,6 +35,8 @@ import type { WithGaps } from '../remotes/gaps.js';
 import { loadStorageState, saveStorageState } from '../../sync/storage/memory.js';
 import { endpointOrNull } from '../remotes/endpoint.js';
 import { loadMissingKeySince } from '../remotes/remotes.js';
+import { fetchEnrolment } from './secondJoin.js';
+import type { AddressOptions } from './ticketSources.js';
 import { findWorkspaceInStorage } from './stored.js';
 import { mergeIntoOtherHint } from '../remotes/twoWorkspaces.js';
 import { learnAnchorsOfTicket } from '../remotes/learnedRemotes.js';
@@ -108,14 +110,15 @@ async function workspaceAt(context: Context, location: RepositoryLocation): Prom
 }
 
 /**
- * Works offline. `runnerName` is set for a runner, whose folder may be left from an earlier job. Throws
+ * Works offline, unless the ticket is a member's secret that is newer than this copy's roster.
+ * `runnerName` is set for a runner, whose folder may be left from an earlier job. Throws
  * `denied` for a forged ticket.
  */
 export async function renewMembership(
   context: Context,
   location: RepositoryLocation,
   ticket: Ticket,
-  runnerName?: string,
+  { runnerName, ...addresses }: AddressOptions & { readonly runnerName?: string | undefined },
 ): Promise<MembershipRenewalResult> {
   const key = await deviceKey(context, location);
   const device = toHex(key.publicKey);
@@ -126,9 +129,10 @@ export async function renewMembership(
     const deviceName = runnerName ?? key.name;
     // A runner's capability is the same at each join with one ticket.
     const isKnown = replica.author.joining?.caps.at(-1)?.id === caps.at(-1)?.id;
+    await takeStorageKeys(context, repository, ticket, !isKnown);
+    await fetchEnrolment(context, repository, ticket, { deviceName, caps }, addresses);
     if (!isKnown) await commitCapabilities(repository, { deviceName, caps }, context.lockTimeoutMs);
     await learnAnchorsOfTicket(replica, ticket.addresses);
-    await takeStorageKeys(context, repository, ticket, !isKnown);
     const given = caps.at(-1);
     assert(given !== undefined, 'a ticket that gives nothing');
     const acting = [...replica.authority.actingCaps(device, context.clock.wallMs())];

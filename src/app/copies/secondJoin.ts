@@ -1,31 +1,45 @@
 /** Ends a `wn join` in an existing copy like a first one: with the current files. */
-import type { Ticket } from '../../caps/ticket.js';
+import { isInvitation, type Ticket } from '../../caps/ticket.js';
 import { nonEmpty } from '../../core/collections.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { asTyped, wn } from '../../core/hints/commandLine.js';
-import { say } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
-import type { Config, Remote } from '../../repo/config/api.js';
+import {
+  removeJoinCredentials,
+  writeJoinCredentials,
+  type Config,
+  type JoinCredentials,
+  type Remote,
+} from '../../repo/config/api.js';
 import { WITHOUT } from '../../repo/omittedFolders.js';
 import { saveStorageState } from '../../sync/storage/memory.js';
-import { gapsOfKind, gapsOfRefusal, gapsOfRight, withGaps, type Gap } from '../remotes/gaps.js';
+import {
+  gapsOfKind,
+  gapsOfRefusal,
+  gapsOfRight,
+  withGaps,
+  type Gap,
+  type WithGaps,
+} from '../remotes/gaps.js';
 import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { changeRemotes, deleteRemoteState, withRemote } from '../remotes/remotes.js';
 import { leaveVoidReminder } from '../remotes/voidReminder.js';
-import { adoptedFilesResult } from '../results/adoptedFiles.js';
+import { adoptedFilesResult, type AdoptedFilesResult } from '../results/adoptedFiles.js';
 import { firstFew } from '../results/counted.js';
+import type { WithRefusedCommits } from '../results/refusedCommits.js';
 import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import type { RepositoryLocation } from '../workspace/location.js';
 import { withRepositoryAt, type Repository } from '../workspace/repository.js';
 import { storeSettings } from './deliverySettings.js';
 import { pullFromAnySource, type CopySource, type FirstPull } from './firstPull.js';
-import type { JoinResult } from './renewal.js';
 import { remotesOfTicket, sourceOfTicket, type AddressOptions } from './ticketSources.js';
 
-type Fetched = Pick<
-  JoinResult,
-  'commits' | 'folder' | 'unwritten' | 'refusedCommits' | 'gaps' | 'note'
->;
+interface Fetched extends WithGaps, Partial<Pick<FirstPull, 'unwritten'>>, WithRefusedCommits {
+  readonly commits: number;
+  readonly folder?: AdoptedFilesResult;
+  readonly note?: UserText;
+}
 
 /**
  * Stores the settings that decide what the pull writes. The end of the command adds to the copy's
@@ -42,6 +56,30 @@ export async function addSettings(
     const kept = conflicts !== undefined && { 'receive.conflicts': conflicts };
     return storeSettings(repository, { ...settings, ...kept });
   });
+}
+
+/**
+ * A commit under a member's secret needs its enrolment, which a copy that was cut off lacks. This pulls
+ * it by showing that secret. The earlier credentials return, so a bad ticket changes no right.
+ */
+export async function fetchEnrolment(
+  context: Context,
+  repository: Repository,
+  ticket: Ticket,
+  shown: JoinCredentials,
+  options: AddressOptions,
+): Promise<void> {
+  const { author, authority, genesis, ports } = repository.replica;
+  const isNew = ticket.caps.some(({ id, cap }) => cap.isMember && !authority.roster.enrolment(id));
+  if (!isNew || genesis === null || isInvitation(ticket)) return;
+  const former = author.joining;
+  const use = async (credentials: JoinCredentials | null): Promise<void> => {
+    if (credentials === null) await removeJoinCredentials(ports.storage);
+    else await writeJoinCredentials(ports.storage, credentials);
+    await author.reloadJoining();
+  };
+  await use(shown);
+  await pullAgain(context, repository, ticket, options).finally(() => use(former));
 }
 
 /** Only pulls, so unsent commits stay here. The renewed right holds even if no remote answers. */

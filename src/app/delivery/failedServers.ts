@@ -7,7 +7,8 @@ import { isFailure, type DeliveryOutcome } from '../../sync/reports/format.js';
 import { reportStoreOf } from '../../sync/reports/store.js';
 import { deviceLabel } from '../results/authorship.js';
 import { releaseText } from '../../core/text/tagName.js';
-import { commitOfMove, hasRight, OUTCOME_TEXTS, serversOfTag } from './rollout.js';
+import { commitOfMove, OUTCOME_TEXTS, serversOfTag } from './rollout.js';
+import { hasRight } from './serverRight.js';
 
 /** The reports on one release come in a burst. */
 const GATHER_MS = 500;

@@ -11,6 +11,7 @@ import { frontierNow } from '../../repo/history/api.js';
 import { isRunner } from '../../repo/introduction.js';
 import type { Replica } from '../../repo/replica.js';
 import { checkSignerOwnsCopy } from '../../repo/rights/api.js';
+import { forgottenServers, type ForgottenServer } from '../../repo/tags/api.js';
 import { PLACE_BYTES, serverKey } from '../../sync/reports/format.js';
 import type { Repository } from '../workspace/repository.js';
 import { placeOf } from './place.js';
@@ -75,6 +76,15 @@ function scanLog({ history, fold }: Replica, log: LogId, last: number): FollowAn
   return found;
 }
 
+/** When each server was last taken off the tag's list, by `serverKey`. It may be back since. */
+export function lastForgotten(
+  replica: Replica,
+  tag: string | null,
+): ReadonlyMap<string, ForgottenServer> {
+  const oldestFirst = tag === null ? [] : [...forgottenServers(replica, tag)].reverse();
+  return new Map(oldestFirst.map((each) => [serverKey(each), each]));
+}
+
 /** Commits which tag this copy follows, unless the history says so already. Throws as a commit does. */
 export async function announceFollowedTag(
   repository: Repository,
@@ -83,9 +93,12 @@ export async function announceFollowedTag(
   const { replica } = repository;
   const { author, authority, device } = replica;
   const place = placeOf(repository);
-  const isDue = (): boolean =>
-    (announcements(replica, device).get(serverKey({ device, place }))?.tag ?? null) !==
-    followedTagName(replica.config);
+  const key = serverKey({ device, place });
+  const isDue = (): boolean => {
+    const { tag = null, hlc = 0n } = announcements(replica, device).get(key) ?? {};
+    if (tag !== followedTagName(replica.config)) return true;
+    return hlc <= (lastForgotten(replica, tag).get(key)?.hlc ?? -1n);
+  };
   // A device without a name has yet to introduce itself.
   const { name } = authority.deviceOf(device);
   if (name === null || isRunner(replica) || !isDue()) return;

@@ -1,13 +1,13 @@
 /** When a wait for the servers is over, and what it then says. */
 import { WnError, EXIT } from '../../core/errors.js';
-import { wn } from '../../core/hints/commandLine.js';
-import { say, type UserText } from '../../core/phrase.js';
-import { deviceNameOrShortKey } from '../results/authorship.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { joinTexts, say, type UserText } from '../../core/phrase.js';
 import { namesInProse } from '../results/inWords.js';
 import { shortStateId } from '../../core/text/tagName.js';
 import type { Context } from '../workspace/context.js';
 import { ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
 import type { RefusedRelease, Rollout, RolloutAnswer, ServerResult } from './rollout.js';
+import { labelsAmong } from './serverLabels.js';
 
 const NAMED_MAX = 3;
 
@@ -55,20 +55,18 @@ export function endingOfWait<Result extends object>(
 ): Outcome<Result & Partial<Rollout>> {
   const { servers = [], unreported = 0, rollback = null } = answer ?? {};
   const result = answer === null ? before : { ...before, servers, unreported, rollback };
-  const namesOf = (wanted: ServerResult['status']): string =>
-    namesInProse(
-      servers.flatMap(({ status, device, deviceName }) =>
-        status === wanted ? deviceNameOrShortKey(device, deviceName) : [],
-      ),
-      NAMED_MAX,
-    );
+  const labelOf = labelsAmong(servers);
+  const having = (wanted: ServerResult['status']) =>
+    servers.filter(({ status }) => status === wanted);
+  const namesOf = (some: readonly ServerResult[]): string =>
+    namesInProse(some.map(labelOf), NAMED_MAX);
   const notMet = (text: UserText) => new ResultWithExitCode(result, EXIT.conditionNotMet, text);
   const verdict = answer && verdictOn(answer);
   if (verdict === 'failed')
     return new ResultWithExitCode(
       result,
       EXIT.partly,
-      `the release failed at ${namesOf('failed')}`,
+      `the release failed at ${namesOf(having('failed'))}`,
     );
   if (verdict === 'moved_on') {
     throw new WnError('conflict', `${name} has moved on before all servers had the release`, {
@@ -85,8 +83,20 @@ export function endingOfWait<Result extends object>(
     );
   if (answer?.position !== 'at')
     return notMet('the time ran out before the move had reached the anchor that answers');
-  const late = namesOf('waiting') || namesOf('silent');
-  return notMet(`the time ran out while waiting for ${late}`);
+  const late = having(having('waiting').length > 0 ? 'waiting' : 'silent');
+  const texts: UserText[] = [`the time ran out while waiting for ${namesOf(late)}`];
+  const ended = late.filter(({ endedAgoMs }) => endedAgoMs !== undefined);
+  if (ended.length > 0)
+    texts.push(
+      say`the ticket of ${namesOf(ended)} has ended, so run in the copy there, with a new one: ${elsewhere(wn('join', ['TICKET']))}`,
+    );
+  // An anchor that gives no place is too old to take a server off.
+  const forget = late.filter(({ outcome, place }) => outcome === null && place).map(labelOf);
+  if (forget.length > 0)
+    texts.push(
+      say`if ${forget.length === 1 ? 'it is' : 'they are'} gone for good, run in a copy: ${elsewhere(wn('tag', [name], { forget }))}`,
+    );
+  return notMet(joinTexts(texts, '; '));
 }
 
 export function rollbackCommand(name: string, state: string): UserText {

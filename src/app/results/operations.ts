@@ -14,7 +14,7 @@ import type { Value } from '../../crdt/value.js';
 import { decodeBlobRef } from '../../repo/blobs/api.js';
 import { nodeAffectedByOp } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { keptFilesInOp, moveInOp, type StoredMove } from '../../repo/tags/api.js';
+import { forgottenInOp, keptFilesInOp, moveInOp, type StoredMove } from '../../repo/tags/api.js';
 import { toFieldValue, toJson } from '../../tree/fields/field.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
@@ -175,5 +175,9 @@ function fieldText(shown: OpResult): string {
 
 /** These ops only say something about the others of their commit. */
 export function isUnlisted(op: Op): boolean {
-  return isModifiedTimesOp(op) || isReplacementMark(op) || keptFilesInOp(op) !== null;
+  return (
+    isModifiedTimesOp(op) ||
+    isReplacementMark(op) ||
+    (keptFilesInOp(op) ?? forgottenInOp(op)) !== null
+  );
 }

@@ -3,6 +3,7 @@ import { adviceText } from '../../core/errors.js';
 import type { TagDetails } from '../../app/history/tagStates.js';
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { OUTCOME_TEXTS, type Rollout, type ServerResult } from '../../app/delivery/rollout.js';
+import { labelsAmong } from '../../app/delivery/serverLabels.js';
 import { rollbackCommand } from '../../app/delivery/verdict.js';
 import { countWithNoun, timeAgoText } from '../../app/results/counted.js';
 import { shortStateId } from '../../core/text/tagName.js';
@@ -68,7 +69,11 @@ export function renderServers(
   const listed = listsAll ? servers : lacking;
   // A script's log must name each server that the wait has skipped.
   const shown = out.style.isPlain ? listed.slice(0, SERVER_ROWS_MAX) : listed;
-  out.fittedTable(shown.map(serverRow), 2);
+  const labelOf = labelsAmong(servers);
+  out.fittedTable(
+    shown.map((each) => serverRow(labelOf(each), each)),
+    2,
+  );
   if (shown.length < listed.length)
     out.line`  … and ${listed.length - shown.length} more; to list all, add --verbose`;
   if (unreported > 0)
@@ -77,11 +82,12 @@ export function renderServers(
     out.nextStep('To roll back', rollbackCommand(name, rollback));
 }
 
-function serverRow(server: ServerResult): readonly string[] {
-  const { device, deviceName, status, outcome, serves, heardAgoMs } = server;
-  const said = outcome === null ? 'no answer yet' : OUTCOME_TEXTS[outcome];
+function serverRow(label: string, server: ServerResult): readonly string[] {
+  const { status, outcome, serves, heardAgoMs, endedAgoMs } = server;
+  const unanswered = endedAgoMs === undefined ? 'no answer yet' : 'its ticket has ended';
+  const said = outcome === null ? unanswered : OUTCOME_TEXTS[outcome];
   return [
-    `  ${deviceNameOrShortKey(device, deviceName)}`,
+    `  ${label}`,
     status === 'silent' ? 'silent, so not awaited' : said,
     serves === null ? '' : `serves ${shortStateId(serves)}`,
     heardAgoMs === null ? '' : timeAgoText(heardAgoMs),

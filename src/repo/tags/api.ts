@@ -1,10 +1,13 @@
 /** What other layers may use of tags. */
 export {
   DECISION_PATH,
+  forgottenInOp,
+  forgottenOp,
   keptFilesInOp,
   keptFilesOp,
   moveInOp,
   placeholderNameOfTag,
+  serverListName,
   TAG_STATE_CODEC,
   tagOp,
   type StoredMove,
@@ -26,5 +29,6 @@ export {
   type TagMove,
   type TagPlace,
 } from './moves.js';
+export { forgottenServers, type ForgottenServer } from './forgottenServers.js';
 export { keepingOrders } from './keptFiles.js';
 export { describeMoment, momentOfState } from './taggedMoment.js';

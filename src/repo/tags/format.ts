@@ -92,6 +92,33 @@ export function keptFilesInOp(op: Op | null): KeptFiles | null {
   return isTagOp(op) ? orNull(() => KEPT_FILES.decode(op.arg)) : null;
 }
 
+const FORGOTTEN = record('forgotten servers', {
+  list: text('name'),
+  /** The author's capability with `execute`. */
+  cap: id('capability'),
+  /** A report with a greater serial puts a server back on the list. */
+  servers: list(
+    'servers',
+    record('server', { device: id('device'), place: hex('place', 8), serial: uint('serial') }),
+  ),
+});
+export type ForgottenServers = Decoded<typeof FORGOTTEN>;
+
+/** No tag can have this name, so the index keeps these records apart from the moves. */
+export function serverListName(tag: string): string {
+  return `//servers/${tag}`;
+}
+
+export function forgottenOp(root: NodeId, forgotten: ForgottenServers): Op {
+  const arg = FORGOTTEN.encode(forgotten);
+  return { op: 'field', node: root, path: [ATTRIBUTE.tag], type: register.number, arg };
+}
+
+/** Null for any other op, such as a move. */
+export function forgottenInOp(op: Op | null): ForgottenServers | null {
+  return isTagOp(op) ? orNull(() => FORGOTTEN.decode(op.arg)) : null;
+}
+
 /** The group decides a tag by writing a proposal's nonce to this path of the tag's placeholder. */
 export const DECISION_PATH: FieldPath = [ATTRIBUTE.name];
 

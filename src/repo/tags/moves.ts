@@ -19,6 +19,7 @@ import { oldestOpRefOfNode } from '../index/touches.js';
 import { liveOpLocationsOnNode } from '../fold/nodeOps.js';
 import type { ReplicaState } from '../replicaState.js';
 import {
+  forgottenInOp,
   keptFilesInOp,
   moveInOp,
   placeholderNameOfTag,
@@ -215,7 +216,7 @@ export function moveInCommit(replica: ReplicaState, ref: CommitRef): StoredMove 
 /** True for a commit that changes tags, and no file. */
 export function isTagCommit(replica: ReplicaState, ref: CommitRef): boolean {
   const op = tagOpInCommit(replica, ref);
-  return (moveInOp(op) ?? keptFilesInOp(op)) !== null;
+  return (moveInOp(op) ?? keptFilesInOp(op) ?? forgottenInOp(op)) !== null;
 }
 
 function tagOpInCommit(replica: ReplicaState, ref: CommitRef): Op | null {
