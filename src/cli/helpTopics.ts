@@ -202,10 +202,11 @@ const SERVERS: HelpTopic = {
     [
       "desk$ echo 'Version 2' > index.html",
       "desk$ wn sync -m 'version 2'",
+      'desk$ wn tag v1 live',
       'desk$ wn tag --force live --wait 5m',
     ],
-    'To see what each server has, and to go back by one release:',
-    ['desk$ wn sync', 'desk$ wn tag --show live', "desk$ wn tag --force live 'live@{1}' --wait 5m"],
+    'To see what each server has, and to go back to the state that you have named:',
+    ['desk$ wn sync', 'desk$ wn tag --show live', 'desk$ wn tag --force live v1 --wait 5m'],
   ],
 };
 

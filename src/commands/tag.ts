@@ -62,8 +62,8 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     'wn refuses to tag while there are uncommitted changes or open conflicts. It names the files that ' +
     'commits leave out, except ignored ones, and asks at a terminal. To tag the committed files as ' +
     'they are, give @ as the revision.\n\n' +
-    'With --force, wn moves a tag. NAME@{1} is the tag’s previous place, so a rollback is: wn tag ' +
-    '--force NAME NAME@{1}\n\n' +
+    'With --force, wn moves a tag. To roll back, name the state by its id, which --show lists. ' +
+    'NAME@{1} is the tag’s previous place, so a second move to it takes the first one back.\n\n' +
     'Before a move to the place of a tag, wn pulls from the remotes, and names those that don’t answer.\n\n' +
     'If two devices move a tag at once, the later move wins, and wn status names the other. With ' +
     '--strong, the consensus group accepts only the first. All later moves of that tag then go ' +
@@ -124,7 +124,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
   static override readonly examples = [
     'wn tag v1.2 -m "tested on staging"',
     'wn tag --force live v1.2',
-    'wn tag --force live live@{1}',
+    'wn tag --force live v1.2',
     'wn tag live v1.3 --strong --expect v1.2',
     'wn tag --show live',
     'wn tag live --forget web2',

@@ -12,6 +12,7 @@ import type { FileTrouble, OwnDelivery } from '../../sync/reports/exchange.js';
 import {
   isFailure,
   saySame,
+  serverKey,
   signReport,
   statePrefix,
   TRIED_RELEASES_MAX,
@@ -25,7 +26,7 @@ import { awaitedConflict } from '../../tree/hold/heldFiles.js';
 import { readUnwrittenRecord } from '../../tree/write/unwrittenRecord.js';
 import type { Repository } from '../workspace/repository.js';
 import type { Context } from '../workspace/context.js';
-import { announceFollowedTag } from './followers.js';
+import { announceFollowedTag, lastForgotten } from './followers.js';
 import { placeOf, placeOn } from './place.js';
 
 type Facts = Pick<ServerReport, 'tag' | 'move' | 'outcome'> & { readonly showsMove: boolean };
@@ -57,7 +58,11 @@ export async function ownDelivery(repository: Repository): Promise<OwnDelivery> 
 export function deliveryFingerprint(repository: Repository): string {
   const files = ownFileTrouble(repository);
   const facts = delivers(repository) ? unlessDamaged(() => factsOf(repository, files)) : null;
-  return files === null && facts === null ? '' : JSON.stringify([files, facts]);
+  if (files === null && facts === null) return '';
+  const { replica } = repository;
+  const key = serverKey({ device: replica.device, place: placeOf(repository) });
+  const forgotten = unlessDamaged(() => lastForgotten(replica, facts?.tag ?? null).get(key));
+  return JSON.stringify([files, facts, forgotten?.serial]);
 }
 
 /** Announces a change of the followed tag. If that can't be committed now, a later sync does it. */
@@ -109,7 +114,7 @@ async function ownReport(
   for (;;) {
     const last = lastOwnReport(repository);
     const next = nextReport(repository, facts, last);
-    if (last?.place === next.place && saySame(last, next))
+    if (last?.place === next.place && saySame(last, next) && !isForgotten(repository, last))
       return reportStoreOf(replica).putOwn(last);
     if (signer !== null && last !== null && last.place !== next.place) {
       // Ends the row from before an upgrade. As a collected report, it goes to whoever answers.
@@ -123,6 +128,11 @@ async function ownReport(
     // A copy in another user's folder may be open without its key.
     if (signer instanceof WnError || signer.publicKey !== replica.device) return null;
   }
+}
+
+/** Only a new report puts a server back on the list. */
+function isForgotten({ replica }: Repository, last: ServerReport): boolean {
+  return last.serial <= (lastForgotten(replica, last.tag).get(serverKey(last))?.serial ?? -1);
 }
 
 function delivers(repository: Repository): boolean {

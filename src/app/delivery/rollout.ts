@@ -13,7 +13,8 @@ import {
 } from '../../sync/reports/format.js';
 import type { HeldReport } from '../../sync/reports/store.js';
 import { deviceIdAndName, deviceLabel, type DeviceIdAndName } from '../results/authorship.js';
-import { announcements } from './followers.js';
+import { announcements, lastForgotten } from './followers.js';
+import { rightEndedAgoMs, wasRemoved } from './serverRight.js';
 
 export const OUTCOME_TEXTS: Readonly<Record<DeliveryOutcome, string>> = {
   taken: 'has it',
@@ -29,6 +30,8 @@ export const OUTCOME_TEXTS: Readonly<Record<DeliveryOutcome, string>> = {
 };
 
 export interface ServerResult extends DeviceIdAndName {
+  /** Tells apart the servers of one device. An anchor with 0.6.0 doesn't give it. */
+  readonly place?: string;
   /** `silent` is a server that `--max-lag` skips. */
   readonly status: 'delivered' | 'failed' | 'waiting' | 'silent';
   /** What the server says about this move. Null if it hasn't answered. */
@@ -37,6 +40,8 @@ export interface ServerResult extends DeviceIdAndName {
   readonly serves: string | null;
   /** Null if no report of it has come here. */
   readonly heardAgoMs: number | null;
+  /** Present if its ticket has ended or expired, so that it must join again. */
+  readonly endedAgoMs?: number;
 }
 
 export interface Rollout {
@@ -66,13 +71,14 @@ export interface RolloutAnswer extends Rollout {
 }
 
 interface TagServer {
+  readonly place: string;
   readonly device: DeviceId;
   readonly held: HeldReport | undefined;
 }
 
 const STATUS_ORDER = ['failed', 'waiting', 'silent', 'delivered'];
 
-/** The copies that follow the tag and still have a right: by their announcements, or else their reports. */
+/** The copies that follow the tag, until somebody takes them off: by their announcements, or else their reports. */
 export function serversOfTag(
   replica: Replica,
   reports: readonly HeldReport[],
@@ -81,20 +87,25 @@ export function serversOfTag(
   const announced = announcements(replica);
   const byKey = new Map(reports.map((held) => [serverKey(held.report), held]));
   const servers: TagServer[] = [];
-  for (const [key, { device, tag, hlc }] of announced) {
+  for (const [key, { device, place, tag, hlc }] of announced) {
     const held = byKey.get(key);
     // A commit of files hides a copy's last announcement, and may leave one from before a restore.
     const hasStopped = held?.report.tag === null && held.report.serial > hlcMs(hlc);
-    if (tag === name && !hasStopped) servers.push({ device, held });
+    if (tag === name && !hasStopped) servers.push({ device, place, held });
   }
   for (const [key, held] of byKey)
     if (held.report.tag === name && !announced.has(key))
-      servers.push({ device: held.report.device, held });
-  return servers.filter(({ device }) => hasRight(replica, device));
-}
-
-export function hasRight({ authority, ports }: Replica, device: DeviceId): boolean {
-  return authority.capsInForce(device, ports.clock.wallMs()).length > 0;
+      servers.push({ device: held.report.device, place: held.report.place, held });
+  const forgotten = lastForgotten(replica, name);
+  return servers.filter((server) => {
+    const key = serverKey(server);
+    const last = forgotten.get(key);
+    const isListed =
+      last === undefined ||
+      (server.held?.report.serial ?? -1) > last.serial ||
+      (announced.get(key)?.hlc ?? -1n) > last.hlc;
+    return isListed && !wasRemoved(replica, server.device);
+  });
 }
 
 export function commitOfMove({ history }: Replica, { ref }: TagMove): string {
@@ -111,18 +122,28 @@ export function rolloutOf(
   const commit = asked ?? current;
   const nowMs = replica.ports.clock.monotonicMs();
   const all = serversOfTag(replica, reports, name);
-  const servers = all.map(({ device, held }): ServerResult => {
+  const servers = all.map(({ device, place, held }): ServerResult => {
     const report = held?.report.tag === name ? held.report : undefined;
     const heardAgoMs = held === undefined ? null : Math.max(0, Math.floor(nowMs - held.heardMs));
     // A server whose disk is too full for the move's commit can't name that move.
     const hasNoRoom = report?.outcome === 'disk_full' && heardAgoMs! < waitedMs;
     const isAnswer = report?.move != null && (showId(report.move.commit) === commit || hasNoRoom);
     const outcome = isAnswer ? report.outcome : null;
+    const endedAgoMs = rightEndedAgoMs(replica, device);
     // Without a report nothing shows that it was silent: this copy may be the one that is new.
-    const isSilent = maxLagMs !== null && (heardAgoMs ?? 0) > waitedMs + maxLagMs;
+    const isSilent =
+      maxLagMs !== null && Math.max(heardAgoMs ?? 0, endedAgoMs ?? 0) > waitedMs + maxLagMs;
     const serves = report?.serves == null ? null : showId(report.serves);
     const status = statusOf(outcome, isSilent);
-    return { ...deviceIdAndName(replica, device), status, outcome, serves, heardAgoMs };
+    return {
+      ...deviceIdAndName(replica, device),
+      place,
+      status,
+      outcome,
+      serves,
+      heardAgoMs,
+      ...(endedAgoMs !== null && { endedAgoMs }),
+    };
   });
   return {
     commit,

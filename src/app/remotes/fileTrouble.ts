@@ -12,7 +12,7 @@ import { reportStoreOf } from '../../sync/reports/store.js';
 import { awaitedConflict } from '../../tree/hold/heldFiles.js';
 import { failedServers, failedServerText, type FailedServer } from '../delivery/failedServers.js';
 import { placeOf } from '../delivery/place.js';
-import { hasRight } from '../delivery/rollout.js';
+import { hasRight } from '../delivery/serverRight.js';
 import { knownSilentServers, type SilentServer } from '../delivery/silentServers.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
 import { countWithNoun } from '../results/counted.js';
