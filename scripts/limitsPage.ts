@@ -9,6 +9,7 @@ import { TAG_NAME_CHARS_MAX } from '../src/core/text/tagName.js';
 import { ROW_CLASHES_MAX } from '../src/crdt/merge/tables/mergeTable.js';
 import * as engine from '../src/jobs/engine/limits.js';
 import * as jobs from '../src/jobs/model/limits.js';
+import { PLACES_PER_DEVICE_MAX } from '../src/sync/reports/store.js';
 import { KEY_BYTES_MAX } from '../src/tree/fields/field.js';
 import { STRONG_TEXT_BYTES_MAX } from '../src/tree/scan/readContent.js';
 import { INCLUDED_FILES_MAX } from '../src/tree/scan/stignore.js';
@@ -17,6 +18,7 @@ export const CONSTANTS = {
   ...{ ...core, ...consensus, ...engine, ...jobs },
   ...{ NAME_CHARS_MAX, LINKED_DEVICES_MAX, MEMBER_KEYS_MAX, QUEUED_WAITERS_MAX, KEY_BYTES_MAX },
   ...{ TAG_NAME_CHARS_MAX, ROW_CLASHES_MAX, STRONG_TEXT_BYTES_MAX, INCLUDED_FILES_MAX },
+  PLACES_PER_DEVICE_MAX,
 };
 
 type Constants = typeof CONSTANTS;

@@ -261,7 +261,7 @@ async function board(
   return live.read(() => loadBoard(repository, files, by, filter));
 }
 
-function card(session: BoardSession, id: string): Promise<api.Card> {
+async function card(session: BoardSession, id: string): Promise<api.Card> {
   return session.live.read(async () => {
     const shown = loadCard(session.repository, id);
     const { items } = await loadConflicts(session, [shown.path]);

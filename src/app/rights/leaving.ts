@@ -53,10 +53,10 @@ function nothingExchanged({ replica }: Repository): SyncResult {
 async function tellRemotes(
   context: Context,
   repository: Repository,
-  upNote: string | null,
+  upNote: UserText | null,
 ): Promise<Outcome<SyncResult>> {
   const { replica } = repository;
-  const nothingSent = (note: string): SyncResult => ({ ...nothingExchanged(repository), note });
+  const nothingSent = (note: UserText): SyncResult => ({ ...nothingExchanged(repository), note });
   const remotes = await remoteStatuses(replica);
   if (remotes.length === 0) return nothingSent(upNote ?? NO_REMOTE);
   // A remote that already knows refuses this device, so it isn't asked again.

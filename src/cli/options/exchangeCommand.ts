@@ -116,7 +116,7 @@ export abstract class ExchangeCommand<More = never> extends WnCommand<
   static override readonly unlocksKeyFirst = true;
   static override readonly result: string = `{remotes: [{name, ok, sent, received, bytes, ms, error?, toleratedMs?, coveredBy?, through?, files?: {unwritten: [{path, why}], total, failure}}], applied, conflicts, merged, waiting, combined?, crossings?: [{path, to, here, elsewhere, denied?}], blocked?: [{path, hint, ignored?}], ${noticesShape('exchange', 'refused', 'unwritten')}, ${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}; ${DRY_RUN_SHAPE}`;
 
-  protected abstract readonly mode: SyncMode;
+  protected abstract readonly mode: Exclude<SyncMode, 'follow'>;
 
   protected async execute(): Promise<Outcome<ExchangeReport | More> | void> {
     const { context, mode, args, flags } = this;

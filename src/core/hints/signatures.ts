@@ -114,7 +114,7 @@ export interface Signatures {
   'strong list': { args: [...PathArgument[]]; switches: never; options: never };
   'strong release': { args: [PathArgument, ...Word[]]; switches: never; options: 'timeout' };
   'sync': { args: [...Word[]]; switches: 'commit' | 'allow-mass-change' | 'dry-run' | 'n' | 'patch' | 'p' | 'all' | 'lan' | 'fail-on-conflict' | 'fail-on-undelivered' | 'tags' | 'prune' | 'progress' | 'no-progress' | 'stat' | 'no-stat' | 'v' | 'follow'; options: 'message' | 'm' | 'token' | 'retry' | 'tolerate' };
-  'tag': { args: [(Word | undefined)?, (Word | undefined)?]; switches: 'list' | 'l' | 'show' | 'force' | 'f' | 'delete' | 'd' | 'annotate' | 'a' | 'sign' | 's' | 'strong'; options: 'message' | 'm' | 'expect' | 'wait' | 'max-lag' | 'token' | 'timeout' | 'ticket' | 'as' };
+  'tag': { args: [(Word | undefined)?, (Word | undefined)?]; switches: 'list' | 'l' | 'show' | 'force' | 'f' | 'delete' | 'd' | 'annotate' | 'a' | 'sign' | 's' | 'strong'; options: 'message' | 'm' | 'expect' | 'wait' | 'max-lag' | 'forget' | 'token' | 'timeout' | 'ticket' | 'as' };
   'unbundle': { args: [Word]; switches: never; options: never };
   'undo': { args: [(Word | undefined)?]; switches: 'run' | 'keep' | 'if-head' | 'dry-run' | 'strong' | 'yes' | 'y'; options: 'author' | 'since' | 'until' | 'timeout' | 'token' };
   'up': { args: []; switches: 'foreground' | 'service'; options: 'listen' | 'warm' };
@@ -131,10 +131,10 @@ export const COMMAND_WORDS: readonly string[] = ["add","anchor","anchors","audit
 /** Each row has commands for which a flag means the same. */
 // prettier-ignore
 export const SHARED_FLAGS: readonly { flag: keyof RepeatedFlags; commands: readonly string[]; needs: readonly string[]; excludedBy: readonly string[] }[] = [
-  {"flag":"token","commands":["close","commit","conflicts","mv","new","note","pull","push","quarantine adopt","redo","release","renew","restore","rm","set","sync","tag","undo"],"needs":[],"excludedBy":["commit --resume","commit --drop","conflicts --stale-save"]},
+  {"flag":"token","commands":["close","commit","conflicts","mv","new","note","pull","push","quarantine adopt","redo","release","renew","restore","rm","set","sync","tag","undo"],"needs":[],"excludedBy":["commit --resume","commit --drop","conflicts --stale-save","tag --forget"]},
   {"flag":"expect","commands":["commit","set"],"needs":["strong"],"excludedBy":["commit --resume","commit --drop"]},
-  {"flag":"expect","commands":["tag"],"needs":["strong"],"excludedBy":["tag --list","tag --show"]},
-  {"flag":"ticket","commands":["claim","new","release","renew","set","show","tag"],"needs":[],"excludedBy":[]},
+  {"flag":"expect","commands":["tag"],"needs":["strong"],"excludedBy":["tag --list","tag --show","tag --forget"]},
+  {"flag":"ticket","commands":["claim","new","release","renew","set","show","tag"],"needs":[],"excludedBy":["tag --forget"]},
   {"flag":"as","commands":["claim","new","release","renew","set","show","tag"],"needs":["ticket"],"excludedBy":[]},
   {"flag":"as","commands":["clone"],"needs":[],"excludedBy":["clone --grant","clone --install","clone --fresh","clone --serve-command"]},
   {"flag":"as","commands":["join"],"needs":[],"excludedBy":[]},
