@@ -1,5 +1,7 @@
 /** The disputed places of lost races, which only this copy lists. A choice changes only the file. */
 import { nonEmpty } from '../../core/collections.js';
+import { hasCode, safeAndNext, withHint } from '../../core/errors.js';
+import { say } from '../../core/phrase.js';
 import type { CommitOutcome } from '../../tree/commit/commitTypes.js';
 import { listConflicts } from '../../tree/conflicts/conflicts.js';
 import {
@@ -76,8 +78,14 @@ export async function afterDisputes(
   const shared = withoutDisputed(replica, listConflicts(replica), [...decided, ...left]);
   const ready = await commitsToRepeat(repository, lost, { decided, left, token: flags.token });
   let committed: CommitOutcome | null = null;
-  for (const { options, conditions } of flags.strong ? ready : [])
-    committed = await committerOf(context, repository, { ...flags, ...conditions }).commit(options);
+  for (const { options, conditions, command } of flags.strong ? ready : [])
+    committed = await committerOf(context, repository, { ...flags, ...conditions })
+      .commit(options)
+      .catch((error: unknown) => {
+        if (!hasCode(error, 'no_quorum')) throw error;
+        const next = say`once the group can be reached: ${command}`;
+        throw withHint(error, safeAndNext('your choice is in the file, but isn’t committed', next));
+      });
   return {
     ...commitResult(committed ?? NOTHING_COMMITTED),
     resolved: decided.length,

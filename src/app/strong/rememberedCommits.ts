@@ -8,8 +8,8 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { UserText } from '../../core/phrase.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { CommitOptions, CommitOutcome } from '../../tree/commit/commitTypes.js';
-import { listDisputes, type RaceDispute } from '../../tree/conflicts/disputes.js';
-import { isBelowAnyFolder } from '../../tree/paths/names.js';
+import { listDisputes } from '../../tree/conflicts/disputes.js';
+import { isBelowAnyFolder, matchesPathFilter } from '../../tree/paths/names.js';
 import { reopenedPaths } from '../../tree/commit/lostNotes.js';
 import type { TreeState } from '../../tree/snapshot/state.js';
 import { statOf } from '../../tree/write/onDisk.js';
@@ -124,11 +124,27 @@ export async function readRememberedCommits(
   return stored.commits.filter(({ edits }) => edits.some((edit) => open.has(edit)));
 }
 
+/** The lost commit of a file at `top`, if all its places are decided. */
+export async function waitingCommit(
+  repository: Repository,
+  top: string,
+): Promise<RepeatedCommit | undefined> {
+  const lost = await readRememberedCommits(repository);
+  if (lost.length === 0) return undefined;
+  const [state, left] = [await repository.own.treeState(), await listDisputes(repository.own)];
+  const edits = new Set(lost.flatMap((commit) => commit.edits));
+  const decided = (await editedPaths(repository)).flatMap((path) =>
+    edits.has(editAt(state, path)) ? { path } : [],
+  );
+  const ready = await commitsToRepeat(repository, lost, { decided, left, token: undefined });
+  return ready.find(({ files }) => files.some((path) => matchesPathFilter(path, [top])));
+}
+
 /** The commits whose last place is among `decided`. The files of no lost commit make one more. */
 export async function commitsToRepeat(
   repository: Repository,
   lost: readonly RememberedCommit[],
-  choice: Record<'decided' | 'left', readonly RaceDispute[]> & Pick<Conditions, 'token'>,
+  choice: Record<'decided' | 'left', readonly NamedFile[]> & Pick<Conditions, 'token'>,
 ): Promise<readonly RepeatedCommit[]> {
   const { own, replica } = repository;
   const [state, edited] = [await own.treeState(), await editedPaths(repository)];
@@ -147,7 +163,7 @@ export async function commitsToRepeat(
       ? { ...commit, edits: paths.map((path) => editAt(state, path)) }
       : commit;
   });
-  await store(repository, renewed);
+  if (JSON.stringify(renewed) !== JSON.stringify(lost)) await store(repository, renewed);
 
   const known = new Set(lost.flatMap((commit) => within(commit, decided)));
   const rest = edited.filter((path) => decided.has(path) && !left.has(path) && !known.has(path));

@@ -16,6 +16,7 @@ import {
   WnError,
 } from '../../core/errors.js';
 import { checkCommitMessage } from '../../core/model/gate.js';
+import type { NodeId } from '../../core/model/ids.js';
 import { BODY_FIELD_PATH } from '../../core/model/op.js';
 import { namePlaceholderId, type StrongWrite } from '../../core/model/strong.js';
 import { say } from '../../core/phrase.js';
@@ -36,6 +37,7 @@ import {
 import { beginDeciding } from '../../tree/commit/decidingLock.js';
 import { LostSaveError, UnmergedFileError } from '../../tree/commit/lostRace.js';
 import { forgetGoneFiles } from '../../tree/commit/revival.js';
+import type { LostCommits } from '../../tree/race/lostCommits.js';
 import type { TreeState } from '../../tree/snapshot/state.js';
 import { checkStrongFieldCounts, withLargestFile } from './oversized.js';
 import { addSavesToDraft, lostCommitsAt, NO_SAVES, type TakenSaves } from './savedEdits.js';
@@ -126,8 +128,12 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
   private async mergeAndCommit(options: CommitOptions): Promise<CommitOutcome> {
     const { repository } = this.group;
     if (!options.force && !options.restored) await settleOldBuffers(repository, options);
-    await this.reopenLostCommits(options);
-    return this.commitFiles(options).catch(async (error: unknown) => {
+    const knownLosses = new Set(this.lostCommits(options).map(({ node }) => node));
+    const reopen = (): Promise<void> =>
+      reopenEdits(repository.own, this.lostCommits(options), knownLosses);
+    await this.prepare(options.message);
+    await reopen();
+    return this.commitFiles(options, knownLosses).catch(async (error: unknown) => {
       if (!(error instanceof UnmergedFileError)) throw error;
       // No request was sent yet. If the user must decide anyway, all at once is less work.
       const disputes = await mergeForStrongCommit(repository.own, options.under);
@@ -136,27 +142,40 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
         await this.group
           .refresh(Math.min(this.options.timeoutMs, NEWS_WAIT_MS))
           .catch(rethrowIfBug);
-        await this.reopenLostCommits(options);
+        await reopen();
+        const saves = await addSavesToDraft(repository.replica, this.trialDraft(), options).catch(
+          (error: unknown) => {
+            rethrowIfBug(error);
+            return NO_SAVES;
+          },
+        );
         // No choice of the user's would make it true.
         for (const text of this.options.expect)
-          requireExpectation(repository.replica, this.expectation(text, NO_SAVES), text);
+          requireExpectation(repository.replica, this.expectation(text, saves), text);
         await refuseDisputes(repository, commitNow());
       }
-      return this.commitFiles(options);
+      return this.commitFiles(options, knownLosses);
     });
   }
 
-  private async reopenLostCommits(options: CommitOptions): Promise<void> {
-    if (options.force || options.restored || options.keepsLostSaves) return;
-    const { own, replica } = this.group.repository;
-    const empty = new StrongDraft(replica, new Uint8Array());
-    await reopenEdits(own, lostCommitsAt(replica, empty, options.under));
+  private lostCommits(options: CommitOptions): readonly LostCommits[] {
+    if (options.force || options.restored || options.keepsLostSaves) return [];
+    return lostCommitsAt(this.group.repository.replica, this.trialDraft(), options.under);
   }
 
-  private async commitFiles(options: CommitOptions): Promise<CommitOutcome> {
+  /** A draft that is never sent. */
+  private trialDraft(): StrongDraft {
+    return new StrongDraft(this.group.repository.replica, new Uint8Array());
+  }
+
+  /** `knownLosses` are the files whose committed edits had lost before this command. */
+  private async commitFiles(
+    options: CommitOptions,
+    knownLosses: ReadonlySet<NodeId>,
+  ): Promise<CommitOutcome> {
     const { context, repository } = this.group;
     const { own, replica } = repository;
-    const draft = await this.newDraft(options.message);
+    const draft = this.newDraft();
     const overruled = await this.overruledByForce(options);
     let [saves, lastSeq] = [NO_SAVES, -1];
     let endDeciding = null as (() => void) | null;
@@ -181,11 +200,13 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       const outcome = await this.send(options.message, draft, plan).catch(
         async (error: unknown) => {
           if (!isLostRace(replica, error, plan)) throw error;
-          await this.reopenLostCommits({ ...options, ...commitNow() });
+          await reopenEdits(own, this.lostCommits({ ...options, ...commitNow() }), knownLosses);
           await refuseDisputes(repository, commitNow(), error);
           // Throws for a save that has lost, and that no edit of the file can stand for.
-          const empty = new StrongDraft(replica, draft.nonce);
-          await addSavesToDraft(replica, empty, { under: saves.files.map(({ path }) => path) });
+          const under = saves.files.flatMap(({ node, path }) =>
+            knownLosses.has(node) ? [] : path,
+          );
+          await addSavesToDraft(replica, this.trialDraft(), { under });
           saves.refuseOvertaken();
           const again = await commitAgainHint(repository, commitNow());
           const hint = say`the winner’s changes merge with yours; to commit yours on top: ${again}`;
@@ -243,7 +264,8 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
   }
 
   private async put(message: string | null, fill: (draft: OpSink) => void): Promise<CommitOutcome> {
-    const draft = await this.newDraft(message);
+    await this.prepare(message);
+    const draft = this.newDraft();
     const plan = await this.group.write(async () => ({
       refused: await this.group.repository.own.plan(draft, fill),
       ...this.guard(draft, NO_SAVES),
@@ -251,12 +273,15 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
     return this.send(message, draft, plan);
   }
 
-  private async newDraft(message: string | null): Promise<StrongDraft> {
+  private async prepare(message: string | null): Promise<void> {
     // The message is committed only after the decision, when a refusal would be too late.
     checkCommitMessage(message);
-    const { replica } = this.group.repository;
     // Expectations refer to the group's current state, which this copy may not have yet.
     if (this.options.expect.length > 0) await this.group.refresh(this.options.timeoutMs);
+  }
+
+  private newDraft(): StrongDraft {
+    const { replica } = this.group.repository;
     return new StrongDraft(replica, this.options.nonce ?? newNonce(replica));
   }
 

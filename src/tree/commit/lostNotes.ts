@@ -27,6 +27,8 @@ const RESOLVE_FORM = /^resolve .*: [a-z]+$/s;
 export interface LostNote extends LostCommits {
   /** True once the edit is in the file again. Only the shared conflict is left to close. */
   readonly isReopened?: boolean;
+  /** The `winnerHash` of each place that the user was shown. */
+  readonly shown?: readonly string[];
 }
 
 export function readLostNotes({ ports, history }: Replica): Map<NodeId, LostNote> {

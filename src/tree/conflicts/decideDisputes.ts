@@ -21,13 +21,20 @@ import { forgetReplacedVersions } from '../text/staleSave.js';
 import { savedCopyPath } from '../write/materialise.js';
 import { compareWithDisk, statOf } from '../write/onDisk.js';
 import { isUpToDate } from '../write/upToDate.js';
-import { disputeInputOf, fileOnDisk, listDisputes, type RaceDispute } from './disputes.js';
+import {
+  disputeInputOf,
+  fileOnDisk,
+  listDisputes,
+  winnerHash,
+  type RaceDispute,
+} from './disputes.js';
 import { isOpen, withFieldValues, type PlaceState, type TextRace } from '../race/mergeRace.js';
 import { DELETE_NOTE, writeRaceNote, type RaceNote } from '../race/raceNotes.js';
 import { mergedContent, racedFile } from '../write/racedFile.js';
 import { reopenEdits } from './reopenEdits.js';
 import { overlap, replacePlaces } from '../race/textPlaces.js';
 import { renderFieldsIntoText } from '../text/renderFields.js';
+import { readLostNotes, writeLostNotes } from '../commit/lostNotes.js';
 import { keepChange } from '../commit/endRace.js';
 import { forgetOvertakenEdits } from '../commit/saveRecord.js';
 
@@ -76,15 +83,20 @@ async function storeNote(
 
 /** From now on, an edit of one of these places decides it. */
 export async function markShown(work: WorkCopy, disputes: readonly RaceDispute[]): Promise<void> {
-  const files = groupBy(
-    disputes.filter(({ commits }) => !commits),
-    ({ node }) => node,
-  );
+  const files = groupBy(disputes, ({ node }) => node);
   const mark = async (): Promise<void> => {
+    const notes = readLostNotes(work.replica);
     for (const [node, shown] of files) {
+      if (shown[0]?.commits) {
+        const note = notes.get(node);
+        const hashes = new Set([...(note?.shown ?? []), ...shown.map(winnerHash)]);
+        if (note) notes.set(node, { ...note, shown: [...hashes] });
+        continue;
+      }
       const file = shown[0] && 'file' in shown[0] ? shown[0].file : null;
       if (file !== null) await storeNote(work, node, withState(file.note, shown, 'shown'));
     }
+    await writeLostNotes(work.replica, notes);
   };
   if (files.size > 0) await work.transact(mark);
 }
@@ -151,12 +163,13 @@ async function asUncommitted(
   );
   if (committed.size === 0) return listed;
   const files = [...committed.values()].map(([first]) => first!);
-  const state = await work.treeState();
-  for (const { node } of files) requireCommittedFile(work, state, node);
   await reopenEdits(
     work,
     files.map(({ commits }) => commits!),
   );
+  const [state, notes] = [await work.treeState(), readLostNotes(work.replica)];
+  for (const { node } of files)
+    if (notes.has(node) && !notes.get(node)?.isReopened) requireCommittedFile(work, state, node);
   const reopened = (await listDisputes(work)).filter((now) =>
     committed.get(now.node)?.some((was) => isSamePlace(was, now)),
   );

@@ -2,6 +2,7 @@
  * Lists the disputes of this copy: the places at which an uncommitted change has lost a race against
  * another device. They are conflicts that only this copy has, and that no strong commit may send.
  */
+import { utf8 } from '../../core/bytes.js';
 import { orNull } from '../../core/errors.js';
 import { stampLog, type Stamp } from '../../core/model/hlc.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
@@ -11,14 +12,14 @@ import { decidedFileAt, mayDisputeDelete } from '../commit/leftToGroup.js';
 import type { Replica } from '../../repo/replica.js';
 import type { WorkCopyWithoutCommit } from '../commit/edit.js';
 import { whyDeleteIgnored } from '../fields/owned.js';
-import type { FieldOrUnset } from '../fields/field.js';
+import { toJson, type FieldOrUnset } from '../fields/field.js';
 import type { UncommittedChange } from '../scan/uncommitted.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
 import { editsOwnedField } from '../text/editedFields.js';
 import { fileBytesOf, readFileBytes, type FileBytes } from '../text/fileBytes.js';
 import { plainTextOf } from '../text/plainText.js';
-import { renderNode, type RenderedFile } from '../text/renderFile.js';
+import { fileHash, renderNode, type RenderedFile } from '../text/renderFile.js';
 import { readStrongSentFiles } from '../text/strongSentFiles.js';
 import { hadSeenCurrentVersion } from '../write/conflictingDeletes.js';
 import { statOf } from '../write/onDisk.js';
@@ -35,8 +36,8 @@ import { racedFile, raceRulesOf, type RacedFile, type RaceInput } from '../write
 import type { Conflict } from './conflicts.js';
 import { matchesPathFilter } from '../paths/names.js';
 import type { LostCommits } from '../race/lostCommits.js';
-import { readLostNotes } from '../commit/lostNotes.js';
-import { filesAround } from './reopenEdits.js';
+import { readLostNotes, type LostNote } from '../commit/lostNotes.js';
+import { filesAround, withEditOnDisk } from './reopenEdits.js';
 import { followPlaces } from '../race/textPlaces.js';
 
 /** The kinds are named like those of a `Conflict`. */
@@ -44,7 +45,7 @@ export type RaceDispute = {
   readonly node: NodeId;
   readonly path: string;
   /** Set if the user's side is in these commits, and the file has the winner's. */
-  readonly commits?: LostCommits;
+  readonly commits?: LostNote;
   /** True for a committed change that merges, and only waits for a strong commit. */
   readonly isUndisputed?: boolean;
 } & (
@@ -154,10 +155,11 @@ function disputesOfCommits(
   const file = racedFile(input, { known, mine, theirs, olderBase: files.base.read() })!;
   const { race } = file.note;
   if (typeof race === 'string') return [];
-  if (file.isDisputed) return disputesInText(input, known, file, race, race.text);
-  const changes = withEachChangeAsPlace(raceRulesOf(input, known), race);
-  const isUndisputed = theirs.hash !== files.base.hash;
-  return disputesInText(input, known, file, changes, race.text).map((each) => ({
+  const committed = file.isDisputed ? race : withEachChangeAsPlace(raceRulesOf(input, known), race);
+  const now = withEditOnDisk(input, known, theirs, committed)?.race ?? committed;
+  const edited = { ...file, note: { ...file.note, race: now } };
+  const isUndisputed = !file.isDisputed && theirs.hash !== files.base.hash;
+  return disputesInText(input, known, edited, now, now.text).map((each) => ({
     ...each,
     isUndisputed,
   }));
@@ -254,9 +256,18 @@ function disputesInText(
   return [...fields, ...places];
 }
 
+/** Stands for what the winner has at a place of a committed edit. */
+export function winnerHash(dispute: RaceDispute): string {
+  if (dispute.kind !== 'field')
+    return fileHash(utf8('place' in dispute ? dispute.place.theirs : ''));
+  const { name, theirs } = dispute;
+  return fileHash(utf8(JSON.stringify(theirs === 'unset' ? [name] : [name, toJson(theirs.value)])));
+}
+
 /** True if no command has shown the user what the winner has at this place now. */
 export function isUnseen(dispute: RaceDispute): boolean {
-  if (dispute.commits) return false;
+  if (dispute.commits)
+    return !dispute.isUndisputed && !dispute.commits.shown?.includes(winnerHash(dispute));
   if (dispute.kind === 'text') return dispute.place.state === 'unseen';
   const race = 'file' in dispute ? dispute.file?.note.race : undefined;
   if (dispute.kind !== 'field' || typeof race !== 'object') return race === 'unseen';

@@ -7,16 +7,18 @@ import { closeSaves } from '../commit/saveRecord.js';
 import type { WorkCopy } from '../commit/workCopy.js';
 import { parentPath } from '../paths/names.js';
 import { lastKnownPath } from '../paths/lastPath.js';
+import type { NodeId } from '../../core/model/ids.js';
+import type { TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
-import { fileBytesOf } from '../text/fileBytes.js';
-import { renderNode, type RenderedFile } from '../text/renderFile.js';
+import { fileBytesOf, readFileBytes } from '../text/fileBytes.js';
+import { fileHash, renderNode, type RenderedFile } from '../text/renderFile.js';
 import { forgetReplacedVersions } from '../text/staleSave.js';
 import { treeEntryOf } from '../write/entryOfShown.js';
 import { compareWithDisk, statOf } from '../write/onDisk.js';
 import { racedFile, raceRulesOf, type RaceInput, type RaceVersions } from '../write/racedFile.js';
 import { statesAround, type LostCommits } from '../race/lostCommits.js';
-import { readLostNotes, writeLostNotes } from '../commit/lostNotes.js';
-import { withEachChangeAsPlace } from '../race/mergeRace.js';
+import { ownOverruledCommits, readLostNotes, writeLostNotes } from '../commit/lostNotes.js';
+import { withEachChangeAsPlace, withLaterEdit, type TextRace } from '../race/mergeRace.js';
 import { DELETE_NOTE, writeRaceNote, type RaceNote } from '../race/raceNotes.js';
 
 /** Null unless the file was there before and after these commits, and can be read. */
@@ -33,8 +35,33 @@ export function filesAround(
   return mine && { base, mine, executable: after.executable };
 }
 
-/** Leaves files with uncommitted changes alone. Their lost edits stay listed. */
-export async function reopenEdits(work: WorkCopy, all: readonly LostCommits[]): Promise<void> {
+/** The race of a committed edit, with the file's uncommitted one. Null unless that is a text, too. */
+export function withEditOnDisk(
+  input: RaceInput,
+  known: TreeEntry,
+  theirs: RenderedFile,
+  race: TextRace,
+): { readonly race: TextRace; readonly bytes: Uint8Array } | null {
+  const stat = statOf(input.dir, known.path);
+  const mine = stat?.kind === 'file' ? readFileBytes(input.dir, known.path, stat.size) : null;
+  if (mine === null) return null;
+  const { note, encode } =
+    racedFile(input, { known, mine, theirs }) ??
+    racedFile(input, { known, mine, theirs, olderBase: theirs.read() })!;
+  if (typeof note.race === 'string') return null;
+  const both = withLaterEdit(raceRulesOf(input, known), race, note.race);
+  return { race: both, bytes: encode(both.text) };
+}
+
+/**
+ * Keeps the uncommitted edits of the files. At `knownLosses`, the user had the winner's version before
+ * this command. If the winner had the user's, too, then an edit of her version is no race.
+ */
+export async function reopenEdits(
+  work: WorkCopy,
+  all: readonly LostCommits[],
+  knownLosses?: ReadonlySet<NodeId>,
+): Promise<void> {
   if (all.length === 0) return;
   const { replica } = work;
   await work.transact(async (state) => {
@@ -42,6 +69,9 @@ export async function reopenEdits(work: WorkCopy, all: readonly LostCommits[]): 
     const paths: string[] = [];
     for (const lost of all) {
       const path = lastKnownPath(replica.view, lost.node);
+      const isOverruled = notes.has(lost.node) || ownOverruledCommits(replica, lost.node);
+      if (knownLosses?.has(lost.node) && !isOverruled && isEdited(work, state.entries.get(path)))
+        continue;
       if (!(await reopenEdit(work, state, lost, path))) continue;
       notes.set(lost.node, { ...lost, isReopened: true });
       paths.push(path);
@@ -50,6 +80,10 @@ export async function reopenEdits(work: WorkCopy, all: readonly LostCommits[]): 
     await closeSaves(replica, paths);
   });
   await work.updateFiles();
+}
+
+function isEdited({ dir }: WorkCopy, entry: TreeEntry | undefined): entry is TreeEntry {
+  return entry !== undefined && compareWithDisk(dir, entry).is !== 'same';
 }
 
 async function reopenEdit(
@@ -63,12 +97,13 @@ async function reopenEdit(
   const { shown } = replica.view.record(node);
   const [current, folder] = [state.entries.get(path), parentPath(path)];
   const mayWrite = shown
-    ? current?.node === node && compareWithDisk(dir, current).is === 'same'
+    ? current?.node === node
     : !current && statOf(dir, path) === null && (folder === '' || state.entries.has(folder));
   const files = mayWrite ? filesAround(replica, lost, path) : null;
   const theirs = renderNode(replica, node, path);
   if (files === null || theirs?.type !== 'file') return false;
-  const { base, mine, executable } = files;
+  const { base } = files;
+  let { mine, executable } = files;
   // No file has this signature, so the next scan reads the content.
   const stamp = {
     size: 0,
@@ -80,7 +115,14 @@ async function reopenEdit(
   };
   const known = { ...current, ...treeEntryOf({ path, node, type: 'file' }, base, schema), stamp };
   const input = { replica, dir, schema, sent: new Map() };
-  const note = shown ? firstNote(input, { known, mine: fileBytesOf(mine), theirs }) : DELETE_NOTE;
+  let note = shown ? firstNote(input, { known, mine: fileBytesOf(mine), theirs }) : DELETE_NOTE;
+  if (isEdited(work, current)) {
+    const both = typeof note.race !== 'string' && withEditOnDisk(input, current, theirs, note.race);
+    if (!both) return false;
+    mine = both.bytes;
+    note = { ...note, mine: fileHash(mine), race: both.race };
+    if (statOf(dir, path)?.executable === !theirs.executable) executable = !theirs.executable;
+  }
   // The entry comes first: after a crash, the old text must not count as an edit of the winner's.
   await state.store(replica, [known]);
   replica.markOutdated(node);

@@ -103,6 +103,35 @@ export function withEachChangeAsPlace(rules: RaceRules, race: TextRace): TextRac
   };
 }
 
+/**
+ * Adds a later edit of the user's, which is merged with the same version of the group's already.
+ * Where both edits change a place, the later one counts.
+ */
+export function withLaterEdit(rules: RaceRules, race: TextRace, later: TextRace): TextRace {
+  // The later edit has the winner's side at the places of the earlier one.
+  const undisputed = withSidesSwapped(race);
+  const start = startOfRace(race.theirs, replacePlaces(later.text, later.places).text);
+  const { text } = advanceRace({ ...rules, decidedBy: () => null }, start, null, undisputed.text);
+  const untouched = followPlaces(undisputed, text).filter(({ isEdited }) => !isEdited);
+  const both = withSidesSwapped({ text, places: untouched.map(unchanged) });
+  const open = afterRendering({ ...later, places: later.places.filter(isOpen) }, both.text);
+  const [was, now] = [fieldReader(rules, race.theirs), fieldReader(rules, later.text)];
+  const fields = race.fields.filter(
+    ({ name }) =>
+      equalFieldsOrUnset(was.get(name) ?? 'unset', now.get(name) ?? 'unset') &&
+      !later.fields.some((field) => field.name === name),
+  );
+  const places = withFreshPlaces(both, open.places);
+  return { ...race, text: both.text, places, fields: [...fields, ...later.fields] };
+}
+
+function withSidesSwapped({ text, places }: TextWithPlaces<TextPlace>): TextWithPlaces<TextPlace> {
+  return replacePlaces(
+    text,
+    places.map((place) => ({ ...place, by: place.theirs, theirs: text.slice(...place.range) })),
+  );
+}
+
 /** The race with other values in its fields. */
 export function withFieldValues(
   race: TextRace,
