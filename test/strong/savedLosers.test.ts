@@ -18,6 +18,7 @@ function book(who: SimMachine, name: string, ...days: string[]): void {
 function afterRace(
   annHasSeen: boolean,
   test: (ann: SimMachine, ben: SimMachine, world: SimWorld) => Promise<void>,
+  added = '',
 ) {
   return inWorld(async (world) => {
     const [ann, ben] = [world.machine('desk'), world.machine('ben')];
@@ -25,6 +26,7 @@ function afterRace(
     ann.write('set.md', '---\nowner: nobody\n---\nnotes\n');
     await shareFolder(world, 'anchor', [ben]);
     book(ben, 'ben', 'mon', 'fri');
+    ben.write(ROTA, ben.read(ROTA) + added);
     await ben.ok('schedule', 'run', '--commit');
     if (annHasSeen) await ann.ok('sync');
     book(ann, 'ann', 'mon', 'wed');
@@ -71,6 +73,34 @@ describe('a loser whose edit cron has committed', () => {
         assert.equal(ben.read(ROTA), MERGED.replace('ben', 'ann and ben'));
       }));
   }
+
+  for (const [name, change] of Object.entries({
+    'adds to': (text: string) => `${text}sun: ben\n`,
+    changes: (text: string) => text.replace('sat: ben', 'sat: bo'),
+    deletes: (text: string) => text.replace('sat: ben\n', ''),
+    'takes back': (text: string) => text.replace('fri: ben', 'fri: -'),
+  })) {
+    it(`gets his newest text if he ${name} a line that cron has committed`, () =>
+      afterRace(
+        false,
+        async (_ann, ben) => {
+          ben.write(ROTA, change(ben.read(ROTA)));
+          assert.equal((await ben.run(...COMMIT)).exit, 14);
+          await ben.ok(...KEEP_MINE);
+          assert.equal(ben.read(ROTA), change(`${MERGED}sat: ben\n`));
+        },
+        'sat: ben\n',
+      ));
+  }
+
+  it('is told the whole commit if he chooses offline', () =>
+    afterRace(false, async (_ann, ben, world) => {
+      await ben.run(...GUARDED);
+      await world.machine('anchor').reboot();
+      const { failure } = await ben.run(...KEEP_MINE);
+      assert.equal(failure?.code, 'no_quorum');
+      assert.match(failure.hint ?? '', /your choice is in the file.*week.*owner=nobody/);
+    }));
 
   it('repeats the message and the other files', () =>
     afterRace(false, async (ann, ben) => {

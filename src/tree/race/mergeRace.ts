@@ -47,6 +47,8 @@ export interface TextRace {
   readonly base: string;
   /** The group's version. */
   readonly theirs: string;
+  /** The user's version before any merge. Absent once the user has edited the file again. */
+  readonly edit?: string | undefined;
   /** Their merge with the edit, which has the user's side at each place. */
   readonly text: string;
   readonly places: readonly TextPlace[];
@@ -62,7 +64,7 @@ export interface RaceRules {
 }
 
 export function startOfRace(base: string, mine: string): TextRace {
-  return { base, theirs: base, text: mine, places: [], fields: [] };
+  return { base, theirs: base, edit: mine, text: mine, places: [], fields: [] };
 }
 
 export function isOpen({ state }: { readonly state: PlaceState }): boolean {
@@ -84,7 +86,13 @@ export function advanceRace(
     merged = afterEdit(rules, merged, plain(race.base), plain(race.theirs), plain(mine));
   if (theirs !== race.theirs)
     merged = afterDecision(rules, merged, plain(race.theirs), plain(theirs));
-  return { base: race.base, theirs, ...merged, fields };
+  return {
+    base: race.base,
+    theirs,
+    edit: mine === null ? race.edit : undefined,
+    ...merged,
+    fields,
+  };
 }
 
 /** The race with a place at each difference between the user's version and the group's. */
@@ -108,6 +116,10 @@ export function withEachChangeAsPlace(rules: RaceRules, race: TextRace): TextRac
  * Where both edits change a place, the later one counts.
  */
 export function withLaterEdit(rules: RaceRules, race: TextRace, later: TextRace): TextRace {
+  // One merge for both edits also sees where the later one takes back the earlier.
+  const isOneEdit = later.base === race.edit && [...later.places, ...later.fields].every(isOpen);
+  if (isOneEdit && later.edit !== undefined && race.base !== race.theirs)
+    return advanceRace(rules, startOfRace(race.base, later.edit), null, race.theirs);
   // The later edit has the winner's side at the places of the earlier one.
   const undisputed = withSidesSwapped(race);
   const start = startOfRace(race.theirs, replacePlaces(later.text, later.places).text);
@@ -122,7 +134,13 @@ export function withLaterEdit(rules: RaceRules, race: TextRace, later: TextRace)
       !later.fields.some((field) => field.name === name),
   );
   const places = withFreshPlaces(both, open.places);
-  return { ...race, text: both.text, places, fields: [...fields, ...later.fields] };
+  return {
+    ...race,
+    edit: undefined,
+    text: both.text,
+    places,
+    fields: [...fields, ...later.fields],
+  };
 }
 
 function withSidesSwapped({ text, places }: TextWithPlaces<TextPlace>): TextWithPlaces<TextPlace> {
