@@ -116,7 +116,9 @@ describe('a loser whose edit cron has committed', () => {
     afterRace(false, async (ann, ben) => {
       assert.equal((await ben.run(...GUARDED)).exit, 14);
       await ann.ok('set', 'set.md', 'owner=ann', '--strong');
-      assert.equal((await ben.run(...KEEP_MINE)).exit, 14);
+      const { exit, failure } = await ben.run(...KEEP_MINE);
+      assert.equal(exit, 14);
+      assert.match(failure?.hint ?? '', /^your choice is in the file.*committed; look at it/);
       assert.match((await ben.run(...KEEP_MINE)).failure?.hint ?? '', /week.*owner=nobody/);
       await ann.ok('sync');
       assert.match(ann.read(ROTA), /mon: ann/);

@@ -1,6 +1,6 @@
 /** The disputed places of lost races, which only this copy lists. A choice changes only the file. */
 import { nonEmpty } from '../../core/collections.js';
-import { hasCode, safeAndNext, withHint } from '../../core/errors.js';
+import { nextStepOf, safeAndNext, withHint, WnError } from '../../core/errors.js';
 import { say } from '../../core/phrase.js';
 import type { CommitOutcome } from '../../tree/commit/commitTypes.js';
 import { listConflicts } from '../../tree/conflicts/conflicts.js';
@@ -31,6 +31,9 @@ import {
   type ResolvedResult,
 } from './conflictSource.js';
 import { listRaces } from '../trouble/openConflicts.js';
+
+/** After these errors, the group has certainly not taken the commit. */
+const UNDECIDED: ReadonlySet<string> = new Set(['no_quorum', 'conflict', 'fenced', 'denied']);
 
 type ListedDispute = SourceConflict<ConflictResult> & { readonly dispute: RaceDispute };
 
@@ -82,8 +85,11 @@ export async function afterDisputes(
     committed = await committerOf(context, repository, { ...flags, ...conditions })
       .commit(options)
       .catch((error: unknown) => {
-        if (!hasCode(error, 'no_quorum')) throw error;
-        const next = say`once the group can be reached: ${command}`;
+        if (!(error instanceof WnError) || !UNDECIDED.has(error.code)) throw error;
+        const next =
+          error.code === 'no_quorum'
+            ? say`once the group can be reached: ${command}`
+            : nextStepOf(error);
         throw withHint(error, safeAndNext('your choice is in the file, but isn’t committed', next));
       });
   return {
