@@ -181,15 +181,16 @@ function hasNode(files: readonly SavedFile[], node: NodeId): boolean {
 
 /** Leaves out files with nothing to decide: moves, new folders, and files that came and went. */
 function editsOf(replica: Replica, files: readonly SavedFile[]): readonly SavedEdit[] {
+  const reopened = new Map(readSaveRecord(replica)?.reopened);
   return files
-    .map((file) => editOf(replica, file))
+    .map((file) => editOf(replica, file, reopened.get(file.node) ?? -1))
     .filter(({ node, isCreated, isDeleted, fields }) => {
       if (!isDeleted) return fields.length > 0;
       return !isCreated && replica.view.record(node).strong?.deleted !== true;
     });
 }
 
-function editOf(replica: Replica, file: SavedFile): SavedEdit {
+function editOf(replica: Replica, file: SavedFile, reopenedSeq: number): SavedEdit {
   const { node, saves } = file;
   const seqs = new Set(saves.map(({ seq }) => seq));
   const isSaved = ({ log, seq }: CommitRef): boolean => log === saves[0]?.log && seqs.has(seq);
@@ -220,9 +221,10 @@ function editOf(replica: Replica, file: SavedFile): SavedEdit {
   const isGone = deleted > (touches.get(log) ?? -1);
   if (isGone !== isDeleted && (isDeleted || !shown))
     return { ...file, isCreated, isDeleted: false, fields: [] };
-  const open = [...fields.values()].filter(
-    (field) => strongWriteAfter(replica, node, field)?.author !== replica.device,
-  );
+  const open = [...fields.values()].filter((field) => {
+    const write = strongWriteAfter(replica, node, field);
+    return write === null || (write.author !== replica.device && field.last.seq > reopenedSeq);
+  });
   return { ...file, isCreated, isDeleted, fields: open };
 }
 

@@ -51,6 +51,8 @@ export interface SaveRecord {
   /** The saves at and below a path are closed up to a seq. */
   readonly closed: readonly (readonly [string, number])[];
   readonly overtaken: readonly OvertakenEdit[];
+  /** The fields that a worknode's saves have lost up to a seq are uncommitted edits again. */
+  readonly reopened?: readonly (readonly [NodeId, number])[];
   /**
    * A strong commit without a path has closed the saves up to `upTo`. Those that it didn't take stay
    * open for a commit that names their file.
@@ -108,6 +110,14 @@ export async function forgetOvertakenEdits(replica: Replica, node: NodeId): Prom
     ...record,
     overtaken: record.overtaken.filter((edit) => edit.node !== node),
   });
+}
+
+export async function noteReopenedFields(replica: Replica, node: NodeId): Promise<void> {
+  const record = readSaveRecord(replica);
+  if (record === null) return;
+  const reopened = [...(record.reopened ?? []), [node, newestOwnSeq(replica)] as const];
+  const overtaken = record.overtaken.filter((edit) => edit.node !== node);
+  await writeSaveRecord(replica, { ...record, overtaken, reopened: reopened.slice(-ITEMS_MAX) });
 }
 
 /** Closes the saves at and below the paths `under`, or all but `passedOver`, up to a seq. */

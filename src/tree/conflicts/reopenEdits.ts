@@ -2,8 +2,10 @@
  * Makes a committed edit that has lost a race an uncommitted one again: the file gets the user's
  * version, and its entry names the version before. From there, every loser takes the same way.
  */
+import { BODY_FIELD_PATH } from '../../core/model/op.js';
+import { pathKey } from '../../crdt/registry.js';
 import type { Replica } from '../../repo/replica.js';
-import { closeSaves } from '../commit/saveRecord.js';
+import { closeSaves, noteReopenedFields } from '../commit/saveRecord.js';
 import type { WorkCopy } from '../commit/workCopy.js';
 import { parentPath } from '../paths/names.js';
 import { lastKnownPath } from '../paths/lastPath.js';
@@ -74,7 +76,10 @@ export async function reopenEdits(
         continue;
       if (!(await reopenEdit(work, state, lost, path))) continue;
       notes.set(lost.node, { ...lost, isReopened: true });
-      paths.push(path);
+      // If only fields have lost, the repeated commit must still take the saved text.
+      const { shown, strong } = replica.view.record(lost.node);
+      if (!shown || strong?.fields.has(pathKey(BODY_FIELD_PATH))) paths.push(path);
+      else await noteReopenedFields(replica, lost.node);
     }
     await writeLostNotes(replica, notes);
     await closeSaves(replica, paths);
