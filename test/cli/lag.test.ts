@@ -3,6 +3,7 @@ import { printTextsIn } from '../../src/core/phrase.js';
 import { timeAgoText } from '../../src/app/results/counted.js';
 import { remoteFindings } from '../../src/app/findings/remoteFindings.js';
 import { remoteStatusText } from '../../src/app/remotes/lag.js';
+import { printText } from '../../src/core/phrase.js';
 import type { RemoteStatus } from '../../src/app/remotes/remotes.js';
 
 const NOW_MS = Date.UTC(2026, 10, 21, 12);
@@ -37,7 +38,7 @@ describe('lag of a remote', () => {
     const refusing = { ...remote(1, 0, 1), refusedAt: new Date(NOW_MS).toISOString() };
     assert.equal(complain(refusing, 1e9), 'usb refuses this device');
     assert.match(
-      String(remoteStatusText(refusing, NOW_MS)),
+      printText(remoteStatusText(refusing, NOW_MS)),
       /^usb: refuses .* 1 commit to send; .*wn request$/,
     );
   });

@@ -51,6 +51,8 @@ export interface Rollout {
   readonly unreported: number;
   /** The state to go back to, by the rule of `rollbackState`. Null if none is known. */
   readonly rollback: string | null;
+  /** Present if the tag has gone back from `rollback` to this state since. Hints name this one. */
+  readonly rolledBackTo?: string;
 }
 
 export interface RolloutQuestion {
@@ -150,7 +152,7 @@ export function rolloutOf(
     position: commit === current ? 'at' : hasMove(replica, name, commit) ? 'past' : 'behind',
     servers: servers.sort(troubleFirst),
     unreported: all.length === 0 && asked === null ? 0 : countUnreported(replica, reports),
-    rollback: all.length === 0 ? null : rollbackState(replica, all, name),
+    ...(all.length === 0 ? { rollback: null } : rollbackState(replica, all, name)),
   };
 }
 
@@ -161,8 +163,12 @@ export function rolloutNow(
   name: string,
 ): Rollout {
   const question = { name, commit: null, waitedMs: 0, maxLagMs: null };
-  const { servers, unreported, rollback } = rolloutOf(replica, reports, question);
-  return { servers, unreported, rollback };
+  const {
+    commit: _commit,
+    position: _position,
+    ...rollout
+  } = rolloutOf(replica, reports, question);
+  return rollout;
 }
 
 /** True if a server reports on a move that hasn't arrived here. Reports travel apart from commits. */
@@ -222,22 +228,27 @@ function rollbackState(
   replica: Replica,
   servers: readonly TagServer[],
   name: string,
-): string | null {
+): Pick<Rollout, 'rollback' | 'rolledBackTo'> {
   const votes = new Map<string, number>();
   for (const { state, wasTaken } of servers.flatMap(({ held }) => held?.report.tried ?? []))
     votes.set(state, (votes.get(state) ?? 0) + (wasTaken ? 1 : -1));
   const places = Array.from(placesOfTag(replica, name), ({ state }) => state?.id ?? null);
-  let newest: string | null = null;
+  const taken = new Set<string | null>();
   for (const id of new Set(places.toReversed())) {
     if (id === null) continue;
     if (id === places[0]) break;
-    if ((votes.get(statePrefix(id)) ?? -1) >= 0) newest = id;
+    if ((votes.get(statePrefix(id)) ?? -1) >= 0) taken.add(id);
   }
-  return newest === null ? null : showId(newest);
+  const [newest, lastNamed] = [[...taken].at(-1), places.find((id) => taken.has(id))];
+  if (!newest || !lastNamed) return { rollback: null };
+  return {
+    rollback: showId(newest),
+    ...(lastNamed !== newest && { rolledBackTo: showId(lastNamed) }),
+  };
 }
 
 /** What a move to a state should warn of. */
-export interface RefusedRelease {
+export interface RefusedRelease extends Pick<Rollout, 'rolledBackTo'> {
   /** The servers whose hooks have refused that state when they last tried it. */
   readonly refusedBy: readonly string[];
   /** The newest other state that servers took, and that the tag doesn't name now. */
@@ -259,5 +270,5 @@ export function refusalOfState(
   const refusing = servers.filter(({ held }) => hasRefused(held));
   if (refusing.length === 0) return null;
   const refusedBy = refusing.map(({ device }) => deviceLabel(replica, device)).sort();
-  return { refusedBy, rollback: rollbackState(replica, servers, name) };
+  return { refusedBy, ...rollbackState(replica, servers, name) };
 }

@@ -53,8 +53,11 @@ export function endingOfWait<Result extends object>(
   before: Result,
   { answer, obstacle }: WaitResult,
 ): Outcome<Result & Partial<Rollout>> {
-  const { servers = [], unreported = 0, rollback = null } = answer ?? {};
-  const result = answer === null ? before : { ...before, servers, unreported, rollback };
+  const { servers = [], unreported = 0, rollback = null, rolledBackTo } = answer ?? {};
+  const result =
+    answer === null
+      ? before
+      : { ...before, servers, unreported, rollback, ...(rolledBackTo && { rolledBackTo }) };
   const labelOf = labelsAmong(servers);
   const having = (wanted: ServerResult['status']) =>
     servers.filter(({ status }) => status === wanted);
@@ -103,9 +106,12 @@ export function rollbackCommand(name: string, state: string): UserText {
   return wn('tag', { force: true }, [name, shortStateId(state)]);
 }
 
-export function refusalWarning(name: string, { refusedBy, rollback }: RefusedRelease): UserText {
+export function refusalWarning(
+  name: string,
+  { refusedBy, rollback, rolledBackTo }: RefusedRelease,
+): UserText {
   const text = `warning: ${namesInProse(refusedBy, NAMED_MAX)} refused this state before, and may do so again`;
   return rollback === null
     ? text
-    : say`${text}; to go back to one that the servers took: ${rollbackCommand(name, rollback)}`;
+    : say`${text}; to go back to one that the servers took: ${rollbackCommand(name, rolledBackTo ?? rollback)}`;
 }

@@ -59,6 +59,7 @@ export function renderServers(
     servers = [],
     unreported = 0,
     rollback = null,
+    rolledBackTo,
   }: Partial<Rollout> & { readonly name: string },
   out: TextOutput,
   listsAll = false,
@@ -79,7 +80,7 @@ export function renderServers(
   if (unreported > 0)
     out.prose`${countWithNoun(unreported, 'device')} that may only read ${unreported === 1 ? 'has' : 'have'} never reported. A server with an earlier wn isn’t awaited.`;
   if (rollback !== null && servers.some(({ status }) => status === 'failed'))
-    out.nextStep('To roll back', rollbackCommand(name, rollback));
+    out.nextStep('To roll back', rollbackCommand(name, rolledBackTo ?? rollback));
 }
 
 function serverRow(label: string, server: ServerResult): readonly string[] {

@@ -9,6 +9,7 @@ import { withHint, WnError, hasReason, safeAndNext } from '../../core/errors.js'
 import type { DeviceId } from '../../core/model/ids.js';
 import { elsewhere, shell, wn, type CommandFlags } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
+import { followedTagName } from '../config/setting.js';
 import type { Authority } from './authority.js';
 import { guestTicketOf, memberOfDevice } from './memberOf.js';
 
@@ -31,6 +32,7 @@ export function checkSignerOwnsCopy(
 }
 
 export interface DeviceInWorkspace {
+  readonly config?: Parameters<typeof followedTagName>[0];
   readonly authority: Authority;
   readonly device: DeviceId;
   readonly ports?: { readonly clock: { wallMs(): number } };
@@ -81,7 +83,8 @@ export function howMemberGetsRight(
   const key = authority.roster.key(device);
   const member = memberOfDevice(authority, device)?.member;
   const change = (one: RosterMember): UserText => changeCommand(one, needed, ports?.clock.wallMs());
-  if (member?.kind === 'ci') return howCiSystemGetsRight(member, change(member));
+  if (member?.kind === 'ci')
+    return howServerGetsRight(here, member) ?? howCiSystemGetsRight(member, change(member));
   if (key === null || member === undefined)
     return isUnattended(authority, device)
       ? null
@@ -115,6 +118,18 @@ function changeCommand(
     return set({ role: 'admin', path });
   const becomesWriter = terms.role === 'reader' && kind !== 'anchor' && act === ROLE_RIGHTS.writer;
   return set(becomesWriter ? { role: 'writer', path } : { act: rightsAsTyped(act), path });
+}
+
+/** A server only reads, and a new copy would lack its tag, its hooks and its link. Null for other copies. */
+function howServerGetsRight(
+  { config, ports }: DeviceInWorkspace,
+  { name, removedMs, terms }: RosterMember,
+): UserText | null {
+  if (config === undefined || followedTagName(config) === null || removedMs !== null) return null;
+  const isExpired = (terms.exp ?? Infinity) <= (ports?.clock.wallMs() ?? 0);
+  const renew = isExpired ? say`${wn('member set', [name], { expires: '90d' })}, then ` : '';
+  const commands = elsewhere(say`${renew}${wn('member invite', [name])}`);
+  return say`ask an admin for a new secret (${commands}), and use it in this copy: ${wn('join', ['FILE'])}`;
 }
 
 /** A secret keeps the rights with which it was made, so a changed role needs a new secret. */

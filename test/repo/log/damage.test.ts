@@ -3,6 +3,7 @@
  * the damage, or recognise a torn tail at the very end. A crash or a wrong payload is a failure.
  */
 import assert from 'node:assert/strict';
+import { printText } from '../../../src/core/phrase.js';
 import { toHex } from '../../../src/core/bytes.js';
 import { WnError } from '../../../src/core/errors.js';
 import { SEALED_BLOCK_BYTES } from '../../../src/core/limits.js';
@@ -80,7 +81,7 @@ async function look(log: Log, bytes: Uint8Array, acknowledged: LogOffset | null)
   const check = await checkLogs(store, { ws: WORKSPACE, acknowledged: () => acknowledged });
   for (const problem of check.problems) {
     assert.equal(problem.file, log.file);
-    assert.match(String(problem.remedy), /wn fsck --repair/);
+    assert.match(printText(problem.remedy), /wn fsck --repair/);
   }
   const torn = scanned.filter(({ kind }) => kind === 'torn').length;
   return { scanned, readable, problems: check.problems.length, torn };
