@@ -50,7 +50,7 @@ async function pairAndSave(terminal: Terminal): Promise<string[]> {
   show('desk', 'cd notes && wn up', await up.ended);
 
   const pair = terminal.start('desk', 'wn pair');
-  const [invitation, join] = await pair.printed(/on the other device.*(wn join .*)(?=\r)/);
+  const [invitation, join] = await pair.printed(/On the other device.*(wn join .*)(?=\r)/);
   show('desk', 'wn pair', invitation);
   lines.push('');
   await run('lap', join!);
