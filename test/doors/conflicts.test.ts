@@ -191,7 +191,7 @@ describe('a lost race', () => {
       await clash(pair, asText, '--strong');
       await ben.run('schedule', 'run', '--commit');
       const page = ben.read('WN-CONFLICTS.md');
-      assert.match(page, /lost[^]*won[^]*wn commit --strong deal0.md/);
+      assert.match(page, /lost[^]*won[^]*repeat your strong commit/);
       ben.write('WN-CONFLICTS.md', page.replace('[ ] Keep both', '[x] Keep both'));
       await ben.ok('conflicts', 'deal1.md', '--field', 'text', '--resolve', 'theirs');
       assert.deepEqual(
@@ -229,6 +229,8 @@ describe('a strong commit that has lost', () => {
         assert.doesNotMatch(await pair.ben.text('status'), /conflicts \. /);
         assert.equal(await hintAfter(pair, 'a.md', 'theirs'), undefined);
         assert.equal(await hintAfter(pair, 'b.md', 'mine'), AGAIN);
+        for (const argv of [['status'], ['commit'], ['sync', '--commit']])
+          assert.ok((await pair.ben.run(...argv)).text.includes(AGAIN), argv[0]);
         await pair.ann.ok('set', 'b.md', 'Status=again', '--strong');
         await pair.ben.run('sync');
         assert.equal(await hintAfter(pair, 'b.md', 'theirs'), AGAIN);

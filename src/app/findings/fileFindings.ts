@@ -25,6 +25,7 @@ import { lacksChunks, pathsInUse, unwrittenPathsComparedOnce } from '../../tree/
 import { countWithNoun, firstFew } from '../results/counted.js';
 import { blockedByIgnored, type BlockedPath } from '../trouble/blockedPaths.js';
 import { readFailedCommit, readHeldBackCommit, type FailedCommit } from '../workspace/heldBack.js';
+import { withWaitingCommit } from '../strong/rememberedCommits.js';
 import type { Repository } from '../workspace/repository.js';
 import { finding, findingOfAdvice, type CopyFinding, type FindingKind } from './finding.js';
 import { NAMES_SHOWN } from './mergeEqual.js';
@@ -73,7 +74,8 @@ export async function readFilesStatus(
   const disputed = waiting.flatMap((path) => reasonAt(path) ?? []);
   const clean = tree.changes.length === 0;
   const heldBack = clean ? null : readHeldBackCommit(replica);
-  const { needStrong, disputes } = await strongChangesAmong(work, tree.changes);
+  const { disputes, ...strong } = await strongChangesAmong(work, tree.changes);
+  const needStrong = await withWaitingCommit(repository, strong.needStrong);
   return {
     clean,
     ...tree,

@@ -5,11 +5,16 @@
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import type { NodeId } from '../../core/model/ids.js';
-import type { UserText } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { CommitOptions, CommitOutcome } from '../../tree/commit/commitTypes.js';
 import { listDisputes } from '../../tree/conflicts/disputes.js';
-import { isBelowAnyFolder, matchesPathFilter } from '../../tree/paths/names.js';
+import {
+  isBelowAnyFolder,
+  matchesPathFilter,
+  skippedPath,
+  type SkippedPath,
+} from '../../tree/paths/names.js';
 import { reopenedPaths } from '../../tree/commit/lostNotes.js';
 import type { TreeState } from '../../tree/snapshot/state.js';
 import { statOf } from '../../tree/write/onDisk.js';
@@ -138,6 +143,25 @@ export async function waitingCommit(
   );
   const ready = await commitsToRepeat(repository, lost, { decided, left, token: undefined });
   return ready.find(({ files }) => files.some((path) => matchesPathFilter(path, [top])));
+}
+
+/** The usual hint for a strong file that was left out would commit only a part of a lost commit. */
+export async function withWaitingCommit(
+  repository: Repository,
+  leftOut: readonly SkippedPath[],
+): Promise<readonly SkippedPath[]> {
+  const waiting = leftOut.length > 0 && (await waitingCommit(repository, '').catch(rethrowIfBug));
+  if (!waiting || waiting instanceof WnError) return leftOut;
+  if (waiting.files.length + waiting.conditions.expect.length === 1) return leftOut;
+  const [{ view }, files] = [repository.replica, new Set(waiting.files)];
+  const advice = {
+    message: 'is part of a strong commit that has lost a race',
+    repair: say`to repeat that commit: ${waiting.command}`,
+  };
+  return leftOut.map((each) => {
+    const entry = files.has(each.path) ? view.entry(each.path) : null;
+    return entry && view.record(entry.node).strong ? skippedPath(each.path, advice) : each;
+  });
 }
 
 /** The commits whose last place is among `decided`. The files of no lost commit make one more. */

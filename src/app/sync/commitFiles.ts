@@ -17,6 +17,7 @@ import { refreshConflictsFile } from '../trouble/conflictsFile.js';
 import { recordLateMessage, undescribedFiles } from './lateMessage.js';
 import { askAboutSaves } from './askAboutSaves.js';
 import type { Context } from '../workspace/context.js';
+import { withWaitingCommit } from '../strong/rememberedCommits.js';
 import type { Repository } from '../workspace/repository.js';
 import type { Outcome } from '../workspace/outcome.js';
 import { withDisputeHints } from '../../tree/conflicts/disputeHints.js';
@@ -72,7 +73,10 @@ export async function commitFiles(
   const keptBack = keptBackIn(readPrivateRecord(repository.replica.ports.storage), named);
   const untold = await untoldNotices(repository, ({ only }) => only !== 'exchange');
   const disputes = committed.refused.length === 0 ? [] : await listDisputes(repository.own);
-  const refused = withDisputeHints(committed.refused, disputes);
+  const refused = await withWaitingCommit(
+    repository,
+    withDisputeHints(committed.refused, disputes),
+  );
   return commitCommandResult(
     { ...committed, refused, ...(remade > 0 && { remade }) },
     mergeNotices({ clashing, secrets: [...secrets.values()], ignored }, untold, { keptBack }),

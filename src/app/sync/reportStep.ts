@@ -28,6 +28,7 @@ import {
 import { readTroubleElsewhere, undeliveredAtText } from '../remotes/fileTrouble.js';
 import { askAboutSilentServers } from '../remotes/reportCalls.js';
 import { noteGapsSince } from '../remotes/remotes.js';
+import { withWaitingCommit } from '../strong/rememberedCommits.js';
 import { type Repository } from '../workspace/repository.js';
 import { refusedCommitsText } from '../results/refusedCommits.js';
 import {
@@ -62,7 +63,10 @@ export async function reportSync(
   const found = await noticesOfSync(context, repository, options, exchange);
   // The commit came before the exchange, so its hint may be out of date.
   const refused = found.refused?.length
-    ? await leftOutAfterExchange(repository.work, found.refused, disputes)
+    ? await withWaitingCommit(
+        repository,
+        await leftOutAfterExchange(repository.work, found.refused, disputes),
+      )
     : null;
   const notices = { ...found, ...(refused && { refused }) };
   const results = ends.map((end) => resultOf(end, verdict));

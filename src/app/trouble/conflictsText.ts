@@ -34,7 +34,7 @@ const INTRODUCTION = [
 ];
 
 const AFTER_RACE =
-  'This choice changes only the file on this device. To send it, repeat your strong commit afterwards. For this file alone, run in this folder:';
+  'This choice changes only the file on this device. To send it, repeat your strong commit afterwards. To see what is left to do, run in this folder:';
 
 export function isConflictsText(text: string): boolean {
   return text.includes(MARK);
@@ -95,8 +95,7 @@ function conflictSection(note: ConflictNote): readonly string[] {
     (path) =>
       `To see the other version, open ${inline(path)}. That copy goes away with this entry, unless you keep, edit or rename it.`,
   );
-  const commit = elsewhere(wn('commit', { strong: true }, [workspacePath(conflict.path)]));
-  const next = note.isRace ? [AFTER_RACE, block(say`${commit}`)] : [];
+  const next = note.isRace ? [AFTER_RACE, block(elsewhere(wn('status')))] : [];
   return section(note, placeText(conflict), {
     paragraphs: [...reason, ...paragraphs, ...opening, ...next],
     choices,

@@ -57,7 +57,7 @@ export async function offerToBeginMembers(
     );
     renderMemberPlan(preview, out, persons, true);
     if (remote !== null)
-      out.prose`New devices join through ${remote}, so from now on ${remote} decides on members, claims and strong commits.`;
+      out.prose`New devices join through ${remote}, so from now on ${remote} decides who is a member, and who wins a race.`;
     if (out.style.isPlain)
       out.nextStep('For another name, answer no, and run', wn('member init', { name: 'NAME' }));
     await context.stderr.write(out.content());
