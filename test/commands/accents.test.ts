@@ -35,6 +35,7 @@ const LINES = [
   ['new TYPED/sub/new.md', 'STORED/sub/new.md'],
   ['set TYPED/t.md size=1 --strong', '"exit":0'],
   ['set TYPED/t.md size=2 --strong --expect TYPED/t.md#size=1', '"exit":0'],
+  ['strong list TYPED', 'STORED/t.md'],
   ['strong release TYPED/t.md size', '"exit":0'],
   ['claim TYPED/t.md', 'STORED/t.md'],
   ['renew TYPED/t.md', 'STORED/t.md'],
