@@ -52,7 +52,18 @@ export class Device {
   run(line: readonly string[], input = ''): Promise<Finished> {
     const env = { WN_HOME: this.home, ...this.env };
     const { launcher } = this;
-    return wn(['-C', this.root, ...line], { input, env, launcher });
+    return wn(['-C', this.root, ...line], { input, env, launcher }).then((ended) =>
+      this.asInFolder(ended),
+    );
+  }
+
+  /** `-C` stands in for the current folder here. Hints repeat it, which `otherFolder.test.ts` checks. */
+  protected asInFolder(ended: Finished): Finished {
+    const plain = (text: string): string =>
+      text.replace(/(?<!\/)wn -C (\S+) (?!schedule run)/g, (start, folder) =>
+        folder === this.root ? 'wn ' : start,
+      );
+    return { ...ended, stdout: plain(ended.stdout), stderr: plain(ended.stderr) };
   }
 
   /** Adds `--json`, and takes any exit code. */

@@ -44,7 +44,12 @@ export class InProcessDevice extends Device {
     });
     await printCommandOutcome(context, ending, () => new TextOutput());
     const { stdout, stderr } = context;
-    return { status: ending.exit, signal: null, stdout: stdout.text, stderr: stderr.text };
+    return this.asInFolder({
+      status: ending.exit,
+      signal: null,
+      stdout: stdout.text,
+      stderr: stderr.text,
+    });
   }
 }
 

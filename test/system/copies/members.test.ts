@@ -24,9 +24,9 @@ describe('members with one SSH server', function () {
     await ann.json(['init']);
     await ann.json(['clone', '.', 'localhost:notes']);
     const { result } = await ann.json(['member', 'init', '--name', 'ann', '--yes']);
-    assert.equal(result?.['next'], `wn -C ${ann.root} anchors add origin`);
+    assert.equal(result?.['next'], `wn anchors add origin`);
     const added = await ann.json(['member', 'add', 'ben', '--out', invitation]);
-    assert.match(String(added.result?.['warnings']), /first run: wn -C \S+ anchors add origin/);
+    assert.match(String(added.result?.['warnings']), /first run: wn anchors add origin/);
     assert.match(
       await ben.refuses(['join', invitation, '.'], 13, 'no_quorum'),
       /wn (-C \S+ )?anchors add/,

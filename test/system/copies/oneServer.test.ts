@@ -74,7 +74,7 @@ describe('one SSH server with only Node.js', function () {
     );
     const text = await desk.refuses(['clone', '.', url], 15, 'unreachable');
     assert.match(commands()[0] ?? '', /^wn receive-copy /);
-    const { result } = await desk.json(hinted(text, /wn (-C \S+ clone .* --install)/));
+    const { result } = await desk.json(hinted(text, /wn (clone .* --install)/));
     assert.equal((result?.['installed'] as { path: string }).path, join(home, '.wn-program/wn'));
     assert.equal(read(home, 'notes/n.md'), read(desk.root, 'n.md'));
   });

@@ -88,7 +88,7 @@ describe('an anchor with a full disk', function () {
       assert.match(metrics, /^wn_anchor_workspace_bytes\{workspace="\w+"\} 14\d{6}$/m);
 
       const [, hint = ''] =
-        /wn -C \S+ (purge videos\S* videos\S* --ignore)/.exec(said) ?? assert.fail(said);
+        /wn (purge videos\S* videos\S* --ignore)/.exec(said) ?? assert.fail(said);
       await whileDrawing(desk.json([...hint.split(' '), '--yes', ...patient]));
       await whileDrawing(desk.json(['sync', '-m', 'after']));
 

@@ -73,7 +73,7 @@ describe('a hint', function () {
   it('to make a first copy on a disk leads to one that syncs', async () => {
     await a.json(['remote', 'add', 'usb', at('usb')]);
     const refusal = await a.refuses(['sync', 'usb'], 15, 'unreachable');
-    await follow(a, refusal, /wn -C \S+ clone \. [^\s;]+/);
+    await follow(a, refusal, /wn clone \. [^\s;]+/);
     await a.json(['sync', 'usb']);
   });
 
@@ -81,7 +81,7 @@ describe('a hint', function () {
     a.write('b.md', 'two\n');
     await a
       .refuses(['set', 'b.md', 'k=1'], 1, 'not_found')
-      .then((refusal) => follow(a, refusal, /wn -C \S+ commit/));
+      .then((refusal) => follow(a, refusal, /wn commit/));
     await a.json(['set', 'b.md', 'k=1']);
     a.write('b.md', 'three\n');
     const refusal = await a.refuses(['rm', 'b.md'], 1, 'exists');
@@ -92,7 +92,7 @@ describe('a hint', function () {
   it('for what was deleted leads to it', async () => {
     await a.json(['rm', 'a.md']);
     const refusal = await a.refuses(['set', 'a.md', 'k=1'], 1, 'not_found');
-    await follow(a, refusal, /wn -C \S+ log PATH/, { PATH: 'a.md' });
+    await follow(a, refusal, /wn log PATH/, { PATH: 'a.md' });
     await a.json(['restore', 'a.md']);
     await a.json(['set', 'a.md', 'k=1']);
   });

@@ -98,7 +98,7 @@ describe('the mailbox at a relay', function () {
     const { status, stdout } = await desk.run(['--json', 'sync', 'lap']);
     assert.notEqual(status, 0, stdout);
     assert.match(stdout, /no valid right to this workspace/);
-    assert.match(stdout, /wn -C \S+ remote remove lap/);
+    assert.match(stdout, /wn remote remove lap/);
     assert.equal(items(), before);
   });
 

@@ -287,7 +287,7 @@ describe('bad input', function () {
     await b.refuses(['sync', 'gone'], 15, 'unreachable');
     await b.json(['sync'], 3);
     await b.json(['remote', 'remove', 'gone']);
-    assert.match(String((await a.json(['sync'])).result?.['note']), /wn -C \S+ remote add/);
+    assert.match(String((await a.json(['sync'])).result?.['note']), /wn remote add/);
   });
 
   it('a remote whose data is damaged is unreachable, and nothing is wrong here', async () => {

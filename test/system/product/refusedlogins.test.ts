@@ -45,10 +45,7 @@ describe('a host that refuses logins', function () {
     assert.match(first, /Permission denied/);
     for (let run = 0; run < 3; run++) {
       const text = await lap.refuses(scheduled, 15, 'unreachable');
-      assert.match(
-        text,
-        /Permission denied[^]*waits 1 min before it tries again[^]*wn -C \S+ sync desk/,
-      );
+      assert.match(text, /Permission denied[^]*waits 1 min before it tries again[^]*wn sync desk/);
     }
     assert.equal(count(), 1);
   });

@@ -110,7 +110,7 @@ describe('a device that is revoked', function () {
     await desk.json(['sync', 'lap']);
     const { device } = (await ann.json(['id'])).result ?? {};
     await desk.json(['device', 'revoke', String(device)]);
-    assert.match(await desk.refuses(['sync', 'lap'], 12, 'denied'), /wn -C \S+ remote remove lap/);
+    assert.match(await desk.refuses(['sync', 'lap'], 12, 'denied'), /wn remote remove lap/);
   });
 });
 
@@ -172,7 +172,7 @@ describe('a group of anchors', function () {
     const [stolen, ...others] = (await group.running(3)) as [AnchorProcess, ...AnchorProcess[]];
     for (const other of others) await other.stop('SIGKILL');
     const device = deviceOf(stolen);
-    const advice = `wn -C ${desk.root} anchors remove ${device}`;
+    const advice = `wn anchors remove ${device}`;
     for (const line of [['device', 'revoke', device], ['status'], ['anchors', 'status']]) {
       const { stdout, stderr } = await desk.run(line);
       assert.ok(stdout.includes(advice), `${line.join(' ')}: ${stdout}${stderr}`);

@@ -77,7 +77,7 @@ async function onFuse(top: string, line: string): Promise<void> {
     deskIn(desk.root, top);
     if (line === MOUNTS.sshfs) {
       const refusal = await desk.refuses(['init', '--no-recovery-key'], 11, 'busy');
-      await desk.json(/wn -C \S+ (config \S+ \S+)/.exec(refusal)![1]!.split(' '));
+      await desk.json(/wn (config \S+ \S+)/.exec(refusal)![1]!.split(' '));
     }
     await work(desk, join(top, 'peer'));
   });
