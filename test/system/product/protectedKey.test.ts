@@ -57,16 +57,17 @@ describe('a protected key', function () {
 
   it('runs the README’s first screen, and a schedule', async () => {
     const [desk, lap] = [await protectedDevice('desk'), await protectedDevice('lap')];
-    const screen = /^cd ~\/notes.*\n([^`]*)```/m.exec(
+    const screen = /^## Sync your machines\n([^]*?)^## /m.exec(
       fs.readFileSync(join(ROOT, 'README.md'), 'utf8'),
     )![1]!;
     const isAtServer = (name: string): boolean => fs.existsSync(join(top, 'server/notes', name));
     desk.write('a.md', 'one\n');
     try {
-      for (const line of [
-        ...screen.split('\n').filter((each) => each.startsWith('wn ')),
-        'wn up',
-      ]) {
+      let device = desk;
+      for (const line of screen.split('\n')) {
+        if (line.startsWith('# on your laptop')) device = lap.in(join(top, 'lap'));
+        if (line === 'cd notes') device = lap;
+        if (!line.startsWith('wn ')) continue;
         const typed = line
           .replace(/\s+#.*/, '')
           .replace('server:', 'localhost:')
@@ -78,9 +79,9 @@ describe('a protected key', function () {
           await desk.json(['member', 'init', '--yes']);
           await desk.json(['anchors', 'add', 'origin']);
         }
-        const device = line.includes('on the laptop') ? lap.in(join(top, 'lap')) : desk;
-        await device.json(words[0] === 'up' ? [...words, '--listen', '127.0.0.1:0'] : words);
+        await device.json(words);
       }
+      await desk.json(['up', '--listen', '127.0.0.1:0']);
       assert.equal(fs.readFileSync(join(lap.root, 'a.md'), 'utf8'), 'one\n');
       desk.write('saved.md', 'two\n');
       while (!isAtServer('saved.md')) await sleep(100);

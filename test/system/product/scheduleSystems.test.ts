@@ -97,7 +97,10 @@ describe('wn schedule on each system', function () {
       assert.equal((await inFolder('schedule --every 7m')).status, 2);
       assert.equal(fs.readFileSync(file, 'utf8'), stored);
       fs.writeFileSync(file, '{');
-      await assert.rejects(asCron(), /variables can’t be read[^]*run wn schedule as you did/);
+      await assert.rejects(
+        asCron(),
+        /variables can’t be read[^]*run wn -C \S+\/notes schedule as you did/,
+      );
       const temporary = { AWS_ACCESS_KEY_ID: 'hush', AWS_SESSION_TOKEN: 'hush' };
       const { stdout } = await inFolder('schedule', temporary);
       assert.match(stdout, /doesn’t keep AWS_ACCESS_KEY_ID, AWS_SESSION_TOKEN/);

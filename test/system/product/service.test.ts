@@ -13,6 +13,7 @@ import {
   untilUpgrade,
   withLoginVariables,
 } from '../../../src/app/up/service.js';
+import { printText } from '../../../src/core/phrase.js';
 import { memoryContext } from '../../cli/memory.js';
 import { removeFolder, tempFolder } from '../../conform/tempdir.js';
 import { SimClock } from '../../sim/clock.js';
@@ -102,10 +103,13 @@ describe('the service of wn up', function () {
 
   it('lingers on a server, or says how to', async () => {
     const note = async () => (await installService(context('systemd'))).note;
-    assert.match((await note())!, /also run while you are logged out/);
+    assert.match(printText((await note())!), /also run while you are logged out/);
     assert.match(calls().at(-1)!, /enable-linger \d+$/);
     standIn('loginctl', 'exit 1');
-    assert.match((await note())!, /only while you are logged in.*sudo loginctl enable-linger/);
+    assert.match(
+      printText((await note())!),
+      /only while you are logged in.*sudo loginctl enable-linger/,
+    );
     standIn('loginctl', 'echo Linger=yes');
     assert.equal(await note(), undefined);
   });
@@ -164,7 +168,7 @@ describe('the service of wn up', function () {
     standIn('systemctl', 'exit 1');
     const { kind, note } = await installService(context('systemd'));
     assert.deepEqual([kind, fs.existsSync(join(root, '.config'))], ['detached', false]);
-    assert.match(note!, /ends when this machine restarts/);
+    assert.match(printText(note!), /ends when this machine restarts/);
     await untilStartedTwice();
   });
 
@@ -172,7 +176,7 @@ describe('the service of wn up', function () {
     const before = { ...process.env };
     await storeLoginVariables(context('', { AWS_PROFILE: 'work' }), '/work');
     const temporary = context('', { AWS_ACCESS_KEY_ID: 'a', AWS_SESSION_TOKEN: 'b' });
-    assert.match((await storeLoginVariables(temporary, '/notes'))!, /these keys expire/);
+    assert.match(printText((await storeLoginVariables(temporary, '/notes'))!), /these keys expire/);
     const awsOf = (folder: string) =>
       Object.keys(withLoginVariables(context(''), folder).env).filter((name) =>
         name.startsWith('AWS_'),
