@@ -1,12 +1,10 @@
 /** Checks and applies the settings with which a copy follows a tag, or publishes its states. */
-import { realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { WnError, rethrowIfBug, messageAndHint } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { unfinished } from '../../core/hints/commandName.js';
 import { say, type UserText } from '../../core/phrase.js';
-import { ignoringSystemErrors } from '../../node/disk/faults.js';
-import { pathInside } from '../../node/disk/nativePaths.js';
+import { pathInside, realPathOf } from '../../node/disk/nativePaths.js';
 import { PublishedLink } from '../../node/disk/publishedLink.js';
 import { SYSTEM } from '../../node/system/current.js';
 import { markFollowing, type SettingName, type SettingValue } from '../../repo/config/api.js';
@@ -94,13 +92,6 @@ export function checkedLinkPath({ cwd }: Context, given: string, root: string | 
     });
   }
   return link.path;
-}
-
-/** The end of the path needn't exist. */
-function realPathOf(path: string): string {
-  const real = ignoringSystemErrors(() => realpathSync.native(path));
-  if (real !== undefined || dirname(path) === path) return real ?? path;
-  return join(realPathOf(dirname(path)), basename(path));
 }
 
 /** Updates the files, publishes them and runs the hook. */

@@ -1,8 +1,8 @@
 /** Warns before `wn init` makes a workspace inside or above another. Only the inner one syncs its files. */
-import { existsSync, realpathSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { orNull, rethrowIfBug, tryOr, WnError } from '../../core/errors.js';
-import { pathInside } from '../../node/disk/nativePaths.js';
+import { pathInside, realPathOf } from '../../node/disk/nativePaths.js';
 import { gitFolder } from '../../node/workDir/gitCheckout.js';
 import { presentPath } from '../../tree/paths/typedPath.js';
 import { surveyFolder } from '../../tree/scan/survey.js';
@@ -19,7 +19,7 @@ export async function confirmNesting(
   isConfirmed: boolean,
 ): Promise<void> {
   const warnings = [
-    await outerWarning(context, withoutLinks(root)),
+    await outerWarning(context, realPathOf(root)),
     innerWarning(context, root),
   ].filter((warning) => warning !== null);
   for (const warning of warnings) await warnEvenIfQuiet(context, `warning: ${warning}`);
@@ -64,10 +64,4 @@ function workspaceIn(folder: string): string | null {
   if (existsSync(join(folder, '.wn'))) return folder;
   const git = gitFolder(folder);
   return git === null ? null : (locationInGitFolder(folder, git)?.root ?? null);
-}
-
-/** Also for a folder that doesn't exist yet. */
-function withoutLinks(path: string): string {
-  if (dirname(path) === path) return path;
-  return tryOr(null, () => realpathSync(path)) ?? join(withoutLinks(dirname(path)), basename(path));
 }

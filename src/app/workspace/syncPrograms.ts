@@ -6,7 +6,7 @@ import { existsSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { tryOr } from '../../core/errors.js';
 import { say } from '../../core/phrase.js';
-import { relativeWithSlashes } from '../../node/disk/nativePaths.js';
+import { lineage, relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import { readSettingsFile } from '../../node/disk/readFile.js';
 import { compileStignore, readStignore, ST_IGNORE } from '../../tree/scan/stignore.js';
 import { warnEvenIfQuiet, type Context } from './context.js';
@@ -33,7 +33,7 @@ export async function warnOfSyncPrograms(
 export function syncProgramsAround(location: RepositoryLocation): readonly SyncProgram[] {
   const data = tryOr(location.data, () => realpathSync(location.data));
   const found: SyncProgram[] = [];
-  for (let top = dirname(data); ; top = dirname(top)) {
+  for (const top of lineage(dirname(data)).reverse()) {
     const path = relativeWithSlashes(top, data);
     if (existsSync(join(top, '.stfolder')) && !isInStignore(top, path)) {
       const rule = basename(data) === '.wn' ? '.wn' : `/${path}`;
@@ -48,8 +48,8 @@ export function syncProgramsAround(location: RepositoryLocation): readonly SyncP
         message: `Dropbox may carry ${data} to other machines`,
         repair: `move the workspace out of Dropbox, or on each machine, mark ${path} as ignored (com.dropbox.ignored, see https://help.dropbox.com/sync/ignored-files)`,
       });
-    if (dirname(top) === top) return found;
   }
+  return found;
 }
 
 function isInStignore(top: string, data: string): boolean {

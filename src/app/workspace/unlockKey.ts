@@ -13,7 +13,7 @@ import { interruptedError } from './failure.js';
 const COMMAND_MS = 60_000;
 const TRIES_MAX = 3;
 
-export const SET_PASSPHRASE_COMMAND = say`name a command that prints it: ${wn('config', ['key.passphraseCommand', 'COMMAND'])}`;
+const SET_PASSPHRASE_COMMAND = say`name a command that prints it: ${wn('config', ['key.passphraseCommand', 'COMMAND'])}`;
 
 /** A process unlocks each key once. Throws `denied`, or `not_found` for a missing file. */
 export function unlockKey(context: Context, locked: LockedKey): Promise<DeviceKeyPair> {

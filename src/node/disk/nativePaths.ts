@@ -50,3 +50,9 @@ export function lineage(absolute: string): string[] {
 export function realPathOrNull(path: string): string | null {
   return tryOr(null, () => realpathSync.native(path));
 }
+
+/** The end of the path needn't exist. */
+export function realPathOf(path: string): string {
+  if (dirname(path) === path) return realPathOrNull(path) ?? path;
+  return realPathOrNull(path) ?? join(realPathOf(dirname(path)), basename(path));
+}
