@@ -186,6 +186,8 @@ describe('the board in a browser', function () {
     }
     const text = (page: Page): Locator => page.getByRole('textbox', { name: 'Text' });
     await text(ann).fill('# Get the cake\n\nOne, says Ann\n\nTwo\n');
+    const placeOfSave = () => ann.getByRole('button', { name: 'Save' }).boundingBox();
+    const before = await placeOfSave();
 
     await text(ben).fill('# Get the cake\n\nOne\n\nTwo, says Ben\n');
     await ben.getByRole('button', { name: 'Save' }).click();
@@ -194,6 +196,7 @@ describe('the board in a browser', function () {
 
     // Ann sees that, and still has what she typed.
     await ann.getByText('Somebody changed this text meanwhile').waitFor();
+    assert.equal((await placeOfSave())?.y, before?.y, 'a tap on Save would miss');
     assert.match(await text(ann).inputValue(), /^# Get the cake\n\nOne, says Ann\n\nTwo\n$/);
     await ben.getByText('Three, in an editor').waitFor();
 

@@ -71,15 +71,6 @@ export function TextEditor({ card, onClose }: { card: Card; onClose: () => void 
   };
   return (
     <>
-      {typed.isOutdated && (
-        <div class="hint" role="status">
-          Somebody changed this text meanwhile. Saving merges both.{' '}
-          <button type="button" class="link" onClick={() => setShowsOthers(!showsOthers)}>
-            {showsOthers ? 'Hide their text' : 'Show their text'}
-          </button>
-          {showsOthers && <RenderedText card={card} text={body} />}
-        </div>
-      )}
       {isPreview ? (
         <RenderedText card={card} text={typed.text} />
       ) : (
@@ -96,6 +87,16 @@ export function TextEditor({ card, onClose }: { card: Card; onClose: () => void 
           {typed.draft === null ? 'Close' : 'Discard'}
         </button>
       </div>
+      {/* Above the buttons, it would move them away from a finger that is tapping Save. */}
+      {typed.isOutdated && (
+        <div class="hint" role="status">
+          Somebody changed this text meanwhile. Saving merges both.{' '}
+          <button type="button" class="link" onClick={() => setShowsOthers(!showsOthers)}>
+            {showsOthers ? 'Hide their text' : 'Show their text'}
+          </button>
+          {showsOthers && <RenderedText card={card} text={body} />}
+        </div>
+      )}
     </>
   );
 }
