@@ -10,7 +10,7 @@ import { measureThreeAnchors } from './crowd/threeAnchors.js';
 import { measureSection, needing } from './results.js';
 
 const PREFACE = [
-  'All settings are the defaults, and all programs share this machine.',
+  'All settings are the defaults, the anchors have the `NODE_OPTIONS` of their systemd unit, and all programs share this machine.',
   'The 20 devices are real processes of `wn up`, each in a network namespace; their bytes are the mean of five saves 1.5 s apart, with all headers, pings, and the 6 s after the last.',
   'The workspaces of 500 and 2,000 members have run `wn upgrade-format`, and each member has written one file.',
   'Their members are stand-ins that speak the real protocol from one address, but store nothing; anchors and timed commands are real.',

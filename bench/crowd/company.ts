@@ -16,6 +16,9 @@ import { PLACE, StandIn } from './standIn.js';
 /** Below the ports of outgoing connections, one of which would take it during a restart. */
 const FIRST_PORT = 23_100;
 const WAIT_MS_MAX = 300_000;
+const ANCHOR_UNIT = join(import.meta.dirname, '../../deploy/systemd/wn-anchor.service');
+/** Gives an anchor the variables that its systemd unit sets. */
+const launcher = ['env', ...readFileSync(ANCHOR_UNIT, 'utf8').match(/(?<=^Environment=).*/gm)!];
 
 export class Company {
   /** The founder. */
@@ -59,7 +62,7 @@ export class Company {
   /** Starts the first anchor again, after it has ended. */
   async restartAnchor(): Promise<void> {
     const listen = `127.0.0.1:${FIRST_PORT}`;
-    this.anchors[0] = await AnchorProcess.start(this.anchors[0]!.root, { listen });
+    this.anchors[0] = await AnchorProcess.start(this.anchors[0]!.root, { listen, launcher });
   }
 
   /** Lets each member follow. They spread evenly over the anchors. */
@@ -106,7 +109,7 @@ export class Company {
     const address = `127.0.0.1:${await this.far.forward(port)}`;
     mkdirSync(root);
     writeFileSync(join(root, 'anchor.json'), JSON.stringify({ address }));
-    const anchor = await AnchorProcess.start(root, { listen: `127.0.0.1:${port}` });
+    const anchor = await AnchorProcess.start(root, { listen: `127.0.0.1:${port}`, launcher });
     this.anchors.push(anchor);
     const url = anchor.address.replace(/@.*/, `@${address}`);
     await this.desk.json(['anchors', 'add', url, '--timeout', '60s']);

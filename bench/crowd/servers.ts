@@ -50,7 +50,7 @@ export function measureServers(folder: string): Promise<Row[]> {
       ),
       plain('500 servers: the whole `wn tag --wait`', amount(median(waits), 'ms')),
       plain('500 servers: commits for a release, with its move', String(commitsAdded)),
-      limited('500 servers: peak memory of the largest anchor', memory / 1e6, 500, 'MB'),
+      limited('500 servers: peak memory of the largest anchor', memory / 1e6, 200, 'MB'),
     ];
   });
 }
