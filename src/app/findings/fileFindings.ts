@@ -5,6 +5,7 @@ import { INNER_REPOSITORY, repositoryFinder } from '../../core/innerRepository.j
 import { named, say, type UserText } from '../../core/phrase.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { chunkPlanOf } from '../../repo/upkeep/api.js';
+import { choicesAt, type DisputedFiles } from '../../tree/conflicts/disputeHints.js';
 import { strongChangesAmong } from '../../tree/conflicts/strongChanges.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
 import { ownOverruledCommits, readLostNotes } from '../../tree/commit/lostNotes.js';
@@ -49,6 +50,8 @@ export interface FilesStatus extends Omit<WorkDirStatus, 'files' | 'bytes' | 'lo
   readonly needStrong?: readonly SkippedPath[];
   /** The places at which those have lost a race. Absent if there are none. */
   readonly uncommittedConflicts?: number;
+  /** Present if one answer can decide several such files. */
+  readonly disputedTogether?: DisputedFiles;
   /** All that is on disk, but wouldn't get into an ordinary commit. Absent if there is nothing. */
   readonly leftOut?: readonly PathOutsideCommit[];
 }
@@ -74,7 +77,7 @@ export async function readFilesStatus(
   const disputed = waiting.flatMap((path) => reasonAt(path) ?? []);
   const clean = tree.changes.length === 0;
   const heldBack = clean ? null : readHeldBackCommit(replica);
-  const { disputes, ...strong } = await strongChangesAmong(work, tree.changes);
+  const { disputes, disputedTogether, ...strong } = await strongChangesAmong(work, tree.changes);
   const needStrong = await withWaitingCommit(repository, strong.needStrong);
   return {
     clean,
@@ -87,6 +90,8 @@ export async function readFilesStatus(
     ...(heldBack !== null && { heldBack }),
     ...(needStrong.length > 0 && { needStrong }),
     ...(disputes > 0 && { uncommittedConflicts: disputes }),
+    // The folder may have further disputes outside of the scanned paths.
+    ...(disputedTogether && under === undefined && { disputedTogether }),
     ...outsideCommit(repository, status, needStrong),
   };
 }
@@ -101,6 +106,7 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
   return [
     ...(changes.length > 0 ? changeFindings(files, work.followed.name === null) : []),
     ...(failure === null ? [] : [failedCommitFinding(failure)]),
+    ...(files.disputedTogether ? [disputedFilesFinding(files.disputedTogether)] : []),
     ...leftOut.filter(({ kind }) => hasRight || kind !== 'denied').map(outsideCommitFinding),
     ...lostEditFindings(repository),
     ...ambiguous.map((path) =>
@@ -119,6 +125,11 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
     }),
     ...(files.waiting.length > 0 ? unwrittenFindings(repository, files) : []),
   ];
+}
+
+function disputedFilesFinding({ folder, paths }: DisputedFiles): CopyFinding {
+  const message = `your changes of ${paths.length} files have lost a race: ${firstFew(paths, NAMES_SHOWN)}`;
+  return finding('needs_strong', { message, repair: choicesAt(folder) });
 }
 
 /** Committed edits that have lost a race, and that no shared conflict counts any more. */

@@ -40,6 +40,23 @@ export function pathForAll(
   return listConflicts(replica, [top]).length === 0 ? top : first;
 }
 
+export interface DisputedFiles {
+  readonly folder: string;
+  readonly paths: readonly string[];
+}
+
+/** The files of all disputes, if there are several, and one answer for their folder decides just those. */
+export function filesForOneAnswer(
+  replica: Replica,
+  all: readonly RaceDispute[],
+): DisputedFiles | undefined {
+  const paths = [...new Set(all.map(({ path }) => path))];
+  // A number that is taken can't be kept.
+  if (paths.length < 2 || all.some((each) => passedNumberOf(each) !== null)) return undefined;
+  const folder = pathForAll(replica, all, all);
+  return folder === paths[0] ? undefined : { folder, paths };
+}
+
 /** Why a commit leaves out the files of these disputes. Each hint decides only its own file. */
 export function leftOutAsDisputed(disputes: readonly RaceDispute[]): readonly SkippedPath[] {
   // A number that is taken can't be kept.

@@ -3,7 +3,12 @@ import { orNull } from '../../core/errors.js';
 import { changesNeedingStrong } from '../commit/boundFiles.js';
 import type { WorkCopyWithoutCommit } from '../commit/edit.js';
 import type { SkippedPath } from '../paths/names.js';
-import { leftOutAsDisputed, withDisputeHints } from './disputeHints.js';
+import {
+  filesForOneAnswer,
+  leftOutAsDisputed,
+  withDisputeHints,
+  type DisputedFiles,
+} from './disputeHints.js';
 import { countDisputes, listDisputes, type RaceDispute } from './disputes.js';
 import type { UncommittedChange } from '../scan/uncommitted.js';
 
@@ -11,6 +16,8 @@ export interface StrongChanges {
   readonly needStrong: readonly SkippedPath[];
   /** The number of disputed places in them. */
   readonly disputes: number;
+  /** Present if several files are disputed, and one answer can decide them all. */
+  readonly disputedTogether?: DisputedFiles | undefined;
 }
 
 export async function strongChangesAmong(
@@ -23,7 +30,11 @@ export async function strongChangesAmong(
   const disputed = leftOutAsDisputed(disputes);
   const others = changes.filter(({ path }) => !paths.has(path));
   const needStrong = [...disputed, ...changesNeedingStrong(work, await work.treeState(), others)];
-  return { needStrong, disputes: countDisputes(work.replica, disputes) };
+  return {
+    needStrong,
+    disputes: countDisputes(work.replica, disputes),
+    disputedTogether: filesForOneAnswer(work.replica, disputes),
+  };
 }
 
 /** What a commit has left out, after an exchange that may have moved those files or lost a race. */
