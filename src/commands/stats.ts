@@ -11,14 +11,24 @@ import {
   FETCH_OLD_VERSIONS,
   oldVersionsText,
 } from '../app/results/oldVersions.js';
-import { measureSpace, SUGGESTED_AGE, type SpaceByVersions } from '../app/stats/space.js';
+import {
+  joinSpaces,
+  measureLargeFiles,
+  measureOtherFiles,
+  SUGGESTED_AGE,
+  type SpaceOfFiles,
+  type SpaceOfLargeFiles,
+} from '../app/stats/space.js';
+import { say } from '../core/phrase.js';
 import { sizeText } from '../core/text/sizes.js';
 import { asTyped, elsewhere, wn } from '../core/hints/commandLine.js';
 import { schemaTextOnDisk } from '../tree/fields/committedSchema.js';
 import { commandName } from '../core/hints/commandName.js';
 
 interface StatsResult extends Counts {
-  readonly largeFiles: SpaceByVersions;
+  readonly largeFiles: SpaceOfLargeFiles;
+  /** Absent with `--prometheus` and `--advice`, which needn't read the whole history. */
+  readonly otherFiles?: SpaceOfFiles | undefined;
   readonly advice?: StatsAdvice;
   /** Present with `--prometheus`. */
   readonly findings?: readonly CopyFinding[];
@@ -32,8 +42,9 @@ export default class Stats extends WnCommand<typeof Stats, StatsResult> {
     'ones, and decisions of the consensus group: strong commits and granted claims. They are the ' +
     'same on every copy with the same history. Operations are counted by origin: local ones were ' +
     'made here, eventual ones came from other devices, and strong ones went through the group. ' +
-    'Sizes are those of the files on the disk. For files above 1 MiB, wn also shows which take the ' +
-    'most space, and how much of it is in old versions.';
+    'Sizes are those of the files on the disk.\n\n' +
+    'wn also lists the files whose whole history takes the most space, and how much of it is in old ' +
+    'versions. For texts and for files up to 1 MiB, these are sizes before compression, and wn gc drops none of their versions.';
   static override readonly flags = {
     advice: Flags.boolean({
       description:
@@ -51,15 +62,15 @@ export default class Stats extends WnCommand<typeof Stats, StatsResult> {
     'wn stats --prometheus > /var/lib/node_exporter/wn.prom',
   ];
   static override readonly result =
-    '{commits, pending, held, ops: {local, eventual, strong}, levels: {alone, merged, decided, mergedInOneFile, shares}, logs, devices, worknodes: {files, folders, symlinks, hidden}, conflicts, bytes: {logs, blobs, index, tree, strong, aside, other}, largeFiles: {current, oldVersions, olderThan30Days, versionsNotHere, files: [{path, deleted, current, oldVersions}]}, advice?: {fields, unclear, uncontested, schema, conversions}, findings?}';
+    '{commits, pending, held, ops: {local, eventual, strong}, levels: {alone, merged, decided, mergedInOneFile, shares}, logs, devices, worknodes: {files, folders, symlinks, hidden}, conflicts, bytes: {logs, blobs, index, tree, strong, aside, other}, largeFiles: {current, oldVersions, olderThan30Days, versionsNotHere, keepers: [{name, ahead}], files: [{path, deleted, current, oldVersions}]}, otherFiles?: {current, oldVersions, files}, advice?: {fields, unclear, uncontested, schema, conversions}, findings?}';
 
   protected async execute(): Promise<StatsResult> {
     const repository = await this.flushedRepository();
     const { replica } = repository;
-    const largeFiles = await measureSpace(replica, this.context.clock.wallMs());
+    const largeFiles = await measureLargeFiles(repository, this.context.clock.wallMs());
     const counts = { ...(await collectStats(replica)), largeFiles };
     if (this.flags.prometheus) return { ...counts, findings: await listFindings(repository) };
-    if (!this.flags.advice) return counts;
+    if (!this.flags.advice) return { ...counts, otherFiles: await measureOtherFiles(replica) };
     return {
       ...counts,
       advice: await collectAdvice(replica, schemaTextOnDisk(repository.work.dir)),
@@ -98,11 +109,14 @@ function renderTable(stats: StatsResult, out: TextOutput): void {
     ['conflicts', stats.conflicts],
     ['bytes', parts({ ...bytes })],
   ]);
-  renderSpace(stats.largeFiles, out);
+  renderSpace(stats, out);
 }
 
-function renderSpace(space: SpaceByVersions, out: TextOutput): void {
-  const { current, oldVersions, olderThan30Days, versionsNotHere, files } = space;
+function renderSpace({ largeFiles, otherFiles }: StatsResult, out: TextOutput): void {
+  const { current, oldVersions, files } = otherFiles
+    ? joinSpaces(largeFiles, otherFiles)
+    : largeFiles;
+  const { versionsNotHere, keepsAll } = largeFiles;
   if (files.length + versionsNotHere === 0) return;
   out.line();
   if (files.length > 0) {
@@ -116,14 +130,25 @@ function renderSpace(space: SpaceByVersions, out: TextOutput): void {
       ['all together', sizeText(current), sizeText(oldVersions)],
     ]);
   }
-  if (space.keepsAll)
+  if (keepsAll)
     return out.line`${ANCHOR_KEEPS_ALL}; to erase a file in all copies, run on a device: ${elsewhere(wn('purge', [asTyped('PATH')]))}`;
-  if (olderThan30Days > 0)
-    out.line`to free ${sizeText(olderThan30Days)}: ${wn('gc', { 'old-versions': SUGGESTED_AGE.text })}`;
-  if (oldVersions > olderThan30Days)
-    out.line`to free ${sizeText(oldVersions)}: ${wn('gc', { 'old-versions': 0 })}`;
+  if (otherFiles !== undefined && otherFiles.oldVersions > 0)
+    out.line`${sizeText(otherFiles.oldVersions)} of old versions stay, because wn keeps the whole history of texts and of files up to 1 MiB`;
+  renderWaysToFree(largeFiles, out);
   if (versionsNotHere > 0)
     out.line`not here: ${oldVersionsText(versionsNotHere)}; to fetch everything: ${FETCH_OLD_VERSIONS}`;
+}
+
+function renderWaysToFree(space: SpaceOfLargeFiles, out: TextOutput): void {
+  const { oldVersions, olderThan30Days, keepers } = space;
+  if (oldVersions === 0) return;
+  if (keepers.length === 0)
+    return out.line`${sizeText(oldVersions)} of old versions stay, because this copy has no anchor or storage to leave them to`;
+  const first = keepers.some(({ ahead }) => ahead === 0) ? '' : say`${wn('sync')} && `;
+  const advise = (bytes: number, age: string | number): void =>
+    out.line`to free ${sizeText(bytes)}: ${first}${wn('gc', { 'old-versions': age })}`;
+  if (olderThan30Days > 0) advise(olderThan30Days, SUGGESTED_AGE.text);
+  if (oldVersions > olderThan30Days) advise(oldVersions, 0);
 }
 
 /** https://prometheus.io/docs/instrumenting/exposition_formats/ */

@@ -263,6 +263,40 @@ describe('large files', () => {
     assert(filmOf(desk).equals(version(0)));
   });
 
+  it('get the advice of wn gc only if that frees their space', async () => {
+    const lap = await joined(desk.folder);
+    await lap.ok('pull', '--old-versions');
+    const besideDevice = await lap.text('stats');
+    assert.match(besideDevice, /1\.5 MB of old versions stay, because this copy has no anchor/);
+    assert.doesNotMatch(besideDevice, /wn gc/);
+
+    await desk.ok('remote', 'add', 'box', `file:${box}`);
+    assert.match(await desk.text('stats'), /to free 1\.5 MB: wn sync && wn gc --old-versions 0/);
+    await desk.ok('sync');
+    assert.equal((await desk.ok('gc', '--old-versions', '0')).oldVersions.freed, 1.5 * MB);
+    assert.doesNotMatch(await desk.text('stats'), /wn gc/);
+  });
+
+  it('share the list of wn stats with small files whose history is long', async () => {
+    for (let round = 0; round < 5; round++) {
+      desk.write('index.json', JSON.stringify([noise(350_000, round).toString('hex')]));
+      desk.write('icon.png', noise(50_000, round));
+      await desk.ok('commit');
+    }
+    const { files } = (await desk.ok('stats')).otherFiles;
+    assert.deepEqual(
+      files.map(({ path, current }) => [path, current]),
+      [
+        ['index.json', 700_004],
+        ['icon.png', 50_000],
+      ],
+    );
+    assert.match(
+      await desk.text('stats'),
+      /^index\.json +700 KB +2\.8 MB\nfilm\.mp4 +1\.5 MB +1\.5 MB\nicon\.png +50 KB +200 KB\nall together/m,
+    );
+  });
+
   it('keep the chunks that an old version shares with another file', async () => {
     desk.write('copy.mp4', version(0));
     await desk.ok('commit');

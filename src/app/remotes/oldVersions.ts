@@ -13,10 +13,10 @@ import type { SharedReplica } from '../../sync/shared.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
-import { endpointOf } from './endpoint.js';
+import { endpointOf, endpointOrNull } from './endpoint.js';
 import { ExchangeContext, type ExchangeSettings } from './exchangeContext.js';
 import { runSession } from './exchangeOne.js';
-import { remoteStatuses } from './remotes.js';
+import { remoteStatuses, type RemoteStatus } from './remotes.js';
 import { loadSeedingState, saveSeedingState } from './seedingState.js';
 import { meansAllLanMembers } from './connect/address.js';
 import { missingContentNotes } from '../results/refusedCommits.js';
@@ -176,6 +176,19 @@ export async function keepAllContents(replica: Replica): Promise<void> {
     );
   }
   await keepAllVersions({ replica });
+}
+
+/** The anchors and storages, which can confirm old versions. An SSH server is only another device. */
+export async function keepersOfOldVersions({
+  replica,
+  location,
+}: Repository): Promise<readonly RemoteStatus[]> {
+  const { knownAnchors = [] } = replica.config;
+  return (await remoteStatuses(replica)).filter((remote) => {
+    const endpoint = endpointOrNull(remote, location.root);
+    if (endpoint === null) return false;
+    return endpoint.storage !== null || (endpoint.device && knownAnchors.includes(remote.url));
+  });
 }
 
 export interface DroppedVersions {

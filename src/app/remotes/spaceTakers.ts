@@ -14,7 +14,7 @@ import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { parentPath } from '../../tree/paths/names.js';
 
 /** Shorter texts are probably notes, which nobody should be told to purge. */
-const LONG_TEXT_BYTES = 100_000;
+export const LONG_TEXT_BYTES = 100_000;
 /** A file takes the space only if it has this part of the quota, and of the largest file's size. */
 const SHARE_MIN = 0.1;
 
@@ -106,7 +106,11 @@ export function filesToPurge(takers: readonly FileSpace[], neededBytes: number):
   return chosen;
 }
 
-async function measureFiles(replica: Replica, what: Refused): Promise<FileSpace[]> {
+/** Reads the whole history. Sizes are before compression. Leaves out short texts. */
+export async function measureFiles(
+  replica: Replica,
+  what: Refused = { hashes: [] },
+): Promise<FileSpace[]> {
   const { blobs, view } = replica;
   const versions = new Map<NodeId, Map<string, BlobRef>>();
   for await (const { node, ref } of allBlobWrites(replica))
