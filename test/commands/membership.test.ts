@@ -1,6 +1,6 @@
 /** A membership that has ended continues with a new ticket, in the existing copy. */
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Machine, workspaceOfOne, workspaceOfTwo } from './machine.js';
 import { sharedClock } from './clock.js';
@@ -122,6 +122,10 @@ describe('a new ticket for a copy that is there', function () {
     const damaged = join(desk.root, 'damaged');
     writeFileSync(damaged, good.slice(0, 100));
     assert.equal((await lap.run('join', damaged, lap.folder)).failure?.code, 'invalid_ticket');
+    truncateSync(damaged, 129_000_000);
+    const large = (await lap.run('join', damaged, lap.folder)).failure;
+    assert.equal(large?.code, 'invalid_ticket');
+    assert.match(large.message, /is too large to be a ticket/);
 
     const foreign = await workspaceOfOne({ 'x.md': 'x\n' });
     try {

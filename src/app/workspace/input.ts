@@ -1,7 +1,8 @@
 /**
  * Reads input: all of standard input, or a ticket or receipt from a file, a pipe or the argument.
  */
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
+import { STRONG_RECEIPT_BYTES_MAX } from '../../consensus/limits.js';
 import { extractPastedWord } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
@@ -12,6 +13,7 @@ import { forbidRepeating } from './repeatAction.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
+import { readAtMost } from '../../node/disk/readFile.js';
 
 export interface TextArgument {
   readonly text: string;
@@ -53,11 +55,13 @@ export async function readTextArgument(
 }
 
 const BEGIN_CHARS = 200;
+/** Enough for the largest receipt in Base64, also if it was saved in UTF-16. */
+const RECEIPT_FILE_BYTES_MAX = 3 * STRONG_RECEIPT_BYTES_MAX;
 
 async function read(
   context: Context,
   argument: string,
-  prefix: string,
+  prefix: keyof typeof KINDS,
   hint: UserText,
 ): Promise<TextArgument> {
   if (argument === '-') {
@@ -73,7 +77,13 @@ async function read(
   }
   if (statSync(file).isDirectory())
     throw new WnError('not_found', `${argument} is a folder`, { hint });
-  return { text: decodeSettingsFile(readFileSync(file)), literal: false };
+  const bytes = readAtMost(
+    file,
+    prefix === 'wn-receipt-' ? RECEIPT_FILE_BYTES_MAX : STDIN_BYTES_MAX,
+  );
+  if (bytes !== null) return { text: decodeSettingsFile(bytes), literal: false };
+  const code = prefix === 'wn-ticket-' ? 'invalid_ticket' : 'invalid';
+  throw new WnError(code, `${argument} is too large to be ${KINDS[prefix][0]}`, { hint });
 }
 
 /** Throws `too_large`, or `usage` in a batch, which reads its own lines from there. */

@@ -67,6 +67,21 @@ export function readBytes(
 
 const PIECE_BYTES = 256 * 1024;
 
+/** Null if there are more bytes. Also reads a pipe or a device, which has no size to check first. */
+export function readAtMost(file: string, bytesMax: number): Uint8Array | null {
+  return withOpenFile(file, 'r', (fd) => {
+    const piece = Buffer.allocUnsafe(PIECE_BYTES);
+    const pieces: Uint8Array[] = [];
+    for (let size = 0; size <= bytesMax;) {
+      const got = fs.readSync(fd, piece);
+      if (got === 0) return Buffer.concat(pieces);
+      pieces.push(Buffer.from(piece.subarray(0, got)));
+      size += got;
+    }
+    return null;
+  });
+}
+
 /** Yields the first `size` bytes of a file. All pieces share one buffer, so they leave no garbage. */
 export function* readInPieces(fd: number, size: number): Generator<Uint8Array> {
   const buffer = Buffer.allocUnsafe(Math.min(size, PIECE_BYTES));
