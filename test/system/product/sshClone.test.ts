@@ -100,6 +100,19 @@ describe('clone over ssh', function () {
     await desk.refuses(clone('.', sshd.url(join(folder, 'other'))), 1, 'exists');
   });
 
+  it('refuses the workspace itself, also behind a link', async () => {
+    const own = server.in(join(folder, 'own'));
+    own.write('a.md', 'one\n');
+    await own.json(['init']);
+    fs.symlinkSync(own.root, join(folder, 'link'));
+    const bySsh = own.with({ WN_SSH_COMMAND: sshd.command() });
+    for (const name of ['own', 'link']) {
+      const said = await bySsh.refuses(clone('.', sshd.url(join(folder, name))), 2, 'usage');
+      assert.match(said, /is the folder that you want to clone/);
+    }
+    assert.match(read(own.root, '.wn/config'), /"remotes":\s*\[\]/);
+  });
+
   it('gives neither a right nor a copy through a key that may only serve', async () => {
     const key = join(folder, 'restricted');
     keygen(key, '');

@@ -12,6 +12,7 @@ import { showId, type DeviceId } from '../../../core/model/ids.js';
 import { shellQuoteIfNeeded } from '../../../core/text/shellQuote.js';
 import { elsewhere, wn } from '../../../core/hints/commandLine.js';
 import { joinTexts, say, type UserText } from '../../../core/phrase.js';
+import { realPathOf } from '../../../node/disk/nativePaths.js';
 import { uploadCommand, WN_MISSING_REASON } from '../../../node/ssh/remoteCommand.js';
 import type { Remote } from '../../../repo/config/api.js';
 import { addServerCopy } from '../../members/serverCopies.js';
@@ -85,6 +86,13 @@ export async function cloneToHost(
     const login = { address, remote, config };
     const { received, installed, notes } = await prepareHost(context, repository, login, install);
     const request = decodeCapRequest(received.request);
+    const isSameDevice = request.device === replica.device;
+    if (isSameDevice && realPathOf(received.path) === realPathOf(location.root)) {
+      throw new WnError('usage', `${target} is the folder that you want to clone`, {
+        safe: 'no copy was made, and no remote was added',
+        hint: 'name another folder, or another host',
+      });
+    }
     // An update must not widen the limited right of a host.
     const isUpdate = install && Object.values(limits).every((limit) => limit === undefined);
     const isKept =
