@@ -49,4 +49,23 @@ describe('the doctor', () => {
       dispose();
     }
   });
+
+  it('warns of a device that makes strong commits with 0.5.0', async () => {
+    const { desk, lap, dispose } = await workspaceOfTwo({ 'rota.md': 'Monday: free\n' });
+    const { device } = JSON.parse(desk.read('.wn/config'));
+    const warnsAt = async (version: string): Promise<boolean> => {
+      lap.write(`.wn/remotes/programs/${device}`, version);
+      const { findings } = (await lap.run('doctor')).result;
+      return findings.some(({ message }: Json) => /can erase others’ decisions/.test(message));
+    };
+    try {
+      assert.equal(await warnsAt('0.5.0'), false);
+      desk.write('rota.md', 'Monday: desk\n');
+      await desk.ok('commit', '--strong');
+      await lap.ok('sync');
+      assert.deepEqual([await warnsAt('0.5.0'), await warnsAt('0.6.0')], [true, false]);
+    } finally {
+      dispose();
+    }
+  });
 });

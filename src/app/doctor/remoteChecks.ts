@@ -3,6 +3,8 @@ import { commandName } from '../../core/hints/commandName.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import { showDevice } from '../../core/model/ids.js';
 import { VERSION } from '../../core/version.js';
+import type { Replica } from '../../repo/replica.js';
+import { isWriteEffect } from '../../repo/strong/api.js';
 import { isDeviceUnavailableError } from '../../sync/relay/client.js';
 import { stateOfError } from '../remotes/failover.js';
 import { repairOf } from '../findings/finding.js';
@@ -94,6 +96,15 @@ export function checkClocks(probes: readonly RemoteProbe[]): readonly Finding[] 
   );
 }
 
+/** With `--force` or from an editor's old buffer, these versions write over lines that they haven't seen. */
+const ERASES_DECISIONS = /^0\.[1-5]\./;
+
+function hasMadeStrongCommits({ strong }: Replica, device: string): boolean {
+  for (const { author, effects } of strong.history.changes())
+    if (effects.some(isWriteEffect) && showDevice(author) === device) return true;
+  return false;
+}
+
 export function checkVersions(
   { replica }: Repository,
   probes: readonly RemoteProbe[],
@@ -113,12 +124,16 @@ export function checkVersions(
     const key = showDevice(device);
     peers.set(key, { name, program: program ?? peers.get(key)?.program });
   }
-  const findings = [...peers.values()].flatMap(({ name, program }) => {
+  const findings = [...peers].flatMap(([device, { name, program }]) => {
     if (program === VERSION) return [];
+    const risk =
+      ERASES_DECISIONS.test(program ?? '') && hasMadeStrongCommits(replica, device)
+        ? '; it makes strong commits, which with that version can erase others’ decisions'
+        : '';
     const isNewer =
       program !== undefined && program.localeCompare(VERSION, 'en', { numeric: true }) > 0;
     return warning(
-      say`${named(name)} runs ${program === undefined ? 'an older wn' : `wn ${program}`}, and this device wn ${VERSION}`,
+      say`${named(name)} runs ${program === undefined ? 'an older wn' : `wn ${program}`}, and this device wn ${VERSION}${risk}`,
       isNewer
         ? say`update wn on this machine (see ${wn('help', ['update'])})`
         : say`update wn at ${name} (see ${wn('help', ['update'])}), restart it if it is a server, and sync with it`,
