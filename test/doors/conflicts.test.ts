@@ -226,7 +226,12 @@ describe('a strong commit that has lost', () => {
     it(`is repeated whole after the last choice, if it named ${paths.length} files`, () =>
       withPair(async (pair) => {
         await lose(pair, paths);
-        assert.doesNotMatch(await pair.ben.text('status'), /conflicts \. /);
+        const status = await pair.ben.text('status');
+        assert.doesNotMatch(status, /^! \S+: .*conflicts \. /m, 'a line about one file');
+        assert.deepEqual(status.match(/wn commit --strong[^;\n]*/g), [
+          AGAIN,
+          'wn commit --strong sub/d.md',
+        ]);
         assert.equal(await hintAfter(pair, 'a.md', 'theirs'), undefined);
         assert.equal(await hintAfter(pair, 'b.md', 'mine'), AGAIN);
         for (const argv of [['status'], ['commit'], ['sync', '--commit']])

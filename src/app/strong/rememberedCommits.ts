@@ -7,6 +7,7 @@ import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
+import { changesNeedingStrong } from '../../tree/commit/boundFiles.js';
 import type { CommitOptions, CommitOutcome } from '../../tree/commit/commitTypes.js';
 import { listDisputes } from '../../tree/conflicts/disputes.js';
 import {
@@ -134,15 +135,23 @@ export async function waitingCommit(
   repository: Repository,
   top: string,
 ): Promise<RepeatedCommit | undefined> {
+  const ready = await lostCommits(repository, () => listDisputes(repository.own));
+  return ready.find(({ files }) => files.some((path) => matchesPathFilter(path, [top])));
+}
+
+/** Leaves out the commits that have a file among `listLeft`. */
+async function lostCommits(
+  repository: Repository,
+  listLeft: () => Promise<readonly NamedFile[]> = () => Promise.resolve([]),
+): Promise<readonly RepeatedCommit[]> {
   const lost = await readRememberedCommits(repository);
-  if (lost.length === 0) return undefined;
-  const [state, left] = [await repository.own.treeState(), await listDisputes(repository.own)];
+  if (lost.length === 0) return [];
+  const [state, left] = [await repository.own.treeState(), await listLeft()];
   const edits = new Set(lost.flatMap((commit) => commit.edits));
   const decided = (await editedPaths(repository)).flatMap((path) =>
     edits.has(editAt(state, path)) ? { path } : [],
   );
-  const ready = await commitsToRepeat(repository, lost, { decided, left, token: undefined });
-  return ready.find(({ files }) => files.some((path) => matchesPathFilter(path, [top])));
+  return commitsToRepeat(repository, lost, { decided, left, token: undefined });
 }
 
 /** The usual hint for a strong file that was left out would commit only a part of a lost commit. */
@@ -150,17 +159,31 @@ export async function withWaitingCommit(
   repository: Repository,
   leftOut: readonly SkippedPath[],
 ): Promise<readonly SkippedPath[]> {
-  const waiting = leftOut.length > 0 && (await waitingCommit(repository, '').catch(rethrowIfBug));
-  if (!waiting || waiting instanceof WnError) return leftOut;
-  if (waiting.files.length + waiting.conditions.expect.length === 1) return leftOut;
-  const [{ view }, files] = [repository.replica, new Set(waiting.files)];
-  const advice = {
-    message: 'is part of a strong commit that has lost a race',
-    repair: say`to repeat that commit: ${waiting.command}`,
-  };
+  const lost = leftOut.length > 0 ? await lostCommits(repository).catch(rethrowIfBug) : [];
+  if (lost instanceof WnError) return leftOut;
+  const commitOf = new Map(
+    lost
+      .filter(({ files, conditions }) => files.length + conditions.expect.length > 1)
+      .flatMap(({ files, command }) => files.map((path) => [path, command] as const)),
+  );
+  if (commitOf.size === 0) return leftOut;
+  const { own, replica } = repository;
+  const disputed = new Set((await listDisputes(own)).map(({ path }) => path));
+  const others = (await own.status()).changes.filter(
+    ({ path }) => !commitOf.has(path) && !disputed.has(path),
+  );
+  const ofOthers = new Map(
+    changesNeedingStrong(own, await own.treeState(), others).map((each) => [each.path, each]),
+  );
   return leftOut.map((each) => {
-    const entry = files.has(each.path) ? view.entry(each.path) : null;
-    return entry && view.record(entry.node).strong ? skippedPath(each.path, advice) : each;
+    const command = disputed.has(each.path) ? undefined : commitOf.get(each.path);
+    const entry = command === undefined ? null : replica.view.entry(each.path);
+    if (command === undefined || entry === null || replica.view.record(entry.node).strong === null)
+      return ofOthers.get(each.path) ?? each;
+    return skippedPath(each.path, {
+      message: 'is part of a strong commit that has lost a race',
+      repair: say`to repeat that commit: ${command}`,
+    });
   });
 }
 
