@@ -18,8 +18,10 @@ import type { Repository } from '../workspace/repository.js';
 import { reportStoreOf } from '../../sync/reports/store.js';
 import { ownDelivery, tryAnnounce } from '../delivery/ownReport.js';
 
-const RUNNER_IS_NO_SERVER =
-  'warning: this copy joined with --as, like a CI job, so no release waits for it or hears of its failures; on a server, join again without --as';
+function runnerIsNoServer({ location }: Repository): UserText {
+  const again = wn('join', ['TICKET', location.root], { fresh: true });
+  return say`warning: this copy joined with --as, like a CI job, so no release waits for it or hears of its failures; on a server, join again without --as: ${again}`;
+}
 
 /** What is left undone after the settings have changed. */
 export interface Delivery {
@@ -102,7 +104,7 @@ export async function deliverNow(context: Context, repository: Repository): Prom
   const failure = await repository.arrivals.settle().catch(rethrowIfBug);
   await tryAnnounce(context, repository);
   if (isRunner(repository.replica) && repository.own.followed.name !== null)
-    await notice(context, RUNNER_IS_NO_SERVER);
+    await notice(context, runnerIsNoServer(repository));
   // The report remembers the releases that this copy took, also before its next sync.
   await ownDelivery(repository);
   await reportStoreOf(repository.replica).saved();

@@ -257,9 +257,14 @@ describe('a wait for the servers', () => {
       await desk.ok('invite', '--act', 'read', '--out', ticket);
       await desk.ok('sync');
       const follows = ['--config', 'receive.tag=live'];
-      const joining = world.machine('web').start('join', ticket, '.', '--as', 'web', ...follows);
+      const web = world.machine('web');
+      const joining = web.start('join', ticket, '.', '--as', 'web', ...follows);
       await joining.wait();
-      assert.match(joining.output, /no release waits for it/);
+      assert.match(joining.output, /no release waits for it.*: wn join TICKET \S+ --fresh/);
+      await web.ok('join', ticket, web.folder, '--fresh');
+      await web.ok('sync');
+      await desk.ok('sync');
+      assert.match(await desk.text('tag', '--show', 'live'), /1 of 1 servers have it/);
     }));
 
   it('hears of a disk that is too full for the move itself', () =>
