@@ -67,7 +67,7 @@ function decodeSeat(frame: Uint8Array): Seat {
 function notOwner(): WnError {
   return new WnError('denied', 'that anchor accepts new workspaces only from its owners', {
     safe: 'nothing was changed',
-    hint: say`let an owner run this, or add this device (${wn('id')}) to owners in its anchor.json; without that setting, run there: ${elsewhere(wn('anchor owner', ['KEY'], { root: 'DIR' }))}`,
+    hint: say`let an owner run this, or add this device (${wn('id')}) to owners in its anchor.json; without that setting, replace its owner there: ${elsewhere(wn('anchor owner', ['KEY'], { root: 'DIR' }))}`,
   });
 }
 
