@@ -78,7 +78,6 @@ export async function afterDisputes(
 ): Promise<ResolvedResult> {
   const left = await listDisputes(repository.own);
   const { replica } = repository;
-  const shared = withoutDisputed(replica, listConflicts(replica), [...decided, ...left]);
   const ready = await commitsToRepeat(repository, lost, { decided, left, token: flags.token });
   let committed: CommitOutcome | null = null;
   for (const { options, conditions, command } of flags.strong ? ready : [])
@@ -92,6 +91,8 @@ export async function afterDisputes(
             : nextStepOf(error);
         throw withHint(error, safeAndNext('your choice is in the file, but isn’t committed', next));
       });
+  // A commit also ends the conflicts of its other files.
+  const shared = withoutDisputed(replica, listConflicts(replica), [...decided, ...left]);
   return {
     ...commitResult(committed ?? NOTHING_COMMITTED),
     resolved: decided.length,

@@ -14,6 +14,7 @@ import { authorship } from './authorship.js';
 import { restOfLine, type ConflictResult } from './conflict.js';
 
 const REASON = 'your uncommitted change has lost a race';
+const OTHERS_WAIT = `${LOST_A_RACE}; its other lines return to the file with either choice`;
 
 export function disputeResult(replica: Replica, dispute: RaceDispute): ConflictResult {
   const { node, path, kind } = dispute;
@@ -34,7 +35,9 @@ export function disputeResult(replica: Replica, dispute: RaceDispute): ConflictR
     mine,
     theirs,
     lost: [lost],
-    ...(commits ? { reason: LOST_A_RACE } : { reason: REASON, isUncommitted: true }),
+    ...(commits
+      ? { reason: dispute.isUndisputed ? LOST_A_RACE : OTHERS_WAIT }
+      : { reason: REASON, isUncommitted: true }),
     ...(dispute.isUndisputed && {
       hint: say`your change merges with the winner’s; to commit it: ${wn('commit', { strong: true }, [workspacePath(path)])}`,
     }),

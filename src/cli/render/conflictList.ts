@@ -153,9 +153,10 @@ function renderChoice(
 
 /** Shows both versions with the lines around them. */
 function renderPlace(
-  { path, kept, mine, lost, reason, isWaiting, place: { line, before, after, keptBy } }: InText,
+  { path, kept, mine, lost, reason, hint, isWaiting, place }: InText,
   out: TextOutput,
 ): void {
+  const { line, before, after, keptBy } = place;
   const { style } = out;
   const around = (text: string | null): void => {
     if (text !== null && text.trim() !== '') out.line`       ${style.dim(text)}`;
@@ -167,6 +168,7 @@ function renderPlace(
   for (const { value, ...by } of lost)
     renderVersion('lost', String(value), by, value === mine && !isWaiting, out);
   around(after);
+  if (hint !== undefined) out.line`  ${hint}`;
 }
 
 function renderWaiting(
