@@ -9,10 +9,10 @@ import type { TextOutput } from '../output.js';
 import type { ChangeView, PatchView } from './changeView.js';
 
 /**
- * Everything but the invisible characters of ordinary texts, which a patch needs: CR, form feed,
+ * Everything but plain ASCII, and the invisible characters that a patch needs: CR, form feed,
  * byte order mark, direction marks and Unicode's line ends.
  */
-const ESCAPABLE = /[^\r\f\ufeff\u061c\u200e\u200f\u2028\u2029]+/g;
+const ESCAPABLE = /[^ -~\t\n\r\f\ufeff\u061c\u200e\u200f\u2028\u2029]+/g;
 
 /** A pipe often ends at a terminal, so other control characters are escaped unless `exact`. */
 export function renderGitPatch(change: FileComparison, view: PatchView, out: TextOutput): void {
@@ -57,7 +57,12 @@ function patchLines({ diff, before, after }: FileComparison, view: PatchView): r
   if (after?.type === 'folder') return [];
   const [from, to] = [diff.from ?? diff.path, diff.path];
   const [a, b] = [quoted(`a/${from}`), quoted(`b/${to}`)];
-  const hunks = unifiedDiffHunks(textOnDisk(before), textOnDisk(after), view.hunks);
+  const { context, ignoredSpace } = view.hunks ?? {};
+  const isUsual = context === undefined && ignoredSpace === undefined;
+  const hunks =
+    isUsual && isPlain(before) && isPlain(after)
+      ? diff.hunks
+      : unifiedDiffHunks(textOnDisk(before), textOnDisk(after), view.hunks);
   // The tab ends a name with spaces.
   const nameOf = (side: ComparedFile | null, name: string): string =>
     side === null ? '/dev/null' : name + (name.includes(' ') ? '\t' : '');
@@ -68,6 +73,12 @@ function patchLines({ diff, before, after }: FileComparison, view: PatchView): r
     ...hunks.flatMap((hunk) => [hunkHeader(hunk), ...hunk.lines]),
   ];
   return lines.length === 0 ? [] : [`diff --git ${a} ${b}`, ...lines];
+}
+
+/** Whether the file has exactly the text that was compared: no CR and no byte order mark is left out. */
+function isPlain(side: ComparedFile | null): boolean {
+  const form = side?.file?.form;
+  return form == null || (form.eol === 'lf' && !form.bom);
 }
 
 function textOnDisk(side: ComparedFile | null): string {

@@ -6,7 +6,14 @@
 import { Counts } from '../../core/counts.js';
 import { countCodePoints, toCodePoints } from './codepoints.js';
 import { widenToClusters } from './graphemes.js';
-import { diffByLine, lineStarts, linesOf, withFinalNewline, type LineDiff } from './lines.js';
+import {
+  diffByLine,
+  lineStarts,
+  linesOf,
+  quickSequenceEdits,
+  withFinalNewline,
+  type LineDiff,
+} from './lines.js';
 import {
   editScript,
   newDiffBudget,
@@ -66,7 +73,7 @@ export function unifiedDiffHunks(
 ): Hunk[] {
   const diff =
     ignoredSpace === undefined
-      ? diffByLine(before, after)
+      ? diffForReader(before, after)
       : diffByChangedLine(before, after, WITHOUT_SPACE[ignoredSpace]);
   const groups: DiffEdit[][] = [];
   for (const edit of diff.edits) {
@@ -78,11 +85,15 @@ export function unifiedDiffHunks(
   return groups.map((edits) => hunkOf(before, after, diff, edits, context));
 }
 
+function diffForReader(a: string, b: string): LineDiff {
+  return diffByLine(a, b, newDiffBudget(), quickSequenceEdits);
+}
+
 /** Compares what `change` makes of each line. */
 function diffByChangedLine(a: string, b: string, change: (line: string) => string): LineDiff {
   const changed = (text: string): string =>
     Array.from(linesOf(text), (line) => `${change(line)}\n`).join('');
-  const { edits } = diffByLine(changed(a), changed(b));
+  const { edits } = diffForReader(changed(a), changed(b));
   return { edits, aStarts: lineStarts(a), bStarts: lineStarts(b) };
 }
 
@@ -104,17 +115,22 @@ function hunkOf(
   const [first, last] = [edits[0]!, edits.at(-1)!];
   const lead = Math.min(context, first.aStart);
   const trail = Math.min(context, aStarts.length - 1 - last.aEnd);
-  const same = (from: number, to: number) => marked(' ', before, aStarts, from, to);
+  const lines: string[] = [];
+  const add = (mark: string, text: string, starts: Int32Array, from: number, to: number): void => {
+    for (let line = from; line < to; line++) {
+      const end = starts[line + 1]!;
+      if (text[end - 1] === '\n') lines.push(mark + text.slice(starts[line], end - 1));
+      else lines.push(mark + text.slice(starts[line], end), '\\ No newline at end of file');
+    }
+  };
   let at = first.aStart - lead;
-  const lines = edits.flatMap(({ aStart, aEnd, bStart, bEnd }) => {
-    const from = at;
+  for (const { aStart, aEnd, bStart, bEnd } of edits) {
+    add(' ', before, aStarts, at, aStart);
+    add('-', before, aStarts, aStart, aEnd);
+    add('+', after, bStarts, bStart, bEnd);
     at = aEnd;
-    return [
-      ...same(from, aStart),
-      ...marked('-', before, aStarts, aStart, aEnd),
-      ...marked('+', after, bStarts, bStart, bEnd),
-    ];
-  });
+  }
+  add(' ', before, aStarts, at, at + trail);
   const oldLines = last.aEnd + trail - (first.aStart - lead);
   const newLines = last.bEnd + trail - (first.bStart - lead);
   return {
@@ -122,22 +138,8 @@ function hunkOf(
     oldLines,
     newStart: first.bStart - lead + (newLines > 0 ? 1 : 0),
     newLines,
-    lines: [...lines, ...same(at, at + trail)],
+    lines,
   };
-}
-
-function marked(
-  mark: string,
-  text: string,
-  starts: Int32Array,
-  from: number,
-  to: number,
-): readonly string[] {
-  return [...linesOf(text.slice(starts[from], starts[to]))].flatMap((line) =>
-    line.endsWith('\n')
-      ? [mark + line.slice(0, -1)]
-      : [mark + line, '\\ No newline at end of file'],
-  );
 }
 
 /** The total bytes of each distinct line. */
@@ -180,10 +182,13 @@ function sharedBytes(a: string, b: string): number {
   return Buffer.byteLength(a) - Buffer.byteLength(inA) + between;
 }
 
-/** Edits as ranges of code units. */
-function unitEdits(before: string, after: string): DiffEdit[] {
-  const effort = newDiffBudget();
-  const { edits, aStarts, bStarts } = diffByLine(before, after, effort);
+/** The edits within the hunks of a line diff, as ranges of code units. */
+export function unitEdits(
+  before: string,
+  after: string,
+  effort = newDiffBudget(),
+  { edits, aStarts, bStarts }: LineDiff = diffByLine(before, after, effort),
+): DiffEdit[] {
   /** Works on code points, because two halves of surrogate pairs have nothing in common. */
   const within = (hunk: DiffEdit) => {
     const a = toCodePoints(before.slice(aStarts[hunk.aStart], aStarts[hunk.aEnd]));
@@ -314,7 +319,7 @@ function holdsLine(points: Uint32Array, from: number, to: number): boolean {
  * Converts edits to runs. Runs apply in sequence, so each position refers to the text after the
  * previous runs.
  */
-function toRuns(before: string, after: string, edits: readonly DiffEdit[]): TextRun[] {
+export function toRuns(before: string, after: string, edits: readonly DiffEdit[]): TextRun[] {
   const runs: TextRun[] = [];
   let pos = 0;
   let bAt = 0;

@@ -26,7 +26,12 @@ export interface LineDiff {
  * Edits in ascending order. If more than `DIFF_LINES_MAX` lines remain between the common prefix
  * and suffix, one edit replaces them all.
  */
-export function diffByLine(a: string, b: string, effort = newDiffBudget()): LineDiff {
+export function diffByLine(
+  a: string,
+  b: string,
+  effort = newDiffBudget(),
+  search = sequenceEdits,
+): LineDiff {
   const aStarts = lineStarts(a);
   const bStarts = lineStarts(b);
   const { aStart, aEnd, bStart, bEnd } = commonEnds(a, b, aStarts, bStarts);
@@ -38,7 +43,7 @@ export function diffByLine(a: string, b: string, effort = newDiffBudget()): Line
   const idOf = new Map<string, number>();
   const aIds = numberLines(a, aStarts.subarray(aStart, aEnd + 1), idOf);
   const bIds = numberLines(b, bStarts.subarray(bStart, bEnd + 1), idOf);
-  const found = sequenceEdits(aIds, bIds, effort).map((edit) => shiftEdit(edit, aStart, bStart));
+  const found = search(aIds, bIds, effort).map((edit) => shiftEdit(edit, aStart, bStart));
   const edits = slideEditsToEnd(
     found,
     equalLines(a, aStarts),
@@ -70,6 +75,46 @@ export function sequenceEdits(
     bFrom = bTo + 1;
   }
   return edits;
+}
+
+/** Enough for a shortest diff of about 60 changed lines. */
+const QUICK_STEPS_MIN = 2_000;
+
+/**
+ * Like `sequenceEdits`. If many elements differ, it first leaves out those that only one side has,
+ * since they can't match. It may then choose another of the shortest diffs, so merges must not use it.
+ */
+export function quickSequenceEdits(
+  a: Int32Array,
+  b: Int32Array,
+  effort = newDiffBudget(),
+): readonly DiffEdit[] {
+  const script = editScript(a, b, { stepsLeft: QUICK_STEPS_MIN + a.length + b.length });
+  if (script.isShortest) return script.edits;
+  const [inA, inB] = [positionsOfSharedIds(a, b), positionsOfSharedIds(b, a)];
+  const shared = sequenceEdits(
+    inA.map((at) => a[at]!),
+    inB.map((at) => b[at]!),
+    effort,
+  );
+  const edits: DiffEdit[] = [];
+  let [aStart, bStart, x, y] = [0, 0, 0, 0];
+  const match = (aEnd: number, bEnd: number): void => {
+    if (aStart < aEnd || bStart < bEnd) edits.push({ aStart, aEnd, bStart, bEnd });
+    [aStart, bStart] = [aEnd + 1, bEnd + 1];
+  };
+  for (const edit of shared) {
+    while (x < edit.aStart) match(inA[x++]!, inB[y++]!);
+    [x, y] = [edit.aEnd, edit.bEnd];
+  }
+  while (x < inA.length) match(inA[x++]!, inB[y++]!);
+  match(a.length, b.length);
+  return edits;
+}
+
+function positionsOfSharedIds(ids: Int32Array, others: Int32Array): Int32Array {
+  const shared = new Set(others);
+  return ids.map((id, at) => (shared.has(id) ? at : -1)).filter((at) => at >= 0);
 }
 
 /** Splits a text into lines. The last one may lack its `\n`. */

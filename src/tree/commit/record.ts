@@ -6,7 +6,7 @@
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type FieldPath, BODY_FIELD_PATH } from '../../core/model/op.js';
 import { forEachInSteps } from '../../core/progress.js';
-import { diffToTextRuns } from '../../crdt/diff/diff.js';
+import { savedTextRuns } from '../../crdt/diff/savedText.js';
 import { register } from '../../crdt/register.js';
 import { fieldState } from '../../crdt/registry.js';
 import type { Value } from '../../crdt/value.js';
@@ -523,7 +523,7 @@ function writeText(
     draft.add(registerWriteOp(replica, node, BODY_FIELD_PATH, read.docText, docText));
   } else if (edited && !isValue) {
     const whole = wasWhole && !isReplaced ? textOfWhole(replica, from, content.text) : null;
-    const runsOf = isReplaced ? replacingRuns : diffToTextRuns;
+    const runsOf = isReplaced ? replacingRuns : savedTextRuns;
     const typed = () => textOps(replica, node, base.heads, runsOf(docText, read.docText), rules);
     const ops =
       whole === null

@@ -1,5 +1,6 @@
 /** Judges from two texts whether they are versions of one document. */
 import { fractionOfLinesKept } from '../../crdt/diff/diff.js';
+import { haveSameWording } from '../../crdt/diff/savedText.js';
 import { isProse } from '../text/content.js';
 
 /** A file with at least this share of another's lines can be a version of it. */
@@ -44,8 +45,9 @@ export function keepsWords(path: string, before: string, after: string): boolean
   return isKept && haveOneTitle(path, before, after);
 }
 
-/** Whether a text was rewritten. One that only grew, shrank or was emptied is the same document. */
+/** Whether a text was rewritten. One that only grew, shrank, was emptied or reformatted is the same document. */
 export function isAnotherDocument(path: string, before: string, after: string): boolean {
+  if (haveSameWording(before, after) && haveOneTitle(path, before, after)) return false;
   const [shorter, longer] = before.length < after.length ? [before, after] : [after, before];
   if (shorter.trim() === '' || fractionOfLinesKept(shorter, longer) >= SHARED_MIN) return false;
   const [was, is] = [wordsOf(before), wordsOf(after)];

@@ -1,0 +1,96 @@
+/**
+ * The diff of a commit. After a formatter has changed most lines, a shortest diff takes quadratic
+ * time. But a formatter keeps the wording, which is the letters and digits in their order. So this
+ * matches lines by their wording, and takes the spaces and punctuation in between as the edits.
+ *
+ * Merges must not use it, because all versions of the program must compute the same merge.
+ */
+import type { TextRun } from '../../core/model/op.js';
+import { diffToTextRuns, toRuns, unitEdits } from './diff.js';
+import { widenToClusters } from './graphemes.js';
+import { diffByLine, lineStarts, quickSequenceEdits } from './lines.js';
+import { newDiffBudget, type DiffEdit } from './myers.js';
+
+/** Enough for a shortest diff of about 140 changed characters in one place. */
+const SAVE_STEPS_MIN = 10_000;
+const [FNV_BASIS, FNV_PRIME] = [0x811c9dc5, 0x01000193];
+const [SPACE, LAST_ASCII] = [0x20, 0x7f];
+
+/** Like `diffToTextRuns`, and with the same runs if those are found quickly. */
+export function savedTextRuns(before: string, after: string): TextRun[] {
+  if (before === '' || before === after) return diffToTextRuns(before, after);
+  const effort = { stepsLeft: SAVE_STEPS_MIN + after.length };
+  const lines = diffByLine(before, after, effort);
+  const shortest = effort.stepsLeft > 0 ? unitEdits(before, after, effort, lines) : [];
+  const edits = effort.stepsLeft > 0 ? shortest : editsByWording(before, after);
+  return toRuns(before, after, widenToClusters(before, after, edits));
+}
+
+/** Whether two texts differ only in white space and ASCII punctuation. */
+export function haveSameWording(before: string, after: string): boolean {
+  const whole = { aStart: 0, aEnd: before.length, bStart: 0, bEnd: after.length };
+  return layoutEdits(before, after, whole) !== null;
+}
+
+function editsByWording(before: string, after: string): DiffEdit[] {
+  const [aStarts, bStarts] = [lineStarts(before), lineStarts(after)];
+  const effort = newDiffBudget();
+  const edits: DiffEdit[] = [];
+  const compare = (lines: DiffEdit): void => {
+    const [aStart, aEnd] = [aStarts[lines.aStart]!, aStarts[lines.aEnd]!];
+    const [bStart, bEnd] = [bStarts[lines.bStart]!, bStarts[lines.bEnd]!];
+    const found =
+      layoutEdits(before, after, { aStart, aEnd, bStart, bEnd }) ??
+      unitEdits(before, after, effort, { edits: [lines], aStarts, bStarts });
+    for (const edit of found) edits.push(edit);
+  };
+  let [a, b] = [0, 0];
+  const comparePairsUpTo = (end: number): void => {
+    for (; a < end; a++, b++) compare({ aStart: a, aEnd: a + 1, bStart: b, bEnd: b + 1 });
+  };
+  for (const hunk of quickSequenceEdits(lineKeys(before, aStarts), lineKeys(after, bStarts))) {
+    comparePairsUpTo(hunk.aStart);
+    compare(hunk);
+    [a, b] = [hunk.aEnd, hunk.bEnd];
+  }
+  comparePairsUpTo(aStarts.length - 1);
+  return edits;
+}
+
+/** Hashes each line's wording, or its punctuation if it has none. A collision only misaligns a line. */
+function lineKeys(text: string, starts: Int32Array): Int32Array {
+  return starts.subarray(1).map((end, line) => {
+    let [wording, marks] = [FNV_BASIS, FNV_BASIS];
+    for (let at = starts[line]!; at < end; at++) {
+      const unit = text.charCodeAt(at);
+      if (isWording(unit)) wording = Math.imul(wording ^ unit, FNV_PRIME);
+      else if (unit > SPACE) marks = Math.imul(marks ^ unit, FNV_PRIME);
+    }
+    return wording === FNV_BASIS ? marks : wording;
+  });
+}
+
+/** The edits between two ranges of code units with the same wording. Null if it differs. */
+function layoutEdits(before: string, after: string, range: DiffEdit): DiffEdit[] | null {
+  const edits: DiffEdit[] = [];
+  for (let { aStart: a, bStart: b } = range; ;) {
+    while (a < range.aEnd && b < range.bEnd && before.charCodeAt(a) === after.charCodeAt(b)) {
+      a++;
+      b++;
+    }
+    const [aStart, bStart] = [a, b];
+    while (a < range.aEnd && !isWording(before.charCodeAt(a))) a++;
+    while (b < range.bEnd && !isWording(after.charCodeAt(b))) b++;
+    if (a === aStart && b === bStart) return a === range.aEnd && b === range.bEnd ? edits : null;
+    while (a > aStart && b > bStart && before.charCodeAt(a - 1) === after.charCodeAt(b - 1)) {
+      a--;
+      b--;
+    }
+    edits.push({ aStart, aEnd: a, bStart, bEnd: b });
+  }
+}
+
+function isWording(unit: number): boolean {
+  const lower = unit | 0x20;
+  return (lower >= 0x61 && lower <= 0x7a) || (unit >= 0x30 && unit <= 0x39) || unit > LAST_ASCII;
+}
