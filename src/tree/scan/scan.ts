@@ -41,6 +41,7 @@ import type { TreeState } from '../snapshot/state.js';
 import { hashOfFile } from '../text/fileBytes.js';
 import { newBytesBudget, LazilyHashedFile } from './lazilyHashedFile.js';
 import { RememberingScan } from './rememberingScan.js';
+import { carriedHashFinder } from './renamedFolders.js';
 import { IGNORE_FILES, RulesSeen } from './ruleFiles.js';
 import type { ScanMemory } from './scanMemory.js';
 import { vanished } from './vanished.js';
@@ -147,6 +148,7 @@ function begin(dir: WorkDir, state: TrackedPaths, options: ScanOptions) {
     inICloud: new Set<string>(),
     files: 0,
     budget: newBytesBudget(),
+    carriedHashOf: carriedHashFinder(dir, entries),
   };
 }
 
@@ -529,13 +531,14 @@ function visitTouched(walk: Walk, path: string, at: number, stat: FileStat): voi
   const known = at < 0 ? undefined : walk.state.entries.at(at);
   if (known?.type === type) markSeen(walk, at);
   if (mayBeDatabaseSize(stat.size) && refusesInconsistent(walk, path)) return;
-  if (known === undefined && mayStayUnread(walk, path, stat)) {
+  const carried = walk.carriedHashOf(path, stat);
+  if (known === undefined && carried === null && mayStayUnread(walk, path, stat)) {
     walk.added.push(new LazilyHashedFile(walk.dir, path, stat, walk.budget));
     return;
   }
   const isLarge = known?.type === 'file' && stat.size > TEXT_BYTES_MAX;
   const outline = isLarge ? walk.options.outline?.(known, stat) : undefined;
-  const hash = outline?.hash ?? contentHash(walk.dir, path, type);
+  const hash = carried ?? outline?.hash ?? contentHash(walk.dir, path, type);
   if (hash === null) {
     markSeen(walk, at);
     const large = {

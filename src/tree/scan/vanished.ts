@@ -1,7 +1,9 @@
 /** Finds the entries that a scan hasn't met, and whose files the user has removed. */
+import { getOrInsert } from '../../core/collections.js';
+import { orNull } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
 import { databasePathOf } from '../../core/sqliteFiles.js';
-import { baseName, matchesPathFilter } from '../paths/names.js';
+import { baseName, matchesPathFilter, parentPath } from '../paths/names.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { isOnlyInICloud } from './placeholders.js';
 import type { ScanOptions, TrackedPaths } from './scan.js';
@@ -23,11 +25,18 @@ export function vanished({
   inICloud,
 }: FinishedWalk): readonly TreeEntry[] {
   const gone: TreeEntry[] = [];
+  // A missing folder answers for all that was in it. Null stands for a folder that is there.
+  const folders = new Map<string, boolean | null>();
+  const isFolderInICloud = (folder: string): boolean | null =>
+    getOrInsert(folders, folder, () =>
+      orNull(() => dir.stat(folder)) === null ? isOnlyInICloud(dir, folder) : null,
+    );
   for (const number of namedFiles(state, options.under) ?? state.entries.unmarked(seen)) {
     if (seen[number] === 1) continue;
     const path = state.entries.pathAt(number);
     if (state.leftovers.has(path) || !matchesPathFilter(path, options.under)) continue;
-    if (inICloud.has(baseName(path)) || isOnlyInICloud(dir, path)) continue;
+    if (inICloud.has(baseName(path))) continue;
+    if (isFolderInICloud(parentPath(path)) ?? isOnlyInICloud(dir, path)) continue;
     gone.push(state.entries.at(number));
   }
   // An earlier wn on another device would carry out the delete of a side file.
