@@ -73,7 +73,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     'that sync failed, if it did. It says if the schedule has stopped. After wn up, it ' +
     'shows each other device: how it is reached, how far behind it is, or why it can’t be reached. ' +
     'The command ' +
-    'changes nothing and needs no lock.\n\n' +
+    'changes no file of yours and waits for no lock.\n\n' +
     'With --check, wn exits with 4 if any work waits: a change that is uncommitted, left out or ' +
     'held back, an open conflict, a commit or content that hasn’t reached the files, a strong ' +
     'request without an answer, a right that has ended, or a remote that isn’t up to date or ' +
@@ -120,7 +120,10 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     const { replica } = repository;
     const under =
       repository.existing(this.args.path ?? []) ?? (this.flags.ignored ? [''] : undefined);
-    const files = await readFilesStatus(repository, under, this.flags.check);
+    const files = await readFilesStatus(repository, under, {
+      isFull: this.flags.check,
+      isGlance: true,
+    });
     this.#short = await shortStatusOptions(repository, files, this.flags, under);
     const shared = await readStoredStatus(repository);
     const stored = { ...shared, conflicts: shared.conflicts + (files.uncommittedConflicts ?? 0) };

@@ -9,6 +9,7 @@ import { choicesAt, type DisputedFiles } from '../../tree/conflicts/disputeHints
 import { strongChangesAmong } from '../../tree/conflicts/strongChanges.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
 import { ownOverruledCommits, readLostNotes } from '../../tree/commit/lostNotes.js';
+import type { StatusOptions } from '../../tree/commit/readStatus.js';
 import {
   isBelowAnyFolder,
   matchesPathFilter,
@@ -56,15 +57,15 @@ export interface FilesStatus extends Omit<WorkDirStatus, 'files' | 'bytes' | 'lo
   readonly leftOut?: readonly PathOutsideCommit[];
 }
 
-/** Scans the paths `under`, or all. With `isFull`, the scan doesn't rely on file notifications. */
+/** Scans the paths `under`, or all. */
 export async function readFilesStatus(
   repository: Repository,
   under?: readonly string[],
-  isFull = false,
+  options?: StatusOptions,
 ): Promise<FilesStatus> {
   const { replica, work } = repository;
   const state = await work.treeStateForScan(under);
-  const status = await work.status(under, state, isFull);
+  const status = await work.status(under, state, options);
   const { files: _files, bytes: _bytes, lookalikes: _lookalikes, ...tree } = status;
   const shown = work.followed.shown();
   const unwritten = shown ? await unwrittenPathsComparedOnce(shown, state, work.dir) : [];

@@ -44,6 +44,8 @@ interface FindOptions extends ChangeSelection {
   readonly schema?: Schema;
   readonly memory?: ScanMemory | undefined;
   readonly save?: SaveKind;
+  /** See `MatchInput`. */
+  readonly isGlance?: boolean;
 }
 
 export interface FoundChanges extends Findings {
@@ -116,11 +118,12 @@ export function findChanges(
 function movesIn(
   { replica, dir, state, commitsEachSave = false }: Places,
   found: ScanResult,
-  { keepsPaths = false, restored }: FindOptions,
+  { keepsPaths = false, restored, isGlance = false }: FindOptions,
 ): Findings {
   return findMoves(found, {
     tracked: state.entries,
     commitsEachSave,
+    isGlance,
     isBoundToPath: ({ node, path }) => {
       if (keepsPaths || restored?.paths.has(path) === true || affectsOtherFiles(path)) return true;
       // A new worknode at that path would escape the group's decisions.

@@ -41,6 +41,12 @@ export function isSound(replica: Replica, state: TreeState): boolean {
   );
 }
 
+/** Whether the index is in use, and knows of exactly the records that the state has. */
+export function isAsNoted(replica: Replica, state: TreeState): boolean {
+  const noted = replica.index.isWiped ? null : replica.note(LAST_RECORD).number();
+  return state.damagedFile === null && noted === state.lastNumber;
+}
+
 /** Call this under the lock, once the state's records are durable. */
 export function noteLastRecord(replica: Replica, { lastNumber }: TreeState): void {
   if ((replica.note(LAST_RECORD).number() ?? 0) !== lastNumber)

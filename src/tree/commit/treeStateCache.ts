@@ -1,12 +1,16 @@
 /** Keeps the tree state in memory between the calls of one process, and never returns a damaged one. */
+import { rethrowIfBug } from '../../core/errors.js';
 import type { CommitId } from '../../core/model/ids.js';
 import { isFormerId } from '../../repo/forks/movesFile.js';
+import { withWriterLock } from '../../repo/lock.js';
 import { MountedDisks } from '../disks/mountedDisks.js';
 import type { ScanMemory } from '../scan/scanMemory.js';
 import type { TreeEntries } from '../snapshot/entries.js';
+import type { TreeEntry } from '../snapshot/entry.js';
 import { TreeState } from '../snapshot/state.js';
 import {
   catchUpOutdatedIndex,
+  isAsNoted,
   isSound,
   noteLastRecord,
   repairTreeState,
@@ -77,6 +81,29 @@ export class TreeStateCache {
     noteLastRecord(replica, state);
     await this.disks?.remember();
     return result;
+  }
+
+  /**
+   * Stores a reader's entries that only save later work. Does nothing if the state has changed since
+   * its record `seen`, or if a writer has left work: only the next writer may finish that. Nor does
+   * it mind a busy lock, a full disk, or another user's folder, whose lock can't be taken.
+   */
+  async tryStore(state: TreeState, seen: number, put: readonly TreeEntry[]): Promise<void> {
+    if (put.length === 0) return;
+    const { replica } = this.work;
+    const store = async (): Promise<void> => {
+      const isAsSeen = (await state.catchUp(this.holds)) && state.lastNumber === seen;
+      if (!isAsSeen || !isAsNoted(replica, state) || state.intents.size + state.removals.size > 0)
+        return;
+      // After a failure, the state has a record that the journal lacks.
+      this.loaded = null;
+      await state.cutTornEnd();
+      await replica.ports.storage.appendAll(state.records({ put, removed: [] }, null));
+      noteLastRecord(replica, state);
+      await state.compact();
+      this.loaded = state;
+    };
+    await withWriterLock(replica.ports, 0, store).catch(rethrowIfBug);
   }
 
   async invalidPaths(): Promise<readonly string[]> {

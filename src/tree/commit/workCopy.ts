@@ -7,7 +7,6 @@ import type { Signer } from '../../core/model/crypto.js';
 import { nullOn, orNull, WnError } from '../../core/errors.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
 import type { WorkDir } from '../../core/ports.js';
-import { ITEMS_PER_STEP } from '../../core/progress.js';
 import { asTyped, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { Draft, OpSink } from '../../repo/draft.js';
@@ -44,17 +43,12 @@ import {
   schemaTextOnDisk,
 } from '../fields/committedSchema.js';
 import { filesWithInvalidFields, filesToValidate } from '../text/invalid.js';
-import {
-  invalidFilesAfter,
-  uncommittedChangesOf,
-  type WorkDirStatus,
-} from '../scan/uncommitted.js';
+import type { WorkDirStatus } from '../scan/uncommitted.js';
 import {
   NOTHING_MATERIALISED,
   withoutEarlierFailures,
   type MaterialiseResult,
 } from '../write/materialise.js';
-import { forbiddenChanges } from './forbidden.js';
 import { permittedChanges } from './permittedChanges.js';
 import { checkDraft } from './checkDraft.js';
 import { requireMatch, withFallbacks } from './fallbacks.js';
@@ -78,13 +72,11 @@ import { reconcileExistingFiles } from './adoptFiles.js';
 import { rulesCheckFor } from './brokenRules.js';
 import type { TreeState } from '../snapshot/state.js';
 import { type SkippedPath } from '../paths/names.js';
-import { explainIgnored } from '../scan/whyIgnored.js';
 import { noteStaleSaves } from '../text/staleSaveNotes.js';
-import { keptBackIn } from '../private/keptBack.js';
 import { writePrivateRecord } from '../private/record.js';
 import { mixingTest } from './replacement.js';
-import { unreadableFiles } from './unreadableFiles.js';
 import { findChanges } from './findChanges.js';
+import { readStatus, type StatusOptions } from './readStatus.js';
 import { followMovedCommits } from './movedBases.js';
 import { failureOfUpdate, type UpdateFailure } from '../follow/writtenMove.js';
 
@@ -300,43 +292,19 @@ export class WorkCopy {
     await this.transact((state) => state.compact(true));
   }
 
-  /** Lists the differences from the last commit. Takes no lock, writes nothing. */
-  async status(under?: Paths, known?: TreeState, isFull = false): Promise<WorkDirStatus> {
+  /** Lists the differences from the last commit. Waits for no lock. Only a glance may write. */
+  async status(
+    under?: Paths,
+    known?: TreeState,
+    options: StatusOptions = {},
+  ): Promise<WorkDirStatus> {
     const state = known ?? (await this.treeStateForScan(under));
-    const { replica, dir } = this;
-    const [{ progress }, schema] = [replica, this.schemaInForce()];
-    const memory = under ? undefined : await this.keeper?.recall(state.entries, isFull);
-    const { unsynced, found, moves, privateRecord } = await progress.interruptible(() =>
-      findChanges({ replica, dir, state }, { ...(under && { under }), memory }),
+    return readStatus(
+      { work: this, states: this.states, guard: this.options.guard },
+      state,
+      under,
+      options,
     );
-    const limited = this.options.guard?.(state, found, moves) ?? found;
-    const isLong = limited.added.length + limited.modified.length > ITEMS_PER_STEP;
-    const findInvalid = () => invalidFilesAfter({ dir, state, schema }, limited, under);
-    // If others have deleted a file, too, its delete is no change any more.
-    const { shown } = this;
-    const vanished = limited.vanished.filter(({ node }) => shown.view.record(node).shown);
-    const files = limited.added.filter(({ type }) => type !== 'folder');
-    const ignored = under
-      ? explainIgnored(dir, state, [...under, ...unsynced, ...found.ignored])
-      : [];
-    const keptBack = keptBackIn(privateRecord, under);
-    return {
-      changes: uncommittedChangesOf({ found: { ...limited, vanished }, moves }),
-      refused: [
-        ...limited.refused,
-        ...unreadableFiles({ replica, dir, state, schema }, { found: limited, moves }),
-      ],
-      denied: forbiddenChanges({ replica: shown, state }, { found: limited, moves }),
-      lookalikes: found.lookalikes,
-      ambiguous: moves.ambiguous,
-      invalid: isLong ? await progress.interruptible(findInvalid) : findInvalid(),
-      skippedPatterns: found.skippedPatterns,
-      ...(unsynced.length > 0 && { unsynced }),
-      ...(ignored.length > 0 && { ignored }),
-      ...(keptBack.length > 0 && { keptBack }),
-      files: files.length,
-      bytes: files.reduce((sum, { stat }) => sum + stat.size, 0),
-    };
   }
 
   /** Commits changes on disk; durable when resolved. */

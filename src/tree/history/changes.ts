@@ -38,7 +38,7 @@ export function compareViews(
 
 /**
  * Differences from a view to the working directory. `touched`: worknodes that differ
- * between that view and today's. Takes no lock, writes nothing.
+ * between that view and today's. Waits for no lock.
  */
 export async function compareViewWithDisk(
   work: WorkCopyWithoutCommit,
@@ -48,7 +48,7 @@ export async function compareViewWithDisk(
   under: Paths,
 ): Promise<readonly FileComparison[]> {
   const state = await work.treeState();
-  const { changes } = await work.status(under);
+  const { changes } = await work.status(under, state, { isGlance: true });
   const onDisk = new Map<NodeId, string | null>();
   const fresh: string[] = [];
   for (const { path, change, from } of changes) {

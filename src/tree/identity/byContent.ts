@@ -19,6 +19,8 @@ const FILES_PER_KEY_MAX = 16;
 const CANDIDATES_MAX = 4;
 /** A file that shares so many times fewer lines than the best candidate isn't compared. */
 const RUNNER_UP_FACTOR = 8;
+/** If more files were saved under their old paths, a glance takes each for an edit without reading it. */
+const GLANCE_EDITS_MAX = 64;
 
 type Pair = readonly [TreeEntry, ScannedItem];
 
@@ -105,7 +107,9 @@ export function pairBySharedLines(matching: Matching, isRecognised: Recognise): 
   const allEntries = [...matching.entries.values()].filter(isText);
   const allItems = [...matching.items.values()].filter(({ type }) => type === 'file');
   if (new Set([...allEntries, ...allItems].map(({ path }) => path)).size < 2) return;
-  const isFree = ({ path }: TreeEntry | ScannedItem): boolean => isRewritten(matching, path);
+  const trustsPaths = matching.input.isGlance === true && matching.reused.size > GLANCE_EDITS_MAX;
+  const isFree = ({ path }: TreeEntry | ScannedItem): boolean =>
+    trustsPaths ? matching.atPath(path) === undefined : isRewritten(matching, path);
   const entries = allItems.length === 0 ? [] : allEntries.filter(isFree);
   const items = entries.length === 0 ? [] : allItems.filter(isFree);
   if (items.length === 0) return;

@@ -15,6 +15,8 @@ export interface MatchInput {
   readonly tracked: TreeEntries;
   /** True if each save is committed at once, so that an editor's temporary file may be tracked. */
   readonly commitsEachSave: boolean;
+  /** True if the result is only shown to the user, so that speed matters more than a rare swap. */
+  readonly isGlance?: boolean;
   /** Whether whatever file is at this entry's path counts as its worknode. */
   isBoundToPath(entry: TreeEntry): boolean;
   /** The file's text when it last matched its worknode; null if it wasn't text. */

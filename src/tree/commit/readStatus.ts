@@ -1,0 +1,102 @@
+/** Lists the differences from the last commit, without waiting for the lock. */
+import { ITEMS_PER_STEP } from '../../core/progress.js';
+import { keptBackIn } from '../private/keptBack.js';
+import { deletedEntries } from '../scan/leftOut.js';
+import type { ScanResult } from '../scan/scan.js';
+import {
+  invalidFilesAfter,
+  uncommittedChangesOf,
+  type WorkDirStatus,
+} from '../scan/uncommitted.js';
+import { explainIgnored } from '../scan/whyIgnored.js';
+import type { TreeEntry } from '../snapshot/entry.js';
+import type { TreeState } from '../snapshot/state.js';
+import type { ScanGuard } from './commitTypes.js';
+import { findChanges } from './findChanges.js';
+import { forbiddenChanges } from './forbidden.js';
+import type { TreeStateCache } from './treeStateCache.js';
+import { unreadableFiles } from './unreadableFiles.js';
+import type { WorkCopy } from './workCopy.js';
+
+export interface StatusOptions {
+  /** The scan doesn't rely on file notifications. */
+  readonly isFull?: boolean;
+  /** The result is only shown. Among many edits it may miss a swap, and it stores new stamps. */
+  readonly isGlance?: boolean;
+}
+
+interface StatusInput {
+  readonly work: WorkCopy;
+  readonly states: TreeStateCache;
+  readonly guard: ScanGuard | undefined;
+}
+
+/** Opening a file costs as much as hashing this many bytes. */
+const FILE_COST_BYTES = 32 * 1024;
+/** Reading less is faster than the wait for the disk that storing takes. */
+const STAMPS_WORTH_BYTES = 8 * 2 ** 20;
+
+export async function readStatus(
+  { work, states, guard }: StatusInput,
+  state: TreeState,
+  under: readonly string[] | undefined,
+  { isFull = false, isGlance = false }: StatusOptions,
+): Promise<WorkDirStatus> {
+  const { replica, dir } = work;
+  const [{ progress }, schema] = [replica, work.schemaInForce()];
+  const memory = under ? undefined : await work.keeper?.recall(state.entries, isFull);
+  const { lastNumber } = state;
+  const { unsynced, found, moves, privateRecord } = await progress.interruptible(() =>
+    findChanges({ replica, dir, state }, { ...(under && { under }), memory, isGlance }),
+  );
+  if (isGlance) await states.tryStore(state, lastNumber, stampsToKeep(state, found, under));
+  const limited = guard?.(state, found, moves) ?? found;
+  const isLong = limited.added.length + limited.modified.length > ITEMS_PER_STEP;
+  const findInvalid = () => invalidFilesAfter({ dir, state, schema }, limited, under);
+  // If others have deleted a file, too, its delete is no change any more.
+  const { shown } = work;
+  const vanished = deletedEntries({ found: limited, moves }).filter(
+    ({ node }) => shown.view.record(node).shown,
+  );
+  const files = limited.added.filter(({ type }) => type !== 'folder');
+  const ignored = under
+    ? explainIgnored(dir, state, [...under, ...unsynced, ...found.ignored])
+    : [];
+  const keptBack = keptBackIn(privateRecord, under);
+  return {
+    changes: uncommittedChangesOf({ found: { ...limited, vanished }, moves }),
+    refused: [
+      ...limited.refused,
+      ...unreadableFiles({ replica, dir, state, schema }, { found: limited, moves }),
+    ],
+    denied: forbiddenChanges({ replica: shown, state }, { found: limited, moves }),
+    lookalikes: found.lookalikes,
+    ambiguous: moves.ambiguous,
+    invalid: isLong ? await progress.interruptible(findInvalid) : findInvalid(),
+    skippedPatterns: found.skippedPatterns,
+    ...(unsynced.length > 0 && { unsynced }),
+    ...(ignored.length > 0 && { ignored }),
+    ...(keptBack.length > 0 && { keptBack }),
+    files: files.length,
+    bytes: files.reduce((sum, { stat }) => sum + stat.size, 0),
+  };
+}
+
+/**
+ * The entries of the unchanged files that a scan had to read; none if that was quick. After `chmod -R`
+ * or `touch`, each scan would otherwise read those files again, until the next commit.
+ */
+function stampsToKeep(
+  { entries }: TreeState,
+  { added, modified, vanished, restamped }: ScanResult,
+  under?: readonly string[],
+): readonly TreeEntry[] {
+  const isClean = under === undefined && added.length + modified.length + vanished.length === 0;
+  const read = restamped.filter(({ path, type, stamp }) => {
+    if (type === 'folder' || stamp === null || stamp.mtimeMs < 0) return false;
+    // A new inode number shows the next commit that the numbers of the changed files prove nothing.
+    return isClean || stamp.ino === entries.get(path)?.stamp?.ino;
+  });
+  const cost = read.reduce((sum, { stamp }) => sum + FILE_COST_BYTES + (stamp?.size ?? 0), 0);
+  return cost < STAMPS_WORTH_BYTES ? [] : read;
+}
