@@ -11,18 +11,17 @@ import { widenToClusters } from './graphemes.js';
 import { diffByLine, lineStarts, quickSequenceEdits } from './lines.js';
 import { newDiffBudget, type DiffEdit } from './myers.js';
 
-/** Enough for a shortest diff of about 140 changed characters in one place. */
-const SAVE_STEPS_MIN = 10_000;
+/** Enough for a shortest diff of about 60 changed lines, and of 140 changed characters in one place. */
+const [LINE_STEPS_MIN, UNIT_STEPS_MIN] = [2_000, 10_000];
+/** Few texts have shorter lines on average, and a line diff takes a step for each equal line. */
+const SHORT_LINE_UNITS = 8;
 const [FNV_BASIS, FNV_PRIME] = [0x811c9dc5, 0x01000193];
 const [SPACE, LAST_ASCII] = [0x20, 0x7f];
 
 /** Like `diffToTextRuns`, and with the same runs if those are found quickly. */
 export function savedTextRuns(before: string, after: string): TextRun[] {
   if (before === '' || before === after) return diffToTextRuns(before, after);
-  const effort = { stepsLeft: SAVE_STEPS_MIN + after.length };
-  const lines = diffByLine(before, after, effort);
-  const shortest = effort.stepsLeft > 0 ? unitEdits(before, after, effort, lines) : [];
-  const edits = effort.stepsLeft > 0 ? shortest : editsByWording(before, after);
+  const edits = quickShortestEdits(before, after) ?? editsByWording(before, after);
   return toRuns(before, after, widenToClusters(before, after, edits));
 }
 
@@ -30,6 +29,15 @@ export function savedTextRuns(before: string, after: string): TextRun[] {
 export function haveSameWording(before: string, after: string): boolean {
   const whole = { aStart: 0, aEnd: before.length, bStart: 0, bEnd: after.length };
   return layoutEdits(before, after, whole) !== null;
+}
+
+function quickShortestEdits(before: string, after: string): DiffEdit[] | null {
+  const effort = { stepsLeft: LINE_STEPS_MIN + after.length / SHORT_LINE_UNITS };
+  const lines = diffByLine(before, after, effort);
+  if (effort.stepsLeft <= 0) return null;
+  effort.stepsLeft = UNIT_STEPS_MIN + after.length;
+  const edits = unitEdits(before, after, effort, lines);
+  return effort.stepsLeft > 0 ? edits : null;
 }
 
 function editsByWording(before: string, after: string): DiffEdit[] {
@@ -73,15 +81,16 @@ function lineKeys(text: string, starts: Int32Array): Int32Array {
 /** The edits between two ranges of code units with the same wording. Null if it differs. */
 function layoutEdits(before: string, after: string, range: DiffEdit): DiffEdit[] | null {
   const edits: DiffEdit[] = [];
+  const { aEnd, bEnd } = range;
   for (let { aStart: a, bStart: b } = range; ;) {
-    while (a < range.aEnd && b < range.bEnd && before.charCodeAt(a) === after.charCodeAt(b)) {
+    while (a < aEnd && b < bEnd && before.charCodeAt(a) === after.charCodeAt(b)) {
       a++;
       b++;
     }
     const [aStart, bStart] = [a, b];
-    while (a < range.aEnd && !isWording(before.charCodeAt(a))) a++;
-    while (b < range.bEnd && !isWording(after.charCodeAt(b))) b++;
-    if (a === aStart && b === bStart) return a === range.aEnd && b === range.bEnd ? edits : null;
+    while (a < aEnd && !isWording(before.charCodeAt(a))) a++;
+    while (b < bEnd && !isWording(after.charCodeAt(b))) b++;
+    if (a === aStart && b === bStart) return a === aEnd && b === bEnd ? edits : null;
     while (a > aStart && b > bStart && before.charCodeAt(a - 1) === after.charCodeAt(b - 1)) {
       a--;
       b--;
