@@ -23,11 +23,12 @@ export function pairFolders(matching: Matching): void {
   const byInode = new Map(targets.map((item) => [matching.inodeKey(item.stat), item]));
   byInode.delete(null);
   const newPaths = new Map([...matching.pairs].map(([path, entry]) => [entry.path, path]));
-  const votes = votesForFolders(matching);
+  const needsVotes = folders.some(({ stamp }) => !byInode.has(matching.inodeKey(stamp)));
+  const votes = needsVotes ? votesForFolders(matching) : null;
   const renamed: (readonly [TreeEntry, ScannedItem])[] = [];
   for (const folder of folders) {
     const sameInode = byInode.get(matching.inodeKey(folder.stamp));
-    const [voted] = [...(votes.get(folder.path) ?? [])].sort((a, b) => b[1] - a[1]);
+    const [voted] = [...(votes?.get(folder.path) ?? [])].sort((a, b) => b[1] - a[1]);
     const target = sameInode ?? matching.items.get(voted?.[0] ?? '');
     if (target?.type !== 'folder') continue;
     // A folder at its old path may have been emptied, or written again by Git.
@@ -50,7 +51,8 @@ function addReplacedFolders(matching: Matching): void {
   const above = new Set<string>();
   for (const [to, { path: from }] of matching.pairs) {
     for (const path of from === to ? [] : [from, to])
-      for (let at = parentPath(path); at !== ''; at = parentPath(at)) above.add(at);
+      for (let at = parentPath(path); at !== '' && !above.has(at); at = parentPath(at))
+        above.add(at);
   }
   const paired = new Set([...matching.pairs.values()].map(({ path }) => path));
   for (const path of above) {

@@ -36,7 +36,7 @@ export function exposedByMoves(
     const wasPrivate =
       entry === undefined
         ? !moves.moved.has(path) && rules.ignores(former, type === 'folder')
-        : type !== 'folder' && rules.isUnsynced(entry) && item.hash !== entry.hash;
+        : type !== 'folder' && item.hash !== entry.hash && rules.isUnsynced(entry);
     if (wasPrivate) exposed.push({ path, ...inodeAt(dir, path) });
     else if (type === 'folder' && !origins.has(path)) origins.set(path, former);
   }
