@@ -5,7 +5,7 @@
  */
 import { groupBy } from '../../core/collections.js';
 import type { ScannedItem } from '../scan/scan.js';
-import type { TreeEntry } from '../snapshot/entry.js';
+import { isUntouched, type TreeEntry } from '../snapshot/entry.js';
 import { isSideName, type Matching } from './matching.js';
 
 /** A new file with this share of the lines is rather a copy that was edited than a new document. */
@@ -34,7 +34,10 @@ export function pairByInode(matching: Matching): void {
       rename = byOldPath.get(rename.item.path);
     }
   }
-  for (const { entry, item } of byOldPath.values()) matching.pair(entry, item);
+  for (const { entry, item } of byOldPath.values()) {
+    // The rename of a folder leaves the stamps of its files as they were.
+    if (matching.pair(entry, item) && isUntouched(entry, item.stat)) item.assumeHash?.(entry.hash);
+  }
 }
 
 /** Hard links share an inode, so they are left to the other evidence. */
