@@ -441,9 +441,9 @@ export interface WorkDir {
   /**
    * Renames a file, symlink or folder without replacing anything. Creates missing folders. Throws
    * `not_found` without `from`, and `exists` if `to` is taken (other than by another spelling of
-   * `from`).
+   * `from`). With `syncsLater`, the next `writeAll` makes the rename durable.
    */
-  rename(from: Path, to: Path): FileStat;
+  rename(from: Path, to: Path, options?: { readonly syncsLater?: boolean }): FileStat;
   /**
    * Removes a file or symlink if it exists; `saveAs` works as in `write`. Throws `invalid` for a
    * folder, and `busy` if the file is no longer as in `over`.

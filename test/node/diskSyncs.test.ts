@@ -91,6 +91,10 @@ describe('a power cut', () => {
     },
     'renames a file': (dir) => dir.rename('a/old', 'a/new'),
     'moves a file': (dir) => dir.rename('a/old', 'b/new'),
+    'moves files together': (dir) => {
+      dir.rename('a/old', 'b/new', { syncsLater: true });
+      return dir.writeAll([]);
+    },
     'removes a file': (dir) => dir.remove('a/old'),
     'removes files together': (dir) => dir.removeAll([{ path: 'a/old', over: dir.stat('a/old')! }]),
     'removes a folder': (dir) => (dir.remove('a/old'), dir.removeFolder('a')),

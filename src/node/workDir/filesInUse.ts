@@ -5,11 +5,18 @@
  */
 import type { Stats } from 'node:fs';
 import { basename, dirname, normalize } from 'node:path';
-import type { Advice } from '../../core/errors.js';
+import { adviceText, type Advice } from '../../core/errors.js';
 import { IN_USE } from '../../core/fileStat.js';
 import { pathForShell } from '../../core/hints/commandLine.js';
+import type { Path } from '../../core/ports.js';
 import { SYSTEM } from '../system/current.js';
-import { isDatabase, neededSideFile, statOfCompanion } from './databaseState.js';
+import {
+  isDatabase,
+  neededSideFile,
+  removeStaleSideFiles,
+  statOfCompanion,
+} from './databaseState.js';
+import { fileInUseError } from './workFaults.js';
 import { lstatIfExists } from './workFile.js';
 
 /**
@@ -36,6 +43,14 @@ export function whyInUse(path: string): Advice | null {
   if (SYSTEM.files.isOpen(path, stat)) return OPEN;
   const side = neededSideFile(path);
   return side === null ? null : whyAbandoned(path, side);
+}
+
+/** Throws `busy` if a program is using the file. */
+export function prepareToReplace(absolute: string, path: Path): void {
+  const why =
+    whyInUse(absolute) ??
+    (removeStaleSideFiles(absolute) ? null : { message: IN_USE, isInUse: true });
+  if (why !== null) throw fileInUseError(path, adviceText(why));
 }
 
 /** See `WorkDir.whyInconsistent`. */

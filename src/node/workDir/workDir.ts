@@ -5,9 +5,9 @@
  */
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
-import { assert, WnError, type Advice, adviceText } from '../../core/errors.js';
+import { assert, WnError, type Advice } from '../../core/errors.js';
 import { refuseInnerRepository } from '../../core/innerRepository.js';
-import { IN_USE, isFileUnchanged } from '../../core/fileStat.js';
+import { isFileUnchanged } from '../../core/fileStat.js';
 import { WORKDIR_FILE_BYTES_MAX, WORKDIR_READ_BYTES_MAX } from '../../core/limits.js';
 import type {
   DirEntry,
@@ -39,9 +39,8 @@ import { readBytes, readInPieces, readRegularFile } from '../disk/readFile.js';
 import { keepsPermissions, probeTraits, type Traits } from '../disk/probes.js';
 import { removeFilesTogether, type BegunRemoval } from './removeFiles.js';
 import { giveName, isOneName, makeLink, namesStream } from './createName.js';
-import { removeStaleSideFiles } from './databaseState.js';
 import { withMeaningOfMode, type ModeOptions } from './fileModes.js';
-import { whyInconsistent, whyInUse } from './filesInUse.js';
+import { prepareToReplace, whyInconsistent, whyInUse } from './filesInUse.js';
 import { gitCheckoutAt } from './gitMoves.js';
 import { copyFolderAttributes } from './localAttributes.js';
 import { writeLargeContent } from './largeFile.js';
@@ -60,7 +59,6 @@ import {
   changedMeanwhileError,
   pathTakenError,
   fileGoneError,
-  fileInUseError,
   fileTooLargeError,
   toWorkFileError,
 } from './workFaults.js';
@@ -94,6 +92,8 @@ class DiskWorkDir implements WorkDir {
   readonly #checked = new Set<Path>();
   /** New folders whose names aren't durable yet. */
   readonly #unsynced: Path[] = [];
+  /** The old and new paths of renames that aren't durable yet. */
+  readonly #renamed: Path[] = [];
   #traits: Traits | null = null;
   #hasModes: boolean | null = null;
 
@@ -241,6 +241,7 @@ class DiskWorkDir implements WorkDir {
   async writeAll(files: readonly FileWrite[]): Promise<WriteAllResult> {
     await loadNativeCalls();
     this.#syncNames(this.#unsynced.splice(0));
+    this.#syncNames(this.#renamed.splice(0));
     return writeFilesInBatches(
       {
         begin: (file, slot) =>
@@ -302,7 +303,7 @@ class DiskWorkDir implements WorkDir {
     if (isPrivate && this.stat(path)?.isPrivate === false) this.setPrivate(path, true);
   }
 
-  rename(from: Path, to: Path): FileStat {
+  rename(from: Path, to: Path, { syncsLater = false } = {}): FileStat {
     // A power cut would lose a file that has left its old folder for one that isn't durable.
     this.#syncNames(this.#unsynced.splice(0));
     this.#change(from, (source) => {
@@ -321,9 +322,9 @@ class DiskWorkDir implements WorkDir {
           giveName(to, [source, dirname(target)], () => fs.renameSync(source, target));
         });
       }
-      fsyncFolderSync(dirname(target));
-      if (parentOf(from) !== parentOf(to)) fsyncFolderSync(dirname(source));
     });
+    if (syncsLater) this.#renamed.push(to, from);
+    else this.#syncNames([to, from]);
     return this.#made(to);
   }
 
@@ -587,12 +588,4 @@ class DiskWorkDir implements WorkDir {
       hint: 'run the command again',
     });
   }
-}
-
-/** Throws `busy` if a program is using the file. */
-function prepareToReplace(absolute: string, path: Path): void {
-  const why =
-    whyInUse(absolute) ??
-    (removeStaleSideFiles(absolute) ? null : { message: IN_USE, isInUse: true });
-  if (why !== null) throw fileInUseError(path, adviceText(why));
 }

@@ -15,6 +15,7 @@ import type { MaterialiseResult } from './materialise.js';
 import { catchPathFault, statOf, unlessPathFault } from './onDisk.js';
 import type { PassTotals } from './passTotals.js';
 import { isSameNameOnDisk, type WritePlanInput } from './plan.js';
+import { afterFolderRename } from './renameFolders.js';
 import type { WriteTargets } from './targets.js';
 import { isUpToDate } from './upToDate.js';
 import { unsyncedAfterWriting } from './withheld.js';
@@ -128,12 +129,8 @@ export async function moveInnerRepositories(
     // The next attempt removes the old parent, or finds the place free. The last one reports the path.
     outcome.overtaken.add(to);
     if (!isMoved) continue;
-    const old = [...state.entries.keys()].filter((path) => matchesPathFilter(path, [from]));
-    const put = old.map((path) => ({
-      ...state.entries.get(path)!,
-      path: to + path.slice(from.length),
-    }));
-    await state.store(replica, put, old);
+    const { put, removed } = afterFolderRename(state, from, to);
+    await state.store(replica, put, [...removed]);
     outcome.written += 1;
   }
 }

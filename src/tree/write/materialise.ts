@@ -5,17 +5,18 @@
  * file is recorded before it happens.
  *
  * The order of steps keeps a moved file from vanishing in between:
- * 1. Write everything that has room, so that moved files are in their new place.
- * 2. Remove old files.
- * 3. Write the files that those were blocking.
+ * 1. Rename the folders that move as a whole (`renameFolders.ts`).
+ * 2. Write or rename everything that has room, so that moved files are in their new place.
+ * 3. Remove old files.
+ * 4. Write or rename the files that those were blocking.
  *
  * `plan.ts` decides what to do; `recover.ts` cleans up after a crash. `newCopy.ts` runs these steps
  * in a staging folder.
  */
-import { assert, orNull, WnError } from '../../core/errors.js';
+import { assert, orNull } from '../../core/errors.js';
 import { isFileUnchanged } from '../../core/fileStat.js';
 import type { NodeId } from '../../core/model/ids.js';
-import type { FileStat, FileWrite, WorkDir, Storage } from '../../core/ports.js';
+import type { FileStat, FileWrite, Storage } from '../../core/ports.js';
 import { lastChangeMs, MERGE_DELAY_MS } from './lastChange.js';
 import {
   signatureAfterWrite,
@@ -62,6 +63,9 @@ import { onePerHeldDisk } from '../scan/heldDisks.js';
 import type { HeldFiles } from './held.js';
 import { moveInnerRepositories, spareInnerRepositories } from './innerRepositories.js';
 import { writeNewCopy, type WriteNodes } from './newCopy.js';
+import { putInPlace, withChainsOfRenames } from './putInPlace.js';
+import { renameFolders } from './renameFolders.js';
+import type { WriteTargets } from './targets.js';
 import { addPass, emptyOutcome, type PassTotals } from './passTotals.js';
 
 export interface MaterialiseResult {
@@ -112,6 +116,7 @@ function begin(
     written: 0,
     removed: 0,
     merged: [] as string[],
+    renamed: new Set<WriteStep>(),
     /** Paths that another program changed during this pass. The next pass tries them again. */
     overtaken: [] as string[],
     withoutRoom: [] as string[],
@@ -224,8 +229,11 @@ async function writeNodes(
   const newFolders = new Set<string>();
   const isFree = (path: string): boolean =>
     newFolders.has(parentPath(path)) && !state.entries.has(path) && !mayFoldNames(input.dir.traits);
-  for (const batch of await targetBatches(input, dirty, held)) {
+  const writeBatch = async (batch: WriteTargets): Promise<void> => {
     const { targets, moves, held: spared } = await spareInnerRepositories(input, batch, outcome);
+    // The files of a moved folder need marks of their own, since the folder may be done before them.
+    for (const [node, entry] of targets)
+      if (entry && (state.pathOf(node) ?? entry.path) !== entry.path) replica.markOutdated(node);
     const modes = new PrivacyUpdate(input);
     await modes.close(targets);
     const plan = (): WritePlan => makeWritePlan({ ...input, isFree }, targets, requests);
@@ -248,7 +256,7 @@ async function writeNodes(
     upToDate = upToDate.concat((await carryOut(pass)).filter((node) => !behind.has(node)));
     for (const { entry, from, writes } of pass.free)
       if (entry.type === 'folder' && from === null && writes) newFolders.add(entry.path);
-    // A file that couldn't follow its moved folder needs its own mark, since the folder's is removed.
+    // A target may have come with another worknode's mark, which is removed.
     for (const path of pass.faults.keys()) {
       const node = state.entries.get(path)?.node;
       if (node !== undefined && targets.has(node)) replica.markOutdated(node);
@@ -258,7 +266,11 @@ async function writeNodes(
     await moveInnerRepositories(input, moves, outcome);
     // Packs the entries of the files that were written so far.
     if (dirty.length > FILES_PER_BATCH) await state.compactIfDoubled();
-  }
+  };
+  const renamed = await renameFolders(input, dirty, writeBatch, held);
+  outcome.written += renamed.moved.length;
+  outcome.removed += filePathsOf(renamed.moved).length;
+  for (const batch of await targetBatches(input, renamed.dirty, held)) await writeBatch(batch);
   await onUpToDate(upToDate);
   return outcome;
 }
@@ -275,7 +287,7 @@ async function carryOut(pass: Pass): Promise<readonly NodeId[]> {
     (step) =>
       catchPathFault(pass.faults, step.entry.path, () => withReplacedFile(pass, step)) ?? [],
   );
-  await writeAll(pass, unblocked);
+  await writeAll(pass, withChainsOfRenames(unblocked));
   moveLocalFiles(pass, localFiles);
   await clear(pass, leftoversOf(state));
   const gone = pass.hidden.filter(({ node }) => state.pathOf(node) === null);
@@ -308,6 +320,7 @@ async function writeAll(pass: Pass, steps: readonly WriteStep[]): Promise<void> 
     const done = await writeRound(pass, round);
     pass.settled.push(...done.map((step) => step.entry.node));
     pass.written += done.filter((step) => step.writes).length;
+    pass.removed += done.filter((step) => pass.renamed.has(step)).length;
     pass.merged.push(...done.filter((step) => step.merged).map((step) => step.entry.path));
     await pass.step(pass.written);
   }
@@ -337,7 +350,7 @@ async function writeRound(pass: Pass, steps: readonly WriteStep[]): Promise<read
   const removed: string[] = [];
   for (const step of done) {
     const { entry, from, edited } = step;
-    if (from !== null && (step.renames ?? isSameNameOnDisk(dir, from.path, entry.path)))
+    if (from !== null && (pass.renamed.has(step) || isSameNameOnDisk(dir, from.path, entry.path)))
       removed.push(from.path);
     // The old path still holds the user's edited file. Recording its hash lets it be removed,
     // instead of counting as a new file.
@@ -408,7 +421,7 @@ async function write(
   const made = new Map<WriteStep, FileStat | null>();
   const files: WriteStep[] = [];
   for (const step of steps) {
-    const now = catchPathFault(faults, step.entry.path, () => make(pass, step));
+    const now = catchPathFault(faults, step.entry.path, () => putInPlace(pass, step));
     if (now === 'file') files.push(step);
     else if (now !== 'folder') made.set(step, now);
   }
@@ -421,48 +434,6 @@ async function write(
     made.set(step, isText(now) ? null : now);
   }
   return { made, failure: written.failure };
-}
-
-/**
- * Creates a step's folder or link. For a file it returns 'file', and the caller writes all files
- * together. Null if another program has just changed the path.
- */
-function make(
-  { dir, modes }: Pass,
-  { entry, shown, from, over, renames }: WriteStep,
-): FileStat | 'file' | 'folder' | null {
-  const { path, type } = entry;
-  if (renames && from !== null)
-    return dir.stat(path) === null && dir.stat(from.path) !== null
-      ? dir.rename(from.path, path)
-      : null;
-  const isOtherwise = from !== null && isSameNameOnDisk(dir, from.path, path);
-  // `writeAll` checks itself that nothing has come into the place of a new file.
-  if (shown.type === 'file' && from === null && over === null) return 'file';
-  const there = type === 'folder' ? null : dir.stat(isOtherwise ? from.path : path);
-  if (type !== 'folder' && !isFileUnchanged(over, there)) return null;
-  if (isOtherwise) dir.rename(from.path, path);
-  if (shown.type === 'file') return 'file';
-  if (shown.type === 'folder') {
-    const isPrivate = modes.closed.has(entry.node);
-    dir.makeFolder(path, { movedFrom: from?.path, isPrivate, syncsLater: true });
-    return 'folder';
-  }
-  const old = there?.kind === 'symlink' ? dir.readLink(path) : null;
-  if (there !== null) dir.remove(path);
-  try {
-    return link(dir, path, shown.target);
-  } catch (error) {
-    // Without the old link, the next commit would record a delete.
-    if (old !== null && error instanceof WnError && error.ofPath !== undefined)
-      link(dir, path, old);
-    throw error;
-  }
-}
-
-/** Null if somebody has just put something there. */
-function link(dir: WorkDir, path: string, target: string): FileStat | null {
-  return orNull(() => dir.symlink(path, target), 'exists');
 }
 
 /** All pieces of a large file are read into one buffer of this size. Each read opens a pack. */

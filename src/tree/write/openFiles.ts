@@ -25,7 +25,7 @@ export function spareOpenFiles(planning: PlanState): void {
     const step = steps.get(node);
     if (step !== undefined && isOnlyMoved(planning, step, known)) {
       const entry = { ...known, path: step.entry.path };
-      steps.set(node, { ...step, entry, merged: false, renames: true });
+      steps.set(node, { ...step, entry, merged: false, isOpen: true });
       continue;
     }
     steps.delete(node);

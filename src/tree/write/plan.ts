@@ -91,8 +91,8 @@ export interface WriteStep {
   /** False if the file on disk is right already. */
   readonly writes: boolean;
   readonly merged: boolean;
-  /** Set if the file is renamed instead of written again, because a program has it open. */
-  readonly renames?: true;
+  /** Set if a program has the moved file open, so that it may be renamed, but not copied. */
+  readonly isOpen?: true;
   /** Set while a place of the file is disputed. */
   readonly race?: RaceNote | undefined;
 }

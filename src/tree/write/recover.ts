@@ -3,6 +3,7 @@
  * have edited, moved or replaced them since. Then this decides which version a file is an edit of,
  * the old or the new one.
  *
+ * A rename keeps the inode, so a file or folder with its old inode at the new path was renamed.
  * Every write makes a new inode, so a file with the old inode is an edit of the old version. But
  * many editors save to a new file, too. In that case the lines that came and went between the
  * versions decide. A wrong decision would duplicate text or, worse, lose changes that had arrived.
@@ -18,10 +19,11 @@ import { hasLinesOf } from '../identity/likeness.js';
 import { isWrittenInPlace } from '../identity/inodes.js';
 import { parentPath } from '../paths/names.js';
 import { isSameNameOnDisk, type WritePlanInput } from './plan.js';
+import { afterFolderRename } from './renameFolders.js';
 import { heldPointOf } from '../scan/heldDisks.js';
 import { scan, type ScannedItem } from '../scan/scan.js';
 import { textOfEntry } from '../text/editedBase.js';
-import type { FileWriteIntent } from '../snapshot/state.js';
+import type { FileWriteIntent, TreeStateChanges } from '../snapshot/state.js';
 import { isDatabaseFile, readForDecoding } from '../text/fileBytes.js';
 
 interface Recovery extends WritePlanInput {
@@ -29,6 +31,8 @@ interface Recovery extends WritePlanInput {
   strays: readonly ScannedItem[] | null;
   /** Number of files read to see whether they are an edit of a file that moved away. */
   tried: number;
+  /** The old paths of the files and folders that were found renamed so far. */
+  readonly vacated: Set<string>;
 }
 
 /** Records the finished part of a killed materialise. */
@@ -40,18 +44,48 @@ export async function recoverInterruptedWrites(input: WritePlanInput): Promise<v
     // Leftovers that can't be removed stay, hidden.
     unlessPathFault(() => statOf(dir, folder) !== null && dir.clearLeftovers(folder));
   }
-  const recovery: Recovery = { ...input, strays: null, tried: 0 };
+  const recovery: Recovery = { ...input, strays: null, tried: 0, vacated: new Set() };
   // A disk that was pulled out may be why the writing stopped. The next plan finds its written files.
   const isHere = (path: string): boolean => heldPointOf(dir, path) === undefined;
   const intents = [...state.intents.values()].filter(({ entry: { path, node } }) =>
     [path, state.pathOf(node) ?? path].every(isHere),
   );
-  const put = intents.flatMap((intent) => written(recovery, intent));
-  const paths = new Set(put.map(({ path }) => path));
-  const removed = [...state.removals].filter(
-    (path) => !paths.has(path) && isHere(path) && dir.stat(path) === null,
+  const changes = intents.map(
+    (intent) => renamed(recovery, intent) ?? { put: written(recovery, intent), removed: [] },
   );
-  await state.store(replica, put, removed);
+  const put = changes.flatMap((each) => each.put);
+  const paths = new Set(put.map(({ path }) => path));
+  const sources = new Set([...state.intents.values()].map(({ entry }) => state.pathOf(entry.node)));
+  const removed = [...state.removals].filter(
+    (path) => !paths.has(path) && !sources.has(path) && isHere(path) && dir.stat(path) === null,
+  );
+  await state.store(replica, put, [...removed, ...changes.flatMap((each) => each.removed)]);
+}
+
+/**
+ * What to record if the intent was carried out by a rename, else null. An intent to rename a whole
+ * folder also names the old path as a removal.
+ */
+function renamed(recovery: Recovery, { entry }: FileWriteIntent): TreeStateChanges | null {
+  const { dir, state, vacated, nowMs } = recovery;
+  const known = state.entryOf(entry.node);
+  if (known === undefined || known.path === entry.path || hasOldSpelling(recovery, entry))
+    return null;
+  const isFolder = entry.type === 'folder';
+  if (isFolder ? !state.removals.has(known.path) : entry.type !== 'file') return null;
+  if (!isFolder && known.hash !== entry.hash) return null;
+  const stat = statOf(dir, entry.path);
+  const hasInode =
+    stat !== null && stat.birthtimeMs > 0 && isWrittenInPlace(isFolder ? entry : known, stat);
+  // An editor may have saved the renamed file to a new inode.
+  const wasFree = !state.entries.has(entry.path) || vacated.has(entry.path);
+  const hasMoved = hasInode || (wasFree && statOf(dir, known.path) === null);
+  if (stat?.kind !== entry.type || !hasMoved) return isFolder ? { put: [], removed: [] } : null;
+  vacated.add(known.path);
+  if (isFolder) return afterFolderRename(state, known.path, entry.path);
+  const { executable } = known.stamp ?? stat;
+  const stamp = { ...statSignatureOf(stat, nowMs()), mtimeMs: -1, executable };
+  return { put: [{ ...entry, stamp, privacy: known.privacy }], removed: [known.path] };
 }
 
 /** Entries to record if the file was written; none if it wasn't. */
@@ -69,7 +103,7 @@ function written(recovery: Recovery, intent: FileWriteIntent): readonly TreeEntr
   const now = { ...entry, stamp: stamp !== null && isMine ? { ...stamp, mtimeMs: -1 } : stamp };
   const before = state.entries.get(state.pathOf(entry.node) ?? entry.path);
   const isLeft = hash !== entry.hash && before !== undefined && before.path !== entry.path;
-  return isLeft ? [leftFrom(dir, before), now] : [now];
+  return isLeft ? [leftFrom(dir, before, intent), now] : [now];
 }
 
 /** A disk that ignores case finds a file under its new name before it was renamed. */
@@ -87,9 +121,12 @@ function hasOldSpelling({ dir, state }: Recovery, { node, path }: TreeEntry): bo
  * The entry for the old path of a moved file. It gets the hash of the user's edits, which are
  * merged at the new path, so that the old file can be removed.
  */
-function leftFrom(dir: WorkDir, from: TreeEntry): TreeEntry {
+function leftFrom(dir: WorkDir, from: TreeEntry, { entry, hash }: FileWriteIntent): TreeEntry {
   const seen = compareWithDisk(dir, from);
-  return seen.is === 'edited' ? { ...from, hash: seen.file.hash, stamp: null } : from;
+  if (seen.is !== 'edited') return from;
+  // If the file was only moved, other bytes at its old path are newer work.
+  const isNewer = from.hash === entry.hash && seen.file.hash !== hash;
+  return isNewer ? from : { ...from, hash: seen.file.hash, stamp: null };
 }
 
 /**

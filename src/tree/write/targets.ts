@@ -2,7 +2,7 @@
  * Finds the worknodes that may look different on disk after a change of the view, and what each
  * shows now. Besides the changed ones, this covers everything in a folder that moved, and files that
  * share a name with one that came, went or changed. A new `wn.yaml` may also settle concurrent
- * writes otherwise (`latestDate.ts`).
+ * writes otherwise (`latestDate.ts`). And files may have stayed behind in a moved folder's old place.
  */
 import { lowerBound } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -30,6 +30,15 @@ export function writeTargetsOf(
     queue.push(...replica.index.contestedNodes());
   const omitted = new OmittedFolders(replica);
   let sorted: readonly string[] | null = null;
+  const queueBelow = (folder: string): void => {
+    sorted ??= [...state.entries.keys()].sort();
+    for (const path of pathsBelow(sorted, folder)) {
+      const child = state.entries.get(path)?.node;
+      if (child !== undefined) queue.push(child);
+    }
+  };
+  for (const path of state.leftovers)
+    if (state.entries.get(path)?.type === 'folder') queueBelow(path);
   for (let node = queue.pop(); node !== undefined; node = queue.pop()) {
     if (targets.has(node) || node === root) continue;
     const shown = view.entryOf(node);
@@ -43,12 +52,7 @@ export function writeTargetsOf(
     if (view.typeOf(node) !== 'folder' || (oldPath !== null && oldPath === entry?.path)) continue;
     for (const child of entry === null ? [] : (view.children(entry.path) ?? []))
       queue.push(...child.united);
-    if (oldPath === null) continue;
-    sorted ??= [...state.entries.keys()].sort();
-    for (const path of pathsBelow(sorted, oldPath)) {
-      const child = state.entries.get(path)?.node;
-      if (child !== undefined) queue.push(child);
-    }
+    if (oldPath !== null) queueBelow(oldPath);
   }
   return targets;
 }
@@ -59,7 +63,7 @@ function isSchema({ created, placed }: NodeRecord, root: NodeId): boolean {
 }
 
 /** Worknodes beside `path` whose names decide which of them shows with a suffix. */
-function namesakes(
+export function namesakes(
   view: Replica['view'],
   path: string,
   placedName: string | undefined,
