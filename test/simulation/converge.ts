@@ -5,6 +5,7 @@
 import { checkAgreement, checkMoved, settle } from './agreement.js';
 import type { Device } from './device.js';
 import { Ledger } from './ledger.js';
+import { isAboutMoves, watchRenames } from './renames.js';
 import { User, type UserWish } from './user.js';
 import { World } from './world.js';
 
@@ -18,6 +19,7 @@ export async function runHistory(seed: number, wish: HistoryWish, story: string[
   const world = await World.begin(seed, wish.devices ?? 3);
   const ledger = new Ledger();
   const users = new Map(world.devices.map((device) => [device, new User(device, ledger, wish)]));
+  if (wish.moving === true && isAboutMoves(seed)) await watchRenames(world);
   for (let step = 0; step < wish.steps; step++) {
     world.passTime();
     story.push(await takeStep(world, users));

@@ -16,11 +16,14 @@ import { commit } from './converge.js';
 import type { Device } from './device.js';
 import { Dead } from './fuse.js';
 import { Ledger } from './ledger.js';
+import { isAboutMoves, watchRenames } from './renames.js';
 import { User } from './user.js';
 import { World } from './world.js';
 
 /** Most commands take few steps, some many. */
 const STEPS_TO_LIVE_MAX = [3, 8, 25] as const;
+/** Most commands must live until they rename something. */
+const STEPS_WITH_MOVES_MAX = 100;
 /** Number of recoveries that are interrupted, too. */
 const RECOVERIES_CUT_MAX = 3;
 
@@ -39,8 +42,13 @@ interface Person {
 export async function runCrashes(seed: number, steps: number, story: string[]): Promise<World> {
   const world = await World.begin(seed, 3);
   const ledger = new Ledger();
+  const moving = isAboutMoves(seed);
+  const { random } = world;
+  // Kills come right before a rename, or one or two steps after it.
+  if (moving)
+    await watchRenames(world, ({ fuse }) => random.chance(0.4) && fuse.reset(random.int(1, 3)));
   const people = world.devices.map((device): Person => {
-    const user = new User(device, ledger);
+    const user = new User(device, ledger, { moving });
     device.commitsPerIndexCopy = 3;
     return { device, user, acknowledged: new Set(), olderIndex: null };
   });
@@ -145,7 +153,7 @@ async function syncEndured(world: World, near: Person, far: Person): Promise<str
 }
 
 /** Resolves with the kind of death when the process of these devices has died. */
-function armed({ random }: World, people: readonly Person[]): Promise<End> {
+function armed({ random, seed }: World, people: readonly Person[]): Promise<End> {
   const isPowerCut = random.bool();
   const isIndexOlder = random.chance(0.3);
   return new Promise((resolve) => {
@@ -157,7 +165,8 @@ function armed({ random }: World, people: readonly Person[]): Promise<End> {
       resolve(isPowerCut ? 'power cut' : 'killed');
     };
     for (const { device } of people) {
-      device.fuse.arm(random.int(1, random.pick(STEPS_TO_LIVE_MAX)), die);
+      const stepsMax = isAboutMoves(seed) ? STEPS_WITH_MOVES_MAX : random.pick(STEPS_TO_LIVE_MAX);
+      device.fuse.arm(random.int(1, stepsMax), die);
     }
   });
 }

@@ -24,7 +24,7 @@ import { SimFiles } from '../sim/files.js';
 import { SimKeyValue } from '../sim/keyvalue.js';
 import { type Seeded, SimRng } from '../sim/random.js';
 import type { SimStorage } from '../sim/storage.js';
-import { SimWorkDir } from '../sim/workdir.js';
+import { SimWorkDir, type Step } from '../sim/workdir.js';
 import { clashesOf, type ShownClash } from './clashes.js';
 import { Fuse } from './fuse.js';
 import { openReplica, reindexReplica } from '../../src/repo/openReplica.js';
@@ -57,6 +57,8 @@ export class Device {
   readonly signer: Signer;
   /** Ends the current process at a chosen step that reaches disk or files. */
   fuse = new Fuse();
+  /** Called before a process changes a file or folder. The process gets any error that it throws. */
+  beforeChange: (step: Step, path: string) => void = () => undefined;
   readonly disk: SimDisk;
   readonly files: SimFiles;
   placeMark: string;
@@ -249,9 +251,11 @@ export class Device {
   private openDir(): SimWorkDir {
     const { fuse } = this;
     const dir = new SimWorkDir(this.files, this.disk);
-    dir.before = (step) => {
-      if (step === 'list' || step === 'stat' || step === 'read') fuse.check();
-      else fuse.burn();
+    dir.before = (step, path) => {
+      fuse.check();
+      if (step === 'list' || step === 'stat' || step === 'read') return;
+      this.beforeChange(step, path);
+      fuse.burn();
     };
     return dir;
   }

@@ -14,24 +14,44 @@ import { checkAgreement, settle } from './agreement.js';
 import { commit } from './converge.js';
 import type { Device } from './device.js';
 import { Ledger } from './ledger.js';
+import { isAboutMoves, systemError, watchRenames, type RenameCounts } from './renames.js';
 import { User } from './user.js';
 import { World } from './world.js';
 
 /** Most commands make few writes, some many. */
 const WRITES_MAX = [2, 5, 15] as const;
 
-/** Throws if an invariant is violated. Returns the number of writes that have failed. */
-export async function runFullDisks(seed: number, steps: number, story: string[]): Promise<number> {
+/** Most commands must go on until they rename something. */
+const WRITES_WITH_MOVES_MAX = 30;
+
+interface FullDiskCounts {
+  /** The commands in which a write has failed. */
+  readonly failures: number;
+  readonly renames: RenameCounts;
+}
+
+/** Throws if an invariant is violated. */
+export async function runFullDisks(
+  seed: number,
+  steps: number,
+  story: string[],
+): Promise<FullDiskCounts> {
   const world = await World.begin(seed, 3);
   const { random } = world;
   const ledger = new Ledger();
-  const users = new Map(world.devices.map((device) => [device, new User(device, ledger)]));
+  const moving = isAboutMoves(seed);
+  if (moving) await watchRenames(world);
+  const users = new Map(
+    world.devices.map((device) => [device, new User(device, ledger, { moving })]),
+  );
   let failures = 0;
   for (let step = 0; step < steps; step++) {
     world.passTime();
     const [device, other] = random.shuffle(world.devices) as [Device, Device];
-    for (let edits = random.int(0, 2); edits > 0; edits--)
-      story.push(`${device.name}: ${await users.get(device)!.edit()}`);
+    for (let edits = random.int(0, 2); edits > 0; edits--) {
+      const user = users.get(device)!;
+      story.push(`${device.name}: ${await (moving ? user.act() : user.edit())}`);
+    }
     const commands = {
       commits: () => commit(device),
       'commits again': () => commit(device),
@@ -40,7 +60,8 @@ export async function runFullDisks(seed: number, steps: number, story: string[])
     };
     const [name, command] = random.pick(Object.entries(commands));
     story.push(`${device.name} ${name}`);
-    if (!(await fillsUp(device, random.int(1, random.pick(WRITES_MAX)), command))) continue;
+    const nth = random.int(1, moving ? WRITES_WITH_MOVES_MAX : random.pick(WRITES_MAX));
+    if (!(await fillsUp(world, device, nth, command))) continue;
     failures += 1;
     story.push('its disk is full');
     if (random.bool()) await checkLikeNewProcess(device);
@@ -49,7 +70,7 @@ export async function runFullDisks(seed: number, steps: number, story: string[])
   await checkAgreement(world, ledger);
   for (const { replica } of world.devices)
     assert.deepEqual((await fsck(replica, { full: true })).problems, []);
-  return failures;
+  return { failures, renames: world.renames };
 }
 
 async function sync(near: Device, far: Device): Promise<void> {
@@ -60,17 +81,33 @@ async function sync(near: Device, far: Device): Promise<void> {
 }
 
 /** Runs a command whose writes fail from the n-th on. False if it has made fewer. */
-async function fillsUp({ disk }: Device, nth: number, command: () => Promise<unknown>) {
+async function fillsUp(world: World, device: Device, nth: number, command: () => Promise<unknown>) {
+  const { disk, beforeChange } = device;
   const checkWrite = disk.checkWrite.bind(disk);
   let left = nth;
   disk.checkWrite = (path, added) => {
     if (added > 0 && --left <= 0) throw diskFault('ENOSPC', path);
     checkWrite(path, added);
   };
+  if (isAboutMoves(world.seed)) {
+    // A file that doesn't fit waits with a fault of its own, while the others go on.
+    const code = world.random.pick(['ENOSPC', 'EFBIG']);
+    device.beforeChange = (step, path) => {
+      beforeChange(step, path);
+      if (step === 'rename' && left > 0 && world.random.chance(0.3)) {
+        left = world.random.int(1, 2);
+        world.renames.interrupted += 1;
+      }
+      if (step === 'remove' || step === 'replace') return;
+      if (code === 'EFBIG' ? step !== 'folder' && world.random.bool() : --left <= 0)
+        throw systemError(code, path);
+    };
+  }
   await command().catch((error: unknown) => {
     if (left > 0 || !hasCode(error, 'disk_full')) throw error;
   });
   disk.checkWrite = checkWrite;
+  device.beforeChange = beforeChange;
   return left <= 0;
 }
 

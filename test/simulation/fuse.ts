@@ -21,6 +21,13 @@ export class Fuse {
     this.onBlow = onBlow;
   }
 
+  /** Makes an armed fuse blow at the n-th step from now instead. False if it isn't armed. */
+  reset(steps: number): boolean {
+    if (this.left === Infinity) return false;
+    this.left = steps;
+    return true;
+  }
+
   disarm(): void {
     this.left = Infinity;
   }

@@ -60,7 +60,19 @@ describe('simulation', function () {
 
   for (const seed of firstSeeds([SEED, 1, 59])) {
     it(`processes that go on after a full disk lose and double nothing (seed ${seed})`, async () => {
-      assert.ok((await runFullDisks(seed, 40, [])) > 0, 'no write has failed');
+      assert.ok((await runFullDisks(seed, 40, [])).failures > 0, 'no write has failed');
+    });
+  }
+
+  for (const [what, run] of Object.entries({ kills: runCrashes, 'full disks': runFullDisks })) {
+    it(`${what} meet renames of folders and of files, and refused ones`, async () => {
+      const runs = [await run(5, 60, []), await run(10, 60, [])];
+      for (const kind of ['folders', 'files', 'refused', 'interrupted'] as const) {
+        assert.ok(
+          runs.some(({ renames }) => renames[kind] > 0),
+          `${kind}: never`,
+        );
+      }
     });
   }
 

@@ -15,6 +15,7 @@ import { SimLine } from '../sim/channel.js';
 import { SimClock } from '../sim/clock.js';
 import { Seeded, SimRng } from '../sim/random.js';
 import { Device } from './device.js';
+import type { RenameCounts } from './renames.js';
 
 /** Clocks differ by less than half the limit on future timestamps, so no commit has to wait. */
 const CLOCK_OFF_MAX_MS = 30_000;
@@ -24,6 +25,8 @@ export class World {
   readonly random: Seeded;
   readonly clock: SimClock;
   readonly devices: Device[] = [];
+  /** Counted after `watchRenames`. */
+  readonly renames: RenameCounts = { folders: 0, files: 0, refused: 0, interrupted: 0 };
   private readonly rng: SimRng;
 
   private constructor(readonly seed: number) {
