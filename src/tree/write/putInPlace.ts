@@ -2,6 +2,8 @@
 import { orNull, WnError } from '../../core/errors.js';
 import { isFileUnchanged } from '../../core/fileStat.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
+import { baseName } from '../paths/names.js';
+import { IGNORE_FILES } from '../scan/ruleFiles.js';
 import { isUntouched, type TreeEntry } from '../snapshot/entry.js';
 import type { PrivacyUpdate } from './applyPrivacy.js';
 import { isSameNameOnDisk, type WritePlanInput, type WriteStep } from './plan.js';
@@ -55,9 +57,13 @@ function link(dir: WorkDir, path: string, target: string): FileStat | null {
   return orNull(() => dir.symlink(path, target), 'exists');
 }
 
-/** Whether the file at the old path has the bytes that the step would write. */
+/**
+ * Whether the file at the old path has the bytes that the step would write. An ignore file is copied,
+ * since its rules must hold at both paths until the files that it hides have moved (`localFiles.ts`).
+ */
 function isOnlyMove({ entry, from, mine, edited }: WriteStep): boolean {
   if (from?.type !== 'file' || from.path === entry.path || from.hash !== entry.hash) return false;
+  if (IGNORE_FILES.includes(baseName(from.path))) return false;
   return (mine?.hash ?? entry.hash) === (edited ?? from.hash);
 }
 
