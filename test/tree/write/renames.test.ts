@@ -13,9 +13,13 @@ import { setThresholds } from '../../support/assignable.mjs';
 const FILES = ['top', 'd/1', 'd/2', 'd/sub/3', 'e/4'];
 const textOf = (path: string): string => `first of ${path}\nsecond of ${path}\n`;
 
-async function twoDevices(seed = 1): Promise<readonly [World, Device, Device]> {
+async function twoDevices(
+  seed = 1,
+  caseInsensitive = false,
+): Promise<readonly [World, Device, Device]> {
   const world = await World.begin(seed, 2);
   const [ann, bea] = [world.device(0), world.device(1)];
+  Object.assign(bea.files.traits, { caseInsensitive });
   for (const path of FILES) ann.files.save(path, textOf(path));
   await commit(world, ann);
   await world.sync(bea, ann);
@@ -149,6 +153,25 @@ describe('a move on disk', () => {
         }
       });
     }
+  }
+
+  for (const [from, to] of [
+    ['d', 'x'],
+    ['d', 'D'],
+    ['top', 'Top'],
+  ] as const) {
+    it(`from ${from} to ${to} writes no content if the disk ignores case, also after a kill`, async () => {
+      for (let step = 1, isKilled = true; isKilled; step++) {
+        const [world, ann, bea] = await twoDevices(step, true);
+        await move(ann, [[from, to]]);
+        const seen = watch(bea);
+        isKilled = await killedAt(bea, step, () => world.sync(bea, ann));
+        if (isKilled) await bea.open();
+        await world.sync(bea, ann);
+        assert.deepEqual(seen.write, [], `step ${step}`);
+        await assertInStep(world, ann, bea);
+      }
+    });
   }
 
   it('writes only the file that has changed in a moved folder', async () => {
