@@ -72,7 +72,9 @@ export async function renameFolders(
   held: ReadonlySet<NodeId> = new Set(),
 ): Promise<RenamedFolders> {
   const { replica, state } = input;
-  const folders = new Set(dirty.filter((node) => state.entryOf(node)?.type === 'folder'));
+  const isFolder = (node: NodeId): boolean =>
+    state.entries.peek(state.pathOf(node) ?? '')?.type === 'folder';
+  const folders = new Set(dirty.filter(isFolder));
   if (movesOf(input, folders).length === 0) return { dirty, moved: [] };
   const renaming = begin(input, dirty, held);
   const moved = new Map<NodeId, TreeEntry>();
