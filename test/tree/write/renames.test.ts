@@ -134,7 +134,10 @@ describe('a move on disk', () => {
           const nodes = Object.keys(ann.files.all()).map((path) => nodeAt(ann.replica, path));
           const expected = { ...ann.files.all() };
           if (!(await killedAt(bea, step, () => world.sync(bea, ann)))) return assert.ok(step > 3);
-          if (step % 2 === 0) (bea.cutPower(), bea.restart());
+          if (step % 2 === 0) {
+            bea.cutPower();
+            bea.restart();
+          }
           world.passTime();
           const found = Object.entries(bea.files.all());
           assert.deepEqual(found.map(([, text]) => text).sort(), FILES.map(textOf).sort());
