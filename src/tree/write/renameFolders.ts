@@ -1,6 +1,7 @@
 /**
  * Follows the move of a folder with one rename on disk, before the files are planned. The plan then
- * finds them in their places. A folder that needs a decision about any one path is left to the plan,
+ * finds them in their places, except those that have changed or moved themselves, which have their own
+ * marks. A folder that needs a decision about any one path is left to the plan,
  * which renames its files one by one.
  */
 import { orNull } from '../../core/errors.js';
@@ -165,6 +166,10 @@ function movesAsWhole(renaming: Renaming, { known, to, contents }: FolderRename)
   const follows = (entry: TreeEntry): boolean =>
     mayFollow(renaming, entry, to + entry.path.slice(from.length));
   if (!follows(known) || !contents.every(follows)) return false;
+  // An ignore rule may name an untracked file by its old path (`localFiles.ts`).
+  const folders = [known, ...contents.filter(({ type }) => type === 'folder')];
+  const names = folders.reduce((sum, { path }) => sum + (dir.list(path)?.length ?? 0), 0);
+  if (names !== contents.length) return false;
   const changing = contents.filter(({ node, type }) => type === 'file' && dirty.has(node));
   return dir.openForWriting(changing.map(({ path }) => path)).size === 0;
 }
@@ -172,14 +177,13 @@ function movesAsWhole(renaming: Renaming, { known, to, contents }: FolderRename)
 function mayFollow(renaming: Renaming, entry: TreeEntry, to: string): boolean {
   const { replica, dir, state, schema, held, dirty, isUnsynced } = renaming;
   const { node, path, type, stamp } = entry;
-  if (held.has(node) || state.leftovers.has(path) || whyUnsafePath(to) !== null) return false;
-  if (dirty.has(node) && !isPrivacyUpToDate(replica, entry)) return false;
-  if (isUnsynced(entry) || isUnsynced({ path: to, type })) return false;
+  if (held.has(node) || state.leftovers.has(path)) return false;
+  // The plan closes a path before it moves, and leaves a file that doesn't sync without its changes.
+  if (dirty.has(node) && (!isPrivacyUpToDate(replica, entry) || isUnsynced(entry))) return false;
   if (compareWithDisk(dir, entry).is !== 'same') return false;
   if (type === 'symlink') return linkStaysInWorkspace(to, dir.readLink(path) ?? '');
-  // An ignore rule may name an untracked file by its old path (`localFiles.ts`).
-  if (type === 'folder')
-    return dir.list(path)?.every(({ name }) => state.entries.has(joinPath(path, name))) === true;
+  // The names in it are on disk already, so only their depth can become unsafe.
+  if (type === 'folder') return whyUnsafePath(joinPath(to, 'a')) === null;
   if (schema.typeOf(path) !== schema.typeOf(to)) return false;
   return !mayBeDatabaseSize(stamp?.size ?? 0) || dir.whyInUse(path) === null;
 }
@@ -192,7 +196,6 @@ async function renameAll(
   const { replica, dir, state, nowMs } = renaming;
   if (renames.length === 0) return [];
   await renaming.beforeChange?.(renames.flatMap(changedFilePaths));
-  for (const rename of renames) mark(renaming, misplacedBy(renaming, rename));
   const intents = renames.map(({ known, to }) => {
     // `recover.ts` recognises the folder by its inode.
     const stat = orNull(() => dir.stat(known.path));
@@ -217,21 +220,6 @@ function changedFilePaths({ known, to, contents }: FolderRename): readonly strin
   return contents.flatMap(({ type, path }) =>
     type === 'folder' ? [] : [to + path.slice(known.path.length), path],
   );
-}
-
-/** The worknodes that the rename takes to a wrong path, or doesn't bring to their path in the folder. */
-function misplacedBy({ replica, omitted }: Renaming, rename: FolderRename): readonly NodeId[] {
-  const { known, to, contents } = rename;
-  const brought = new Map(
-    contents.map(({ path, node }) => [to + path.slice(known.path.length), node]),
-  );
-  const missing: NodeId[] = [];
-  for (const shown of replica.view.walk(to)) {
-    if (omitted.has(shown)) continue;
-    if (brought.get(shown.path) === shown.node) brought.delete(shown.path);
-    else missing.push(shown.node);
-  }
-  return [...missing, ...brought.values()];
 }
 
 function mark({ replica, dirty }: Renaming, nodes: readonly NodeId[]): void {

@@ -1,5 +1,8 @@
 /** A move that arrives, or that `wn mv` makes, is a rename on disk. */
 import assert from 'node:assert/strict';
+import { parseRights } from '../../../src/caps/acts.js';
+import { syncStores } from '../../../src/sync/inProcess.js';
+import { ReplicaStore } from '../../../src/sync/replicaStore.js';
 import { moveWorknode } from '../../../src/tree/commit/edit.js';
 import { nodeAt } from '../../../src/tree/commit/workCopy.js';
 import { unmark } from '../../../src/tree/write/batches.js';
@@ -176,6 +179,28 @@ describe('a move on disk', () => {
       }
     });
   }
+
+  it('leaves the files of a folder that was united with the moved one', async () => {
+    for (const mover of [0, 1]) {
+      const [world, ann, bea] = await twoDevices();
+      const cy = await world.admit(ann, parseRights('write'));
+      const [maker, other] = mover === 0 ? [ann, cy] : [cy, ann];
+      for (const device of [maker, other]) {
+        device.files.save(`both/${device.name}`, `${device.name}\n`);
+        await commit(world, device);
+        const [near, far] = [new ReplicaStore(bea.replica), new ReplicaStore(device.replica)];
+        await syncStores(near, far, 'pull', { clock: bea.clock, rng: bea.ports.rng });
+        await bea.work.updateFiles();
+      }
+      await move(ann, [['both', 'x']]);
+      for (const device of [ann, cy, ann]) await world.sync(bea, device);
+      assert.deepEqual(
+        [bea.files.text('x/ann'), bea.files.text(`both/${cy.name}`)],
+        ['ann\n', `${cy.name}\n`],
+      );
+      await assertInStep(world, ann, bea);
+    }
+  });
 
   it('writes only the file that has changed in a moved folder', async () => {
     const [world, ann, bea] = await twoDevices();
