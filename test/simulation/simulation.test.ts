@@ -20,6 +20,9 @@ describe('simulation', function () {
       runShrinking((at, steps, story) => runHistory(at, { steps }, story), seed, 30));
   }
 
+  it('a conflict in two blocks of front matter doubles no paragraph below them (seed 982)', () =>
+    runHistory(982, { steps: 21 }, []));
+
   for (const seed of [6, 34, SEED]) {
     it(`two devices that move folders apart double nothing (seed ${seed})`, () =>
       runShrinking(

@@ -28,6 +28,11 @@ import { isPlainMerge, mergeStructure } from './mergeStructure.js';
 import { mergeAbridged } from './abridge.js';
 import { LineComparison } from './outline/comparison.js';
 
+/** Accepts a merged text, or replaces it with a safer merge. */
+export type MergeReview = (comparison: LineComparison, merged: TextMergeResult) => TextMergeResult;
+
+const acceptMerge: MergeReview = (_, merged) => merged;
+
 /**
  * Notes and lists merge in this way, and so did all files under `MERGE_RULES.checked`. It also suits
  * repeating an edit, where a change on the next line must not get in the way. Merges of stored
@@ -37,16 +42,20 @@ export function mergeByUnits(
   path: string,
   texts: ThreeWay<string>,
   rules: number = NEWEST_MERGE_RULES,
+  review = acceptMerge,
 ): TextMergeResult {
   const trivial = trivialMerge(texts);
   if (trivial !== null) return trivial;
   const name = dataNameOf(path, texts);
   const hasNoteRules = rules >= MERGE_RULES.frontMatter && isNote(name);
+  const merge = hasNoteRules ? mergeAroundHeadings : mergeAndCheck;
   const asText: TextMerge = (named, parts) =>
-    mergeBody(named, parts, hasNoteRules ? mergeAroundHeadings : mergeAndCheck);
+    mergeBody(named, parts, rules, (comparison) => review(comparison, merge(comparison)));
+  const asValues = (named: string, parts: ThreeWay<string>): TextMergeResult | null =>
+    mergeValues(named, parts, rules);
   return (
-    mergeValues(name, texts) ??
-    mergeFrontMatter(name, texts, asText, mergeValues) ??
+    asValues(name, texts) ??
+    mergeFrontMatter(name, texts, asText, asValues) ??
     (hasNoteRules ? mergePartlyFenced(name, texts, asText) : null) ??
     asText(name, texts)
   );
@@ -54,7 +63,7 @@ export function mergeByUnits(
 
 function mergeAroundHeadings(comparison: LineComparison): TextMergeResult {
   const shared = isPlainMerge(comparison) ? null : withHeadingsShared(comparison);
-  const merged = shared && mergeBody(comparison.path, shared);
+  const merged = shared && mergeBody(comparison.path, shared, comparison.rules);
   return merged && checkMerge(comparison, merged).length === 0 ? merged : mergeAndCheck(comparison);
 }
 
@@ -62,25 +71,30 @@ function mergeAroundHeadings(comparison: LineComparison): TextMergeResult {
 export function mergeValues(
   path: string,
   saved: ThreeWay<string>,
+  rules: number,
   align?: ItemAligner,
   repair = mergeCoarsely,
+  review = acceptMerge,
 ): TextMergeResult | null {
   if (!isDataFile(path)) return null;
-  const comparison = new LineComparison(path, mapVersions(saved, withFinalNewline));
-  const merge = (texts: ThreeWay<string>): TextMergeResult | null => mergeData(path, texts, align);
+  const comparison = new LineComparison(path, mapVersions(saved, withFinalNewline), rules);
+  const merge = (texts: ThreeWay<string>): TextMergeResult | null =>
+    mergeData(path, texts, rules, align);
   // In YAML and TOML, a hidden line could change the meaning of the others.
   const merged = isJsonFile(path) ? mergeAbridged(comparison, merge) : merge(comparison.texts);
   if (merged === null) return null;
   const faults = checkMerge(comparison, merged, 'parsed');
-  return withMergedEnding(faults.length === 0 ? merged : repair(comparison, faults), saved);
+  const checked = faults.length === 0 ? review(comparison, merged) : repair(comparison, faults);
+  return withMergedEnding(checked, saved);
 }
 
 export function mergeBody(
   path: string,
   saved: ThreeWay<string>,
+  rules: number,
   merge = mergeAndCheck,
 ): TextMergeResult {
-  const comparison = new LineComparison(path, mapVersions(saved, withFinalNewline));
+  const comparison = new LineComparison(path, mapVersions(saved, withFinalNewline), rules);
   const merged = trivialMerge(saved) ?? withMergedEnding(merge(comparison), saved);
   if (merged.clashes.length === 0) return merged;
   const reason = exceededDataLimit(path, saved.later) ?? exceededDataLimit(path, saved.earlier);

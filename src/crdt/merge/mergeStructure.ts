@@ -22,7 +22,7 @@ import {
   splitIntoMergeUnits,
 } from './common/units.js';
 import { mergeAbridged } from './abridge.js';
-import { LineComparison } from './outline/comparison.js';
+import type { LineComparison } from './outline/comparison.js';
 import { hasWords, isBlank, isIni, wordingOf } from './outline/syntax.js';
 import { mergeCsv } from './tables/mergeTable.js';
 import { isCsv } from './tables/readCsv.js';
@@ -52,13 +52,16 @@ export function mergeStructure(comparison: LineComparison): TextMergeResult {
 }
 
 function mergeByBlocks(texts: ThreeWay<string>, comparison: LineComparison): TextMergeResult {
-  const { path } = comparison;
+  const { path, rules } = comparison;
   const mergeByLines = (versions: ThreeWay<string>): TextMergeResult =>
-    mergeText(versions === comparison.texts ? comparison : new LineComparison(path, versions));
+    mergeText(comparison.withTexts(versions));
   return mergeDocument(texts, path, {
     matchBlocks: (base, side) => matchBlocks(base, side, comparison.versions.base.syntax),
     keysOfAdditions: (added) => keysOfAdditions(added, comparison.versions.base),
-    mergeEmbedded: (aligned) => [...mergeMarkdownTables(aligned), ...mergeFencedData(aligned)],
+    mergeEmbedded: (aligned) => [
+      ...mergeMarkdownTables(aligned),
+      ...mergeFencedData(aligned, rules),
+    ],
     mergeByLines,
     mergeBlockText: (_, versions) => trivialMerge(versions) ?? mergeByLines(versions),
   });

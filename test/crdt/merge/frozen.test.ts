@@ -3,12 +3,13 @@ import {
   hashOfFencedMerges,
   hashOfHistories,
   hashOfMerges,
+  hashOfOrdinaryEdits,
   hashOfReverts,
 } from './frozenCorpus.js';
 import { mergeFile } from './inOrder.js';
 
 /**
- * Computed with the releases d830cb9f, e164762a for 4, and bd48f2e7 for 5, and with the first code for 6 to 8. Another hash means that
+ * Computed with the releases d830cb9f, e164762a for 4, and bd48f2e7 for 5, and with the first code for 6 to 9. Another hash means that
  * stored history changes.
  */
 const HASHES = [
@@ -20,6 +21,7 @@ const HASHES = [
   [6, '8255930012e8dc0d'],
   [7, '8255930012e8dc0d'],
   [8, '8255930012e8dc0d'],
+  [9, '7fc08d34328d5290'],
 ] as const;
 
 describe('the rules of old marks', () => {
@@ -41,7 +43,7 @@ describe('the rules of old marks', () => {
     assert.deepEqual([hashOfHistories(6), byLines], ['1e6bf9cd56e58b57', 'd649df27aae60728']);
   });
 
-  for (const mark of [7, 8]) {
+  for (const mark of [7, 8, 9]) {
     it(`give the same texts and conflicts as ever in histories of the mark ${mark}`, () => {
       const hashes = [
         hashOfHistories(mark),
@@ -50,7 +52,7 @@ describe('the rules of old marks', () => {
         hashOfReverts(mark),
       ];
       assert.deepEqual(hashes, [
-        '12422680700b481c',
+        mark < 9 ? '12422680700b481c' : '9c5381a4adbd2566',
         'be4af720211b5c89',
         'af06768369b956b3',
         '518d42931df93b38',
@@ -59,16 +61,25 @@ describe('the rules of old marks', () => {
   }
 
   it('give the same texts and conflicts as ever where only some versions have front matter', () => {
-    const hashes = [4, 5, 6, 7, 8].map((mark) =>
+    const hashes = [4, 5, 6, 7, 8, 9].map((mark) =>
       hashOfFencedMerges((path, base, one, other) => mergeFile(path, base, one, other, mark)),
     );
-    // All but the last were computed with the release 86cd6438.
+    // The first four were computed with the release 86cd6438.
     assert.deepEqual(hashes, [
       '7ec0fa48954cb359',
       '808251e39adc933b',
       '808251e39adc933b',
       '40f481cec7eba350',
       '475cc6ffdc734343',
+      '701c6fe754fb1e2d',
     ]);
+  });
+
+  it('give the same texts and conflicts as ever for moves, rewraps and renames', () => {
+    const hashes = [8, 9].map((mark) =>
+      hashOfOrdinaryEdits((path, base, one, other) => mergeFile(path, base, one, other, mark)),
+    );
+    // The first was computed with the release bc987617.
+    assert.deepEqual(hashes, ['56aa8a49a5220d95', 'f88a2e014ce7fbee']);
   });
 });

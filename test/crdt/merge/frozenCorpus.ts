@@ -11,6 +11,7 @@ import {
   type EntryFormat,
 } from './entries.js';
 import type { TextMerge } from './inOrder.js';
+import { drawEditedFile } from './ordinaryEdits.js';
 
 const FORMATS: readonly EntryFormat[] = [
   ...ENTRY_FORMATS,
@@ -37,6 +38,18 @@ export function hashOfMerges(merge: TextMerge, rounds: number): string {
         JSON.stringify([text, clashes.map(({ range, lost, keptSide }) => [range, lost, keptSide])]),
       );
     }
+  }
+  return hash.digest('hex').slice(0, 16);
+}
+
+/** Moves, rewraps and renames, on which the mark 9 differs from 8. */
+export function hashOfOrdinaryEdits(merge: TextMerge): string {
+  const [hash, random] = [createHash('sha256'), new Seeded(5)];
+  for (let round = 0; round < 300; round++) {
+    const type = round % 6 === 0 ? 'yml' : 'md';
+    const { path, base, sides } = drawEditedFile(random, type, random.pick([2, 5]));
+    const { text, clashes } = merge(path, base, ...sides);
+    hash.update(JSON.stringify([text, clashes.map(({ range, lost }) => [range, lost])]));
   }
   return hash.digest('hex').slice(0, 16);
 }

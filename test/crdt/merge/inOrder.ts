@@ -1,4 +1,5 @@
 /** The merges with their three versions as a list of arguments, as tables of examples have them. */
+import { NEWEST_MERGE_RULES } from '../../../src/core/model/op.js';
 import type { TextMergeResult, ThreeWay } from '../../../src/crdt/merge/common/merged.js';
 import * as data from '../../../src/crdt/merge/data/mergeData.js';
 import * as units from '../../../src/crdt/merge/mergeByUnits.js';
@@ -20,4 +21,4 @@ function inOrder<Result>(
 
 export const mergeFile = inOrder(file.mergeFile);
 export const mergeByUnits = inOrder(units.mergeByUnits);
-export const mergeData = inOrder((path, texts) => data.mergeData(path, texts));
+export const mergeData = inOrder((path, texts) => data.mergeData(path, texts, NEWEST_MERGE_RULES));

@@ -107,6 +107,26 @@ describe('a note that gets front matter while its text is edited', () => {
   });
 });
 
+describe('a note whose last sentence is deleted while the one before is reworded', () => {
+  const { frontMatter, placed } = MERGE_RULES;
+  const texts = ['Go on Monday. Joe drives.', 'Go on Friday. Joe drives.', 'Go on Monday.'];
+  const [base, ...sides] = texts.map((text) => `${text}\n\nBring a coat.\n`);
+  const met = (...rules: number[]): Device => meeting('n.md', [base!, ...sides], rules)[0]!;
+
+  it('keeps its paragraphs among newer programs', () => {
+    assert.deepEqual(stateOf(met(placed, placed)), ['Go on Friday.\n\nBring a coat.\n']);
+  });
+
+  it('keeps the text of 0.6 if that has made one of the changes', () => {
+    for (const rules of [
+      [frontMatter, frontMatter],
+      [frontMatter, placed],
+      [placed, frontMatter],
+    ])
+      assert.deepEqual(stateOf(met(...rules)), ['Go on Friday. \nBring a coat.\n']);
+  });
+});
+
 describe('two admins who add a line at one place of a configuration', () => {
   const [BASE, NO, YES] = ['Port 22\nA 1\nB 1\n', 'Login no\n', 'Login yes\n'];
 

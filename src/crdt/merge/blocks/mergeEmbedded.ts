@@ -60,7 +60,10 @@ function tablesByRow(tables: readonly Block[]): ReadonlyMap<string, Block | null
 }
 
 /** Merges JSON, YAML and TOML between fences, if both sides changed it. */
-export function mergeFencedData({ versions, mergedOf }: AlignedBlocks): readonly EmbeddedMerge[] {
+export function mergeFencedData(
+  { versions, mergedOf }: AlignedBlocks,
+  rules: number,
+): readonly EmbeddedMerge[] {
   return versions.base.flatMap((base) => {
     const { earlier, later } = mergedOf(base);
     if (earlier?.kind !== 'fence' || later?.kind !== 'fence') return [];
@@ -72,7 +75,7 @@ export function mergeFencedData({ versions, mergedOf }: AlignedBlocks): readonly
       return [];
     const data = mapVersions(blocks, ({ text }) => text.slice(open.length, -close.length));
     const name = dataNameOf(`block.${/\w+/.exec(open)?.[0] ?? ''}`, data);
-    const merged = mergeData(name, data);
+    const merged = mergeData(name, data, rules);
     if (merged === null) return [];
     const clashes = shiftClashes(merged.clashes, open.length);
     return [{ blocks, merged: { text: open + merged.text + close, clashes } }];

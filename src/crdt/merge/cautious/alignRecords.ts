@@ -40,10 +40,10 @@ const MOUNT_POINT = /:\/(?!\/)[^:]*/;
 /** Only this many fields of the objects in a list are searched for their names. */
 const FIELDS_MAX = 64;
 
-export const alignRecords: ItemAligner = (versions, key) => {
+export const alignRecords: ItemAligner = (versions, key, rules) => {
   const isMap = versions.base.kind === 'map';
   if (isMap && isReplacedAndEdited(versions, key)) return {};
-  const order = alignCollection(versions, key);
+  const order = alignCollection(versions, key, rules);
   if (!('units' in order)) return order;
   if (isWrappedAndExtended(order.units, versions)) return {};
   const dispute = (units: Units): Units | null => {

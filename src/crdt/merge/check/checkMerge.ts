@@ -4,6 +4,7 @@
  */
 import { groupBy, internKey } from '../../../core/collections.js';
 import { Counts } from '../../../core/counts.js';
+import { MERGE_RULES } from '../../../core/model/op.js';
 import { linesOf, withFinalNewline } from '../../diff/lines.js';
 import { withoutCommonEnds } from '../../diff/myers.js';
 import {
@@ -34,12 +35,15 @@ export function checkMerge(
   const { path, versions } = comparison;
   const { text, clashes } = merged;
   const result = new Outline(withFinalNewline(text), versions.base.syntax);
-  const faults = [miscountedWords(comparison, result, clashes)];
+  const surplus = surplusLines(comparison, result);
+  const faults = [miscountedWords(comparison, result, surplus, clashes)];
   if (kind !== 'parsed') {
     // The file must also be whole if somebody decides for the other versions.
     for (const each of new Set([text, textIfLost(merged)]))
       faults.push(brokenNesting(comparison, each), brokenData(comparison, each));
     faults.push(miscountedLines(comparison, result, clashes));
+    if (comparison.rules >= MERGE_RULES.placed)
+      faults.push(copiedLines(comparison, result, surplus));
     if (kind === 'log') faults.push(doubledLabels(comparison, result, labelsDefinedBy));
     else if (!isCsv(path))
       faults.push(doubledLabels(comparison, result), missingSeparators(comparison, result));
@@ -50,12 +54,8 @@ export function checkMerge(
 // Checks that each word and line appears as often as the changes of the two sides imply: the count
 // in the base, plus both changes. Only a change that both sides made may count once.
 
-/** Words can be counted also where cells, values or sentences of one line were merged. */
-function miscountedWords(
-  { versions, changes }: LineComparison,
-  result: Outline,
-  clashes: readonly Clash[],
-): MergeFault | null {
+/** How much more often the result has each line than that. Negative for a missing line. */
+function surplusLines({ versions, changes }: LineComparison, result: Outline): Counts {
   const [before, after] = [versions.base.lines, result.lines];
   const { aStart, aEnd, bEnd } = withoutCommonEnds(before, after);
   const lines = new Counts()
@@ -63,6 +63,33 @@ function miscountedWords(
     .addAll(before.slice(aStart, aEnd), -1);
   for (const side of MERGE_SIDES)
     lines.addAll(changes[side].addedLines, -1).addAll(changes[side].removedLines);
+  return lines;
+}
+
+/** Not even a conflict may repeat a line that the versions have once, and that no side has touched. */
+function copiedLines(
+  { versions, changes }: LineComparison,
+  result: Outline,
+  surplus: Counts,
+): MergeFault | null {
+  const touched = new Set(MERGE_SIDES.flatMap((side) => changes[side].removedLines.map(wordingOf)));
+  const isCopied = (line: string): boolean =>
+    surplus.of(line) > 0 &&
+    !isBlank(line) &&
+    !touched.has(wordingOf(line)) &&
+    result.count(line) > 1 &&
+    Object.values(versions).every((version) => version.count(line) === 1);
+  // The line is in no changed region, so it can't name the one that is to blame.
+  return [...surplus.keys()].some(isCopied) ? () => false : null;
+}
+
+/** Words can be counted also where cells, values or sentences of one line were merged. */
+function miscountedWords(
+  { changes }: LineComparison,
+  result: Outline,
+  lines: Counts,
+  clashes: readonly Clash[],
+): MergeFault | null {
   const surplus = new Counts();
   lines.forEach((count, line) => {
     if (count !== 0) surplus.addAll(wordsOf(wordingOf(line)), count);

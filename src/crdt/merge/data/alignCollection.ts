@@ -3,6 +3,7 @@
  * In arguments, numbers and lines of text, an element means something only at its position.
  */
 import { groupBy, internKey } from '../../../core/collections.js';
+import { MERGE_RULES } from '../../../core/model/op.js';
 import { sequenceEdits } from '../../diff/lines.js';
 import {
   mapVersions,
@@ -34,7 +35,7 @@ import {
   type DataNode,
   scalarIn,
 } from './dataTree.js';
-import { identifyItems, type ItemIdentities } from './labelItems.js';
+import { identifyItems, withRenames, type ItemIdentities } from './labelItems.js';
 
 const NUMBER = /^\s*(?:[-+]?\.?\d[\d_]*(?:\.\d*)?(?:e[-+]?\d+)?|true|false|null)$/i;
 const FLAG = /^\s*["']?--?[A-Za-z]/;
@@ -43,7 +44,7 @@ export const STEPS_KEY = /(?:script|steps|commands|cmds|run)$/i;
 /** Fewer numbers may ascend by coincidence. */
 const SORTED_NUMBERS_MIN = 3;
 
-export const alignCollection: ItemAligner = (versions, key = '') => {
+export const alignCollection: ItemAligner = (versions, key = '', rules) => {
   const all = [versions.base, versions.earlier, versions.later];
   if (versions.base.kind === 'map') return alignItems(versions, identifyItems(all));
   const lists = mapVersions(versions, ({ items }) => items);
@@ -51,7 +52,11 @@ export const alignCollection: ItemAligner = (versions, key = '') => {
   const values = all.flatMap(({ items }) => items.map(({ value }) => value));
   if (values.some(({ kind }) => kind !== 'scalar')) {
     if (hasRenewedIds(lists)) return alignItems(versions, identifyByContent());
-    const order = alignItems(versions, identifyItems(all));
+    const labels = identifyItems(all);
+    const order = alignItems(
+      versions,
+      rules < MERGE_RULES.placed ? labels : withRenames(labels, versions),
+    );
     return 'units' in order ? withReplacedItemsSplit(order, lists.base) : order;
   }
   // A notebook's cell of one line has no line end to recognise it by.

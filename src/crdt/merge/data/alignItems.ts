@@ -50,10 +50,11 @@ export interface MergedItemOrder {
 /** The items of a list or map can't be merged, so the whole is a conflict. */
 export type Unaligned = Pick<Clash, 'reason'>;
 
-/** `key` is the key whose value the list or map is. */
+/** `key` is the key whose value the list or map is. `rules` are the merge's `MERGE_RULES`. */
 export type ItemAligner = (
   versions: ThreeWay<CollectionNode>,
   key: string | undefined,
+  rules: number,
 ) => MergedItemOrder | Unaligned;
 
 export function alignItems(

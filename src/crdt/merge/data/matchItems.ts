@@ -5,6 +5,10 @@ import type { DataNode, DataItem } from './dataTree.js';
 import type { ItemIdentities } from './labelItems.js';
 import { pairValuesEditedInPlace } from './similarity.js';
 
+/** If there are too many to compare, their names still say which items are new. */
+const pairRenamed: typeof pairValuesEditedInPlace = (before, after) =>
+  pairValuesEditedInPlace(before, after) ?? [];
+
 export class ItemMatching {
   /** For each item of the side, its index in the common version; -1 for a new item. */
   readonly origins: Int32Array;
@@ -28,8 +32,8 @@ export class ItemMatching {
   }
 
   /**
-   * Matches items with equal labels first, then edited items without a name. Both steps prefer
-   * items that stayed in place.
+   * Matches items with equal labels first, then edited items without a name, and then renamed ones.
+   * Each step prefers items that stayed in place.
    */
   private pair(): void {
     const before = Int32Array.from(this.base, this.labels.of);
@@ -42,9 +46,11 @@ export class ItemMatching {
       if (to !== undefined) this.add(from, to, true);
     }
     const ends = [before.length, after.length] as const;
+    const { mayBeRenamed } = this.labels;
     let start: IndexPair = [0, 0];
     for (const end of [...inPlace, ends]) {
       this.pairLikely(start, end, pairValuesEditedInPlace);
+      if (mayBeRenamed) this.pairLikely(start, end, pairRenamed, mayBeRenamed);
       start = [end[0] + 1, end[1] + 1];
     }
   }
@@ -62,11 +68,12 @@ export class ItemMatching {
     start: IndexPair,
     end: IndexPair,
     find: typeof pairValuesEditedInPlace,
+    mayMatch = (item: DataItem): boolean => !this.labels.isNamed(item),
   ): readonly number[] {
     const left = (items: readonly DataItem[], partners: Int32Array, from: number, to: number) => {
       const found: number[] = [];
       for (let at = from; at < to; at += 1) {
-        if (partners[at] === -1 && !this.labels.isNamed(items[at]!)) found.push(at);
+        if (partners[at] === -1 && mayMatch(items[at]!)) found.push(at);
       }
       return found;
     };

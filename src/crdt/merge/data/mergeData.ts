@@ -62,6 +62,7 @@ const FORMATS: readonly Format[] = [
 export function mergeData(
   path: string,
   texts: ThreeWay<string>,
+  rules: number,
   align: ItemAligner = alignCollection,
 ): TextMergeResult | null {
   const { base, earlier, later } = texts;
@@ -78,7 +79,7 @@ export function mergeData(
   const merged = mergeDataTrees(
     { base: from.root, earlier: one.root, later: other.root },
     ids,
-    align,
+    (versions, key) => align(versions, key, rules),
   );
   if (merged === null) return null;
   const isStrict = from.isStrict && one.isStrict && other.isStrict;

@@ -19,6 +19,12 @@ import {
   type ThreeWay,
 } from '../common/merged.js';
 
+/** An `ItemAligner` that knows the rules of this merge. */
+type Align = (
+  versions: ThreeWay<CollectionNode>,
+  key: string | undefined,
+) => ReturnType<ItemAligner>;
+
 export interface DataMergeResult extends TextMergeResult {
   /** Id of the value that the merged text must have. */
   readonly id: number;
@@ -28,7 +34,7 @@ export interface DataMergeResult extends TextMergeResult {
 export function mergeDataTrees(
   versions: ThreeWay<CollectionNode>,
   ids: ValueInterner,
-  align: ItemAligner,
+  align: Align,
 ): DataMergeResult | null {
   const writer = new TreeWriter('later', ids, align);
   const id = writer.writeRoot(versions);
@@ -46,7 +52,7 @@ class TreeWriter {
   constructor(
     private readonly winner: MergeSide,
     private readonly ids: ValueInterner,
-    private readonly align: ItemAligner,
+    private readonly align: Align,
   ) {}
 
   get text(): string {

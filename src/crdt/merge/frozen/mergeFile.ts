@@ -63,7 +63,7 @@ function mergeStructure(
 }
 
 function mergeSets(...versions: Parameters<TextMerge>): TextMergeResult | null {
-  return mergeData(...versions, alignAsSets);
+  return mergeData(...versions, MERGE_RULES.units, alignAsSets);
 }
 
 const pairSimilarRows: RowMatcher = (pairs, base, side, share) => {

@@ -2,6 +2,7 @@
  * Merges two versions of a text by lines, and by units where both changed the same or neighbouring
  * lines. If both changed one unit, the result has the later version, and the earlier is a clash.
  */
+import { MERGE_RULES } from '../../../core/model/op.js';
 import { shiftEdit, type DiffEdit } from '../../diff/myers.js';
 import {
   mapVersions,
@@ -10,13 +11,13 @@ import {
   winningSide,
   type TextMergeResult,
 } from '../common/merged.js';
-import { LineComparison, type LineChanges } from '../outline/comparison.js';
+import type { LineChanges, LineComparison } from '../outline/comparison.js';
 import { unbalancedIn } from '../outline/delimiters.js';
 import { CODE_SYNTAX, isBlank, type LineSyntax } from '../outline/syntax.js';
 import { UNIT_PAIRS_MAX } from './align.js';
 import { sideWithStrayEdit, isTickOfReplacedTask, withMovesApplied } from './followEdits.js';
 import { mergeAdditions } from './mergeAdditions.js';
-import { mergeUnit } from './mergeUnit.js';
+import { mergeUnit, withLineEnd } from './mergeUnit.js';
 import { joinEditsAcross, regionsOf, type Region } from '../common/regions.js';
 import { Side } from './side.js';
 import { UnitMerger } from './unitMerger.js';
@@ -26,7 +27,7 @@ type Units = readonly string[];
 
 export function mergeText(original: LineComparison): TextMergeResult {
   const moved = withMovesApplied(original);
-  const comparison = moved === null ? original : new LineComparison(original.path, moved);
+  const comparison = moved === null ? original : original.withTexts(moved);
   const { versions, changes, regions, isContested } = comparison;
   if (!versions.base.syntax.prose || !regions.some(isContested)) return mergeRegions(comparison);
   const joined = regionsOf(acrossParagraphs(changes.earlier), acrossParagraphs(changes.later));
@@ -61,7 +62,7 @@ class TextMerger extends UnitMerger {
   private isByLines = false;
 
   constructor(private readonly comparison: LineComparison) {
-    super();
+    super(comparison.rules >= MERGE_RULES.placed);
   }
 
   merge(regions: Iterable<Region>, isConflict: (region: Region) => boolean): TextMergeResult {
@@ -143,7 +144,7 @@ class TextMerger extends UnitMerger {
     const merged = mergeUnit({ base, earlier, later }, this.syntax.prose && !this.isByLines);
     const isOneSided = earlier === base || later === base;
     if (merged !== null && (isOneSided || !isTickOfReplacedTask({ base, earlier, later })))
-      return this.keep(merged);
+      return this.keep(this.keepsLineEnds ? withLineEnd(merged, { base, earlier, later }) : merged);
     const most = Math.sqrt(UNIT_PAIRS_MAX);
     const isTooLong = units.length > most && earlier !== '' && later !== '';
     this.clash(

@@ -3,8 +3,8 @@
  * indentation, the bullet, the check box, or words that are far enough apart in a sentence.
  */
 import { diffStringLists } from '../../diff/myers.js';
-import type { ThreeWay } from '../common/merged.js';
-import { collapseWhitespace } from '../common/units.js';
+import { mapVersions, winningSide, type ThreeWay } from '../common/merged.js';
+import { collapseWhitespace, spaceAfter } from '../common/units.js';
 
 /** Two edits of one sentence are independent if this many unchanged words are between them. */
 const WORDS_APART = 3;
@@ -32,6 +32,17 @@ export function mergeUnit(
     return b === part ? a : b;
   });
   return lead.join('') + text;
+}
+
+/**
+ * Ends the line after a merged unit if a side has. A sentence gets the line end of its paragraph when
+ * a side deletes the next sentence. The other side's wording lacks it, and would join two paragraphs.
+ */
+export function withLineEnd(merged: string, versions: ThreeWay<string>): string {
+  const ends = mapVersions(versions, spaceAfter);
+  const end = ends[winningSide(ends)];
+  const isLost = merged !== '' && end.includes('\n') && !spaceAfter(merged).includes('\n');
+  return isLost ? merged.trimEnd() + end : merged;
 }
 
 interface Parts {

@@ -11,6 +11,9 @@ export abstract class UnitMerger {
   private readonly pieces: string[] = [];
   private length = 0;
 
+  /** `keepsLineEnds` is true since `MERGE_RULES.placed`. */
+  constructor(protected readonly keepsLineEnds = false) {}
+
   /** Writes what the sides inserted before the unit `at`. */
   protected abstract writeInsertions(earlier: Side, later: Side, at: number): void;
 
@@ -25,8 +28,26 @@ export abstract class UnitMerger {
   }
 
   keep(text: string): void {
-    this.pieces.push(text);
+    if (text.startsWith('\n')) this.endLine();
+    this.append(text);
+  }
+
+  private append(text: string): void {
+    if (text !== '') this.pieces.push(text);
     this.length += text.length;
+  }
+
+  /**
+   * Ends a line that one side continues with a sentence which the other side has deleted. Otherwise
+   * the next blank line would only end it, and two paragraphs would become one.
+   */
+  private endLine(): void {
+    if (this.keepsLineEnds && !this.isAfterClash && this.pieces.at(-1)?.endsWith(' '))
+      this.endWith('\n');
+  }
+
+  private get isAfterClash(): boolean {
+    return this.clashes.at(-1)?.range[1] === this.length;
   }
 
   /** Replaces the white space at the end of the result. */
@@ -37,12 +58,12 @@ export abstract class UnitMerger {
       this.length -= piece.length;
       last = piece.trimEnd();
     }
-    this.keep(last + space);
+    this.append(last + space);
   }
 
   clash(kept: string, lost: string, details: Pick<Clash, 'keptSide' | 'reason'> = {}): void {
     const start = this.length;
-    this.keep(kept);
+    this.append(kept);
     this.clashes.push({
       range: [start, this.length],
       lost,
@@ -53,7 +74,7 @@ export abstract class UnitMerger {
   protected mergeUnits(base: readonly string[], earlier: Side, later: Side): void {
     for (let at = 0; ;) {
       this.writeInsertions(earlier, later, at);
-      if (at === base.length) return;
+      if (at === base.length) return this.endLine();
       let end = at + 1;
       for (let before = at; before !== end;) {
         before = end;
@@ -70,8 +91,7 @@ export abstract class UnitMerger {
    */
   protected continueParagraph(earlier: Side, later: Side, at: number): readonly [Units, Units] {
     const [one, other] = [earlier.continuationAt(at), later.continuationAt(at)];
-    const isAfterClash = this.clashes.at(-1)?.range[1] === this.length;
-    if (isAfterClash || one === null || other === null)
+    if (this.isAfterClash || one === null || other === null)
       return [earlier.insertedAt(at), later.insertedAt(at)];
     const [first, last] = [other, one].filter(({ sentences }) => sentences.length > 0);
     // Whole lines stay together as their side wrote them. They may be code.

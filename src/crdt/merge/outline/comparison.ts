@@ -1,5 +1,6 @@
 /** Three versions of a text, and the lines that each side has changed. */
 import { lowerBound } from '../../../core/collections.js';
+import { MERGE_RULES } from '../../../core/model/op.js';
 import { mapVersions, type MergeSide, type ThreeWay } from '../common/merged.js';
 import { regionsOf, type LineSpan, type Region } from '../common/regions.js';
 import { diffOutlines, type LineEdit } from './diffOutlines.js';
@@ -11,16 +12,22 @@ export class LineComparison {
   readonly changes: Readonly<Record<MergeSide, LineChanges>>;
   readonly regions: readonly Region[];
 
-  /** Each text must end with a line end. */
+  /** Each text must end with a line end. `rules` are the `MERGE_RULES` by which the texts merge. */
   constructor(
     readonly path: string,
     readonly texts: ThreeWay<string>,
+    readonly rules: number = MERGE_RULES.checked,
   ) {
     const syntax = syntaxOf(path);
     this.versions = mapVersions(texts, (text) => new Outline(text, syntax));
     const { base, earlier, later } = this.versions;
     this.changes = { earlier: new LineChanges(base, earlier), later: new LineChanges(base, later) };
     this.regions = [...regionsOf(this.changes.earlier.edits, this.changes.later.edits)];
+  }
+
+  /** Compares other versions of the same file. */
+  withTexts(texts: ThreeWay<string>): LineComparison {
+    return texts === this.texts ? this : new LineComparison(this.path, texts, this.rules);
   }
 
   textsIn(region: Region): ThreeWay<string> {

@@ -1,0 +1,20 @@
+/** Falls back on the plain merge by lines if a finer merge has put something into a wrong place. */
+import { MERGE_RULES } from '../../core/model/op.js';
+import { isMisplaced } from './check/checkPlaces.js';
+import { isProse } from './common/units.js';
+import { mergeRegions } from './lines/mergeText.js';
+import { asOneConflict, type MergeReview } from './mergeByUnits.js';
+import { mergeUntouching } from './mergeUntouching.js';
+import { LineComparison } from './outline/comparison.js';
+
+/** A merge with a conflict needs no check, because somebody will look at it. */
+export const withPlacesChecked: MergeReview = (comparison, merged) => {
+  const { path, texts, rules, regions, isContested } = comparison;
+  if (rules < MERGE_RULES.placed || merged.clashes.length > 0) return merged;
+  const isPlain = !regions.some(isContested) && mergeRegions(comparison).text === merged.text;
+  if (isPlain || !isMisplaced(comparison, merged.text)) return merged;
+  const asLines = isProse(path) ? new LineComparison('file', texts, rules) : comparison;
+  const plain = mergeUntouching(asLines, 'narrow');
+  const isSafe = plain.clashes.length > 0 || !isMisplaced(comparison, plain.text);
+  return isSafe ? plain : asOneConflict(comparison);
+};
