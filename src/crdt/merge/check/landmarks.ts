@@ -8,10 +8,10 @@ import { wordingOf } from '../outline/syntax.js';
 const WORD = /[^\s\p{P}\p{Sm}\p{Sk}]+/gu;
 const WORD_WITH_STOP = new RegExp(`(${WORD.source})([.!?](?!\\S))?`, 'gu');
 
-/** The landmarks at the two ends of every text. */
-export const [START, END] = ['\0start', '\0end'];
+/** The landmarks at the two ends of every text. No word has brackets, so no text can repeat them. */
+const [START, END] = ['(start)', '(end)'];
 
-export interface Position {
+interface Position {
   readonly index: number;
   /** Counts only lines with words. */
   readonly line: number;
