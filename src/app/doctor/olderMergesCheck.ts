@@ -25,6 +25,7 @@ const RULES_OF_RELEASE = new Map<string, number>([
   ['0.3.0', MERGE_RULES.cautious],
   ['0.4.0', MERGE_RULES.whole],
   ['0.5.0', MERGE_RULES.fewest],
+  ['0.6.0', MERGE_RULES.frontMatter],
 ]);
 const COMMITS_SEARCHED_MAX = 50;
 
