@@ -6,7 +6,7 @@ import { wordingOf } from '../outline/syntax.js';
 
 /** Unlike `wordsOf`, this also counts emoji and other symbols. */
 const WORD = /[^\s\p{P}\p{Sm}\p{Sk}]+/gu;
-const WORD_WITH_STOP = new RegExp(`(${WORD.source})([.!?](?!\\S))?`, 'gu');
+const WORD_WITH_STOP = new RegExp(`${WORD.source}(?:[.!?](?!\\S))?`, 'gu');
 
 /** The landmarks at the two ends of every text. No word has brackets, so no text can repeat them. */
 const [START, END] = ['(start)', '(end)'];
@@ -48,12 +48,14 @@ export function marksOf(text: string): TextMarks {
     }
     // A blank line, a bullet or an indentation also begins a sentence.
     if (wording === '' || !whole.startsWith(wording)) sentence = { hasStop: false };
-    const words = [...wording.matchAll(WORD_WITH_STOP)];
-    words.forEach(([, word = '', stop], at) => {
-      const [second, before, after] = [-2, -1, 1].map((step) => words[at + step]?.[1] ?? '');
-      if (at > 0 && words[at - 1]![2] === undefined) add(`${before} ${word}`, [second!, after!]);
-      add(word, [before!, after!]);
-      if (stop === undefined) return;
+    const found = wording.match(WORD_WITH_STOP) ?? [];
+    const words = found.map((word) => ('.!?'.includes(word.at(-1)!) ? word.slice(0, -1) : word));
+    words.forEach((word, at) => {
+      const before = words[at - 1] ?? '';
+      const after = words[at + 1] ?? '';
+      if (before === found[at - 1]) add(`${before} ${word}`, [words[at - 2] ?? '', after]);
+      add(word, [before, after]);
+      if (word === found[at]) return;
       sentence.hasStop = true;
       sentence = { hasStop: false };
     });
@@ -71,22 +73,23 @@ export function isInBoth(mark: string, one: TextMarks, other: TextMarks): boolea
 
 /** The order of a text, in terms of the old landmarks, which all versions have. */
 export class Landmarks {
-  private readonly above = new Map<string, string>();
-  private readonly below = new Map<string, string>();
+  /** For each index of a landmark, the nearest old one before it, and after it. */
+  private readonly above: readonly string[];
+  private readonly below: readonly string[];
 
   constructor(
     private readonly positions: TextMarks['positions'],
     old: ReadonlySet<string>,
   ) {
-    const link = (marks: readonly string[], neighbours: Map<string, string>): void => {
+    const nearestBefore = (marks: readonly string[]): string[] => {
       let nearest = marks[0]!;
-      for (const mark of marks) {
-        neighbours.set(mark, nearest);
-        if (old.has(mark)) nearest = mark;
-      }
+      return marks.map(
+        (_, at) => (nearest = old.has(marks[at - 1] ?? '') ? marks[at - 1]! : nearest),
+      );
     };
-    link([...positions.keys()], this.above);
-    link([...positions.keys()].reverse(), this.below);
+    const marks = [...positions.keys()];
+    this.above = nearestBefore(marks);
+    this.below = nearestBefore(marks.toReversed()).reverse();
   }
 
   has(mark: string): boolean {
@@ -95,12 +98,12 @@ export class Landmarks {
 
   /** The nearest old landmark before a landmark of this text. */
   previous(mark: string): string {
-    return this.above.get(mark)!;
+    return this.above[this.positions.get(mark)!.index]!;
   }
 
   /** The nearest old landmark after a landmark of this text. */
   next(mark: string): string {
-    return this.below.get(mark)!;
+    return this.below[this.positions.get(mark)!.index]!;
   }
 
   areInOrder(...marks: readonly string[]): boolean {
