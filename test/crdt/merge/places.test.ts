@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { MERGE_RULES } from '../../../src/core/model/op.js';
 import { isMisplaced, PLACES_CHARS_MAX } from '../../../src/crdt/merge/check/checkPlaces.js';
 import { LineComparison } from '../../../src/crdt/merge/outline/comparison.js';
+import { withPlacesChecked } from '../../../src/crdt/merge/reviewPlaces.js';
 import { mergeFile } from './inOrder.js';
 
 /** A `¶` stands for a line end. */
@@ -123,6 +124,20 @@ describe('the check of places', () => {
       }
     });
   }
+
+  it('leaves two additions in their place, if a merge has carried one of them off', () => {
+    const [base, earlier, later, text] = [
+      '- ant¶- bee¶- cow',
+      '- ant¶- fox¶- bee¶- cow',
+      '- ant¶- eel¶- bee¶- cow',
+      '- ant¶- eel¶- bee¶- cow¶- fox',
+    ].map(lines) as [string, string, string, string];
+    const comparison = new LineComparison('a.md', { base, earlier, later }, MERGE_RULES.placed);
+    assert.deepEqual(withPlacesChecked(comparison, { text, clashes: [] }), {
+      text: lines('- ant¶- eel¶- fox¶- bee¶- cow'),
+      clashes: [],
+    });
+  });
 
   it('ends at its limit of changed text', () => {
     const verdicts = [-1_024, 1_024].map((more) => {
