@@ -290,6 +290,7 @@ async function carryOut(pass: Pass): Promise<readonly NodeId[]> {
   await writeAll(pass, withChainsOfRenames(unblocked));
   moveLocalFiles(pass, localFiles);
   await clear(pass, leftoversOf(state));
+  pass.removed += [...pass.renamed].filter((step) => hasEmptiedOldPath(pass, step)).length;
   const gone = pass.hidden.filter(({ node }) => state.pathOf(node) === null);
   const done = await pass.modes.finish(pass.settled);
   for (const [path, why] of pass.modes.faults) pass.faults.set(path, why);
@@ -297,6 +298,12 @@ async function carryOut(pass: Pass): Promise<readonly NodeId[]> {
     (node) => pass.modes.changed.has(node) && pass.steps.get(node)?.writes !== true,
   ).length;
   return [...done, ...gone.map(({ node }) => node)];
+}
+
+/** A rename counts as a removal, too, unless another file has taken the old path. */
+function hasEmptiedOldPath({ dir, state }: Pass, { from, entry }: WriteStep): boolean {
+  if (from === null || isSameNameOnDisk(dir, from.path, entry.path)) return false;
+  return state.entries.peek(from.path)?.type !== 'file';
 }
 
 /** Stops tracking the files that belong to this device alone. */
@@ -320,7 +327,6 @@ async function writeAll(pass: Pass, steps: readonly WriteStep[]): Promise<void> 
     const done = await writeRound(pass, round);
     pass.settled.push(...done.map((step) => step.entry.node));
     pass.written += done.filter((step) => step.writes).length;
-    pass.removed += done.filter((step) => pass.renamed.has(step)).length;
     pass.merged.push(...done.filter((step) => step.merged).map((step) => step.entry.path));
     await pass.step(pass.written);
   }
