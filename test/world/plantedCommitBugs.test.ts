@@ -15,7 +15,7 @@ const inRecord = (pattern: string, replacement: string): PlantedFault => ({
   pattern,
   replacement,
 });
-const LOST_RUN = inRecord(': diffToTextRuns;', ': (a, b) => diffToTextRuns(a, b).slice(0, -1);');
+const LOST_RUN = inRecord(': savedTextRuns;', ': (a, b) => savedTextRuns(a, b).slice(0, -1);');
 const LOST_FIELD = inRecord('addEditOps(recording, changes);', '');
 const LOST_LINE_ENDS = inRecord('if (eol !== base.form.eol)', 'if (false)');
 const CUT_VALUE = inRecord(
