@@ -2,7 +2,7 @@
 import { rethrowIfBug } from '../../core/errors.js';
 import { hlcMs } from '../../core/model/hlc.js';
 import type { Replica } from '../../repo/replica.js';
-import { movesOfTag } from '../../repo/tags/api.js';
+import { movesOfTag, storedMoves } from '../../repo/tags/api.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import { isFailure, type ServerReport } from '../../sync/reports/format.js';
 import { reportStoreOf } from '../../sync/reports/store.js';
@@ -50,6 +50,8 @@ async function overdueServers(
   replica: Replica,
   atMs: number,
 ): Promise<readonly (SilentServer & { readonly hasReported: boolean })[]> {
+  // Each sync comes here, and the search for servers reads a commit of each log.
+  if (storedMoves(replica).next().done === true) return [];
   const tags = new Set([...announcements(replica).values()].flatMap(({ tag }) => tag ?? []));
   if (tags.size === 0) return [];
   const reports = await reportStoreOf(replica).all();

@@ -26,15 +26,15 @@ export function readWithHandles(text: string): TextAndMatter {
   return repaired.ok ? { text: quoted, matter: repaired } : { text, matter };
 }
 
-const MARKS_WITHOUT_TEXT: readonly string[] = [CST.DOCUMENT, CST.FLOW_END, CST.SCALAR];
-
 /** Quotes a match only where a value begins. In a string or a comment, `- @ann` is the user's text. */
 function quoteValues(front: string, pattern: RegExp): string {
+  // At the top level, this would load the YAML parser for every commit.
+  const marksWithoutText: readonly string[] = [CST.DOCUMENT, CST.FLOW_END, CST.SCALAR];
   const starts = new Set<number>();
   let offset = 0;
   for (const token of new Lexer().lex(front)) {
     if (token.startsWith('@')) starts.add(offset);
-    if (!MARKS_WITHOUT_TEXT.includes(token)) offset += token.length;
+    if (!marksWithoutText.includes(token)) offset += token.length;
   }
   return front.replace(pattern, (match: string, lead: string, handle: string, at: number) =>
     starts.has(at + lead.length) ? `${lead}'${handle}'` : match,
