@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { mock } from 'node:test';
 import { SYSTEM } from '../../src/node/system/current.js';
-import { workspaceOfOne } from './machine.js';
+import { workspaceOfOne, workspaceOfTwo } from './machine.js';
 import { skip } from '../support/skip.js';
 
 const NOTE = '---\nk: 0\n---\nBody.\n';
@@ -91,4 +91,45 @@ describe('a disk', () => {
     await desk.run('set', 'a.md', 'k=5');
     assert.match(desk.read('a.md'), /Saved/);
   });
+});
+
+describe('a disk that refuses the merged file after a rename to another ending', function () {
+  afterEach(restore);
+  const BEFORE = '---\nk: 0\n---\nOne.\n\nTwo.\n\nThree.\n\nFour.\n';
+  const theirs = (text: string) => text.replace('k: 0', 'k: 1').replace('One.', 'One, by desk.');
+
+  for (const [from, to] of [
+    ['n.md', 'n.txt'],
+    ['n.txt', 'n.md'],
+  ] as const)
+    for (const added of ['', 'Added with the rename.\n'])
+      for (const then of ['edit', 'rename back', 'rename', 'nothing'] as const)
+        it(`loses nothing: to ${to}${added && ' with an edit'}, then ${then}`, async () => {
+          const { desk, lap, dispose } = await workspaceOfTwo({ [from]: BEFORE });
+          try {
+            desk.write(from, theirs(BEFORE));
+            await desk.ok('commit');
+            let mine = BEFORE + added;
+            lap.rename(from, to);
+            lap.write(to, mine);
+            await lap.partly('sync');
+            interceptRenames((_source, target) => {
+              if (String(target).endsWith(`/${to}`)) throw systemError('ENOSPC');
+            });
+            await lap.run('commit');
+            restore();
+            assert.equal(lap.read(to), mine);
+            const path = { edit: to, nothing: to, 'rename back': from, rename: `other-${to}` }[
+              then
+            ];
+            if (path !== to) lap.rename(to, path);
+            if (then === 'edit') lap.write(to, (mine = mine.replace('Three.', 'Three, later.')));
+            await lap.ok('sync', '--commit');
+            await desk.ok('sync');
+            for (const machine of [desk, lap]) assert.equal(machine.read(path), theirs(mine));
+            assert.equal((await lap.ok('conflicts')).items.length, 0);
+          } finally {
+            dispose();
+          }
+        });
 });

@@ -67,6 +67,9 @@ describe('simulation', function () {
     });
   }
 
+  it('a rename to another ending, whose merged file a full disk refuses, takes no edit back', () =>
+    runFullDisks(165, 40, []));
+
   for (const [what, run] of Object.entries({ kills: runCrashes, 'full disks': runFullDisks })) {
     it(`${what} meet renames of folders and of files, and refused ones`, async () => {
       const runs = [await run(5, 60, []), await run(10, 60, [])];

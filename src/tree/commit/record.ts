@@ -55,7 +55,7 @@ import { withQuotedNames } from './quotedNames.js';
 import { placeOps } from './placeOps.js';
 import { addEditOps } from './restoreOps.js';
 import { fullyTrackedFolderEntries } from '../scan/listedFolders.js';
-import { mergeMovedFile } from '../write/mergeEdits.js';
+import { recordMerged } from './recordMerged.js';
 import { baseName, parentPath, type SkippedPath, byPath } from '../paths/names.js';
 import { whyDeleteIgnored, withStrongCommitHints, type StrongNeed } from '../fields/owned.js';
 import { supportsFields } from '../text/renderFields.js';
@@ -97,7 +97,7 @@ export interface ScanToDraftResult extends TreeStateChanges {
    * Files saved by an editor that hadn't loaded incoming changes. The commit keeps those changes.
    */
   readonly late: readonly string[];
-  /** Worknodes whose document changes with this draft. */
+  /** Worknodes whose text on disk becomes a version with this draft. */
   readonly texts: ReadonlySet<NodeId>;
   /** Files and new folders that show just as they are on disk, unless another has their name. */
   readonly onDisk: ReadonlySet<NodeId>;
@@ -312,13 +312,12 @@ function recordMovedContent(
   const isLeftOut = found === null || (recording.options.movesOnly && item.hash !== from.hash);
   if (isLeftOut || (isStrong && refusesOwned(recording, node, item.path, written())))
     return keep(recording, unchangedItem(from, item.path), node, from.base, from.invalid);
-  const write = (seen: { readonly content: ScannedContent; readonly from: TreeEntry }): void => {
-    writeContent(recording, node, item, seen.content, seen.from);
+  const write = (content: ScannedContent, edited: TreeEntry): void => {
+    writeContent(recording, node, item, content, edited);
     deleteTwins(recording, from);
   };
-  if (literal || draft.whole || showsAlike(item.path, from.path))
-    return write({ content: found, from });
-  return mergeMovedFile(replica, schema, from, found).then(write);
+  if (literal || draft.whole || showsAlike(item.path, from.path)) return write(found, from);
+  return recordMerged(recording, from, found, write);
 }
 
 /**

@@ -33,16 +33,10 @@ import {
 } from '../text/renderFile.js';
 import { baseOfEntry, earlierEditedBase } from '../text/editedBase.js';
 import type { ReplacedVersionsByNode } from '../text/staleSave.js';
-import { isUpToDate } from './upToDate.js';
 import { unseenTextValues } from '../text/unseenValues.js';
 import { parseSavedFile } from '../text/parseFile.js';
-import type { ScannedContent } from '../scan/readContent.js';
 import type { Schema } from '../fields/schema.js';
-import {
-  readStrongSentFiles,
-  acceptedStrongText,
-  type StrongSentFiles,
-} from '../text/strongSentFiles.js';
+import { acceptedStrongText, type StrongSentFiles } from '../text/strongSentFiles.js';
 
 interface MergeInput {
   readonly replica: Replica;
@@ -162,32 +156,6 @@ function hidesClash(replica: Replica, node: NodeId, shown: string, merged: strin
   if (clashes.length === 0) return false;
   const edits = editsBetween(shown, merged);
   return clashesOpenAfterEdits({ text: shown, clashes }, edits, merged).length < clashes.length;
-}
-
-/**
- * For a file that the user moved: merges its content with changes that arrived meanwhile and
- * weren't written to it. Returns the result and the entry that it is an edit of. If the new ending
- * shows fields differently, the commit must do so, too: the rename turns fields into text, or text
- * into fields.
- */
-export async function mergeMovedFile(
-  replica: Replica,
-  schema: Schema,
-  known: TreeEntry,
-  content: ScannedContent,
-): Promise<{ readonly content: ScannedContent; readonly from: TreeEntry }> {
-  const asFound = { content, from: known };
-  if (content.kind !== 'text' || isUpToDate(replica, known)) return asFound;
-  const sent = await readStrongSentFiles(replica.ports.storage);
-  const edited = encodeText(content.text, content.form);
-  const merged = mergeEdits({ replica, schema, sent }, known, known, edited);
-  const decoded = merged === null ? null : decodeText(merged.bytes);
-  if (merged === null || decoded?.ok !== true) return asFound;
-  const { text, eol, bom } = decoded;
-  return {
-    content: { kind: 'text', text, form: { eol, bom } },
-    from: { ...known, base: merged.base },
-  };
 }
 
 /**
