@@ -329,8 +329,10 @@ export interface OuterAttributesFile extends Pick<OuterIgnoreFile, 'place' | 'te
 export interface GitSettings {
   /** The weakest first. Empty outside a work tree. */
   attributes(): readonly OuterAttributesFile[];
-  /** The commands of the filter of that name, as one text. */
-  filterCommands(name: string): string;
+  /** The commands of each filter that Git's configuration defines, by the filter's name. */
+  filterCommands(): ReadonlyMap<string, string>;
+  /** Asks Git for the attribute `filter` of each path. Null outside a work tree, or without Git. */
+  filtersOf(paths: readonly Path[]): ReadonlyMap<Path, string> | null;
 }
 
 /** The Git work tree that the working directory may be in. */

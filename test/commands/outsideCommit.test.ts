@@ -116,6 +116,20 @@ describe('outside of a commit', () => {
       assert.deepEqual(refused, ['above.yml', 'info.yml']);
     });
 
+    it('is found by each form of rule that Git knows', async function () {
+      try {
+        git('init');
+      } catch {
+        skip(this, 'needs git');
+      }
+      git('config', 'core.ignoreCase', 'true');
+      const macros = '[attr]hidden filter=git-crypt\n[attr]private hidden -diff\n';
+      fs.writeFileSync(join(desk.root, '.gitattributes'), macros);
+      desk.write('.gitattributes', '"caf\\303\\251.yml" hidden\nin/* private\n*.CFG hidden\n');
+      const hidden = ['café.yml', 'in/-a b.yml', 'old/x.cfg'];
+      assert.deepEqual(await refusedOf(...hidden, 'cafe.yml', 'old/x.yml'), hidden);
+    });
+
     it('stays out under another name, and so does its copy', async () => {
       desk.write('.gitattributes', 'db.yml filter=git-crypt\n');
       assert.deepEqual(await refusedOf('db.yml', 'db.bak'), ['db.bak', 'db.yml']);

@@ -48,6 +48,7 @@ export function gitOutputOrNull(
   folder: string,
   args: readonly string[],
   env: Environment = process.env,
+  input = '',
 ): string | null {
   // Turns off `core.fsmonitor`, by which an untrusted checkout could make Git run any program.
   const options = ['-C', folder, '-c', 'core.fsmonitor=false', '--no-optional-locks'];
@@ -56,7 +57,8 @@ export function gitOutputOrNull(
       env: withoutRepositoryVariables(env),
       encoding: 'utf8',
       maxBuffer: ANSWER_BYTES_MAX,
-      stdio: ['ignore', 'pipe', 'ignore'],
+      input,
+      stdio: ['pipe', 'pipe', 'ignore'],
     }),
   );
 }

@@ -17,6 +17,8 @@ export function outerGitIgnoreRules(root: string, env: Environment): readonly Ou
   return outerFiles(root, env, IGNORE_FILES);
 }
 
+const FILTER_COMMAND = /(?<=^|\0)filter\.(.+)\.(?:clean|process)\n([^\0]*)/g;
+
 export function gitSettingsAt(root: string, env: Environment): GitSettings {
   return {
     attributes: () =>
@@ -25,10 +27,21 @@ export function gitSettingsAt(root: string, env: Environment): GitSettings {
         text,
         overrides: file.endsWith(join('info', ATTRIBUTE_FILES.inInfo)),
       })),
-    filterCommands: (name) =>
-      ['clean', 'process']
-        .map((key) => gitOutputOrNull(root, ['config', '--get', `filter.${name}.${key}`], env))
-        .join('\n'),
+    filterCommands: () => {
+      const settings = gitOutputOrNull(root, ['config', '-z', '--get-regexp', '^filter\\.'], env);
+      const commands = new Map<string, string>();
+      for (const [, name = '', command] of settings?.matchAll(FILTER_COMMAND) ?? [])
+        commands.set(name, `${commands.get(name) ?? ''}\n${command}`);
+      return commands;
+    },
+    filtersOf: (paths) => {
+      if (gitWorkTreeRoot(realpathSync(root)) === null) return null;
+      const args = ['check-attr', '-z', '--stdin', 'filter'];
+      const answer = gitOutputOrNull(root, args, env, paths.join('\0'));
+      if (answer === null) return null;
+      const found = answer.matchAll(/([^\0]+)\0filter\0([^\0]*)\0/g);
+      return new Map(Array.from(found, ([, path = '', filter = '']) => [path, filter]));
+    },
   };
 }
 

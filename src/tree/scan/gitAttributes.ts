@@ -27,6 +27,7 @@ const MACRO = /^\s*\[attr\](\S+)[ \t]+(.*)$/gm;
 const ABOUT_MERGING = /^(?:binary|[-!]?merge|merge=.*)$/;
 const WHOLE = ['binary', '-merge', 'merge=binary'];
 const ABOUT_FILTER = /^(?:[-!]?filter|filter=.*)$/;
+const FILTER_NAME = /(?<=\sfilter=)\S+/g;
 /** In the name or the commands of a filter. Others, such as `lfs` and `nbstripout`, hide nothing. */
 const ENCRYPTS =
   /crypt|cipher|secret|vault|strongbox|openssl|(?<![a-z])(?:sops|r?age|gpg|pgp|enc)(?![a-z])/i;
@@ -46,28 +47,39 @@ export function mergeByGitAttributes(dir: Files): DefaultMerge {
 
 /**
  * The result gives the name of the filter with which Git encrypts a file, or null. It reads each
- * folder's file once, so make a new one for each commit.
+ * folder's file once, so make a new one for each commit. Git knows its rules best, but starting it costs
+ * more than a small commit. So Git is asked only where the rules name an encrypting filter at all.
  */
 export function encryptingFilters(
-  dir: Files & Pick<WorkDir, 'gitSettings'>,
+  dir: Files & Pick<WorkDir, 'gitSettings' | 'list'>,
 ): (path: string) => string | null {
+  let commands: ReadonlyMap<string, string> | undefined;
+  const encrypts = (name: string): boolean =>
+    ENCRYPTS.test(name) ||
+    (name !== 'lfs' &&
+      ENCRYPTS.test((commands ??= dir.gitSettings?.filterCommands())?.get(name) ?? ''));
   const outer = dir.gitSettings?.attributes() ?? [];
   const macros = macrosIn([...outer.map(({ text }) => text), readText(dir, FILE_NAME)]);
-  const parse = (text: string) => attributesIn(text, ABOUT_FILTER, macros);
+  let namesEncryption = false;
+  const parse = (text: string): readonly PatternAndAttribute[] => {
+    namesEncryption ||= text.match(FILTER_NAME)?.some(encrypts) === true;
+    return attributesIn(text, ABOUT_FILTER, macros);
+  };
   const rulesOf = ({ place, text }: OuterAttributesFile): readonly AttributeRule[] =>
     rulesAt((path) => joinPath(place, path), parse(text));
   const weaker = outer.filter(({ overrides }) => !overrides).flatMap(rulesOf);
   const stronger = outer.filter(({ overrides }) => overrides).flatMap(rulesOf);
   const rulesIn = rulesByFolder(dir, parse, weaker);
-  const encrypts = memoize(
-    Infinity,
-    (name: string): boolean =>
-      ENCRYPTS.test(name) ||
-      (name !== 'lfs' && ENCRYPTS.test(dir.gitSettings?.filterCommands(name) ?? '')),
-  );
+  const answersIn = memoize(Infinity, (folder: string) => {
+    const paths = (orNull(() => dir.list(folder)) ?? []).map(({ name }) => joinPath(folder, name));
+    return dir.gitSettings?.filtersOf(paths) ?? null;
+  });
   return (path) => {
-    const attribute = attributeOf(path, stronger) ?? attributeOf(path, rulesIn(parentPath(path)));
-    const name = attribute?.split('=')[1];
+    const rules = rulesIn(parentPath(path));
+    if (!namesEncryption) return null;
+    const name =
+      answersIn(parentPath(path))?.get(path) ??
+      (attributeOf(path, stronger) ?? attributeOf(path, rules))?.split('=')[1];
     return name !== undefined && encrypts(name) ? name : null;
   };
 }
