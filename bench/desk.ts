@@ -73,15 +73,14 @@ export class Desk {
     const cold = await this.timeRounds(comparison, null);
     if (coldSetting !== undefined) this.wn('config', coldSetting[0], '--unset');
     const warm = await this.timeWarmRounds(comparison);
-    const ms = (pairs: readonly Pair[], side: keyof Pair): string =>
-      `${median(pairs.map((pair) => pair[side])).toFixed(0)} ms`;
-    const ratio = (pairs: readonly Pair[]): string =>
-      `${median(pairs.map(({ ours, theirs }) => ours / theirs)).toFixed(2)} ×`;
+    const warmMs = median(warm.map(({ ours }) => ours));
+    const coldMs = median(cold.map(({ ours }) => ours));
+    const peerMs = median([...warm, ...cold].map(({ theirs }) => theirs));
     return {
       measure: comparison.measure,
-      ours: `${ms(warm, 'ours')} warm, ${ms(cold, 'ours')} cold`,
-      peer: `${comparison.peer} ${ms([...warm, ...cold], 'theirs')}`,
-      ratio: `${ratio(warm)}, ${ratio(cold)}`,
+      ours: `${warmMs.toFixed(0)} ms warm, ${coldMs.toFixed(0)} ms cold`,
+      peer: `${comparison.peer} ${peerMs.toFixed(0)} ms`,
+      ratio: `${(warmMs / peerMs).toFixed(2)} ×, ${(coldMs / peerMs).toFixed(2)} ×`,
     };
   }
 

@@ -22,10 +22,10 @@ export async function firstJobRows(folder: string): Promise<Row[]> {
     const pairs = Array.from({ length: RUNNERS }, () =>
       drawTwice(mkdtempSync(join(folder, 'runner-')), readFileSync(ticket, 'utf8').trim()),
     );
-    const [first, second] = [0, 1].map((at) => median(pairs.map((pair) => pair[at]!)).toFixed(0));
-    const ratio = median(pairs.map(([a, b]) => a / b));
+    const first = Math.round(median(pairs.map((pair) => pair[0])));
+    const second = Math.round(median(pairs.map((pair) => pair[1])));
     const measure = 'a job draws a number on a fresh runner, CPU';
-    return [row(measure, `${first} ms`, `a second job ${second} ms`, ratio)];
+    return [row(measure, `${first} ms`, `a second job ${second} ms`, first / second)];
   } finally {
     await anchor.stop('SIGTERM');
   }

@@ -69,18 +69,16 @@ export async function untilQuiet(
   throw new Error(`still busy after ${limitMs / 1_000} s, although it has nothing to do`);
 }
 
-/** Alternates between A and B. Returns the median of each, and the median of the pairs' ratios. */
+/** Alternates between A and B. Returns the median of each, and the ratio of those. */
 export function paired(
   runs: number,
   a: () => number,
   b: () => number,
 ): { readonly a: number; readonly b: number; readonly ratio: number } {
   const pairs = Array.from({ length: runs }, () => ({ a: a(), b: b() }));
-  return {
-    a: median(pairs.map((pair) => pair.a)),
-    b: median(pairs.map((pair) => pair.b)),
-    ratio: median(pairs.map((pair) => pair.a / pair.b)),
-  };
+  const ofA = median(pairs.map((pair) => pair.a));
+  const ofB = median(pairs.map((pair) => pair.b));
+  return { a: ofA, b: ofB, ratio: ofA / ofB };
 }
 
 export interface Row {

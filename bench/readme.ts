@@ -16,7 +16,7 @@ import { REAL_FILES } from './trees.js';
 import { EARLIER_NEEDS, earlierSaveRows } from './upRows.js';
 
 const METHOD = [
-  '`wn` and its peer take turns. Times are medians of whole commands, and a ratio is the median of ours divided by the peer’s. Git has no fsmonitor.',
+  '`wn` and its peer take turns. Times are medians of whole commands, and a ratio is our median divided by the peer’s. Git has no fsmonitor.',
   'Syncs send one edit among 5,000 files over loopback, and Git always pushes by SSH. A warm `wn` keeps its connection. A cold one logs in afresh, except by SSH beside Git’s open login.',
   'First commits and clones are single cold runs, with peak memory. A save crosses a simulated router, and its memory is one device’s afterwards.',
 ].join('\n\n');
