@@ -77,8 +77,8 @@ import { messageLine, notice } from '../app/workspace/context.js';
 import { isCommitOrExchange, noticesIn, presentNotices } from '../app/findings/presentNotices.js';
 
 export { Args, Flags } from './flags.js';
-export { partlyIf, ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
-export { EXIT, WnError } from '../core/errors.js';
+export type { Outcome } from '../app/workspace/outcome.js';
+export { WnError } from '../core/errors.js';
 export type { TextOutput } from './output.js';
 
 /** The class that a command file exports as default. */

@@ -5,8 +5,6 @@
 import type { Config } from '@oclif/core/config';
 import type { CommandClass } from './command.js';
 
-export { VERSION } from '../core/version.js';
-
 export type CommandLoaders = Readonly<Record<string, () => Promise<{ readonly default: unknown }>>>;
 
 export class CommandTable {

@@ -1,7 +1,8 @@
 /** Runs the commands on standard input. */
-import { ResultWithExitCode, ServerCommand } from '../cli/command.js';
+import { ServerCommand } from '../cli/command.js';
 import { runBatch } from '../cli/batch.js';
 import { stdinChunks } from '../app/workspace/input.js';
+import { ResultWithExitCode } from '../app/workspace/outcome.js';
 
 export default class Batch extends ServerCommand<typeof Batch> {
   static override readonly summary = 'Run many commands in one process';

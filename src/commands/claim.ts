@@ -2,14 +2,7 @@
 import { asTyped, wn, workspacePath } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 import { basename } from 'node:path';
-import {
-  Args,
-  Flags,
-  WnCommand,
-  WnError,
-  type ResultWithExitCode,
-  type TextOutput,
-} from '../cli/command.js';
+import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import { releaseClaim, type ClaimResult } from '../app/claims/claims.js';
 import { claimTask } from '../app/claims/wait.js';
 import { leaseFlag, timeoutFlag } from '../cli/options/groupFlags.js';
@@ -21,6 +14,7 @@ import { interruptedError } from '../app/workspace/failure.js';
 import { pathFromTop } from '../app/runnerHost/reading.js';
 import { runUnderRunnersClaim } from '../app/runner/runCommand.js';
 import { FILE_MESSAGES } from '../tree/history/fileMessages.js';
+import type { ResultWithExitCode } from '../app/workspace/outcome.js';
 
 type ShownClaim = ClaimResult & Partial<TaskDetails>;
 

@@ -1,10 +1,11 @@
 /** Finishes a task. */
-import { Args, Flags, partlyIf, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
+import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { tokenFromFlagOrEnv } from '../app/claims/token.js';
 import { skippedPathsMessage } from '../app/results/committed.js';
 import { closeTask, UNSENT_TEXT, type TaskClosed } from '../app/tasks/changeTasks.js';
 import { timeoutFlag, tokenFlag } from '../cli/options/groupFlags.js';
 import { dropTokenFromHints } from '../app/workspace/invocation.js';
+import { partlyIf, type Outcome } from '../app/workspace/outcome.js';
 
 export default class Close extends WnCommand<typeof Close, TaskClosed> {
   static override readonly summary = 'Finish a task';

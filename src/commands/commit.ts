@@ -1,11 +1,5 @@
 /** Commits changes in the working directory. */
-import {
-  Args,
-  Flags,
-  WnCommand,
-  type ResultWithExitCode,
-  type TextOutput,
-} from '../cli/command.js';
+import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import type { CommitCommandResult } from '../app/results/committed.js';
 import { mayHaveLostAccess } from '../app/findings/accessEnd.js';
 import { accessDiagnosis } from '../app/findings/diagnosis.js';
@@ -22,6 +16,7 @@ import { giveUpDisks } from '../tree/disks/mountedDisks.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { dropPendingRequests, type DropResult } from '../app/strong/dropRequests.js';
 import { say } from '../core/phrase.js';
+import type { ResultWithExitCode } from '../app/workspace/outcome.js';
 
 type CommitResult = CommitCommandResult | ClaimResult | ResumeResult | DropResult;
 

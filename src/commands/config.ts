@@ -1,15 +1,7 @@
 /** Shows and changes the settings of this copy. */
 import { keptWarmText } from '../app/doctor/warmCheck.js';
 import { stopKeepingWarm } from '../app/warm/keepWarm.js';
-import {
-  Args,
-  Flags,
-  partlyIf,
-  WnCommand,
-  WnError,
-  type Outcome,
-  type TextOutput,
-} from '../cli/command.js';
+import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import { parseRelayLocation } from '../app/remotes/connect/address.js';
 import { orNull } from '../core/errors.js';
 import { printText, say, type UserText } from '../core/phrase.js';
@@ -36,6 +28,7 @@ import { isSizeLimit, sizeLimitOf } from '../tree/scan/largeFiles.js';
 import { nameOmissionsByKey } from '../repo/upkeep/api.js';
 import { wn } from '../core/hints/commandLine.js';
 import { commandName } from '../core/hints/commandName.js';
+import { partlyIf, type Outcome } from '../app/workspace/outcome.js';
 
 interface SettingResult {
   readonly key: string;

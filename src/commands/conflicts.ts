@@ -1,15 +1,5 @@
 /** Shows conflicts with both sides, and resolves them. */
-import {
-  Args,
-  EXIT,
-  Flags,
-  partlyIf,
-  ResultWithExitCode,
-  WnCommand,
-  WnError,
-  type Outcome,
-  type TextOutput,
-} from '../cli/command.js';
+import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import {
   answerConflicts,
   pageOfConflicts,
@@ -32,6 +22,8 @@ import { renderConflictList, renderResolved } from '../cli/render/conflictList.j
 import { pageFlags } from '../cli/render/pages.js';
 import { countConflicts } from '../tree/conflicts/conflicts.js';
 import { listDisputes } from '../tree/conflicts/disputes.js';
+import { partlyIf, ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
+import { EXIT, WnError } from '../core/errors.js';
 
 type ConflictsResult = ConflictPage | ResolvedResult;
 

@@ -6,7 +6,7 @@ import { openConflictsText } from '../app/results/openConflicts.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { fileDiffResult, type FileDiffResult } from '../app/results/fileDiff.js';
 import type { Repository } from '../app/workspace/repository.js';
-import { EXIT, Flags, ResultWithExitCode, type Outcome, type TextOutput } from '../cli/command.js';
+import { Flags, type TextOutput } from '../cli/command.js';
 import { compareSides, NO_STAGING_NOTICE, sideArgs, sideFlags } from '../cli/options/diffSides.js';
 import { changeFlags, HistoryCommand } from '../cli/options/historyCommand.js';
 import { isSelected } from '../cli/options/historyWords.js';
@@ -18,6 +18,8 @@ import { compareFiles, type FileComparison } from '../tree/history/compare.js';
 import { wn } from '../core/hints/commandLine.js';
 import { warnEvenIfQuiet } from '../app/workspace/context.js';
 import { say } from '../core/phrase.js';
+import { ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
+import { EXIT } from '../core/errors.js';
 
 interface DiffResult {
   readonly files: readonly FileDiffResult[];

@@ -1,12 +1,5 @@
 /** Looks for what keeps this copy from syncing and deciding, and names the repairs. */
-import {
-  EXIT,
-  Flags,
-  ResultWithExitCode,
-  WnCommand,
-  type Outcome,
-  type TextOutput,
-} from '../cli/command.js';
+import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { runChecks, type DoctorResult } from '../app/doctor/doctor.js';
 import { withOneCause } from '../app/doctor/oneCause.js';
 import type { Diagnosis } from '../app/findings/diagnosis.js';
@@ -15,6 +8,8 @@ import { countFindings, renderDoctorScreen } from '../cli/render/doctorScreen.js
 import { countWithNoun } from '../app/results/counted.js';
 import { renderFindingTable } from '../cli/render/findings.js';
 import { openRepositoryToHeal } from '../app/workspace/repository.js';
+import { ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
+import { EXIT } from '../core/errors.js';
 
 /** Long enough to find a device in the DHT. */
 const ANSWER_MS = 15_000;

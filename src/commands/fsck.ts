@@ -1,16 +1,11 @@
 /** Checks the repository, and repairs it from a remote. */
-import {
-  EXIT,
-  Flags,
-  ResultWithExitCode,
-  WnCommand,
-  type Outcome,
-  type TextOutput,
-} from '../cli/command.js';
+import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { checkRepository, type RepositoryCheckResult } from '../app/copies/maintenance.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
 import { wn } from '../core/hints/commandLine.js';
+import { ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
+import { EXIT } from '../core/errors.js';
 
 export default class Fsck extends WnCommand<typeof Fsck, RepositoryCheckResult> {
   static override readonly summary = 'Check the copy for damage';

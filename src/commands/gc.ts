@@ -1,5 +1,5 @@
 /** Compacts the repository's files to save disk space. */
-import { Flags, partlyIf, WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
+import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { packRepository } from '../app/copies/maintenance.js';
 import { namesInProse } from '../app/results/inWords.js';
 import { countWithNoun } from '../app/results/counted.js';
@@ -10,6 +10,7 @@ import { sizeText } from '../core/text/sizes.js';
 import { wn } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 import { unfinished } from '../core/hints/commandName.js';
+import { partlyIf, type Outcome } from '../app/workspace/outcome.js';
 
 interface GcResult extends CompactionResult {
   readonly oldVersions?: DroppedVersions;

@@ -1,13 +1,6 @@
 /** Creates a file with fields and a body. */
 import { isUtf8 } from 'node:buffer';
-import {
-  Args,
-  Flags,
-  ResultWithExitCode,
-  WnError,
-  type Outcome,
-  type TextOutput,
-} from '../cli/command.js';
+import { Args, Flags, WnError, type TextOutput } from '../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import { committerOf } from '../app/strong/commitLevel.js';
 import { readStdin } from '../app/workspace/input.js';
@@ -21,6 +14,7 @@ import { newTaskFile } from '../tree/tasks/newTask.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
 import { pathFromTop } from '../app/runnerHost/reading.js';
+import { ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
 
 /** `path` is present with `--task`. */
 type Created = CommitCommandResult & { readonly path?: string };

@@ -1,12 +1,5 @@
 /** Shows four words with which one other device can join, and waits for it. */
-import {
-  EXIT,
-  Flags,
-  ResultWithExitCode,
-  WnCommand,
-  type Outcome,
-  type TextOutput,
-} from '../cli/command.js';
+import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { askWhoseDevice, OTHER_PERSON_NOTE, ownPersonName } from '../app/members/pairedDevice.js';
 import { chooseMeetingWays, isRelayLocation, trackWaysOfUp } from '../app/pairing/chooseWays.js';
 import { startPairing, type OpenPairing, type PairedDevice } from '../app/pairing/invite.js';
@@ -23,13 +16,14 @@ import { writeSecretFile } from '../app/workspace/secretFile.js';
 import { meetingFlags } from '../cli/options/meetingFlags.js';
 import { rightFlags } from '../cli/options/rightFlags.js';
 import { elsewhere, wn } from '../core/hints/commandLine.js';
-import { safeAndNext } from '../core/errors.js';
+import { EXIT, safeAndNext } from '../core/errors.js';
 import { resolveFetchAddresses } from '../app/rights/fetchAddresses.js';
 import { resolveTyped } from '../node/disk/nativePaths.js';
 import { rightInProse } from '../cli/render/memberWords.js';
 import { styleFor } from '../cli/output.js';
 import { printText, say, type UserText } from '../core/phrase.js';
 import { commandName } from '../core/hints/commandName.js';
+import { ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
 
 const OTHER_FILE = safeAndNext(
   'nothing was changed',

@@ -1,13 +1,5 @@
 /** Shows changes since the last commit, and the state of this copy. */
-import {
-  Args,
-  EXIT,
-  Flags,
-  ResultWithExitCode,
-  WnCommand,
-  type Outcome,
-  type TextOutput,
-} from '../cli/command.js';
+import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { diagnose, type Diagnosis } from '../app/findings/diagnosis.js';
 import { readFilesStatus, type FilesStatus } from '../app/findings/fileFindings.js';
 import type { CopyFinding } from '../app/findings/finding.js';
@@ -47,6 +39,8 @@ import { firstFew } from '../app/results/counted.js';
 import { shortStateId } from '../core/text/tagName.js';
 import { withUnsentWork } from '../app/remotes/unsentWork.js';
 import { commandName } from '../core/hints/commandName.js';
+import { ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
+import { EXIT } from '../core/errors.js';
 
 interface StatusResult extends FilesStatus, StoredStatus {
   readonly frontier: readonly string[];

@@ -1,13 +1,5 @@
 /** Undoes a commit, or an author's commits of a period. */
-import {
-  Args,
-  Flags,
-  ResultWithExitCode,
-  WnCommand,
-  WnError,
-  type Outcome,
-  type TextOutput,
-} from '../cli/command.js';
+import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import { withSshKeyAsId } from '../app/workspace/deviceArgument.js';
 import type { Repository } from '../app/workspace/repository.js';
 import {
@@ -48,6 +40,7 @@ import { say, type UserText } from '../core/phrase.js';
 import { undoStrongEdits } from '../app/strong/undoEdits.js';
 import { wn } from '../core/hints/commandLine.js';
 import { commandName } from '../core/hints/commandName.js';
+import { ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
 
 const STAYS_IN_HISTORY = say`the undone commit stays in the history, and still goes out with the next sync; to erase a secret, see: ${wn('purge', { help: true })}`;
 

@@ -1,15 +1,9 @@
 /** Verifies the receipt of a strong commit. Needs no network and no repository. */
-import {
-  Args,
-  EXIT,
-  Flags,
-  ResultWithExitCode,
-  WnCommand,
-  type Outcome,
-  type TextOutput,
-} from '../cli/command.js';
+import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { checkReceipt, readReceipt, type ReceiptCheckResult } from '../app/strong/verifyReceipt.js';
 import { say } from '../core/phrase.js';
+import { ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
+import { EXIT } from '../core/errors.js';
 
 export default class Verify extends WnCommand<typeof Verify, ReceiptCheckResult> {
   static override readonly summary = 'Check the receipt of a strong commit, offline';

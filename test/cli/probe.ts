@@ -4,19 +4,14 @@
  */
 import { once, type EventEmitter } from 'node:events';
 import { open } from 'node:fs/promises';
-import {
-  Args,
-  Flags,
-  ResultWithExitCode,
-  WnCommand,
-  type CommandClass,
-} from '../../src/cli/command.js';
+import { Args, Flags, WnCommand, type CommandClass } from '../../src/cli/command.js';
 import type { CommandContext } from '../../src/cli/context.js';
 import { main } from '../../src/cli/main.js';
 import type { TextOutput } from '../../src/cli/output.js';
 import type { ProcessContext } from '../../src/cli/processContext.js';
 import { TABLE } from '../../src/main/bundle.js';
 import { EXIT, WnError } from '../../src/core/errors.js';
+import { ResultWithExitCode } from '../../src/app/workspace/outcome.js';
 
 type Plain = Readonly<Record<string, unknown>>;
 

@@ -3,7 +3,8 @@ import { countWithNoun } from '../../app/results/counted.js';
 import type { TaskSource } from '../../app/tasks/import/exported.js';
 import { importTasks, type TaskImportResult } from '../../app/tasks/import/importTasks.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
-import { Args, Flags, partlyIf, WnCommand, type Outcome, type TextOutput } from '../command.js';
+import { Args, Flags, WnCommand, type TextOutput } from '../command.js';
+import { partlyIf, type Outcome } from '../../app/workspace/outcome.js';
 
 export const IMPORT_TASKS_HELP =
   'wn adds a type to wn.yaml, and commits. It names each record that it can’t read, imports the ' +

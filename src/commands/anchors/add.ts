@@ -1,17 +1,11 @@
 /** Lets a storage or a server's copy decide claims and strong commits, or makes an anchor a voter on them. */
 import { untoldSeedingProblem } from '../../app/remotes/seedingState.js';
-import {
-  Args,
-  Flags,
-  partlyIf,
-  WnCommand,
-  type Outcome,
-  type TextOutput,
-} from '../../cli/command.js';
+import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { forceFormatFlag, timeoutFlag } from '../../cli/options/groupFlags.js';
 import { addAnchor, type AddAnchorResult } from '../../app/anchors/addAndRemove.js';
 import { grantEndText } from '../../app/results/grantEnd.js';
 import { renderAnchorAdded } from '../../cli/render/anchorsScreen.js';
+import { partlyIf, type Outcome } from '../../app/workspace/outcome.js';
 
 export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorResult> {
   static override readonly summary = 'Let an anchor, a server or a storage decide strong commits';

@@ -1,12 +1,5 @@
 /** Shows the members of the consensus group, and which of them are reachable. */
-import {
-  EXIT,
-  Flags,
-  ResultWithExitCode,
-  WnCommand,
-  type Outcome,
-  type TextOutput,
-} from '../../cli/command.js';
+import { Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
 import { fetchGroupStatus, rightlessAdvice, whyVoteless } from '../../app/anchors/groupStatus.js';
 import { anchorLagText } from '../../app/anchors/holdings.js';
@@ -18,6 +11,8 @@ import { joinTexts, say } from '../../core/phrase.js';
 import { withLoneVoterAsked } from '../../app/anchors/loneVoter.js';
 import { remoteNamesOf, type RemoteNames } from '../../app/remotes/remoteNames.js';
 import { wn } from '../../core/hints/commandLine.js';
+import { ResultWithExitCode, type Outcome } from '../../app/workspace/outcome.js';
+import { EXIT } from '../../core/errors.js';
 
 export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, GroupCheckResult> {
   static override readonly summary = 'Show who votes, who answers, and who lags';

@@ -1,15 +1,10 @@
 /** Checks a capability, and shows where its chain breaks. */
-import {
-  Args,
-  EXIT,
-  ResultWithExitCode,
-  WnCommand,
-  type Outcome,
-  type TextOutput,
-} from '../../cli/command.js';
+import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { rightText } from '../../app/results/capabilities.js';
 import { explainCap, type CapWithChain } from '../../app/rights/chains.js';
 import { holderText } from '../../app/rights/holders.js';
+import { ResultWithExitCode, type Outcome } from '../../app/workspace/outcome.js';
+import { EXIT } from '../../core/errors.js';
 
 export default class CapVerify extends WnCommand<typeof CapVerify, CapWithChain> {
   static override readonly summary = 'Check that a capability is valid';

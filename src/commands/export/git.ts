@@ -2,18 +2,12 @@
 import { checkIsFolder } from '../../app/copies/folderArgument.js';
 import { exportGit, type GitExportResult } from '../../app/git/exportGit.js';
 import { countWithNoun } from '../../app/results/counted.js';
-import {
-  Args,
-  Flags,
-  partlyIf,
-  WnCommand,
-  type Outcome,
-  type TextOutput,
-} from '../../cli/command.js';
+import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { renderOldVersionsLeftOut } from '../../cli/render/oldVersions.js';
 import { omittedContentsText } from '../../app/results/oldVersions.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
+import { partlyIf, type Outcome } from '../../app/workspace/outcome.js';
 
 export default class ExportGit extends WnCommand<typeof ExportGit, GitExportResult> {
   static override readonly purpose = 'files';

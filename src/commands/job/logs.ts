@@ -1,17 +1,12 @@
 /** Shows the output of a job. */
-import {
-  EXIT,
-  Flags,
-  ResultWithExitCode,
-  WnCommand,
-  type Outcome,
-  type TextOutput,
-} from '../../cli/command.js';
+import { Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { isOutputIncomplete, afterCommonPrefix, readOutput } from '../../jobs/client/logs.js';
 import { findJobOrThrow } from '../../jobs/client/findByName.js';
 import { waitForOutput, watchJob } from '../../jobs/client/wait.js';
 import { isFinished } from '../../jobs/model/job.js';
 import { jobArgs } from '../../cli/options/jobControlCommand.js';
+import { ResultWithExitCode, type Outcome } from '../../app/workspace/outcome.js';
+import { EXIT } from '../../core/errors.js';
 
 interface LogsResult {
   readonly job: string;

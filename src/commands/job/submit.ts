@@ -1,13 +1,5 @@
 /** Submits a command or a script as a job. */
-import {
-  Args,
-  Flags,
-  ResultWithExitCode,
-  WnCommand,
-  WnError,
-  type Outcome,
-  type TextOutput,
-} from '../../cli/command.js';
+import { Args, Flags, WnCommand, WnError, type TextOutput } from '../../cli/command.js';
 import { findObstacle } from '../../jobs/client/explainWaits.js';
 import { findClearedKey, type ClearedKey } from '../../jobs/client/clearedKeys.js';
 import { DEFAULT_QUEUE, jobPath } from '../../jobs/client/load.js';
@@ -31,6 +23,7 @@ import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
+import { ResultWithExitCode, type Outcome } from '../../app/workspace/outcome.js';
 
 interface SubmitResult extends JobStatus {
   /** False if a job with this key existed already. */

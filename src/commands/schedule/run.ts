@@ -1,12 +1,5 @@
 /** Runs one scheduled sync. The system's scheduler calls this command. */
-import {
-  Flags,
-  ResultWithExitCode,
-  WnCommand,
-  WnError,
-  type Outcome,
-  type TextOutput,
-} from '../../cli/command.js';
+import { Flags, WnCommand, WnError, type TextOutput } from '../../cli/command.js';
 import type { CopyFinding } from '../../app/findings/finding.js';
 import { mergeEqual } from '../../app/findings/mergeEqual.js';
 import { hasOneTimeNews, reportOfRun } from '../../app/schedule/runReport.js';
@@ -17,7 +10,11 @@ import {
   type SkippedSyncResult,
 } from '../../app/schedule/unattended.js';
 import type { SyncResult } from '../../app/sync/types.js';
-import type { CommandEnding } from '../../app/workspace/outcome.js';
+import {
+  ResultWithExitCode,
+  type CommandEnding,
+  type Outcome,
+} from '../../app/workspace/outcome.js';
 import { renderSync } from '../../cli/render/sync.js';
 
 type RunResult = (SyncResult & { readonly findings?: readonly CopyFinding[] }) | SkippedSyncResult;
