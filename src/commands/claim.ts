@@ -8,13 +8,13 @@ import { claimTask } from '../app/claims/wait.js';
 import { leaseFlag, timeoutFlag } from '../cli/options/groupFlags.js';
 import { runUnderClaim } from '../app/strong/runUnderClaim.js';
 import { taskDetails, taskPath, type TaskDetails } from '../app/tasks/findTasks.js';
-import { renderFields } from '../cli/render/fields.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
 import { interruptedError } from '../app/workspace/failure.js';
 import { pathFromTop } from '../app/runnerHost/reading.js';
 import { runUnderRunnersClaim } from '../app/runner/runCommand.js';
 import { FILE_MESSAGES } from '../tree/history/fileMessages.js';
 import type { ResultWithExitCode } from '../app/workspace/outcome.js';
+import { renderFields } from '../cli/render/worknode.js';
 
 type ShownClaim = ClaimResult & Partial<TaskDetails>;
 

@@ -19,9 +19,13 @@ import {
   writePastTo,
 } from '../tree/history/restore.js';
 import { readSavedVersion } from '../tree/history/savedVersions.js';
-import { sortCheckoutWords } from '../cli/options/checkoutWords.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
-import { expandPatterns, filesMatching, isPattern } from '../cli/options/pathPatterns.js';
+import {
+  expandPatterns,
+  filesMatching,
+  isPattern,
+  sortCheckoutWords,
+} from '../cli/options/pathPatterns.js';
 import { revisionUpTo } from '../cli/options/revisionArgument.js';
 import { styleFor } from '../cli/output.js';
 import { warnEvenIfQuiet } from '../app/workspace/context.js';

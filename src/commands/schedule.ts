@@ -7,7 +7,6 @@ import { checkNewSchedule, hasNoRemote } from '../app/schedule/newSchedule.js';
 import type { ScheduleObstacle } from '../app/schedule/plan.js';
 import { failedRuns } from '../app/schedule/stoppedSchedule.js';
 import { removeUnusedKeys } from '../app/schedule/variables.js';
-import { renderObstacles } from '../cli/render/scheduleObstacles.js';
 import { styleFor, TextOutput } from '../cli/output.js';
 import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
 import { elsewhere, shell, wn } from '../core/hints/commandLine.js';
@@ -21,6 +20,7 @@ import {
   type SchedulerName,
   type ScheduleListResult,
 } from '../app/schedule/schedule.js';
+import { groupBy } from '../core/collections.js';
 
 const SCHEDULE_EVERY_MS = 15 * 60_000;
 /**
@@ -234,6 +234,19 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
     else {
       out.line('This workspace has no schedule.');
       out.nextStep('To make one', wn('schedule', { every: '15m', commit: true }));
+    }
+  }
+}
+
+/** Warnings with the same repair share it. Each command of a longer repair can be copied by itself. */
+function renderObstacles(obstacles: readonly ScheduleObstacle[], out: TextOutput): void {
+  for (const [repair, group] of groupBy(obstacles, (each) => out.printed(each.repair))) {
+    for (const { message } of group) out.prose`warning: ${message}`;
+    const { steps = [] } = group[0]!;
+    out.prose(steps.length === 0 ? `repair: ${repair}` : 'repair:');
+    for (const [at, { purpose, command }] of steps.entries()) {
+      if (command === undefined) out.prose`  ${at + 1}. ${purpose}`;
+      else out.nextStep(`  ${at + 1}. ${purpose}`, command);
     }
   }
 }

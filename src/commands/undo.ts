@@ -17,10 +17,9 @@ import {
 } from '../app/strong/undoHint.js';
 import type { CommitRef } from '../repo/history/api.js';
 import { undo, undoRun } from '../tree/history/undo.js';
-import { renderCommitted, renderUndoResult } from '../cli/render/committed.js';
+import { renderCommitted, renderNotUndone, renderUndoResult } from '../cli/render/committed.js';
 import { undoAuthor, type UndoAuthorResult } from '../app/history/undoAuthor.js';
 import { revisionArgument, revisionUpTo } from '../cli/options/revisionArgument.js';
-import { renderUndoneAuthor } from '../cli/render/undoneAuthor.js';
 import { fetchRevivedBlobs } from '../app/remotes/oldVersions.js';
 import { undoConfirmation } from '../app/history/confirmUndo.js';
 import { confirmDeletion } from '../app/workspace/confirmDeletion.js';
@@ -41,11 +40,16 @@ import { undoStrongEdits } from '../app/strong/undoEdits.js';
 import { wn } from '../core/hints/commandLine.js';
 import { commandName } from '../core/hints/commandName.js';
 import { ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
+import { countWithNoun } from '../app/results/counted.js';
+import { renderNotices } from '../cli/render/notices.js';
 
 const STAYS_IN_HISTORY = say`the undone commit stays in the history, and still goes out with the next sync; to erase a secret, see: ${wn('purge', { help: true })}`;
 
 const NO_UNDO_OF_RIGHTS = `is a change of rights, which ${commandName('undo')} can’t take back`;
 const CHANGE_RIGHTS_BACK = say`to see the rights: ${wn('member list')}; to change a role back: ${wn('member set', ['NAME'], { role: 'ROLE' })}; to let a removed member in again: ${wn('member add', ['NAME'])}`;
+
+const FILES_SHOWN_MAX = 10;
+const DEVICES_SHOWN_MAX = 5;
 
 type UndoResult = UndoCommandResult | UndoAuthorResult | CommitCommandResult;
 
@@ -232,4 +236,32 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     if (this.flags.keep && result.commit !== null)
       out.line`Your files stay as they were. To commit them again:  ${wn('commit')}`;
   }
+}
+
+/** The text of `wn undo --author`. */
+function renderUndoneAuthor(result: UndoAuthorResult, out: TextOutput): void {
+  const { commit, dryRun, changes, commits, devices } = result;
+  const { style } = out;
+  // Any device may take any name, so the end of its key tells namesakes apart.
+  const names = devices
+    .slice(0, DEVICES_SHOWN_MAX)
+    .map(({ device, deviceName }) => `${deviceName ?? 'device'} (${device.slice(-8)})`);
+  const others = devices.length - names.length;
+  const who = names.join(', ') + (others > 0 ? ` and ${countWithNoun(others, 'more device')}` : '');
+  const work = `${countWithNoun(commits.length, 'commit')} of ${who}`;
+  const paths = countWithNoun(changes.length, 'path');
+  if (commits.length === 0) out.line('nothing to change');
+  else if (changes.length === 0) out.line`nothing to change for ${work}`;
+  else if (commit === null) out.line`would take back ${work}, in ${paths}`;
+  else out.line`${style.yellow(commit.slice(0, 10))} takes back ${work}, in ${paths}`;
+  const shown = dryRun ? changes : changes.slice(0, FILES_SHOWN_MAX);
+  for (const { path, change, from, parts } of shown) {
+    const what = parts.length === 0 ? '' : `  ${parts.join(', ')}`;
+    out.line`  ${change.padEnd(8)}  ${from === undefined ? path : `${from} -> ${path}`}${style.dim(what)}`;
+  }
+  if (commit !== null && shown.length < changes.length)
+    out.line`  … and ${changes.length - shown.length} more: ${wn('show', [commit.slice(0, 10)], { stat: true })}`;
+  renderNotices(result, out);
+  renderNotUndone(result.notUndone, out);
+  if (commit !== null) out.line`to bring that work back: ${wn('undo', [commit.slice(0, 10)])}`;
 }

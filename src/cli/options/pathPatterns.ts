@@ -1,12 +1,13 @@
-/** Reads patterns such as `'*.txt'` for the commands that change files. */
+/** Reads paths, and patterns such as `'*.txt'`, for the commands that change files. */
 import type { Repository } from '../../app/workspace/repository.js';
-import { WnError } from '../../core/errors.js';
+import { orNull, WnError } from '../../core/errors.js';
 import { isPathPattern, pathMatcher } from '../../core/text/pathPattern.js';
 import type { FoldedState } from '../../repo/past/api.js';
 import { listDeletions } from '../../tree/versions/deleted.js';
 import { isPresent } from './historyWords.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { asTyped, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
+import type { DeletedFiles } from '../../app/history/deletedFiles.js';
 
 type View = FoldedState['view'];
 
@@ -37,5 +38,27 @@ export function expandPatterns(
       safe: 'nothing was changed',
       hint: say`see ${wn('list')}, and for deleted files: ${wn('list', { deleted: true })}`,
     });
+  });
+}
+
+/**
+ * Reads Git's `checkout` without `--`. Only the workspace knows whether a word names a deleted file.
+ * The first word is a revision unless it is or was a path. Throws `usage` for a revision alone.
+ */
+export function sortCheckoutWords(
+  repository: Repository,
+  words: readonly string[],
+  deleted: DeletedFiles,
+): { readonly revision: string | undefined; readonly words: readonly string[] } {
+  const [first = '', ...rest] = words;
+  const path = orNull(() => repository.path(first));
+  const isPath =
+    path !== null &&
+    (isPresent(repository, path) || isPathPattern(path) || deleted.at(path).length > 0);
+  if (isPath) return { revision: undefined, words };
+  if (rest.length > 0) return { revision: first, words: rest };
+
+  throw new WnError('usage', `wn has no branches, and no file is or was at ${first}`, {
+    hint: say`if it is a revision: ${wn('restore', [asTyped('.')], { at: first, to: '../old' })}`,
   });
 }

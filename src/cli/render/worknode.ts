@@ -3,7 +3,6 @@ import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import type { WorknodeResult } from '../../app/results/worknode.js';
 import type { TextOutput } from '../output.js';
-import { renderFields } from './fields.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 
@@ -47,5 +46,12 @@ export function renderWorknode(shown: WorknodeResult, out: TextOutput): void {
     out.block(shown.body);
   } else if (shown.size !== undefined) {
     out.line`${countWithNoun(shown.size, 'byte')}${shown.missing === true ? say`, not all of them here: ${wn('pull', { 'old-versions': true })}` : ''}${style.isPlain ? '' : `, ${shown.hash ?? ''}`}`;
+  }
+}
+
+/** Prints the fields of a file, one on each line. */
+export function renderFields(fields: Readonly<Record<string, unknown>>, out: TextOutput): void {
+  for (const [name, value] of Object.entries(fields)) {
+    out.line`${out.style.cyan(name)}: ${typeof value === 'string' ? value : JSON.stringify(value)}`;
   }
 }

@@ -5,9 +5,9 @@ import { MEMBER_SHAPE, VOTE_SHAPE } from '../../cli/options/memberFlags.js';
 import {
   renderMemberTable,
   renderOpenVote,
+  renderOtherRights,
   renderUnusualRights,
 } from '../../cli/render/members.js';
-import { renderOtherRights } from '../../cli/render/otherRights.js';
 import { screenPage, screenPageFlags } from '../../cli/render/pages.js';
 import { anchorNamesOf } from '../../app/rights/anchorNames.js';
 import type { RemoteNames } from '../../app/remotes/remoteNames.js';
