@@ -34,7 +34,7 @@
  * | GET work                      |                        | ClaimsAndJobs          |
  * | GET jobs/NAME/log?from=…      |                        | JobOutputPart          |
  * | GET jobs/NAME/steps           |                        | JobStepSummary[]       |
- * | POST jobs/NAME/answer         | AnswerJobRequest       | ClaimsAndJobs          |
+ * | POST jobs/NAME/answer         | {answer}               | ClaimsAndJobs          |
  * | POST jobs/NAME/cancel, retry  | {}                     | ClaimsAndJobs          |
  * | GET people                    |                        | DevicesAndInvitations  |
  * | POST people/ID/revoke-preview | {}                     | RevocationNotes        |

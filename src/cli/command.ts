@@ -92,7 +92,7 @@ export type DeclaredArgsAndFlags = Pick<typeof Command, 'args' | 'flags'>;
 
 export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> extends Command {
   static override readonly baseFlags = globalFlags;
-  static override readonly examples: Command.Example[] = [];
+  static override readonly examples: string[] = [];
   /** The group in `wn help`. Hidden commands have none. */
   static readonly purpose: CommandPurpose | undefined = undefined;
   /** The shape of `result` with `--json`, for the manual. */

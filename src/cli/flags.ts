@@ -35,47 +35,32 @@ export const Flags = {
  */
 export const Args = { string: OclifArgs.string, option: OclifArgs.option };
 
-export const GLOBAL_FLAGS_HELP_GROUP = 'GLOBAL';
-
 export const globalFlags = {
   directory: Flags.string({
     char: 'C',
-    helpGroup: GLOBAL_FLAGS_HELP_GROUP,
     helpValue: 'DIR',
     description: 'Run as if started in DIR.',
   }),
-  json: Flags.boolean({
-    helpGroup: GLOBAL_FLAGS_HELP_GROUP,
-    description: 'Print one JSON document instead of text.',
-  }),
+  json: Flags.boolean({ description: 'Print one JSON document instead of text.' }),
   get: Flags.string({
-    helpGroup: GLOBAL_FLAGS_HELP_GROUP,
     helpValue: 'KEY',
     description: 'Print only this value of the JSON result, such as fields.status.',
   }),
   quiet: Flags.boolean({
     char: 'q',
-    helpGroup: GLOBAL_FLAGS_HELP_GROUP,
     description: 'Print only errors and the data that you asked for.',
   }),
   verbose: Flags.boolean({
-    helpGroup: GLOBAL_FLAGS_HELP_GROUP,
     description: 'At a terminal, also print keys, exact times and other details.',
   }),
   'no-color': Flags.boolean({
-    helpGroup: GLOBAL_FLAGS_HELP_GROUP,
     description: 'Print no colours. NO_COLOR in the environment does the same.',
   }),
   // No default here: on each line of a batch, it would override the batch's own value.
   'lock-timeout': Flags.duration({
-    helpGroup: GLOBAL_FLAGS_HELP_GROUP,
     description: 'Wait this long if another process holds the lock (5s).',
   }),
-  help: Flags.boolean({
-    char: 'h',
-    helpGroup: GLOBAL_FLAGS_HELP_GROUP,
-    description: 'Show help for the command.',
-  }),
+  help: Flags.boolean({ char: 'h', description: 'Show help for the command.' }),
 };
 
 export type GlobalFlags = InferredFlags<typeof globalFlags>;

@@ -151,6 +151,11 @@ export class TextOutput {
     this.#chunks.push(this.#wrapped(this.#textOf(text, values)), '\n');
   }
 
+  /** Adds a dim line below a list, such as how to see more. */
+  footnote(text: UserText): void {
+    this.line(this.style.dim(this.printed(text)));
+  }
+
   /** Adds what to type next: `To come back:  wn join TICKET`. A long command gets its own line. */
   nextStep(purpose: string, next: UserText): void {
     const command = this.printed(next);

@@ -9,6 +9,7 @@ import { hasFlag } from '../core/text/shellWords.js';
 import { boundTo, type Invocation, type UserText } from '../core/phrase.js';
 
 export type AnyCommand = WnCommand<CommandClass, unknown>;
+type RoutedLine = LocatedCommand & { readonly id: string };
 
 export interface PreparedCommand {
   readonly id: string;
@@ -31,18 +32,19 @@ export function prepareCommand(
       loading,
       notice(context, boundTo(differs, earlyInvocation(argv, context))),
     ]).then(([loaded]) => loaded);
-  if (!(loading instanceof Promise)) return instantiate(id, loading, rest, context);
-  return loading.then((commandClass) => instantiate(id, commandClass, rest, context));
+  const instantiate = (commandClass: CommandClass): PreparedCommand => {
+    const command = new commandClass([...rest], context.table.oclif, context);
+    command.id = id;
+    return { id, command, class: commandClass };
+  };
+  return loading instanceof Promise ? loading.then(instantiate) : instantiate(loading);
 }
 
 function earlyInvocation(argv: readonly string[], context: CommandContext): Invocation {
   return { directory: typedDirectory(argv) ?? context.directory };
 }
 
-function locateFor(
-  argv: readonly string[],
-  context: CommandContext,
-): ReturnType<typeof rerouteHelp> {
+function locateFor(argv: readonly string[], context: CommandContext): RoutedLine {
   try {
     return rerouteHelp(argv, context.table, context.cwd);
   } catch (error) {
@@ -58,23 +60,8 @@ async function loadNothingToDo(message: UserText): Promise<CommandClass> {
   return nothingToDoCommand(message);
 }
 
-function instantiate(
-  id: string,
-  commandClass: CommandClass,
-  argv: readonly string[],
-  context: CommandContext,
-): PreparedCommand {
-  const command = new commandClass([...argv], context.table.oclif, context);
-  command.id = id;
-  return { id, command, class: commandClass };
-}
-
 /** Sends `wn`, `wn --version` and `wn X --help` to the command `help`. */
-export function rerouteHelp(
-  argv: readonly string[],
-  table: CommandTable,
-  cwd: string,
-): LocatedCommand & { readonly id: string } {
+export function rerouteHelp(argv: readonly string[], table: CommandTable, cwd: string): RoutedLine {
   const located = locateCommand(argv, table, cwd);
   const { id, argv: rest } = located;
   if (id !== undefined && (id === 'help' || !hasFlag(rest, '--help', '-h'))) {

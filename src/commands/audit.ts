@@ -143,13 +143,11 @@ function renderPathWriters(result: PathWriters, out: TextOutput): void {
     ]),
   );
   renderNextPageHint(result, out);
-  if (result.next !== null) out.line(style.dim('to find one device, add --author NAME'));
-  out.line(
-    style.dim(
-      'This copy can’t know of rights and commits that haven’t reached it, or who had a key.',
-    ),
+  if (result.next !== null) out.footnote('to find one device, add --author NAME');
+  out.footnote(
+    'This copy can’t know of rights and commits that haven’t reached it, or who had a key.',
   );
-  out.line(style.dim('Times are from the authors’ clocks.'));
+  out.footnote('Times are from the authors’ clocks.');
 }
 
 function whoText({ right, memberName }: PathWriter): string {

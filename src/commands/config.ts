@@ -29,6 +29,7 @@ import { nameOmissionsByKey } from '../repo/upkeep/api.js';
 import { wn } from '../core/hints/commandLine.js';
 import { commandName } from '../core/hints/commandName.js';
 import { partlyIf, type Outcome } from '../app/workspace/outcome.js';
+import type { Page } from '../app/results/paging.js';
 
 interface SettingResult {
   readonly key: string;
@@ -40,13 +41,7 @@ interface SettingResult {
   readonly description: string;
 }
 
-interface SettingList {
-  readonly items: readonly SettingResult[];
-  readonly total: number;
-  readonly next: null;
-}
-
-type ConfigResult = SettingResult | SettingList;
+type ConfigResult = SettingResult | Page<SettingResult>;
 
 /** The settings that say what a warm process keeps, and for how long. */
 const WARM_SETTINGS: readonly SettingName[] = ['core.keepWarm', 'core.sshPersist'];

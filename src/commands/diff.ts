@@ -9,7 +9,7 @@ import type { Repository } from '../app/workspace/repository.js';
 import { Flags, type TextOutput } from '../cli/command.js';
 import { compareSides, NO_STAGING_NOTICE, sideArgs, sideFlags } from '../cli/options/diffSides.js';
 import { changeFlags, HistoryCommand } from '../cli/options/historyCommand.js';
-import { isSelected } from '../cli/options/historyWords.js';
+import { isChangeSelected, isSelected } from '../cli/options/historyWords.js';
 import { renderChanges, totalsText } from '../cli/render/changes.js';
 import { applyView, type ChangeView } from '../cli/render/changeView.js';
 import { PatchGaps } from '../cli/render/gitPatch.js';
@@ -24,6 +24,12 @@ import { EXIT } from '../core/errors.js';
 interface DiffResult {
   readonly files: readonly FileDiffResult[];
   readonly stat?: readonly ChangedLineCounts[];
+}
+
+interface Comparison {
+  readonly changes: readonly FileComparison[];
+  readonly printed: readonly FileComparison[];
+  readonly unmerged: readonly string[];
 }
 
 export default class Diff extends HistoryCommand<typeof Diff, DiffResult | undefined> {
@@ -54,17 +60,13 @@ export default class Diff extends HistoryCommand<typeof Diff, DiffResult | undef
     '{files: [{path, change, from?, fields: [{field, from, to}], attributes, hunks: [{oldStart, oldLines, newStart, newLines, lines}], binary?}], stat?: as in wn log}';
 
   /** The text needs both versions of each file, which the result lacks. */
-  #shown!: {
-    readonly changes: readonly FileComparison[];
-    readonly unmerged: readonly string[];
-    readonly view: ChangeView;
-  };
+  #shown!: { readonly view: ChangeView } & Comparison;
 
   protected async execute(): Promise<Outcome<DiffResult | undefined>> {
     const { flags } = this;
     const view = await this.changeView(true);
     const { changes, printed, unmerged } = await this.compare(await this.flushedRepository(), view);
-    this.#shown = { changes: printed, unmerged, view };
+    this.#shown = { changes, printed, unmerged, view };
     const isSilent = flags['exit-code'] && this.context.quiet && !this.context.json;
     const result = isSilent
       ? undefined
@@ -78,20 +80,11 @@ export default class Diff extends HistoryCommand<typeof Diff, DiffResult | undef
     return new ResultWithExitCode(result, EXIT.failed, message);
   }
 
-  private async compare(
-    repository: Repository,
-    view: ChangeView,
-  ): Promise<
-    Record<'changes' | 'printed', readonly FileComparison[]> & {
-      readonly unmerged: readonly string[];
-    }
-  > {
+  private async compare(repository: Repository, view: ChangeView): Promise<Comparison> {
     const line = { ...this.flags, argv: this.argv, words: this.args.path ?? [] };
     const { before, after, found, selection } = await compareSides(this.context, repository, line);
     const pick = (changes: readonly FileComparison[]): readonly FileComparison[] => {
-      const wanted = changes.filter(({ diff: { path, from: former = path } }) =>
-        [path, former].some((each) => isSelected(selection, each)),
-      );
+      const wanted = changes.filter(({ diff }) => isChangeSelected(selection, diff));
       return [...applyView(this.flags.reverse ? wanted.map(swapped) : wanted, view)];
     };
     // A person, and a script that reads the JSON, get one entry for a moved folder.
@@ -125,7 +118,7 @@ export default class Diff extends HistoryCommand<typeof Diff, DiffResult | undef
   }
 
   protected render(_result: DiffResult, out: TextOutput): void {
-    const { changes, unmerged, view } = this.#shown;
+    const { printed: changes, unmerged, view } = this.#shown;
     const listed = new Set(changes.map(({ diff }) => diff.path));
     for (const path of unmerged.filter((each) => !listed.has(each))) {
       if (view.endsWithNull) out.raw(`${path}\0`);

@@ -5,7 +5,7 @@ import { withFilesOfMovedFolders } from '../app/history/diffFiles.js';
 import { fetchBlobsOrThrow } from '../app/remotes/oldVersions.js';
 import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { compareSides, NO_STAGING_NOTICE, sideArgs, sideFlags } from '../cli/options/diffSides.js';
-import { isSelected } from '../cli/options/historyWords.js';
+import { isChangeSelected } from '../cli/options/historyWords.js';
 import { styleFor } from '../cli/output.js';
 
 interface DiffToolResult {
@@ -56,15 +56,11 @@ export default class DiffTool extends WnCommand<typeof DiffTool, DiffToolResult>
     const repository = await this.flushedRepository();
     const choice = { name: flags.tool, command: flags.extcmd, prefersGui: flags.gui };
     const tool = GitTool.find(context, repository.location.root, { mode: 'diff', ...choice });
-    const words = this.args.path ?? [];
-    const { before, after, found, selection } = await compareSides(context, repository, {
-      argv,
-      words,
-      ...flags,
-    });
+    const line = { ...flags, argv, words: this.args.path ?? [] };
+    const { before, after, found, selection } = await compareSides(context, repository, line);
     const changes = withFilesOfMovedFolders(before, found).filter(
-      ({ diff: { path, from = path }, before, after }) =>
-        [path, from].some((each) => isSelected(selection, each)) &&
+      ({ diff, before, after }) =>
+        isChangeSelected(selection, diff) &&
         [before, after].every((side) => side?.type !== 'folder'),
     );
     if (flags.cached) await this.notice(NO_STAGING_NOTICE);

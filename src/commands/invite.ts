@@ -14,7 +14,6 @@ import {
   issueTicket,
   revokeTicketIfPrintFails,
   DEFAULT_TICKET_LIFETIME_MS,
-  type IssuedTicket,
 } from '../app/rights/tickets.js';
 import { ENDS_EARLY_SHAPE, grantEndText, type GrantEnd } from '../app/results/grantEnd.js';
 import type { Repository } from '../app/workspace/repository.js';
@@ -88,8 +87,7 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult | Invi
     const user = hasTerms ? null : await askWhoseDevice(context, repository.replica);
     if (user === 'other') await this.notice(OTHER_PERSON_NOTE);
     if (user !== 'own') return this.makeTicket(repository);
-    const given = { ...flags, key: undefined, 'valid-for': undefined };
-    const options = { ...invitationOptionsOf(context, given), timeoutMs: STRONG_TIMEOUT_MS };
+    const options = invitationOptionsOf(context, { ...flags, timeout: STRONG_TIMEOUT_MS });
     const invited = await inviteDevice(context, repository, undefined, options);
     await this.notices([...invited.warnings, ...invitationLines(invited)]);
     return invited;
@@ -117,11 +115,18 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult | Invi
     const advice = via === undefined ? adviceOnAddresses(repository, issued.addresses) : [];
     const warnings = [...issued.warnings, ...advice, ...pushed.warnings, ...undeclared];
     await this.notices(warnings);
-    if (styleFor(this.context).isPlain && !this.context.json && !this.context.quiet)
-      return resultOf(issued, file, warnings);
+    const isOnScreen = styleFor(this.context).isPlain && !this.context.json && !this.context.quiet;
     // Scripts read the ticket from standard output.
-    if (file === null) await this.notice(grantEndText(TICKET, issued));
-    return resultOf(issued, file, warnings);
+    if (file === null && !isOnScreen) await this.notice(grantEndText(TICKET, issued));
+    return {
+      ticket: file === null ? issued.ticket : null,
+      cap: showId(issued.cap),
+      addresses: issued.addresses,
+      file,
+      expires: issued.expires,
+      ...(issued.endsEarly && { endsEarly: issued.endsEarly }),
+      warnings,
+    };
   }
 
   protected render(result: InviteResult | InvitationResult, out: TextOutput): void {
@@ -148,27 +153,8 @@ export default class Invite extends WnCommand<typeof Invite, InviteResult | Invi
     if (endsEarly) out.prose(grantEndText('That right', result, style.exactTime));
     if (ticket !== null) out.line(ticket);
     if (file === null)
-      out.nextStep('On the other device, run this and paste it', elsewhere(wn('join')));
-    else
-      out.nextStep(
-        'Copy it to the other device, and run there',
-        elsewhere(wn('join', [basename(file)])),
-      );
+      return out.nextStep('On the other device, run this and paste it', elsewhere(wn('join')));
+    const join = elsewhere(wn('join', [basename(file)]));
+    out.nextStep('Copy it to the other device, and run there', join);
   }
-}
-
-function resultOf(
-  issued: IssuedTicket,
-  file: string | null,
-  warnings: readonly UserText[],
-): InviteResult {
-  return {
-    ticket: file === null ? issued.ticket : null,
-    cap: showId(issued.cap),
-    addresses: issued.addresses,
-    file,
-    expires: issued.expires,
-    ...(issued.endsEarly && { endsEarly: issued.endsEarly }),
-    warnings,
-  };
 }

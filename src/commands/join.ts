@@ -13,18 +13,16 @@ import { readJoinArgument } from '../cli/options/joinArgument.js';
 import { meetingFlags } from '../cli/options/meetingFlags.js';
 import type { PairingWords } from '../sync/pairing/words.js';
 import type { JoinResult, MembershipRenewalResult, RightSummary } from '../app/copies/renewal.js';
-import { renderNotices } from '../cli/render/notices.js';
 import { termsText } from '../cli/render/members.js';
-import { renderAdoptedFiles } from '../cli/render/adoptedFiles.js';
 import { grantEndText } from '../app/results/grantEnd.js';
 import { GAPS_SHAPE } from '../app/remotes/gaps.js';
 import { REFUSED_COMMITS_SHAPE } from '../app/results/refusedCommits.js';
 import type { GivenSettings } from '../app/copies/newCopySettings.js';
 import { newCopyFlags, newCopySetup, serveCommandFlag } from '../cli/options/newCopy.js';
 import { LITERAL_TICKET_WARNING } from '../app/rights/tickets.js';
-import { renderJoinedScreen, withFileCount } from '../cli/render/newCopyScreen.js';
+import { renderJoinedScreen, renderRemarks, withFileCount } from '../cli/render/newCopyScreen.js';
 import { roleInProse } from '../cli/render/memberWords.js';
-import { say } from '../core/phrase.js';
+import { say, type UserText } from '../core/phrase.js';
 import { commandName } from '../core/hints/commandName.js';
 
 /** `up` is present if the new copy syncs in the background. */
@@ -137,26 +135,10 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     settings: GivenSettings,
   ): Promise<JoinedByWords> {
     const { context, flags } = this;
-    if (flags.fresh) {
-      throw new WnError(
-        'usage',
-        `--fresh is for a ticket, not for the four words of ${commandName('pair')}`,
-        {
-          safe: 'nothing was changed',
-          hint: say`get an invitation on the other device: ${elsewhere(wn('member invite'))}`,
-        },
-      );
-    }
-    if (flags.as !== undefined) {
-      throw new WnError(
-        'usage',
-        `--as is for a ticket, not for the four words of ${commandName('pair')}`,
-        {
-          safe: 'nothing was changed',
-          hint: say`join without it, then run ${wn('device rename', ['NAME'])}`,
-        },
-      );
-    }
+    const getInvitation = say`get an invitation on the other device: ${elsewhere(wn('member invite'))}`;
+    if (flags.fresh) throw onlyForTicket('--fresh', getInvitation);
+    if (flags.as !== undefined)
+      throw onlyForTicket('--as', say`join without it, then run ${wn('device rename', ['NAME'])}`);
     const relays = [flags.relay, flags.via].filter((relay) => relay !== undefined);
     const ways = await chooseMeetingWays(context, null, { relays, lan: !flags['no-lan'] });
     const joined = await joinByWords(context, words, { dir, ways, settings });
@@ -171,7 +153,7 @@ export default class Join extends WnCommand<typeof Join, Joined> {
   protected render(result: Joined, out: TextOutput): void {
     if (out.style.isPlain && !('renewed' in result) && !('inviter' in result))
       return renderJoinedScreen(result, out);
-    const { path, commits, name, folder, unwritten = [], note, member } = result;
+    const { path, commits, name, member } = result;
     if ('renewed' in result) {
       const what = result.renewed ? 'renewed' : 'the earlier right stays valid for';
       const unless = result.renewed ? '' : ' (unless somebody has ended it: that comes with it)';
@@ -186,10 +168,13 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     const { expires = null } = result;
     if (expires !== null && member === undefined && !('renewed' in result))
       out.prose(grantEndText('this device’s right', { expires }, endTimeIn(out)));
-    if (folder !== undefined) renderAdoptedFiles(folder, out);
-    renderNotices({ unwritten }, out);
-    if (note !== undefined) out.prose(note);
+    renderRemarks(result, out);
   }
+}
+
+function onlyForTicket(flag: string, hint: UserText): WnError {
+  const message = `${flag} is for a ticket, not for the four words of ${commandName('pair')}`;
+  return new WnError('usage', message, { safe: 'nothing was changed', hint });
 }
 
 function renderPaired({ name, inviter, files, path, up }: JoinedByWords, out: TextOutput): void {

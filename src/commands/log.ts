@@ -232,12 +232,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     const { context, argv, flags } = this;
     const wasPath = (path: string): boolean => wasEverPath(replica, path);
     const words = this.args.path ?? [];
-    const { revisions, paths } = await sortHistoryWords(
-      context,
-      repository,
-      { argv, words },
-      wasPath,
-    );
+    const { revisions, paths } = await sortHistoryWords(context, repository, argv, words, wasPath);
     const resolved = async (text: string | undefined): Promise<Moment[]> =>
       text === undefined ? [] : [await revisionArgument(context, replica, text)];
     // Git's --after takes a time, and ours a cursor.
@@ -339,8 +334,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     if (!this.hasRemarks) return;
     if (isEmpty) out.line('no commits');
     if (out.style.isPlain) this.renderLeftOut(log.next, out);
-    else if (log.next !== null)
-      out.line(out.style.dim(`older commits: --after ${log.next}, or -n 0 for all`));
+    else if (log.next !== null) out.footnote(`older commits: --after ${log.next}, or -n 0 for all`);
   }
 
   private renderHeading(item: LogItem, isLong: boolean, out: TextOutput): void {
@@ -381,15 +375,13 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
 
   /** Says nothing if the user has asked for a number of commits. */
   private renderLeftOut(next: string | null, out: TextOutput): void {
-    const { dim } = out.style;
     if ((this.flags['max-count'] ?? this.flags.limit ?? 0) > 0) return;
-    if (next !== null) out.line(dim('There are older commits. For all, add -n 0'));
+    if (next !== null) out.footnote('There are older commits. For all, add -n 0');
     const { rights, tag } = this.#hidden;
     const what =
       tag === 0 ? 'devices and rights' : rights === 0 ? 'tags' : 'devices, rights and tags';
     const hidden = countWithNoun(rights + tag, `change of ${what} is`, `changes of ${what} are`);
-    if (rights + tag > 0)
-      out.line(dim(out.printed(say`${hidden} hidden: ${wn('log', { all: true })}`)));
+    if (rights + tag > 0) out.footnote(say`${hidden} hidden: ${wn('log', { all: true })}`);
   }
 }
 

@@ -10,8 +10,7 @@ import { warnEvenIfQuiet } from '../app/workspace/context.js';
 import { timeoutFlag } from '../cli/options/groupFlags.js';
 import { ConsensusClient } from '../app/group/client.js';
 import { receiptOf } from '../app/strong/makeReceipt.js';
-import type { RunnerAccess, RunnerRead } from '../app/runner/access.js';
-import { hasCode } from '../core/errors.js';
+import { nullOn } from '../core/errors.js';
 import type { NodeId } from '../core/model/ids.js';
 import { isIdPrefix, nodeByPrefix } from '../repo/history/api.js';
 import { stateAtMoment, type FoldedState } from '../repo/past/api.js';
@@ -26,7 +25,7 @@ import { commitPrinter, type CommitPrinter } from '../cli/render/commitFormat.js
 import { PatchGaps } from '../cli/render/gitPatch.js';
 import { changeFlags, formatFlags, HistoryCommand } from '../cli/options/historyCommand.js';
 import {
-  isSelected,
+  isChangeSelected,
   readRevisionWord,
   selectPaths,
   sortHistoryWords,
@@ -145,10 +144,10 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     if (more.length > 0) return this.showPathsOfCommit(repository, what ?? '', more);
     if (this.flags.raw) return this.writeFile(folded, node);
     if (node !== null && this.flags.receipt) return this.withReceipt(repository, node, schema);
-    const last = node !== null && (await this.lastCommitIfMeant(repository));
-    if (last) return this.showCommit(repository, last.commit, last.paths);
-    if (node !== null) return worknodeResult(replica, folded, node, schema);
-    return this.showOther(repository, folded, what ?? '');
+    if (node === null) return this.showOther(repository, folded, what ?? '');
+    return (
+      (await this.lastCommitIfMeant(repository)) ?? worknodeResult(replica, folded, node, schema)
+    );
   }
 
   /** Shows a tag, a commit, or a worknode that has no such path. */
@@ -191,7 +190,8 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
       const how = { strong: flags.strong || token !== undefined, timeoutMs: flags.timeout };
       // As in a copy, a file whose name has a colon comes first.
       const isVersion =
-        rev !== undefined && !(await hasPath(access, { ...how, path: what, at: null }));
+        rev !== undefined &&
+        (await access.show({ ...how, path: what, at: null }).catch(nullOn('not_found'))) === null;
       const read = isVersion
         ? { ...how, path, at: rev || 'HEAD' }
         : { ...how, path: pathFromTop(what), at: flags.at ?? null };
@@ -226,10 +226,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
   }
 
   /** Git shows the last commit if the line names none. Scripts rely on getting the workspace or the file. */
-  private async lastCommitIfMeant(repository: Repository): Promise<{
-    readonly commit: TimelineCommit;
-    readonly paths: PathSelection | undefined;
-  } | null> {
+  private async lastCommitIfMeant(repository: Repository): Promise<ShownCommit | null> {
     const { json, stdout } = this.context;
     const { what } = this;
     const isBare = what === undefined && !json && !this.flags.strong;
@@ -242,7 +239,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     await repository.flush();
     const paths = what === undefined ? undefined : [repository.printedPath(what)];
     const [commit = null] = listedCommits(repository.replica, { path: paths });
-    return commit && { commit, paths };
+    return commit && this.showCommit(repository, commit, paths);
   }
 
   /** Reads Git's `REV:PATH`, unless a file or a task has that name. */
@@ -299,12 +296,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     const { context, argv } = this;
     const commit = await this.commitNamed(repository, what);
     const wasPath = (path: string): boolean => wasEverPath(repository.replica, path);
-    const { revisions, paths } = await sortHistoryWords(
-      context,
-      repository,
-      { argv, words },
-      wasPath,
-    );
+    const { revisions, paths } = await sortHistoryWords(context, repository, argv, words, wasPath);
     if (commit !== null && revisions.length === 0 && !this.flags.raw)
       return this.showCommit(repository, commit, selectPaths(repository, paths, wasPath));
     throw tooManyWords(this.args.what ?? []);
@@ -337,10 +329,8 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
       countsLines: view.list !== null,
       showsLines: view.patch,
       *pick(changes) {
-        for (const change of applyView(changes, view)) {
-          const { path: to, from = to } = change.diff;
-          if (isSelected(paths, to) || isSelected(paths, from)) yield change;
-        }
+        for (const change of applyView(changes, view))
+          if (isChangeSelected(paths, change.diff)) yield change;
       },
       shows: { time: when, path },
     };
@@ -408,13 +398,10 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     const found = await readRevisionWord(this.context, repository, word);
     if (found instanceof WnError) throw found;
     if (found?.from === undefined) return found?.to ?? null;
-    throw new WnError(
-      'usage',
-      say`${word} is a range, and ${commandName('show')} takes one commit`,
-      {
-        hint: say`for the changes of each: ${wn('log', { p: true }, [asTyped(word)])}`,
-      },
-    );
+    const message = say`${word} is a range, and ${commandName('show')} takes one commit`;
+    throw new WnError('usage', message, {
+      hint: say`for the changes of each: ${wn('log', { p: true }, [asTyped(word)])}`,
+    });
   }
 
   private async commitNamed(repository: Repository, word: string): Promise<TimelineCommit | null> {
@@ -437,16 +424,6 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
       renderChanges(result, this.#view, out);
     }
   }
-}
-
-function hasPath(access: RunnerAccess, read: RunnerRead): Promise<boolean> {
-  return access.show(read).then(
-    () => true,
-    (error: unknown) => {
-      if (hasCode(error, 'not_found')) return false;
-      throw error;
-    },
-  );
 }
 
 function tooManyWords(words: readonly string[]): WnError {

@@ -25,6 +25,7 @@ import type { Repository } from '../../app/workspace/repository.js';
 import type { BoardSession } from './session.js';
 import { authorOnBoard } from './cardClaims.js';
 import type { Invitation, DevicesAndInvitations } from './types.js';
+import { namesInProse } from '../../app/results/inWords.js';
 
 /** The rights beyond reading and changing files. */
 const RIGHTS_IN_WORDS: Readonly<Record<string, string>> = {
@@ -81,19 +82,15 @@ function rightInWords({ act, path, fields, valid, why }: RightResult): string {
   const what =
     fields === undefined
       ? 'files'
-      : `only the ${fields.length === 1 ? 'field' : 'fields'} ${listInWords(fields)}`;
+      : `only the ${fields.length === 1 ? 'field' : 'fields'} ${namesInProse(fields, Infinity)}`;
   const parts = [
     ...(has('read') ? ['read everything'] : []),
     ...(verbs.length === 0
       ? []
-      : [`${verbs.length === 3 ? 'change' : listInWords(verbs)} ${what}${where}`]),
+      : [`${verbs.length === 3 ? 'change' : namesInProse(verbs, Infinity)} ${what}${where}`]),
     ...Object.entries(RIGHTS_IN_WORDS).flatMap(([right, words]) => (has(right) ? [words] : [])),
   ];
-  return `Can ${listInWords(parts)}`;
-}
-
-function listInWords(items: readonly string[]): string {
-  return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`;
+  return `Can ${namesInProse(parts, Infinity)}`;
 }
 
 /** Tickets that are valid, and that nobody has joined with yet. */

@@ -408,10 +408,6 @@ export interface JobStepSummary {
   readonly failed: boolean;
 }
 
-export interface AnswerJobRequest {
-  readonly answer: string;
-}
-
 // People
 
 export interface DevicesAndInvitations {

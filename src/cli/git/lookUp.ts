@@ -2,7 +2,7 @@
 import { lstatSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { groupBy } from '../../core/collections.js';
-import { WnError } from '../../core/errors.js';
+import { tryOr, WnError } from '../../core/errors.js';
 import { matchPattern, type Captures } from './pattern.js';
 import { GIT_FLAGS, GIT_SPELLINGS, type RowText } from './spellings.js';
 import { wn, type CommandName } from '../../core/hints/commandLine.js';
@@ -36,8 +36,10 @@ export function answerGitLine(
   words: readonly string[],
   cwd: string,
 ): GitAnswer | null {
+  const exists = (path: string): boolean =>
+    tryOr(null, () => lstatSync(resolve(cwd, path))) !== null;
   for (const { pattern, row } of PATTERNS.get(command) ?? []) {
-    const captures = matchPattern(pattern, { words, exists: (path) => exists(cwd, path) });
+    const captures = matchPattern(pattern, { words, exists });
     if (captures === null) continue;
     if ('runs' in row) return { runs: filledLine(row.runs, captures), differs: row.differs };
     if ('says' in row) return { says: filledText(row.says, captures) };
@@ -46,15 +48,6 @@ export function answerGitLine(
     });
   }
   return null;
-}
-
-function exists(cwd: string, path: string): boolean {
-  try {
-    lstatSync(resolve(cwd, path));
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 function filledLine(template: string, captures: Captures): readonly string[] {

@@ -19,7 +19,7 @@ export interface FlagDescription {
   readonly type: 'boolean' | 'option';
   readonly char?: string | undefined;
   readonly description?: string | undefined;
-  readonly helpGroup?: string | undefined;
+  readonly helpGroup?: 'GLOBAL' | undefined;
   readonly helpValue?: string | undefined;
   readonly options?: readonly string[] | undefined;
   readonly multiple?: boolean | undefined;
@@ -57,7 +57,7 @@ export function describeCommand(command: CommandClass, id: string): CommandDescr
       type: flag.type,
       char: flag.char,
       description: flag.description ?? flag.summary,
-      helpGroup: flag.helpGroup,
+      helpGroup: name in command.baseFlags ? 'GLOBAL' : undefined,
       required: flag.required,
       ...(flag.type === 'boolean'
         ? { allowNo: flag.allowNo }
@@ -74,9 +74,7 @@ export function describeCommand(command: CommandClass, id: string): CommandDescr
     description: command.description,
     args: args.filter((arg) => command.args[arg.name]?.hidden !== true),
     flags,
-    examples: command.examples.map((example) =>
-      typeof example === 'string' ? example : `${example.command}  # ${example.description}`,
-    ),
+    examples: command.examples,
     result: command.result,
     trailing: command.trailing,
     hidden: command.hidden,

@@ -1,6 +1,5 @@
 /** Help as plain text. `wn X --help`, `wn help X` and the manual page show the same parts. */
 import type { ArgDescription, CommandDescription, FlagDescription } from './describe.js';
-import { GLOBAL_FLAGS_HELP_GROUP } from '../flags.js';
 import { GIT_PAGE_INTRO, gitPageSections } from '../git/page.js';
 import { groupByPurpose } from '../purposes.js';
 import { HELP_TOPICS, type HelpTopic } from '../helpTopics.js';
@@ -54,7 +53,7 @@ export function argHelpText(arg: ArgDescription): string {
 }
 
 export function isGlobalFlag(flag: FlagDescription): boolean {
-  return flag.helpGroup === GLOBAL_FLAGS_HELP_GROUP;
+  return flag.helpGroup === 'GLOBAL';
 }
 
 export function commandHelp(command: CommandDescription): string {

@@ -2,9 +2,8 @@
 import { tryOr } from '../../core/errors.js';
 import { splitWords } from '../../core/text/shellWords.js';
 import { SETTINGS } from '../../repo/config/api.js';
-import { GLOBAL_FLAGS_HELP_GROUP } from '../flags.js';
 import type { CommandDescription, FlagDescription } from './describe.js';
-import { TOPIC_SUMMARIES } from './help.js';
+import { isGlobalFlag, TOPIC_SUMMARIES } from './help.js';
 
 export type TabOffer = readonly [word: string, summary?: string | undefined];
 export type NameKind = 'remote' | 'tag' | 'member' | 'device';
@@ -64,9 +63,7 @@ function positionAfter(words: readonly string[], all: readonly CommandDescriptio
   const names: string[] = [];
   let command: CommandDescription | undefined;
   let openFlag: FlagDescription | undefined;
-  let flags: readonly FlagDescription[] = all[0]!.flags.filter(
-    ({ helpGroup }) => helpGroup === GLOBAL_FLAGS_HELP_GROUP,
-  );
+  let flags: readonly FlagDescription[] = all[0]!.flags.filter(isGlobalFlag);
   let directory = '.';
   for (const word of words.flatMap(splitAttachedValue)) {
     if (openFlag !== undefined) {

@@ -82,16 +82,21 @@ export async function compareSides(
 async function sidesAndPaths(
   context: CommandContext,
   repository: Repository,
-  line: DiffLine,
+  { argv, words, ...line }: DiffLine,
 ): Promise<Sides & Omit<HistoryWords, 'revisions'>> {
   if (line.from !== undefined || line.to !== undefined) {
     const resolve = async (text: string | undefined): Promise<Moment | undefined> =>
       text === undefined ? undefined : revisionArgument(context, repository.replica, text);
     // A path of another revision may not exist now, so nothing checks it.
     const [from, to] = [await resolve(line.from), await resolve(line.to)];
-    return { from, to, paths: line.words, guessedPaths: [] };
+    return { from, to, paths: words, guessedPaths: [] };
   }
-  const { revisions, paths, guessedPaths } = await sortHistoryWords(context, repository, line);
+  const { revisions, paths, guessedPaths } = await sortHistoryWords(
+    context,
+    repository,
+    argv,
+    words,
+  );
   const [from, to, third] = revisions.flatMap((word) => [word.from ?? [], word.to ?? []].flat());
   if (third !== undefined) {
     throw new WnError('usage', `${commandName('diff')} compares at most two revisions`, {

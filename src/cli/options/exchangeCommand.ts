@@ -1,5 +1,4 @@
 /** The arguments and flags of push, pull and sync. `synchronise` does the work. */
-import type { InferredFlags } from '@oclif/core/interfaces';
 import { wn } from '../../core/hints/commandLine.js';
 import type { SyncMode } from '../../sync/session/frames.js';
 import { Args, Flags, WnCommand, type Outcome, type TextOutput } from '../command.js';
@@ -67,40 +66,6 @@ export const exchangeFlags = {
   ...gitFlagsOfBoth,
 };
 
-export function syncOptionsFromFlags(
-  { stdout, json, quiet }: CommandContext,
-  mode: SyncMode,
-  remotes: readonly string[] | undefined,
-  {
-    message,
-    commit,
-    token,
-    all,
-    lan,
-    retry,
-    tolerate,
-    ...flags
-  }: InferredFlags<typeof exchangeFlags>,
-): SynchroniseOptions {
-  const named = remotes ?? [];
-  const allowsMassChange = flags['allow-mass-change'];
-  return {
-    mode,
-    remotes: all || (named.length === 0 && !lan) ? null : named,
-    lan,
-    commit:
-      commit || message !== undefined
-        ? { message: message ?? null, token, allowsMassChange }
-        : null,
-    failOnConflict: flags['fail-on-conflict'],
-    failOnUndelivered: flags['fail-on-undelivered'],
-    reportsConflicts: true,
-    namesFiles: stdout.isTty && !json && !quiet,
-    retryMs: retry,
-    tolerateMs: tolerate,
-  };
-}
-
 const DRY_RUN_SHAPE = `with --dry-run {dryRun, remotes: [{name, ok, error?}], incoming and outgoing: [{device, deviceName, member?, files: [{path, change, from?, added, removed, fields, binary?}], diffs?: as files in ${commandName('diff')}}], historyOnly: [{path, deleted, diffs?}], uncommitted, commits, combined, conflicted}`;
 
 export type ExchangeReport = SyncResult | DryRunResult;
@@ -119,16 +84,33 @@ export abstract class ExchangeCommand<More = never> extends WnCommand<
   protected abstract readonly mode: Exclude<SyncMode, 'follow'>;
 
   protected async execute(): Promise<Outcome<ExchangeReport | More> | void> {
-    const { context, mode, args, flags } = this;
+    const { context, flags } = this;
     if (this.has('v')) this.context = { ...context, verbose: true };
-    const typed = syncOptionsFromFlags(context, mode, args.remote, flags);
-    const options = await withoutBranchNames(context, typed);
+    const options = await withoutBranchNames(context, this.typedOptions());
     if (this.has('force')) await this.notice(FORCE_NOTICE);
     if (this.has('ff-only')) await requireFastForward(context, options);
     if (!flags['dry-run']) return this.exchange(options);
     // The list is data that the user asked for.
     this.context = { ...this.context, quiet: false };
     return dryRun(context, options, flags.patch ? diffForm(context) : undefined);
+  }
+
+  private typedOptions(): SynchroniseOptions {
+    const { context, mode, flags } = this;
+    const { message = null, token, all, lan, 'allow-mass-change': allowsMassChange } = flags;
+    const named = this.args.remote ?? [];
+    return {
+      mode,
+      remotes: all || (named.length === 0 && !lan) ? null : named,
+      lan,
+      commit: flags.commit || message !== null ? { message, token, allowsMassChange } : null,
+      failOnConflict: flags['fail-on-conflict'],
+      failOnUndelivered: flags['fail-on-undelivered'],
+      reportsConflicts: true,
+      namesFiles: context.stdout.isTty && !context.json && !context.quiet,
+      retryMs: flags.retry,
+      tolerateMs: flags.tolerate,
+    };
   }
 
   protected exchange(options: SynchroniseOptions): Promise<Outcome<SyncResult> | void> {

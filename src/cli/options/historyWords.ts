@@ -9,6 +9,7 @@ import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { CommandContext } from '../context.js';
 import { revisionArgument } from './revisionArgument.js';
 import { storedPath } from '../../tree/paths/typedPath.js';
+import type { FileDiff } from '../../tree/history/compare.js';
 
 /** `REV` has only `to`, `^REV` only `from`, and a range both. */
 export type RevisionWord = Partial<RevisionRange>;
@@ -33,7 +34,8 @@ const [EXCLUDED, FROM_TOP] = [/^:(?:[!^]|\(exclude\))/, /^:(?:\/|\(top\))/];
 export async function sortHistoryWords(
   context: CommandContext,
   repository: Repository,
-  { argv, words }: { readonly argv: readonly string[]; readonly words: readonly string[] },
+  argv: readonly string[],
+  words: readonly string[],
   wasPath: (path: string) => boolean = () => false,
 ): Promise<HistoryWords> {
   const dashes = argv.indexOf('--');
@@ -113,4 +115,9 @@ export function selectPaths(
 
 export function isSelected(selection: PathSelection | undefined, path: string): boolean {
   return typeof selection === 'function' ? selection(path) : matchesPathFilter(path, selection);
+}
+
+/** A moved file is selected by either of its paths. */
+export function isChangeSelected(selection: PathSelection | undefined, diff: FileDiff): boolean {
+  return isSelected(selection, diff.path) || isSelected(selection, diff.from ?? diff.path);
 }

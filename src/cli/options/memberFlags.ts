@@ -1,7 +1,6 @@
 /** Flags that several commands below `wn member` share. */
 import type { InferredFlags } from '@oclif/core/interfaces';
 import type { DecisionOptions } from '../../app/members/decide.js';
-import type { RosterEndingOptions } from '../../app/members/endings.js';
 import type { InvitationOptions } from '../../app/members/invitations.js';
 import type { TermsOptions } from '../../app/members/terms.js';
 import type { Repository } from '../../app/workspace/repository.js';
@@ -9,7 +8,6 @@ import { MEMBER_ROLES } from '../../caps/enrolment.js';
 import type { CommandContext } from '../context.js';
 import { Args, Flags } from '../flags.js';
 import { timeoutFlag } from './groupFlags.js';
-import type { revokeFlags } from './revokeCommand.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
 import { commandName } from '../../core/hints/commandName.js';
 
@@ -31,17 +29,12 @@ export const decisionFlags = {
   timeout: timeoutFlag,
 };
 
-export function decisionOptionsOf(
-  flags: InferredFlags<typeof decisionFlags> & { readonly 'dry-run'?: boolean },
-): DecisionOptions {
+export function decisionOptionsOf(flags: {
+  timeout: number;
+  'recovery-key'?: string | undefined;
+  'dry-run'?: boolean;
+}): DecisionOptions {
   return { timeoutMs: flags.timeout, recoveryKey: flags['recovery-key'], dryRun: flags['dry-run'] };
-}
-
-export function removalOptionsOf(
-  flags: InferredFlags<typeof revokeFlags>,
-): Omit<RosterEndingOptions, 'timeoutMs'> & { readonly withInvited: boolean } {
-  const { since, force, offline, 'with-invited': withInvited } = flags;
-  return { since, force, offline, withInvited };
 }
 
 export const termsFlags = {
@@ -67,11 +60,6 @@ export function termsOptionsOf(
   return { role, act, path: path === undefined ? path : repository.path(path), expiresMs: expires };
 }
 
-export const beginMembersFlag = Flags.boolean({
-  char: 'y',
-  description: 'If there is no list of members yet, begin it without asking.',
-});
-
 export const invitationFlags = {
   key: Flags.string({
     helpValue: 'KEY',
@@ -96,13 +84,20 @@ export const invitationFlags = {
     helpValue: 'FILE',
     description: 'Write the invitation to this file, which only you can read.',
   }),
+  yes: Flags.boolean({
+    char: 'y',
+    description: 'If there is no list of members yet, begin it without asking.',
+  }),
+  ...decisionFlags,
 };
 
 export function invitationOptionsOf(
   { cwd, stdout }: CommandContext,
-  { key, via, out, 'valid-for': validMs }: InferredFlags<typeof invitationFlags>,
-): InvitationOptions {
+  flags: Partial<InferredFlags<typeof invitationFlags>> & { readonly timeout: number },
+): InvitationOptions & DecisionOptions {
+  const { key, via, out, 'valid-for': validMs } = flags;
   // Nobody could use an invitation that can't be printed.
   if (key === undefined && out === undefined) stdout.check?.();
-  return { key, via, validMs, file: out === undefined ? null : resolveTyped(cwd, out) };
+  const file = out === undefined ? null : resolveTyped(cwd, out);
+  return { key, via, validMs, file, ...decisionOptionsOf(flags) };
 }

@@ -33,13 +33,8 @@ export function renderBackground(
   const rest = devices.filter((each) => !listed.includes(each));
   for (const [state, group] of groupBy(rest, groupText))
     out.prose`${countWithNoun(group.length, 'more device')} ${state}: ${firstFew(group.map(nameOf), NAMES_SHOWN)}`;
-  out.line(
-    out.style.dim(
-      out.printed(
-        say`to see one: ${wn('status', { device: 'NAME' })}; to list all: ${wn('status', { all: true })}`,
-      ),
-    ),
-  );
+  const [seeOne, listAll] = [wn('status', { device: 'NAME' }), wn('status', { all: true })];
+  out.footnote(say`to see one: ${seeOne}; to list all: ${listAll}`);
 }
 
 /** Connected devices, those that lag first. Without any, the last ones seen say why. */

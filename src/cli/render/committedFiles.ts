@@ -49,14 +49,12 @@ function summaryOf({ named, unchanged, changed, more, isCut }: CommittedFiles): 
   ].join(', ');
 }
 
-function rowOf(file: ChangedLineCounts, { green, red, path: shown }: Style): readonly OutputCell[] {
+function rowOf(file: ChangedLineCounts, style: Style): readonly OutputCell[] {
   const { path, change, from, added, removed, fields, binary } = file;
-  const start = [
-    `  ${change}`,
-    (from === undefined ? [path] : [from, path]).map(shown).join(' -> '),
-  ];
+  const paths = from === undefined ? [path] : [from, path];
+  const start = [`  ${change}`, paths.map(style.path).join(' -> ')];
   if (binary === true || added + removed + fields.length === 0) return start;
-  return [...start, green(`+${added}`), red(`-${removed}`), fields.join(', ')];
+  return [...start, style.green(`+${added}`), style.red(`-${removed}`), fields.join(', ')];
 }
 
 function isFolder({ path }: ChangedLineCounts): boolean {

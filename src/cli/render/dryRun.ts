@@ -6,7 +6,7 @@ import type { UserText } from '../../core/phrase.js';
 import { wn, asTyped, workspacePath } from '../../core/hints/commandLine.js';
 import type { TextOutput } from '../output.js';
 import { renderFileChange } from './changes.js';
-import { renderFileRows, type FileRow } from './fileRows.js';
+import { renderFileRows } from './fileRows.js';
 import { remoteText } from './sync.js';
 
 /** `withPatch` is the user's command with `-p`. */
@@ -19,17 +19,22 @@ export function renderDryRun(result: DryRunResult, withPatch: UserText, out: Tex
     if (edited.has(path)) return 'meets your uncommitted edit';
     return combined.has(path) ? 'would combine changes of both sides' : undefined;
   };
+  const renderFiles = ({ files, changes }: ChangesOfAuthor, isIncoming: boolean): void => {
+    const rows = files.map((counts) => {
+      const { path } = counts;
+      const details = isIncoming && { conflict: conflicts.get(path), remark: remarkOn(path) };
+      return { path, counts, ...details };
+    });
+    renderFileRows(rows, out);
+    renderPatch(changes ?? [], out);
+  };
   for (const author of incoming) {
     out.prose`Would receive from ${authorText(author)}:`;
-    renderChanges(
-      author,
-      (path) => ({ conflict: conflicts.get(path), remark: remarkOn(path) }),
-      out,
-    );
+    renderFiles(author, true);
   }
   for (const author of outgoing) {
     out.prose`Would send, by ${authorText(author)}:`;
-    renderChanges(author, () => ({}), out);
+    renderFiles(author, false);
   }
   if (historyOnly.length > 0) renderHistoryOnly(historyOnly, out);
   if (commits && uncommitted.length > 0) {
@@ -58,12 +63,8 @@ function renderPurgeSteps(historyOnly: readonly HistoryOnlyFile[], out: TextOutp
   for (const deleted of new Set(historyOnly.map((file) => file.deleted))) {
     const files = historyOnly.filter((file) => file.deleted === deleted);
     const path = files.length > 1 ? asTyped('PATH') : workspacePath(files[0]!.path);
-    if (deleted) out.nextStep('To erase a deleted file first', wn('purge', [path]));
-    else
-      out.nextStep(
-        'To erase all earlier versions of a file first',
-        wn('purge', [path], { keep: true }),
-      );
+    const what = deleted ? 'a deleted file' : 'all earlier versions of a file';
+    out.nextStep(`To erase ${what} first`, wn('purge', [path], { keep: !deleted }));
   }
   if (historyOnly.length > 1)
     out.prose('A purge ends with a sync, which sends the files that you haven’t erased yet.');
@@ -77,21 +78,7 @@ function renderHistoryOnly(files: readonly HistoryOnlyFile[], out: TextOutput): 
       deleted ? 'a file that a later commit deleted' : 'content that a later commit removed',
     ]),
   );
-  renderPatch(
-    files.flatMap(({ changes = [] }) => changes),
-    out,
-  );
-}
-
-function renderChanges(
-  { files, changes = [] }: ChangesOfAuthor,
-  detailsOf: (path: string) => Pick<FileRow, 'conflict' | 'remark'>,
-  out: TextOutput,
-): void {
-  renderFileRows(
-    files.map((counts) => ({ path: counts.path, counts, ...detailsOf(counts.path) })),
-    out,
-  );
+  const changes = files.flatMap((file) => file.changes ?? []);
   renderPatch(changes, out);
 }
 

@@ -35,7 +35,7 @@ export function renderMemberRows(
       const ends = state === 'expired' ? 'ended' : 'ends';
       const end = expires === null ? [] : [`${ends} ${whenInProse(expires, out.style)}`];
       const facts = [
-        ...(asAnchor === undefined ? [keysText(member)] : []),
+        ...(asAnchor === undefined ? [keysText(member, 'ticket', 'on ')] : []),
         ...(state === 'removed' ? ['removed'] : end),
       ];
       return [
@@ -47,14 +47,16 @@ export function renderMemberRows(
   );
 }
 
-function keysText({ kind, devices, invitations }: MemberResult): string {
+/** The member's devices and open invitations. `ciNoun` is the word for the latter in a CI system. */
+export function keysText(member: MemberResult, ciNoun: string, beforeDevices = ''): string {
+  const { kind, devices, invitations } = member;
   const names = devices.map((one) => one.name ?? '(no name yet)');
-  const open = countWithNoun(invitations.length, kind === 'ci' ? 'ticket' : 'open invitation');
+  const open = countWithNoun(invitations.length, kind === 'ci' ? ciNoun : 'open invitation');
   const keys = [
-    ...(names.length > 0 ? [`on ${firstFew(names, DEVICES_NAMED_MAX)}`] : []),
+    ...(names.length > 0 ? [beforeDevices + firstFew(names, DEVICES_NAMED_MAX)] : []),
     ...(invitations.length > 0 ? [open] : []),
   ];
-  return keys.join('; ') || (kind === 'ci' ? 'no ticket' : 'no device');
+  return keys.join('; ') || `no ${kind === 'ci' ? ciNoun : 'device'}`;
 }
 
 /** Without the invitation itself. `isNew` is true if the command adds the member. */

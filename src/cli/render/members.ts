@@ -16,7 +16,7 @@ import { say, joinTexts, type UserText } from '../../core/phrase.js';
 import { PLAIN_STYLE, TextOutput, type Style } from '../output.js';
 import type { RemoteNames } from '../../app/remotes/remoteNames.js';
 import { namesInProse } from '../../app/results/inWords.js';
-import { renderMemberRows, type EndedOptions } from './memberScreens.js';
+import { keysText, renderMemberRows, type EndedOptions } from './memberScreens.js';
 import { isMachine, NOTHING_CHANGED, rightInProse, whenInProse } from './memberWords.js';
 import { renderEnding } from './revoked.js';
 import { rightText } from '../../app/results/capabilities.js';
@@ -49,16 +49,8 @@ export function renderMemberTable(
 }
 
 function memberFacts(member: MemberResult, style: Style, hasMore: boolean): readonly string[] {
-  const { kind, devices, invitations } = member;
-  const names = devices.map((one) => one.name ?? '(no name yet)');
-  const open = countWithNoun(invitations.length, kind === 'ci' ? 'secret' : 'open invitation');
-  const keys = [
-    ...(names.length > 0 ? [firstFew(names, DEVICES_NAMED_MAX)] : []),
-    ...(invitations.length > 0 ? [open] : []),
-  ];
-  const none = kind === 'ci' ? 'no secret' : 'no device';
   const role = `${roleText(member)}${hasMore ? ', and more (see below)' : ''}`;
-  return [role, endText(member, style.time), keys.join('; ') || none];
+  return [role, endText(member, style.time), keysText(member, 'secret')];
 }
 
 /** A plain screen shows only roles, so it names the members whose rights aren't those of theirs. */

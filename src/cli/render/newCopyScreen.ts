@@ -75,7 +75,7 @@ export function renderJoinedScreen(result: Counted<JoinResult>, out: TextOutput)
   renderHowToSync(result, out);
 }
 
-function renderRemarks({ folder, unwritten = [], note }: JoinResult, out: TextOutput): void {
+export function renderRemarks({ folder, unwritten = [], note }: JoinResult, out: TextOutput): void {
   if (folder !== undefined) renderAdoptedFiles(folder, out);
   renderNotices({ unwritten }, out);
   if (note !== undefined) out.prose(note);
@@ -83,6 +83,5 @@ function renderRemarks({ folder, unwritten = [], note }: JoinResult, out: TextOu
 
 /** For a folder that had files, `renderAdoptedFiles` names the next step. */
 function renderHowToSync({ folder }: JoinResult, out: TextOutput): void {
-  if (folder !== undefined) return;
-  out.nextStep('To sync it later', wn('sync'));
+  if (folder === undefined) out.nextStep('To sync it later', wn('sync'));
 }

@@ -50,5 +50,5 @@ export function renderNextPageHint(
 ): void {
   if (next === null) return;
   const more = out.style.isPlain ? 'for all, add -n 0' : `more: --after ${next}`;
-  out.line`${out.style.dim(`${shown} of ${total}; ${more}`)}`;
+  out.footnote(`${shown} of ${total}; ${more}`);
 }

@@ -11,6 +11,7 @@ import { renderCommittedFiles } from './committedFiles.js';
 import { renderFileRows, type FileRow } from './fileRows.js';
 import { renderFindingLines } from './findings.js';
 import { remoteText, renderRemoteTrouble, renderSync, renderSyncNotices } from './sync.js';
+import { byPath } from '../../tree/paths/names.js';
 
 const NAMED_MAX = 3;
 
@@ -56,10 +57,7 @@ function renderReceived(result: SyncResult, summary: SyncSummary, out: TextOutpu
   for (const conflict of conflicted) amend(conflict.path, { conflict });
   if (rows.size === 0) return;
   out.prose(from.length > 0 ? `Received from ${namesInProse(from)}:` : 'Received earlier:');
-  renderFileRows(
-    [...rows.values()].sort((a, b) => (a.path < b.path ? -1 : 1)),
-    out,
-  );
+  renderFileRows([...rows.values()].sort(byPath), out);
   const rest = more.filter((path) => !rows.has(path)).length;
   if (rest > 0) out.line`  … and ${isMoreExact ? '' : 'up to '}${rest} more`;
 }

@@ -98,15 +98,11 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
     { remote, voters, founderLeft, storage, ssh }: AddAnchorResult,
     out: TextOutput,
   ): void {
-    if (ssh === true) {
+    if (ssh === true || storage === true) {
       out.line`${out.style.bold(remote)} decides claims, strong commits and jobs`;
-      out.line`every device needs it as a remote; while it is away, only ordinary commits go on`;
-      return;
-    }
-    if (storage === true) {
-      out.line`${out.style.bold(remote)} decides claims, strong commits and jobs`;
-      out.line`every device needs access to it, and earlier versions of wn must be updated`;
-      return;
+      return ssh === true
+        ? out.line`every device needs it as a remote; while it is away, only ordinary commits go on`
+        : out.line`every device needs access to it, and earlier versions of wn must be updated`;
     }
     out.line`${out.style.bold(remote)} votes; voters: ${voters}`;
     if (voters === 1)

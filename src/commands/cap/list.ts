@@ -50,6 +50,6 @@ export default class CapList extends WnCommand<typeof CapList, Page<CapResult>> 
     if (text !== undefined && page.total === 0)
       out.line`no holder matches ${text}; a new one appears after: ${wn('sync')}`;
     else if (text === undefined && page.next !== null && out.style.isTerminal)
-      out.line(out.style.dim(out.printed(say`to find a holder: ${wn('cap list', ['NAME'])}`)));
+      out.footnote(say`to find a holder: ${wn('cap list', ['NAME'])}`);
   }
 }

@@ -73,7 +73,7 @@ export default class DeviceList extends WnCommand<typeof DeviceList, Page<Device
     if (text !== undefined && page.total === 0)
       out.prose`no device matches ${text}; a new one appears after: ${wn('sync')}`;
     else if (text === undefined && hasMore && style.isTerminal)
-      out.line(style.dim(out.printed(say`to find a device: ${wn('device list', ['NAME'])}`)));
+      out.footnote(say`to find a device: ${wn('device list', ['NAME'])}`);
   }
 }
 

@@ -1,11 +1,7 @@
 /** Revokes the rights of a device. */
 import { removeOrRevokeDevice, type RemovalResult } from '../../app/members/remove.js';
 import { Args, type Outcome, type TextOutput } from '../../cli/command.js';
-import {
-  decisionFlags,
-  decisionOptionsOf,
-  removalOptionsOf,
-} from '../../cli/options/memberFlags.js';
+import { decisionFlags, decisionOptionsOf } from '../../cli/options/memberFlags.js';
 import { renderRemoval } from '../../cli/render/members.js';
 import { RevokeCommand, runRevokeCommand, revokeFlags } from '../../cli/options/revokeCommand.js';
 import type { RevokeResult } from '../../app/rights/endRights.js';
@@ -63,7 +59,8 @@ export default class DeviceRevoke extends RevokeCommand<typeof DeviceRevoke> {
     this.#keptMembers = namesOfOwnersAndSelf(replica);
     const what = withSshKeyAsId(this.context, this.args.device);
     const device = pinDevice(replica, what);
-    const options = { ...decisionOptionsOf(this.flags), ...removalOptionsOf(this.flags) };
+    const { since, force, offline, 'with-invited': withInvited } = this.flags;
+    const options = { ...decisionOptionsOf(this.flags), since, force, offline, withInvited };
     return removeOrRevokeDevice(this.context, repository, device, options, (rights) =>
       runRevokeCommand(this.flags, this.context, repository, rights, { what, withTickets: true }),
     );

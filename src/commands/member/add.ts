@@ -5,9 +5,6 @@ import { Args, Flags, type Outcome } from '../../cli/command.js';
 import { offerToBeginMembers } from '../../cli/options/beginMembers.js';
 import { InvitationCommand } from '../../cli/options/invitationCommand.js';
 import {
-  beginMembersFlag,
-  decisionFlags,
-  decisionOptionsOf,
   invitationFlags,
   invitationOptionsOf,
   termsFlags,
@@ -35,8 +32,6 @@ export default class MemberAdd extends InvitationCommand<typeof MemberAdd> {
       description: 'Add a CI system, or servers or workers that share one secret.',
     }),
     ...invitationFlags,
-    yes: beginMembersFlag,
-    ...decisionFlags,
   };
   static override readonly examples = [
     'wn member add ben --out ../ben.invitation',
@@ -52,7 +47,6 @@ export default class MemberAdd extends InvitationCommand<typeof MemberAdd> {
     const options = {
       ...termsOptionsOf(repository, flags),
       ...invitationOptionsOf(context, flags),
-      ...decisionOptionsOf(flags),
       ci: flags.ci,
     };
     const name = checkedMemberName(this.args.name);

@@ -3,13 +3,7 @@ import { inviteDevice, type InvitationResult } from '../../app/members/invitatio
 import { Args, type Outcome } from '../../cli/command.js';
 import { offerToBeginMembers } from '../../cli/options/beginMembers.js';
 import { InvitationCommand } from '../../cli/options/invitationCommand.js';
-import {
-  beginMembersFlag,
-  decisionFlags,
-  decisionOptionsOf,
-  invitationFlags,
-  invitationOptionsOf,
-} from '../../cli/options/memberFlags.js';
+import { invitationFlags, invitationOptionsOf } from '../../cli/options/memberFlags.js';
 
 export default class MemberInvite extends InvitationCommand<typeof MemberInvite> {
   static override readonly summary = 'Add a device of yours, or make a new CI secret';
@@ -24,7 +18,7 @@ export default class MemberInvite extends InvitationCommand<typeof MemberInvite>
   static override readonly args = {
     name: Args.string({ description: 'The member. Default: you.' }),
   };
-  static override readonly flags = { ...invitationFlags, yes: beginMembersFlag, ...decisionFlags };
+  static override readonly flags = invitationFlags;
   static override readonly examples = [
     'wn member invite --out ../laptop.invitation',
     'wn member invite ci --out ../ci.ticket',
@@ -32,7 +26,7 @@ export default class MemberInvite extends InvitationCommand<typeof MemberInvite>
 
   protected async execute(): Promise<Outcome<InvitationResult>> {
     const { context, flags } = this;
-    const options = { ...invitationOptionsOf(context, flags), ...decisionOptionsOf(flags) };
+    const options = invitationOptionsOf(context, flags);
     const repository = await this.repository();
     await offerToBeginMembers(context, repository, { ...options, yes: flags.yes });
     return this.finish(await inviteDevice(context, repository, this.args.name, options));

@@ -9,11 +9,9 @@ import { openRepositoryToHeal } from '../../app/workspace/repository.js';
 import { serveCommandFlag } from '../../cli/options/newCopy.js';
 import { addressText } from '../../cli/render/addresses.js';
 import { wn } from '../../core/hints/commandLine.js';
+import type { Remote } from '../../repo/config/api.js';
 
-interface RemoteAddResult {
-  readonly name: string;
-  readonly url: string;
-}
+type RemoteAddResult = Pick<Remote, 'name' | 'url'>;
 
 export default class RemoteAdd extends WnCommand<typeof RemoteAdd, RemoteAddResult> {
   static override readonly summary = 'Add a remote';

@@ -3,11 +3,9 @@ import { Args, WnCommand, WnError, type TextOutput } from '../../cli/command.js'
 import { openRepositoryToHeal } from '../../app/workspace/repository.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
+import type { Remote } from '../../repo/config/api.js';
 
-interface RemoteUrlResult {
-  readonly name: string;
-  readonly url: string;
-}
+type RemoteUrlResult = Pick<Remote, 'name' | 'url'>;
 
 export default class RemoteGetUrl extends WnCommand<typeof RemoteGetUrl, RemoteUrlResult> {
   static override readonly summary = 'Print the address of a remote';
