@@ -1,5 +1,6 @@
 /** Checks whether this process has a terminal, and so whether a user can be prompted. */
 import { closeSync, fstatSync, openSync, statSync } from 'node:fs';
+import { tryOr } from '../core/errors.js';
 import type { Environment } from '../core/ports.js';
 import { hasFlag } from '../core/text/shellWords.js';
 import { SYSTEM } from './system/current.js';
@@ -34,11 +35,7 @@ export function hasControllingTerminal(): boolean {
 
 /** A descriptor of the controlling terminal, which the caller closes. Null if there is none. */
 export function openTerminalFile(side: 'input' | 'output'): number | null {
-  try {
-    return openSync(SYSTEM.programs.terminalFiles[side], 'r+');
-  } catch {
-    return null;
-  }
+  return tryOr(null, () => openSync(SYSTEM.programs.terminalFiles[side], 'r+'));
 }
 
 /** Identifies the terminal of a process that has one, for `isTerminalOpen`. Null if that is unknown. */

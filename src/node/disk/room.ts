@@ -5,10 +5,11 @@
 import { randomFillSync } from 'node:crypto';
 import * as fs from 'node:fs';
 import type { Room, RoomPort } from '../../core/model/room.js';
-import { FILE_MODE, writeFully } from './durable.js';
+import { writeFully } from './durable.js';
 import { ignoringSystemErrors } from './faults.js';
 import { refusesNewFile } from './probes.js';
 import { SYSTEM } from '../system/current.js';
+import { withOpenFile } from './readFile.js';
 
 const MIB = 1024 * 1024;
 const RESERVE = { share: 1 / 20, bytesMin: 8 * MIB, bytesMax: 256 * MIB, shareMax: 1 / 4 };
@@ -99,12 +100,7 @@ function updateSpareFile(folder: string, sizeFor: (reserveBytes: number) => numb
     fs.rmSync(file, { force: true });
     // Zeros would take no space on a disk that compresses.
     const content = randomFillSync(Buffer.allocUnsafe(bytes));
-    const fd = fs.openSync(file, 'wx', FILE_MODE);
-    try {
-      writeFully(fd, content);
-    } finally {
-      fs.closeSync(fd);
-    }
+    withOpenFile(file, 'wx', (fd) => writeFully(fd, content));
   });
 }
 

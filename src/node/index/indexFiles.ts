@@ -4,6 +4,7 @@
  * The copy is a hard link to the index's file, so it takes no space. Later writes only append to that
  * file and replace its header. So the caller keeps the copy's own header, as the receipt.
  */
+import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { orNull } from '../../core/errors.js';
 import { fsyncData, FsyncError } from '../disk/durable.js';
@@ -12,7 +13,7 @@ import { freeDiskBytes } from '../disk/room.js';
 import { loadNativeCalls } from '../disk/nativeCalls.js';
 import { withOpenFile } from '../disk/readFile.js';
 import type { KeyTest } from './appendOnlyTree.js';
-import { isAsNewAs, newTreeId, withIndexFolder, type IndexFolder } from './indexFolder.js';
+import { isAsNewAs, withIndexFolder, type IndexFolder } from './indexFolder.js';
 import { TreeFile } from './treeFile.js';
 import {
   decodeTreeHeader,
@@ -62,7 +63,7 @@ export async function restoreIndexFile(
       copy(file, folder.replacement);
       fs.truncateSync(folder.replacement, header.end);
       // The copy lacks the newest writes, so no running process may take it for a compaction.
-      const renamed = { ...header, id: newTreeId() };
+      const renamed = { ...header, id: randomUUID() };
       withOpenFile(folder.replacement, 'r+', (fd) => writeTreeHeader(fd, renamed));
       folder.replaceTree();
     }),

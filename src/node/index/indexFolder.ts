@@ -125,7 +125,3 @@ export function withIndexFolder<T>(path: string, work: (folder: IndexFolder) => 
 export function isAsNewAs(header: TreeHeader, counted: WriteCount | null): boolean {
   return counted === null || (counted.id === header.id && counted.writes <= header.writes);
 }
-
-export function newTreeId(): string {
-  return randomUUID();
-}

@@ -2,6 +2,7 @@
  * The disposable index: one `TreeFile` that all processes share. Readers take no lock, and nothing
  * is synced. When a writer has compacted the file, the other processes go on with the new one.
  */
+import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,7 +16,7 @@ import { refuseNetworkDrive } from '../disk/networkDrives.js';
 import { freeDiskBytes } from '../disk/room.js';
 import { loadNativeCalls } from '../disk/nativeCalls.js';
 import { copyOf, type SortedChanges } from './appendOnlyTree.js';
-import { IndexFolder, isAsNewAs, newTreeId, withIndexFolder } from './indexFolder.js';
+import { IndexFolder, isAsNewAs, withIndexFolder } from './indexFolder.js';
 import { TreeFile, writeTreeFile } from './treeFile.js';
 import type { TreeHeader } from './treeHeader.js';
 
@@ -90,7 +91,7 @@ function createIfMissing(folder: IndexFolder): void {
   if (fs.existsSync(folder.file)) return;
   withFileErrors('index', () => {
     folder.removeTree();
-    const count = { id: newTreeId(), writes: 0 };
+    const count = { id: randomUUID(), writes: 0 };
     writeTreeFile(folder.replacement, count);
     folder.replaceTree();
     // Under Wine, the old tree's count outlasts its removal while another process has that file open.

@@ -59,11 +59,8 @@ function restrictedKey(
   { user, host, port }: SshTarget,
   purpose: Omit<RestrictedKey, 'file'>,
 ): RestrictedKey {
-  const name = sha256Hex(utf8(JSON.stringify([user, host, port, purpose.formerOptions]))).slice(
-    0,
-    12,
-  );
-  return { file: join(folder, `${name}.key`), ...purpose };
+  const hash = sha256Hex(utf8(JSON.stringify([user, host, port, purpose.formerOptions])));
+  return { file: join(folder, `${hash.slice(0, 12)}.key`), ...purpose };
 }
 
 /** The files to offer at a host, best first. `fitting` gives the key for this login's purpose. */

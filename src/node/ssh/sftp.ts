@@ -3,7 +3,7 @@
  * the user's own `ssh`, whose configuration `ssh2` doesn't read.
  */
 import { posix } from 'node:path';
-import { rethrowIfBug, WnError, safeAndNext } from '../../core/errors.js';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { RemoteProgram } from './sshProgram.js';
 import type { SystemSshSettings, SshTarget } from './sshArguments.js';
 import { mapConcurrent } from '../../core/pool.js';
@@ -84,10 +84,8 @@ export class SftpError extends WnError {
   ) {
     const isDenied = status === STATUS.denied;
     super(isDenied ? 'denied' : 'unreachable', `${host} refuses by SFTP: ${reason}`, {
-      hint: safeAndNext(
-        'nothing is lost',
-        'may this user read and write the folder there, and has its disk space?',
-      ),
+      safe: 'nothing is lost',
+      hint: 'may this user read and write the folder there, and has its disk space?',
       ...(isFull && { details: { full: 'disk' } }),
     });
   }

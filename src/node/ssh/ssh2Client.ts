@@ -235,23 +235,17 @@ class HostVerifier {
       }
       this.refusal = hostRefused(
         `the host ${name} is not known here; its key is ${keyText}`,
-        safeAndNext(
-          'nothing was exchanged',
-          `if that is its key, add to ~/.ssh/known_hosts: ${knownHostLine(name, key)}`,
-        ),
+        `if that is its key, add to ~/.ssh/known_hosts: ${knownHostLine(name, key)}`,
       );
     } else if (verdict === 'changed') {
       this.refusal = hostRefused(
         `the key of the host ${name} has changed: it is ${keyText} now. Somebody may be intercepting the connection`,
-        safeAndNext(
-          'nothing was exchanged',
-          `if its owner changed it, remove the old one from ~/.ssh/known_hosts`,
-        ),
+        `if its owner changed it, remove the old one from ~/.ssh/known_hosts`,
       );
     } else {
       this.refusal = hostRefused(
         `the key of the host ${name} is revoked: ${keyText}`,
-        safeAndNext('nothing was exchanged', 'ask its owner'),
+        'ask its owner',
       );
     }
     return false;
@@ -315,6 +309,7 @@ function loginFailed(user: string, host: string, error: Error & { level?: string
 
 function hostRefused(message: string, hint: UserText): WnError {
   return new WnError('unreachable', message, {
+    safe: 'nothing was exchanged',
     hint,
     details: { reason: 'host_key', stderr: message },
   });

@@ -2,7 +2,7 @@
  * Classes each failure of the system's `ssh`, once for all commands. `details.reason` tells callers
  * whether a person must act, and `details.brokenLogin` that another attempt may work at once.
  */
-import { WnError, safeAndNext } from '../../core/errors.js';
+import { WnError } from '../../core/errors.js';
 import { shell, wn } from '../../core/hints/commandLine.js';
 import { DEAD_LOGIN_REASON, LOGIN_REFUSED_REASON } from '../../core/retry.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
@@ -60,13 +60,11 @@ export function sshFailedError(
       : '';
   const command = setting === undefined ? '' : `, with the command in ${setting}`;
   return new WnError('unreachable', `ssh can’t reach ${host}${stderrSuffix(stderr)}`, {
+    safe: 'nothing was exchanged',
     hint:
       reason === 'host_key'
         ? hostKeyHint(target, before)
-        : safeAndNext(
-            'nothing was exchanged',
-            say`${unasked}try by hand${command}: ${byHand(target)}`,
-          ),
+        : say`${unasked}try by hand${command}: ${byHand(target)}`,
     details,
   });
 }
@@ -122,12 +120,6 @@ function hostKeyHint(target: SshTarget, why: string): UserText {
     / host key for (\S+) was revoked/.exec(why)?.[1] ??
     target.host;
   return / has changed and you | was revoked and you | revoked by file /.test(why)
-    ? safeAndNext(
-        'nothing was exchanged',
-        say`if the host’s key was changed by its owner, remove the old one: ${shell`ssh-keygen -R ${shellQuoteIfNeeded(known)}`}`,
-      )
-    : safeAndNext(
-        'nothing was exchanged',
-        say`this host is new here: connect once by hand, and compare the fingerprint that it shows: ${byHand(target)}`,
-      );
+    ? say`if the host’s key was changed by its owner, remove the old one: ${shell`ssh-keygen -R ${shellQuoteIfNeeded(known)}`}`
+    : say`this host is new here: connect once by hand, and compare the fingerprint that it shows: ${byHand(target)}`;
 }

@@ -4,7 +4,7 @@ import { WnError } from '../../core/errors.js';
 import { stderrSuffix, StderrTail } from './remoteCommand.js';
 import type { SshTarget, SystemSshSettings } from './sshArguments.js';
 import { cannotRunSshError, SSH_FAILURE_EXIT_CODE, sshFailedError } from './sshFailures.js';
-import { startSshSession } from './sshLogin.js';
+import { startSshSession, type SshSession } from './sshLogin.js';
 import { isUserRefusedBySsh, SshProcess, type SshSpawnOptions } from './sshProcess.js';
 
 /** The streams of a running program, from an `ssh` process or from the built-in client. */
@@ -18,9 +18,10 @@ interface ProgramStreams {
   failure(): WnError | null;
 }
 
-function streamsOf(process: SshProcess, failure: () => WnError | null): ProgramStreams {
+function streamsOf(process: SshProcess, session?: SshSession): ProgramStreams {
   const { child, stderr, ended } = process;
   const exited = ended.then(() => child.exitCode);
+  const failure = (): WnError | null => session?.failure() ?? null;
   return { stdin: child.stdin, stdout: child.stdout, stderr, exited, failure };
 }
 
@@ -78,10 +79,7 @@ export class RemoteProgram {
     const call = { line: remoteLine, flags: isSubsystem ? ['-s'] : [] };
     const session = await startSshSession(command, target, call);
     if (session !== null)
-      return new RemoteProgram(
-        streamsOf(session.process, () => session.failure()),
-        target.host,
-      );
+      return new RemoteProgram(streamsOf(session.process, session), target.host);
     throw new WnError('unreachable', `there is no program ${command.words[0]} here`, {
       safe: 'nothing was exchanged',
       hint: 'install OpenSSH, or name another program in WN_SSH_COMMAND',
@@ -93,10 +91,7 @@ export class RemoteProgram {
     const process = new SshProcess(start);
     const error = await process.started;
     if (error !== null) throw cannotRunSshError(start.words[0] ?? '', error, 'PATH');
-    return new RemoteProgram(
-      streamsOf(process, () => null),
-      name,
-    );
+    return new RemoteProgram(streamsOf(process), name);
   }
 
   write(bytes: Uint8Array): void {

@@ -28,16 +28,12 @@ import { checkStoredName, foldersOf, nameTakenError } from './names.js';
 const FOLDER_MODE = 0o777;
 
 export class FolderStorage implements FileStorage {
-  readonly #root: string;
-
   /** Takes an absolute path. The folder may be missing, as on an unplugged USB drive. */
-  constructor(root: string) {
-    this.#root = root;
-  }
+  constructor(private readonly root: string) {}
 
   list(prefix: string): Promise<readonly StoredFile[]> {
     return this.#inFolder(async () => {
-      const folder = prefix === '' ? this.#root : this.#path(prefix);
+      const folder = prefix === '' ? this.root : this.#path(prefix);
       const files = await this.#below(folder, prefix);
       return files.sort((a, b) => (a.name < b.name ? -1 : 1));
     });
@@ -61,7 +57,7 @@ export class FolderStorage implements FileStorage {
         const write = (): Promise<void> => this.#write(name, bytes, only);
         // Another device may delete the file's folder while that is empty.
         if ((await orNull(write())) !== null) continue;
-        await fs.access(this.#root);
+        await fs.access(this.root);
         await write();
       }
       return new Map();
@@ -82,7 +78,7 @@ export class FolderStorage implements FileStorage {
 
   #path(name: string): string {
     checkStoredName(name);
-    return `${this.#root}/${name}`;
+    return `${this.root}/${name}`;
   }
 
   /**
@@ -91,11 +87,11 @@ export class FolderStorage implements FileStorage {
    */
   async #inFolder<T>(work: () => Promise<T>): Promise<T> {
     try {
-      await fs.access(this.#root);
+      await fs.access(this.root);
       return await work();
     } catch (error) {
-      if (!isMissingFileError(error)) throw toFileError(error, refusingPath(error) ?? this.#root);
-      throw new WnError('unreachable', `there is no folder ${this.#root}`, {
+      if (!isMissingFileError(error)) throw toFileError(error, refusingPath(error) ?? this.root);
+      throw new WnError('unreachable', `there is no folder ${this.root}`, {
         hint: 'plug in or mount its disk, or make the folder',
         cause: error,
       });
@@ -122,8 +118,8 @@ export class FolderStorage implements FileStorage {
     const path = this.#path(name);
     const folder = dirname(path);
     ensureFolderDurably(folder, FOLDER_MODE);
-    const root = await fs.stat(this.#root);
-    for (let at = folder; at.length > this.#root.length; at = dirname(at)) shareLike(root, at);
+    const root = await fs.stat(this.root);
+    for (let at = folder; at.length > this.root.length; at = dirname(at)) shareLike(root, at);
     const temporary = `${folder}/${TEMP_PREFIX}${toHex(nodeRng.bytes(8))}`;
     try {
       await writeAndSync(temporary, bytes);

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { STATUS_CODES } from 'node:http';
 import { utf8 } from '../../core/bytes.js';
 import { slicesOf } from '../../core/collections.js';
-import { WnError, safeAndNext } from '../../core/errors.js';
+import { WnError } from '../../core/errors.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import type {
   ConditionalWrites,
@@ -279,15 +279,10 @@ export class S3Storage implements FileStorage {
     const why = said === '' ? code : `${code} (${said})`;
     if (LOGIN_FAULTS.test(code)) {
       return new WnError('denied', `${host} refuses the AWS credentials for ${bucket}: ${why}`, {
+        safe: 'nothing is lost',
         hint: /Token|KeyId|Signature/.test(code)
-          ? safeAndNext(
-              'nothing is lost',
-              'the keys are wrong or have expired: run aws configure, or log in again',
-            )
-          : safeAndNext(
-              'nothing is lost',
-              'they need s3:ListBucket, GetObject, PutObject and DeleteObject there',
-            ),
+          ? 'the keys are wrong or have expired: run aws configure, or log in again'
+          : 'they need s3:ListBucket, GetObject, PutObject and DeleteObject there',
         details: { host, reason: LOGIN_REFUSED_REASON },
       });
     }

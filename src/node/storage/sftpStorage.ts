@@ -1,8 +1,8 @@
 /** Files in a folder on a host with SFTP, such as a NAS. */
 import { toHex } from '../../core/bytes.js';
-import { WnError, safeAndNext } from '../../core/errors.js';
-import { say } from '../../core/phrase.js';
+import { WnError } from '../../core/errors.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
+import { say } from '../../core/phrase.js';
 import type {
   ConditionalWrites,
   FileStorage,
@@ -11,6 +11,7 @@ import type {
   StoredTags,
 } from '../../core/ports.js';
 import { TEMP_PREFIX } from '../disk/durable.js';
+import { foldersAbove, parentOf } from '../disk/paths.js';
 import { isMissingOnServer, SftpClient, SftpError } from '../ssh/sftp.js';
 import type { SystemSshSettings, SshLocation } from '../ssh/sshArguments.js';
 import { byHand } from '../ssh/sshFailures.js';
@@ -53,10 +54,10 @@ export class SftpStorage implements FileStorage {
   }
 
   async put(files: readonly NamedBytes[], only?: 'new'): Promise<StoredTags> {
-    const paths = files.map(([name]) => this.path(name));
+    for (const [name] of files) checkStoredName(name);
     const sftp = await this.connect();
-    for (const [index, [name, bytes]] of files.entries()) {
-      const write = (): Promise<void> => this.write(sftp, name, paths[index]!, bytes, only);
+    for (const [name, bytes] of files) {
+      const write = (): Promise<void> => this.write(sftp, name, bytes, only);
       await write().catch((error: unknown) => {
         // Another device may have deleted the file's folder, or the temporary file.
         if (!isMissingOnServer(error)) throw error;
@@ -139,15 +140,10 @@ export class SftpStorage implements FileStorage {
       const { host } = this.place;
       const sftpLine = byHand(this.place, 'sftp');
       throw new WnError('unreachable', `${host} has no folder ${this.root}`, {
+        safe: 'nothing was exchanged',
         hint: isShared
-          ? safeAndNext(
-              'nothing was exchanged',
-              `over SFTP the folder is ${shared}, so put that into the address`,
-            )
-          : safeAndNext(
-              'nothing was exchanged',
-              say`mount its disk there, or make the folder: ${sftpLine}, then mkdir`,
-            ),
+          ? `over SFTP the folder is ${shared}, so put that into the address`
+          : say`mount its disk there, or make the folder: ${sftpLine}, then mkdir`,
       });
     })();
     // Forgets a failed connection, so that the next call tries again.
@@ -172,26 +168,24 @@ export class SftpStorage implements FileStorage {
     return (await Promise.all(found)).flat();
   }
 
-  /** Returns the names of the file's folders. */
-  private async makeFoldersFor(sftp: SftpClient, name: string): Promise<readonly string[]> {
-    const folders = name.split('/').slice(0, -1);
-    for (const [index] of folders.entries()) {
-      const folder = `${this.root}/${folders.slice(0, index + 1).join('/')}`;
+  private async makeFoldersFor(sftp: SftpClient, name: string): Promise<void> {
+    for (const above of foldersAbove(name)) {
+      const folder = `${this.root}/${above}`;
       if (!this.made.has(folder)) await sftp.makeFolder(folder);
       this.made.add(folder);
     }
-    return folders;
   }
 
   /** Writes under a temporary name first, and removes what interrupted uploads have left. */
   private async write(
     sftp: SftpClient,
     name: string,
-    path: string,
     bytes: Uint8Array,
     only?: 'new',
   ): Promise<void> {
-    const folder = [this.root, ...(await this.makeFoldersFor(sftp, name))].join('/');
+    const path = this.path(name);
+    await this.makeFoldersFor(sftp, name);
+    const folder = parentOf(path);
     for (const leftover of this.temporaries.get(folder)?.splice(0) ?? [])
       await sftp.remove(leftover);
     // A clone of this device may be writing to the same folder.

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { tryOr } from '../../core/errors.js';
 import { splitWords } from '../../core/text/shellWords.js';
 import { guardCommand, STATE_BY_PS } from './guardScript.js';
-import type { OperatingSystem } from './operatingSystem.js';
+import type { FileRules, OperatingSystem, ProgramRules } from './operatingSystem.js';
 
 /**
  * The pause grows to a minute while the command fails at once. The loop also ends if somebody has
@@ -25,32 +25,48 @@ const MARKUP: Readonly<Record<string, string>> = {
   '>': '&gt;',
 };
 
+/** The answers for a system that offers no way to find out. Linux and macOS replace some. */
+export const BASIC_FILE_RULES = {
+  usersOfGroup: () => null,
+  canSyncDisk: () => false,
+  syncDisk: () => Promise.resolve(false),
+  shareBlocks: () => false,
+  isOpen: () => false,
+  openForWriting: () => [],
+  findsWriters: false,
+  usedPathsBelow: () => [],
+  isWritingDatabase: () => false,
+  renumbersFatFiles: false,
+  inventsInodes: () => false,
+  reportsChanges: () => false,
+  givesCtimeAsBirthTime: () => false,
+  mountPointsBelow: () => null,
+  blockBytes: (_, { bsize }) => bsize,
+} satisfies Partial<FileRules>;
+
+export const BASIC_PROGRAM_RULES = {
+  showsRights: false,
+  needsConsent: false,
+  hasLiveProcess: () => true,
+  isRunning: () => null,
+  groupMembersWith: () => [],
+  isBackgroundJob: () => false,
+  terminalSessionOf: () => null,
+  watchCallers: () => null,
+} satisfies Partial<ProgramRules>;
+
 export const POSIX: OperatingSystem = {
   files: {
+    ...BASIC_FILE_RULES,
     hasModes: true,
-    usersOfGroup: () => null,
     hasDriveLetters: false,
     syncsFolders: true,
-    canSyncDisk: () => false,
-    syncDisk: () => Promise.resolve(false),
-    shareBlocks: () => false,
     replacesOpenFiles: true,
-    isOpen: () => false,
-    openForWriting: () => [],
-    findsWriters: false,
-    usedPathsBelow: () => [],
-    isWritingDatabase: () => false,
     swapsFiles: true,
     truncatesAppendedFiles: true,
-    renumbersFatFiles: false,
-    inventsInodes: () => false,
     watchesTrees: false,
-    reportsChanges: () => false,
-    givesCtimeAsBirthTime: () => false,
     networkFileSystem: () => null,
     keepsModes: () => 'likely',
-    mountPointsBelow: () => null,
-    blockBytes: (_, { bsize }) => bsize,
     errorNames: { 69: 'EDQUOT', 70: 'ESTALE' },
     whyNoSocket: (path) => whyTooLongForSocket(path, 103),
   },
@@ -63,11 +79,10 @@ export const POSIX: OperatingSystem = {
     plugId: () => null,
   },
   programs: {
+    ...BASIC_PROGRAM_RULES,
     hasProcessGroups: true,
     sharesSshLogins: true,
-    showsRights: false,
     pipeFolder: null,
-    needsConsent: false,
     neededVariables: [],
     homeVariable: 'HOME',
     browserCommand: ['xdg-open'],
@@ -88,16 +103,10 @@ export const POSIX: OperatingSystem = {
     launch: (file, args) => ({ file, args }),
     shellVariable: (text) => text,
     signal: (pid, signal) => void process.kill(pid, signal),
-    hasLiveProcess: () => true,
-    isRunning: () => null,
     terminalFiles: { input: '/dev/tty', output: '/dev/tty' },
-    groupMembersWith: () => [],
-    isBackgroundJob: () => false,
-    terminalSessionOf: () => null,
     guardCommand: (pid, file) => guardCommand(STATE_BY_PS, pid, file),
     // bash and zsh set this variable to the program that they start.
     isUnderNohup: () => process.env['_']?.endsWith('/nohup') === true,
-    watchCallers: () => null,
     watchdogCommand: (pid) => ['/bin/sh', '-c', 'read line || kill -KILL "$0"', String(pid)],
   },
 };

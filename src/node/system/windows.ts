@@ -4,6 +4,7 @@ import { win32 } from 'node:path';
 import { splitWords } from '../../core/text/shellWords.js';
 import { askProgram, lastingId, oncePerBoot } from './oncePerBoot.js';
 import type { OperatingSystem } from './operatingSystem.js';
+import { BASIC_FILE_RULES, BASIC_PROGRAM_RULES } from './posix.js';
 import { launchOnWindows, systemProgram } from './windowsCommand.js';
 
 const MACHINE_KEY = String.raw`HKLM\SOFTWARE\Microsoft\Cryptography`;
@@ -22,31 +23,17 @@ const TOAST_SCRIPT = [
 
 export const WINDOWS: OperatingSystem = {
   files: {
+    ...BASIC_FILE_RULES,
     hasModes: false,
-    usersOfGroup: () => null,
     hasDriveLetters: true,
     syncsFolders: false,
-    canSyncDisk: () => false,
-    syncDisk: () => Promise.resolve(false),
-    shareBlocks: () => false,
     replacesOpenFiles: false,
-    isOpen: () => false,
-    openForWriting: () => [],
-    findsWriters: false,
-    usedPathsBelow: () => [],
-    isWritingDatabase: () => false,
     swapsFiles: false,
     truncatesAppendedFiles: false,
-    renumbersFatFiles: false,
-    inventsInodes: () => false,
     watchesTrees: true,
-    reportsChanges: () => false,
-    givesCtimeAsBirthTime: () => false,
     // The real path of a mapped drive is that of its share, too.
     networkFileSystem: (path) => (/^[\\/]{2}(?![?.][\\/])/.test(path) ? 'network share' : null),
     keepsModes: () => 'never',
-    mountPointsBelow: () => null,
-    blockBytes: (_, { bsize }) => bsize,
     errorNames: {},
     whyNoSocket: (path) =>
       /^\\\\[.?]\\pipe\\./i.test(path)
@@ -59,11 +46,10 @@ export const WINDOWS: OperatingSystem = {
     plugId: () => null,
   },
   programs: {
+    ...BASIC_PROGRAM_RULES,
     hasProcessGroups: false,
     sharesSshLogins: false,
-    showsRights: false,
     pipeFolder: '\\\\.\\pipe\\',
-    needsConsent: false,
     neededVariables: ['SystemRoot'],
     homeVariable: 'USERPROFILE',
     browserCommand: ['rundll32', 'url.dll,FileProtocolHandler'],
@@ -79,15 +65,9 @@ export const WINDOWS: OperatingSystem = {
     // cmd.exe reads the value as part of the line, so a single quote would end the quoted text.
     shellVariable: (text) => text.replaceAll('"', '""'),
     signal: endProcessTree,
-    hasLiveProcess: () => true,
-    isRunning: () => null,
     terminalFiles: { input: '\\\\.\\CONIN$', output: '\\\\.\\CONOUT$' },
-    groupMembersWith: () => [],
-    isBackgroundJob: () => false,
-    terminalSessionOf: () => null,
     guardCommand: () => null,
     isUnderNohup: () => false,
-    watchCallers: () => null,
     watchdogCommand: () => null,
   },
 };

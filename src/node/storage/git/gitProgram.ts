@@ -18,7 +18,7 @@ export class GitProgramTransport implements GitTransport {
   constructor(private readonly startService: (service: GitService) => Promise<RemoteProgram>) {}
 
   async advertisement(): Promise<Buffer> {
-    await this.leave();
+    await this.close();
     const [program, branches] = await this.start('git-upload-pack');
     this.listing = program;
     return branches;
@@ -32,7 +32,7 @@ export class GitProgramTransport implements GitTransport {
   }
 
   async push(request: Buffer): Promise<Buffer> {
-    const [[program, branches]] = await Promise.all([this.start('git-receive-pack'), this.leave()]);
+    const [[program, branches]] = await Promise.all([this.start('git-receive-pack'), this.close()]);
     try {
       // Throws for a SHA-256 repository. If it is empty, older servers report its format only here.
       parseAdvertisement(branches);
@@ -45,10 +45,6 @@ export class GitProgramTransport implements GitTransport {
     return program.finish();
   }
 
-  close(): Promise<void> {
-    return this.leave();
-  }
-
   private async start(
     service: GitService,
   ): Promise<readonly [program: RemoteProgram, branches: Buffer]> {
@@ -57,7 +53,7 @@ export class GitProgramTransport implements GitTransport {
   }
 
   /** Ends the waiting `git-upload-pack` process, if any, without fetching. */
-  private async leave(): Promise<void> {
+  async close(): Promise<void> {
     const program = this.listing;
     this.listing = null;
     program?.write(EMPTY_FETCH_REQUEST);
