@@ -9,6 +9,7 @@ import { shortTime } from '../app/results/authorship.js';
 import { localTimeText, relativeTimeText } from '../core/text/localTime.js';
 import { visibleWidth, wrapMessage } from '../core/hints/wrapMessage.js';
 import type { CommandContext } from './context.js';
+import { namesInProse } from '../app/results/inWords.js';
 
 /** Text that is already escaped and coloured. */
 export class StyledText {
@@ -41,6 +42,8 @@ export type Style = Readonly<Record<StyleName, (text: OutputCell) => StyledText>
   /** Shows an ISO time to the second, or as it is. */
   readonly exactTime: (isoTime: string) => string;
 };
+
+const PATHS_NAMED_MAX = 3;
 
 type Paint = (text: string) => string;
 
@@ -121,6 +124,11 @@ export class TextOutput {
   /** The text with its commands as this user must type them. The other methods do that by themselves. */
   printed(text: UserText): string {
     return printText(text, { ...this.invocation, onCommand: (line) => this.#commands.add(line) });
+  }
+
+  /** `a.md, b.md and c.md`, or the first three of more. */
+  pathsInProse(paths: readonly string[]): string {
+    return namesInProse(paths.map(this.style.path), PATHS_NAMED_MAX);
   }
 
   #wrapped(line: string, hanging?: number): string {

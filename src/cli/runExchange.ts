@@ -33,18 +33,14 @@ export async function runExchange(
   const isFailure = options.failOnUndelivered === true && ending.exit === EXIT.conditionNotMet;
   if (options.mode !== 'pull' && !isFailure)
     await warnOfUndelivered(context, remotesToWarnOf(context, result?.remotes ?? []));
+  const mayNameUnsent = options.mode !== 'pull' && !context.quiet && !context.json;
   if (isOnScreen && session instanceof Repository) {
     const shown = await withDiagnosis(context, session, ending);
     if (shown.failure !== undefined)
       throw plainFailure(shown.failure.printedFor(invocationOf(context)), shown.result);
     if (shown.result !== undefined) return shown.result;
-  } else if (
-    session instanceof Repository &&
-    ending.exit !== 0 &&
-    !context.quiet &&
-    !context.json
-  ) {
-    const unsent = options.mode === 'pull' ? null : await unsentWhileOffline(session);
+  } else if (session instanceof Repository && ending.exit !== 0 && mayNameUnsent) {
+    const unsent = await unsentWhileOffline(session);
     if (unsent !== null) await context.stderr.write(messageLine(context.stderr, unsent));
   }
   if (outcome instanceof WnError) throw outcome;

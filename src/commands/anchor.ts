@@ -99,27 +99,17 @@ export default class Anchor extends ServerCommand<typeof Anchor> {
     const isPlain =
       styleFor(this.context).isPlain && !this.context.json && this.flags.get === undefined;
     const logsReady = !(isPlain && this.context.stderr.isTty);
-    await runAnchor(
-      this.context,
-      {
-        root,
-        listen,
-        address,
-        http: http ?? null,
-        dht,
-        logsReady,
-        jobs: new AnchorJobs(),
-        ...withBoard,
-      },
-      (ready) => {
-        if (isPlain) return this.showReady(ready);
-        const next = isWildcardAddress(ready.address) && !dht ? `; ${ANCHOR_ADDRESS_HINT}` : '';
-        const all = [ready.address, ready.dht, ready.http, ready.board].filter(
-          (one) => one !== undefined,
-        );
-        return this.announce({ ...ready }, `listening: ${all.join(', ')}${next}`);
-      },
+    const options = { root, listen, address, http: http ?? null, dht, logsReady, ...withBoard };
+    await runAnchor(this.context, { ...options, jobs: new AnchorJobs() }, (ready) =>
+      isPlain ? this.showReady(ready) : this.announceReady(ready),
     );
+  }
+
+  private announceReady(ready: AnchorReadyResult): Promise<void> {
+    const { address, dht, http, board } = ready;
+    const next = isWildcardAddress(address) && !this.flags.dht ? `; ${ANCHOR_ADDRESS_HINT}` : '';
+    const all = [address, dht, http, board].filter((one) => one !== undefined);
+    return this.announce({ ...ready }, `listening: ${all.join(', ')}${next}`);
   }
 
   private showReady({ address, dht, http, board }: AnchorReadyResult): Promise<void> {

@@ -71,11 +71,8 @@ export default class Audit extends WnCommand<typeof Audit, AuditResult> {
       const asked = hasPeriod ? await auditPeriod(this.context, replica, this.flags) : undefined;
       // A decision may be dated a little ahead of this machine's clock.
       const period = asked && (at ?? until) === undefined ? { ...asked, toMs: Infinity } : asked;
-      return listAuditEvents(
-        replica,
-        { limit: limit ?? LIST_LIMIT_DEFAULT, after, period },
-        holders,
-      );
+      const options = { limit: limit ?? LIST_LIMIT_DEFAULT, after, period };
+      return listAuditEvents(replica, options, holders);
     }
     await repository.flush();
     return listPathWriters(replica, {

@@ -2,7 +2,7 @@
 import { asTyped, wn, workspacePath } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 import { basename } from 'node:path';
-import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
+import { Args, Flags, WnCommand, WnError, type Outcome, type TextOutput } from '../cli/command.js';
 import { releaseClaim, type ClaimResult } from '../app/claims/claims.js';
 import { claimTask } from '../app/claims/wait.js';
 import { leaseFlag, timeoutFlag } from '../cli/options/groupFlags.js';
@@ -13,7 +13,6 @@ import { interruptedError } from '../app/workspace/failure.js';
 import { pathFromTop } from '../app/runnerHost/reading.js';
 import { runUnderRunnersClaim } from '../app/runner/runCommand.js';
 import { FILE_MESSAGES } from '../tree/history/fileMessages.js';
-import type { ResultWithExitCode } from '../app/workspace/outcome.js';
 import { renderFields } from '../cli/render/worknode.js';
 
 type ShownClaim = ClaimResult & Partial<TaskDetails>;
@@ -98,7 +97,7 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
   ];
   static override readonly result = '{path, owner, ownerName, token, until, fields?, body?}';
 
-  protected async execute(): Promise<ShownClaim | ResultWithExitCode<ClaimResult>> {
+  protected async execute(): Promise<Outcome<ShownClaim>> {
     const { next, for: leaseMs, timeout: timeoutMs, wait: waitMs = 0 } = this.flags;
     const words = this.args.path ?? [];
     if (next === undefined ? words.length !== 1 : next === '') {
@@ -135,15 +134,13 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     }
     await this.notice(`${claimed.path} token ${claimed.token}`);
     // Arguments may hold secrets, so they stay out of the history.
-    const {
-      commit,
-      message = FILE_MESSAGES.underClaim(claimed.path, basename(this.trailing[0] ?? '')),
-    } = this.flags;
+    const usual = FILE_MESSAGES.underClaim(claimed.path, basename(this.trailing[0] ?? ''));
+    const { commit, message = usual } = this.flags;
     const held = { ...terms, claimed, sinceMs, killAfterMs: this.flags['kill-after'] };
     return runUnderClaim(group, held, this.trailing, commit ? message : null);
   }
 
-  private claimWithoutCopy(word: string): Promise<ShownClaim | ResultWithExitCode<ClaimResult>> {
+  private claimWithoutCopy(word: string): Promise<Outcome<ShownClaim>> {
     const { context, flags, trailing } = this;
     const { for: leaseMs, timeout: timeoutMs, wait: waitMs = 0 } = flags;
     const options = { leaseMs, timeoutMs, waitMs, warn: this.notice };

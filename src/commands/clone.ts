@@ -102,13 +102,8 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
     const { settings, finish } = newCopySetup(context, this.flags);
     if (as !== undefined) {
       checkIsFolder(dir);
-      const joined = await cloneForAgent(context, address, {
-        ...limits,
-        act: act ?? 'write',
-        as,
-        settings,
-        dir,
-      });
+      const agent = { ...limits, act: act ?? 'write', as, settings, dir };
+      const joined = await cloneForAgent(context, address, agent);
       await this.notice(
         `these limits don’t hold for programs that can read your own keys: ${as} has its own in ${joined.path}`,
       );

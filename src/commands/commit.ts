@@ -108,13 +108,8 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     const isConfirmed = this.flags.force || allowsMassChange;
     const line = { ...this.flags, paths, isConfirmed };
     const message = await prepareCommit(this.context, repository, line);
-    const request = {
-      ...this.flags,
-      paths,
-      message,
-      allowsMassChange,
-      trustsClock: this.flags['trust-clock'],
-    };
+    const trustsClock = this.flags['trust-clock'];
+    const request = { ...this.flags, paths, message, allowsMassChange, trustsClock };
     const outcome = await commitFiles(this.context, repository, request).catch(
       async (error: unknown) => {
         // What the user typed into the editor is nowhere else.

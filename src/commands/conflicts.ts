@@ -150,12 +150,9 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     const { context, repository, path, flags } = request;
     const lost = await readRememberedCommits(repository);
     const committer = committerOf(context, repository, flags);
-    const { committed, resolved, unresolved, decided } = await resolveWithTool(
-      context,
-      repository,
-      committer,
-      { path, toolName: this.flags.tool },
-    );
+    const options = { path, toolName: this.flags.tool };
+    const outcome = await resolveWithTool(context, repository, committer, options);
+    const { committed, resolved, unresolved, decided } = outcome;
     await refreshConflictsFile(repository);
 
     const result = {

@@ -66,13 +66,9 @@ export default class Doctor extends WnCommand<typeof Doctor, DoctorResult> {
   protected render({ findings }: DoctorResult, out: TextOutput): void {
     const { all } = this.flags;
     const { quiet } = this.context;
-    if (out.style.isPlain && !all) renderDoctorScreen(findings, this.#diagnosis, quiet, out);
-    else
-      renderFindingTable(
-        quiet ? findings.filter(({ level }) => level !== 'ok') : findings,
-        out,
-        all,
-      );
+    if (out.style.isPlain && !all) return renderDoctorScreen(findings, this.#diagnosis, quiet, out);
+    const shown = quiet ? findings.filter(({ level }) => level !== 'ok') : findings;
+    renderFindingTable(shown, out, all);
   }
 }
 
@@ -101,11 +97,8 @@ function renderDoctorScreen(
       warnings === 0 ? 'All is well.' : `No problem, but ${countWithNoun(warnings, 'warning')}.`,
     );
   if (diagnosis?.cause === 'away' && diagnosis.repair === null) renderRepairs(bad, diagnosis, out);
-  renderFindingTable(
-    bad.filter((each) => !explains(diagnosis, each)),
-    out,
-    false,
-  );
+  const unexplained = bad.filter((each) => !explains(diagnosis, each));
+  renderFindingTable(unexplained, out, false);
   const passed = new Set(findings.map(({ check }) => check));
   for (const { check } of bad) passed.delete(check);
   // It tells what is kept, which its name among the others wouldn't.

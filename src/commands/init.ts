@@ -147,12 +147,8 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     const status = await work.status();
     if (isNew && !this.flags.tasks) {
       const files = status.changes.map(({ path }) => path);
-      await warnOfGloballyIgnored(
-        this.context,
-        { root: made.location.root, dir: work.dir },
-        files,
-        'before',
-      );
+      const place = { root: made.location.root, dir: work.dir };
+      await warnOfGloballyIgnored(this.context, place, files, 'before');
     }
     // A workspace that existed may have edits which the user isn't ready to commit.
     const commit = { message: 'set up the tasks', ...(!isNew && { under: [SCHEMA_PATH] }) };
@@ -235,15 +231,14 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     const { cwd, directory } = this.context;
     const isBelowShell =
       resolve(cwd) !== result.path && dir !== undefined && directory === undefined;
+    const commit = wn('commit', { m: 'import' });
 
     if (instructions !== undefined)
       out.prose`Coding agents find their instructions in ${instructions.join(', ')}.`;
     else if (!result.existed)
       out.nextStep(
         'Next',
-        isBelowShell
-          ? shell`cd ${shellQuoteIfNeeded(dir)} && ${elsewhere(wn('commit', { m: 'import' }))}`
-          : wn('commit', { m: 'import' }),
+        isBelowShell ? shell`cd ${shellQuoteIfNeeded(dir)} && ${elsewhere(commit)}` : commit,
       );
   }
 }

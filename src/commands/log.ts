@@ -339,7 +339,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
 
   private renderHeading(item: LogItem, isLong: boolean, out: TextOutput): void {
     if (this.#printer !== null) return out.raw(this.#printer(item, out.style));
-    const rowOf = (shown: LogItem) => logRows([shown], out.style, { showTime: this.#showTime });
+    const rowOf = (shown: LogItem) => logRows([shown], out.style, this.#showTime);
     const [subject = '', ...body] = (isLong ? item.msg?.split('\n') : undefined) ?? [];
     const text = rowOf(item)[0]?.at(-1);
     // A subject that doesn't fit its line goes below it.
@@ -362,7 +362,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
 
   protected render({ items, total, next, graph }: LogResult, out: TextOutput): void {
     const printer = this.#printer;
-    if (printer === null) out.table(logRows(items, out.style, { graph, showTime: this.#showTime }));
+    if (printer === null) out.table(logRows(items, out.style, this.#showTime, graph));
     else
       for (const [at, item] of items.entries())
         out.raw(`${graph?.[at] ?? ''} ${printer(item, out.style)}`);

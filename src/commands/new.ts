@@ -60,32 +60,20 @@ export default class New extends CommitCommand<typeof New> {
     if (this.flags.ticket !== undefined) return this.createWithoutCopy();
     const repository = await this.repository();
     const { path: word } = this.args;
-    const { task, type, set, message } = this.flags;
+    const { task, type = null, set = [], message = null } = this.flags;
     const body = await this.givenBody();
+    const newTask = { title: word, body, priority: undefined, blockedBy: [] };
     const { path, ...file } = task
-      ? newTaskFile(repository.replica, repository.work, {
-          title: word,
-          body,
-          priority: undefined,
-          blockedBy: [],
-        })
+      ? newTaskFile(repository.replica, repository.work, newTask)
       : { path: repository.newPath(word), body };
     const folder = !task && word.endsWith('/');
     // Then a slash is rather part of a title, as in "Fix CI/CD".
     const parent = parentPath(path);
     const isInNewFolder = parent !== '' && repository.replica.view.entry(parent) === null;
-    const committed = await createWorknode(
-      repository.work,
-      {
-        path,
-        folder,
-        type: type ?? null,
-        assignments: withWorkspacePaths(repository, path, set ?? []),
-        body: file.body,
-        message: message ?? null,
-      },
-      committerOf(this.context, repository, this.flags),
-    );
+    const assignments = withWorkspacePaths(repository, path, set);
+    const request = { path, folder, type, assignments, body: file.body, message };
+    const by = committerOf(this.context, repository, this.flags);
+    const committed = await createWorknode(repository.work, request, by);
     if (!task && !folder && isTitleAmongTasks(repository, path)) {
       await this.notice(
         say`${path} is a plain file, not a task; to make a task instead: ${wn('rm', [asTyped(word)])} && ${wn('new', { task: true }, [asTyped(isInNewFolder ? word : baseName(path))])}`,

@@ -137,23 +137,12 @@ export default class Pair extends WnCommand<typeof Pair, PairedDevice> {
     if (file !== null) await writeSecretFile(file, `${words}\n`, OTHER_FILE);
     const relay = relayOf(pairing);
     const flags = { relay: relay && showRelayLocation(relay) };
-    const command = elsewhere(
-      wn(
-        'join',
-        out === undefined ? (words.split(' ') as [string, string, string, string]) : [out],
-        flags,
-      ),
-    );
+    const four = words.split(' ') as [string, string, string, string];
+    const command = elsewhere(wn('join', out === undefined ? four : [out], flags));
     const names = [...new Set(ways.map(({ name }) => name))];
+    const ready = { ready: true, words: file === null ? words : null, file };
     await this.announce(
-      {
-        ready: true,
-        words: file === null ? words : null,
-        file,
-        command: printText(command),
-        ways: names,
-        expires,
-      },
+      { ...ready, command: printText(command), ways: names, expires },
       say`${styleFor(this.context).isPlain ? 'On' : 'on'} the other device, within 10 minutes:  ${command}`,
     );
     if (names.every((name) => name === 'lan'))

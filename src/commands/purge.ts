@@ -5,7 +5,7 @@ import { purgeStatus, type PurgeStatus } from '../app/purge/status.js';
 import { tagsText } from '../app/purge/tags.js';
 import { outdatedText } from '../app/remotes/formatReaders.js';
 import { countWithNoun } from '../app/results/counted.js';
-import { partlyIf, type ResultWithExitCode } from '../app/workspace/outcome.js';
+import { partlyIf, type Outcome } from '../app/workspace/outcome.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { forceFormatFlag, timeoutFlag } from '../cli/options/groupFlags.js';
 import { confirm } from '../cli/prompt.js';
@@ -65,7 +65,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
   static override readonly result =
     '{purges: [{id, time, by, member?, worknodes, messages}], devices: [{name, member?, erased, revoked, note?}], remotes: [{name, erased, note?}], runners?, left, note?}; without --status also {paths, commits, outdated?, tags, kept, copies: {files, messages}}';
 
-  protected async execute(): Promise<PurgeResult | PurgeStatus | ResultWithExitCode<PurgeResult>> {
+  protected async execute(): Promise<Outcome<PurgeResult | PurgeStatus>> {
     const { path: paths = [] } = this.args;
     const { keep, ignore, message, status, yes, timeout: timeoutMs } = this.flags;
     const given = [paths.length > 0, message !== undefined, status].filter(Boolean).length;
@@ -108,11 +108,10 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
       ...(this.flags.ignore ? ['The files stay on disk, and no longer sync.'] : []),
       ...tagLines(preview.tags, this.flags.keep),
     ];
-    await this.context.stderr.write(
-      lines
-        .map((line) => `${escapeTerminal(printText(line, invocationOf(this.context)))}\n`)
-        .join(''),
+    const printed = lines.map((line) =>
+      escapeTerminal(printText(line, invocationOf(this.context))),
     );
+    await this.context.stderr.write(`${printed.join('\n')}\n`);
     return confirm(this.context, { text: `erase ${what}`, flag: '--yes' });
   }
 

@@ -328,13 +328,8 @@ export default class Restore extends CommitCommand<typeof Restore> {
         continue;
       }
       const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
-      outcomes.push(
-        await reviveFiles(
-          work,
-          moved.map(({ node }) => node),
-          message,
-        ),
-      );
+      const nodes = moved.map(({ node }) => node);
+      outcomes.push(await reviveFiles(work, nodes, message));
     }
     return outcomes;
   }
@@ -348,13 +343,8 @@ export default class Restore extends CommitCommand<typeof Restore> {
     const { replica, own } = repository;
     const { source, discard, exact } = this.flags;
     const { view } = await stateAtMoment(replica, old);
-    const paths = outermost(
-      expandPatterns(
-        repository,
-        view,
-        targets.map(({ path }) => path),
-      ),
-    );
+    const given = targets.map(({ path }) => path);
+    const paths = outermost(expandPatterns(repository, view, given));
     const isExact = exact || source !== undefined;
     // A file may have had a name like a pattern at the revision.
     const patterns = targets.filter((each) => each.isPattern && view.entry(each.path) === null);
@@ -374,11 +364,8 @@ export default class Restore extends CommitCommand<typeof Restore> {
     await this.fetchOldVersions(repository, paths, old);
     own.followed.refuseOtherVersions();
     await confirmRestoreOverOthers(this.context, repository, old, { paths, isExact }, this.flags);
-    if (commits) {
-      if (isExact) await this.confirmExact(repository, paths, old);
-      return this.commitOld(repository, paths, old);
-    }
-    if (isExact) await this.confirmExact(repository, paths, old, 'here');
+    if (isExact) await this.confirmExact(repository, paths, old, commits ? undefined : 'here');
+    if (commits) return this.commitOld(repository, paths, old);
     this.noteDiscarded(targets, changes);
     for (const path of paths) {
       if (path === '' || own.shown.view.entry(path) !== null)
@@ -481,11 +468,8 @@ export default class Restore extends CommitCommand<typeof Restore> {
     if (unknown !== undefined) throw nothingDeletedError(unknown);
     const moment = old ?? (await this.revision(repository, '@'));
     const { view } = await stateAtMoment(replica, moment);
-    const present = expandPatterns(
-      repository,
-      view,
-      given.filter((path) => !isDeleted.has(path)),
-    );
+    const notDeleted = given.filter((path) => !isDeleted.has(path));
+    const present = expandPatterns(repository, view, notDeleted);
     const groups = [
       ...(present.length > 0 ? [{ paths: outermost(present), moment }] : []),
       ...(await deleted.byCommit(deletions)).map((each) => ({

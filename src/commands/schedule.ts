@@ -111,24 +111,11 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
   #isAlone = false;
 
   protected async execute(): Promise<ScheduleResult> {
-    const {
-      every: everyMs,
-      jitter,
-      tolerate: tolerateMs,
-      commit,
-      using,
-      list,
-      remove,
-    } = this.flags;
-    if (list) return this.list();
-    if (remove) return this.remove();
-    const scheduler: SchedulerName | null = using ?? null;
-    const result = await scheduleSync(this.context, scheduler, {
-      everyMs,
-      jitterMs: jitter ?? null,
-      tolerateMs,
-      commit,
-    });
+    if (this.flags.list) return this.list();
+    if (this.flags.remove) return this.remove();
+    const { every: everyMs, jitter: jitterMs = null, tolerate: tolerateMs, commit } = this.flags;
+    const options = { everyMs, jitterMs, tolerateMs, commit };
+    const result = await scheduleSync(this.context, this.flags.using ?? null, options);
     removeUnusedKeys(this.context.env);
     const warnings = await checkNewSchedule(this.context);
     this.#isAlone = await hasNoRemote(this.context);
@@ -165,18 +152,8 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
     const { items, removed, notKept } = result;
     const { style } = out;
     if (style.isPlain) return this.renderScreen(result, out);
-    for (const {
-      using,
-      every,
-      jitter,
-      at,
-      active,
-      folder,
-      here,
-      commit,
-      log,
-      variables,
-    } of items) {
+    for (const item of items) {
+      const { using, every, jitter, at, active, folder, here, commit, log, variables } = item;
       const where = folder ?? '?';
       out.line`every ${style.bold(every)}, up to ${jitter} later, in ${where}, by ${using}: ${at}`;
       if (variables !== null)
@@ -223,13 +200,10 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
     if (notKept.length > 0) {
       out.prose`It doesn’t keep ${notKept.join(', ')}, because these keys expire. For a bucket, set AWS_PROFILE and run ${wn('schedule')} again.`;
     }
-    const [first] = items;
-    if (first !== undefined) {
-      const isElsewhere = this.flags.directory !== undefined;
-      out.nextStep(
-        'To stop',
-        isElsewhere ? removalCommand(this.context.cwd) : wn('schedule', { remove: true }),
-      );
+    if (items.length > 0) {
+      const isHere = this.flags.directory === undefined;
+      const stop = isHere ? wn('schedule', { remove: true }) : removalCommand(this.context.cwd);
+      out.nextStep('To stop', stop);
     } else if (removed > 0) out.line('Removed the schedule. Your files stay as they are.');
     else {
       out.line('This workspace has no schedule.');

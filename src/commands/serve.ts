@@ -63,13 +63,10 @@ export default class Serve extends ServerCommand<typeof Serve> {
     } else if (relay !== undefined) {
       await serveRelayed(this.context, path, relay, ready('reachable'));
     } else {
-      throw new WnError(
-        'usage',
-        `${commandName('serve')} needs to know how others reach this copy`,
-        {
-          hint: 'give --listen HOST:PORT, --lan, --relay ADDRESS, or --stdio',
-        },
-      );
+      const message = `${commandName('serve')} needs to know how others reach this copy`;
+      throw new WnError('usage', message, {
+        hint: 'give --listen HOST:PORT, --lan, --relay ADDRESS, or --stdio',
+      });
     }
   }
 }

@@ -177,16 +177,7 @@ function renderPrometheus(stats: StatsResult, out: TextOutput): void {
   gauge('wn_conflicts', 'Worknodes with open conflicts.', stats.conflicts);
   gauge('wn_bytes', 'Bytes on disk.', { ...stats.bytes }, 'kind');
   const { findings = [] } = stats;
-  gauge(
-    'wn_problems',
-    `Problems that ${commandName('status')} finds.`,
-    countByCheck(findings, 'problem'),
-    'check',
-  );
-  gauge(
-    'wn_warnings',
-    `Warnings that ${commandName('status')} finds.`,
-    countByCheck(findings, 'warning'),
-    'check',
-  );
+  const found = `that ${commandName('status')} finds.`;
+  gauge('wn_problems', `Problems ${found}`, countByCheck(findings, 'problem'), 'check');
+  gauge('wn_warnings', `Warnings ${found}`, countByCheck(findings, 'warning'), 'check');
 }

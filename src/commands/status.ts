@@ -46,11 +46,11 @@ interface StatusResult extends FilesStatus, StoredStatus {
   readonly frontier: readonly string[];
   /** The folders that this copy leaves out. Absent if there are none. */
   readonly without?: readonly string[];
-  /** This copy's deletes and renames that other people's work undid, until the user resolves them. */
   /** The tag of `receive.tag`. */
   readonly follows?: string;
   /** The state that the followed tag names. */
   readonly release?: string;
+  /** This copy's deletes and renames that other people's work undid, until the user resolves them. */
   readonly overridden: readonly OverriddenChangeResult[];
   readonly findings: readonly CopyFinding[];
 }
@@ -157,11 +157,8 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     const against = this.flags.check ? findings.filter(({ holdsWork }) => holdsWork) : [];
     if (against.length === 0) return result;
     const messages = mergeEqual(against).map(({ message }) => printText(message));
-    return new ResultWithExitCode(
-      result,
-      EXIT.conditionNotMet,
-      firstFew(messages, NAMES_SHOWN, '; '),
-    );
+    const message = firstFew(messages, NAMES_SHOWN, '; ');
+    return new ResultWithExitCode(result, EXIT.conditionNotMet, message);
   }
 
   protected render(result: StatusResult, out: TextOutput): void {
@@ -220,22 +217,15 @@ function renderFindingsAndRemotes(
   showsAll: boolean,
 ): void {
   const isLast = ({ check }: CopyFinding): boolean => check === 'remotes' || check === 'service';
-  renderFindingLines(
-    findings.filter((each) => !isLast(each)),
-    out,
-    showsAll,
-  );
+  const render = (some: readonly CopyFinding[]): void => renderFindingLines(some, out, showsAll);
+  render(findings.filter((each) => !isLast(each)));
   let rest = findings.filter(isLast);
   for (const remote of remotes) {
     out.prose(remoteStatusText(remote, nowMs, out.style.time));
-    renderFindingLines(
-      rest.filter(({ subject }) => subject === remote.name),
-      out,
-      showsAll,
-    );
+    render(rest.filter(({ subject }) => subject === remote.name));
     rest = rest.filter(({ subject }) => subject !== remote.name);
   }
-  renderFindingLines(rest, out, showsAll);
+  render(rest);
 }
 
 /**

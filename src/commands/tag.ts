@@ -138,10 +138,9 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     const { name, rev } = this.args;
     const { list, show, force, message, expect, wait, forget } = this.flags;
     const isDelete = this.flags.delete;
-    if (
-      name === undefined &&
-      (show || force || isDelete || (message ?? expect ?? wait ?? forget) !== undefined)
-    )
+    const needsName =
+      show || force || isDelete || (message ?? expect ?? wait ?? forget) !== undefined;
+    if (name === undefined && needsName)
       throw new WnError('usage', 'the tag’s name is missing', {
         hint: say`to list the tags: ${wn('tag')}`,
       });
@@ -150,13 +149,8 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
         throw new WnError('usage', `one word too many: ${rev}`, {
           hint: 'give --forget once for each server',
         });
-      return forgetServers(
-        this.context,
-        await this.flushedRepository(),
-        name,
-        forget,
-        this.flags.timeout,
-      );
+      const repository = await this.flushedRepository();
+      return forgetServers(this.context, repository, name, forget, this.flags.timeout);
     }
     if (rev !== undefined && (list || show || isDelete))
       throw new WnError('usage', `one word too many: ${rev}`, { hint: 'name one tag at a time' });
@@ -273,10 +267,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
       return;
     }
     if (tags.length === 0) out.line`no tags; to name the present state: ${wn('tag', ['NAME'])}`;
-    renderTagMoves(
-      tags.map((tag) => [tag.name, tag]),
-      out,
-    );
+    renderTagMoves(tags, (tag) => tag.name, out);
     for (const text of tags.flatMap(rivalsAdvice).map(adviceText)) out.line`${text}`;
   }
 }

@@ -10,10 +10,9 @@ import { upgradeFormat, type FormatUpgrade } from '../app/workspace/upgradeForma
 import { wn } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 
-export default class UpgradeFormat extends WnCommand<
-  typeof UpgradeFormat,
-  FormatUpgrade & WithOutdated
-> {
+type UpgradeResult = FormatUpgrade & WithOutdated;
+
+export default class UpgradeFormat extends WnCommand<typeof UpgradeFormat, UpgradeResult> {
   static override readonly summary = 'Move the workspace to the format for large teams';
   static override readonly purpose = 'care';
   static override readonly description =
@@ -31,7 +30,7 @@ export default class UpgradeFormat extends WnCommand<
   static override readonly reports = true;
   static override readonly result = '{from, to, upgraded, outdated?}';
 
-  protected async execute(): Promise<FormatUpgrade & WithOutdated> {
+  protected async execute(): Promise<UpgradeResult> {
     const repository = await this.repository();
     const { force, 'dry-run': dryRun } = this.flags;
     const { to } = await upgradeFormat(repository, { dryRun: true });
@@ -39,10 +38,7 @@ export default class UpgradeFormat extends WnCommand<
     return { ...(await upgradeFormat(repository, { dryRun })), ...outdated };
   }
 
-  protected render(
-    { from, to, upgraded, outdated }: FormatUpgrade & WithOutdated,
-    out: TextOutput,
-  ): void {
+  protected render({ from, to, upgraded, outdated }: UpgradeResult, out: TextOutput): void {
     if (from === to) return out.line`this workspace has format ${to} already`;
     out.line`${upgraded ? 'upgraded' : 'would upgrade'} this workspace from format ${from} to ${to}`;
     out.line('in that format, commits stay small however many devices write');

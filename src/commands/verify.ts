@@ -42,11 +42,8 @@ export default class Verify extends WnCommand<typeof Verify, ReceiptCheckResult>
     const receipt = await readReceipt(this.context, this.args.receipt);
     const verified = checkReceipt(this.context, receipt, this.flags);
     if (verified.valid) return verified;
-    return new ResultWithExitCode(
-      verified,
-      EXIT.failed,
-      say`the receipt proves nothing: ${verified.why ?? ''}`,
-    );
+    const message = say`the receipt proves nothing: ${verified.why ?? ''}`;
+    return new ResultWithExitCode(verified, EXIT.failed, message);
   }
 
   protected render(result: ReceiptCheckResult, out: TextOutput): void {
@@ -54,11 +51,8 @@ export default class Verify extends WnCommand<typeof Verify, ReceiptCheckResult>
     if (!valid) return;
     out.line`${out.style.green('valid')}: entry ${index}, term ${term}, ${time && out.style.exactTime(time)}: ${outcome}`;
     for (const { effect, id, field, value } of effects) {
-      const what =
-        field === undefined
-          ? ''
-          : ` ${field}${value === undefined ? '' : ` = ${JSON.stringify(value)}`}`;
-      out.line`  ${effect} ${id ?? ''}${what}`;
+      const written = value === undefined ? '' : ` = ${JSON.stringify(value)}`;
+      out.line`  ${effect} ${id ?? ''}${field === undefined ? '' : ` ${field}${written}`}`;
     }
     out.line`workspace ${workspace}`;
     for (const signer of signers) out.line`signed by ${signer}`;

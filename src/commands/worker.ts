@@ -103,26 +103,17 @@ export default class Worker extends WnCommand<typeof Worker, WorkerEvent> {
     const once = this.flags.once || job !== undefined;
     const { sandbox, 'sandbox-network': network, http, engine } = this.flags;
     const repository = await openCurrentRepository(this.context);
-    checkExecuteRight(repository.replica);
-    await commitDeviceIntroduction(
-      repository.replica,
-      repository.signer,
-      this.context.lockTimeoutMs,
-    );
+    const { replica, signer, location } = repository;
+    checkExecuteRight(replica);
+    await commitDeviceIntroduction(replica, signer, this.context.lockTimeoutMs);
     const called = name ?? (await deviceKey(this.context)).name;
     const own = { queue, slots, once, job, idleExitMs, leaseMs, timeoutMs, name: called };
     const wish = engine === undefined ? own : { ...own, engine };
     const confine = sandbox
-      ? await createSandboxWrapper(this.context, repository.location, { network })
+      ? await createSandboxWrapper(this.context, location, { network })
       : undefined;
-    const worker = new JobWorker(
-      this.context,
-      repository,
-      wish,
-      (what) => this.print(what),
-      this.notice,
-      confine,
-    );
+    const print = (event: WorkerEvent): Promise<void> => this.print(event);
+    const worker = new JobWorker(this.context, repository, wish, print, this.notice, confine);
     if (http !== undefined) {
       const { host, port } = await worker.serveStatus(parseListenAddress(http));
       await this.notice(`status at http://${showHostPort({ host, port })}/metrics`);
@@ -132,7 +123,7 @@ export default class Worker extends WnCommand<typeof Worker, WorkerEvent> {
       await this.notice(`waiting for jobs of the queue ${queue}; commands are ${how}`);
     }
     if ((await worker.run()) > 0 || !once) return;
-    if (job !== undefined) findJobOrThrow(repository.replica, job);
+    if (job !== undefined) findJobOrThrow(replica, job);
     throw noJobDueError(own);
   }
 

@@ -62,11 +62,8 @@ export const openWorkspace: api.OpenWorkspace = async (folder, options = {}) => 
   const { root, data, seenFrom } = findRepository(resolveTyped(folder), env);
   // Elsewhere in a Git checkout, the folder tells which worktree makes a claim. See `fromRoot`.
   const cwd = seenFrom === undefined ? root : resolveTyped(folder);
-  const context = contextIn(
-    cwd,
-    env['WN_DIR'] ? { ...env, WN_DIR: data } : env,
-    new AbortController().signal,
-  );
+  const ownEnv = env['WN_DIR'] ? { ...env, WN_DIR: data } : env;
+  const context = contextIn(cwd, ownEnv, new AbortController().signal);
   await withSkippedJobs(context, await openCurrentRepository(context));
   return new OpenedWorkspace(root, context, (text) => Promise.resolve(onWarning(printText(text))));
 };
@@ -129,22 +126,12 @@ export class OpenedWorkspace implements api.Workspace {
     });
   }
 
-  commit({
-    message,
-    paths = [],
-    strong = false,
-    expect = [],
-    token,
-  }: api.CommitRequest = {}): Promise<api.CommitAnswer> {
+  commit(given: api.CommitRequest = {}): Promise<api.CommitAnswer> {
+    const { message, paths = [], strong = false, expect = [], token } = given;
     return this.#enqueueChange(async (repository) => {
       const named = paths.map((path) => fromRoot(repository, path));
-      const request = {
-        message,
-        paths: named,
-        strong,
-        token,
-        expect: expectFromRoot(repository, expect),
-      };
+      const flags = { strong, token, expect: expectFromRoot(repository, expect) };
+      const request = { message, paths: named, ...flags };
       const committed = await commitFiles(this.#context, repository, request).catch(
         throwPrinted({ command: 'commit', flags: { token, expect } }),
       );
@@ -309,10 +296,8 @@ export class OpenedWorkspace implements api.Workspace {
           checkExecuteRight(replica);
           const name = randomJobName(replica, one.command);
           const work = await one.make(repository, pack);
-          made.push({
-            one,
-            submission: { name, isKey: false, ...work, timeoutMs: STRONG_TIMEOUT_MS },
-          });
+          const submission = { name, isKey: false, ...work, timeoutMs: STRONG_TIMEOUT_MS };
+          made.push({ one, submission });
         } catch (error) {
           one.reject(error);
         }

@@ -64,12 +64,10 @@ export async function deleteCard(
 ): Promise<DeleteCardResult> {
   const { repository, live } = session;
   const { replica, own } = repository;
-  const remove = async (by: ChangeCommitter<CommitOutcome>): Promise<CommitOutcome> =>
-    removeWorknode(
-      own,
-      { path: cardFileById(repository, id).path, force: false, message: null },
-      by,
-    );
+  const remove = async (by: ChangeCommitter<CommitOutcome>): Promise<CommitOutcome> => {
+    const { path } = cardFileById(repository, id);
+    return removeWorknode(own, { path, force: false, message: null }, by);
+  };
   const outcome = await live.commit(async () => {
     const { united } = cardFileById(repository, id);
     const isOwned = united.some(
@@ -112,14 +110,11 @@ async function change(
     return editBody(work, { entry, base, body, isWholeFile, message: null }, by);
   }
   if (readBody(replica, entry).isBroken) {
-    throw new WnError(
-      'invalid',
-      `${entry.path} can’t show fields, because its front matter is broken`,
-      {
-        safe: 'nothing was changed',
-        hint: 'open the file, and correct its text',
-      },
-    );
+    const message = `${entry.path} can’t show fields, because its front matter is broken`;
+    throw new WnError('invalid', message, {
+      safe: 'nothing was changed',
+      hint: 'open the file, and correct its text',
+    });
   }
   const assignments = toAssignments(edit.set);
   const options = { path: entry.path, assignments, message: null, seen: base.fields };

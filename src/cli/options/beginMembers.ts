@@ -122,16 +122,12 @@ export function renderMemberPlan(
   if (unreached !== undefined)
     out.prose`nothing was fetched from ${firstFew(unreached.map(({ name }) => name))}, so devices may be missing`;
   if (persons.filter(({ kind, devices }) => kind === 'person' && devices.length === 1).length > 1) {
-    const flag = '--person NAME=DEVICE,DEVICE';
-    const [how, what] = isOffer
-      ? ['answer no, and run:', wn('member init', { person: 'NAME=DEVICE,DEVICE' })]
-      : ['say so with', flag];
-    if (isPlain)
-      out.nextStep(
-        `If one person has several of these devices, ${isOffer ? 'answer no, and run' : 'add'}`,
-        what,
-      );
-    else out.prose`if several devices belong to one person, ${how} ${what}`;
+    const init = wn('member init', { person: 'NAME=DEVICE,DEVICE' });
+    const what = isOffer ? init : '--person NAME=DEVICE,DEVICE';
+    const how = isOffer ? 'answer no, and run' : 'add';
+    if (isPlain) out.nextStep(`If one person has several of these devices, ${how}`, what);
+    else
+      out.prose`if several devices belong to one person, ${isOffer ? `${how}:` : 'say so with'} ${what}`;
   }
   if (upgrades && isPlain) out.prose('With members, every machine needs wn 0.2 or newer.');
   else if (upgrades) out.prose('with members, every device and anchor needs wn 0.2 or newer');

@@ -48,10 +48,7 @@ interface DiffLine {
 }
 
 /** Without `from`, the last commit. Without `to`, the files on disk. */
-interface Sides {
-  readonly from: Moment | undefined;
-  readonly to: Moment | undefined;
-}
+type Sides = Readonly<Record<'from' | 'to', Moment | undefined>>;
 
 export interface ComparedSides {
   readonly before: StateAtMoment;

@@ -13,10 +13,8 @@ import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { commandName } from '../../core/hints/commandName.js';
 
-export type JoinArgument = { readonly dir: string | undefined } & (
-  | { readonly words: PairingWords }
-  | { readonly ticket: TextArgument }
-);
+type WordsOrTicket = { readonly words: PairingWords } | { readonly ticket: TextArgument };
+export type JoinArgument = WordsOrTicket & { readonly dir: string | undefined };
 
 const WORDS_CHARS_MAX = 200;
 const HINT = safeAndNext(
@@ -46,19 +44,12 @@ function spacedWords(given: readonly string[]): JoinArgument {
   if (looksLikeWords(text))
     return { words: parseWords(text), dir: hasDir ? given.at(-1) : undefined };
   const extra = given.slice(2);
-  throw new WnError(
-    'usage',
-    `unexpected argument${extra.length > 1 ? 's' : ''}: ${extra.join(', ')}`,
-    {
-      hint: say`see ${wn('join', { help: true })}`,
-    },
-  );
+  const message = `unexpected argument${extra.length > 1 ? 's' : ''}: ${extra.join(', ')}`;
+  throw new WnError('usage', message, { hint: say`see ${wn('join', { help: true })}` });
 }
 
 /** Asks again after a typing error. */
-async function askForWords(
-  context: Context,
-): Promise<{ readonly words: PairingWords } | { readonly ticket: TextArgument }> {
+async function askForWords(context: Context): Promise<WordsOrTicket> {
   if (!context.interactive) {
     throw new WnError('usage', 'missing argument: TICKET', { hint: HINT });
   }
@@ -102,11 +93,8 @@ function parseWords(text: string): PairingWords {
     `type the words as ${commandName('pair')} shows them`,
   );
   if (words.length !== 4) {
-    throw new WnError(
-      'invalid',
-      say`${commandName('pair')} shows four words, not ${words.length}`,
-      { hint },
-    );
+    const message = say`${commandName('pair')} shows four words, not ${words.length}`;
+    throw new WnError('invalid', message, { hint });
   }
   const typos = words.flatMap((word, index) =>
     PAIRING_WORD_LIST.includes(word) ? [] : [typoText(word, index)],

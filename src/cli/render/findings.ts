@@ -66,12 +66,9 @@ export function renderFindingLines(
 
 type PrintedFinding = CopyFinding & { readonly line: string };
 
-function fromCurrentFolder(
-  finding: CopyFinding,
-  { style, invocation }: TextOutput,
-): PrintedFinding {
-  const nameOf = finding.check === 'files' ? style.path : undefined;
-  return { ...finding, line: printText(finding.line ?? '', { ...invocation, nameOf }) };
+function fromCurrentFolder(finding: CopyFinding, out: TextOutput): PrintedFinding {
+  const nameOf = finding.check === 'files' ? out.style.path : undefined;
+  return { ...finding, line: printText(finding.line ?? '', { ...out.invocation, nameOf }) };
 }
 
 /** The line with `names` in place of its path, and with a placeholder for that in its commands. */

@@ -43,14 +43,10 @@ export function logItemOf(
   if ('at' in commit) return { ...strongCommitSummary(replica, commit), ...found };
   const item = { ...(isForText ? commitForText : commitSummary)(replica, commit), ...found };
   const { autosaves } = commit;
-  if (autosaves !== undefined)
-    return {
-      ...item,
-      run: {
-        commits: autosaves.commits,
-        text: autosavesText(replica, autosaves, { time: style.when, path: style.path }),
-      },
-    };
+  if (autosaves !== undefined) {
+    const text = autosavesText(replica, autosaves, { time: style.when, path: style.path });
+    return { ...item, run: { commits: autosaves.commits, text } };
+  }
   return subjectOf(item) === ''
     ? { ...item, summary: touchedText(replica, commit, style.path, opTextFor(style)) }
     : item;
@@ -63,13 +59,8 @@ export function logItemOf(
 export function logRows(
   items: readonly LogItem[],
   style: Style,
-  {
-    graph,
-    showTime = style.when,
-  }: {
-    readonly graph?: readonly string[] | undefined;
-    readonly showTime?: Style['when'] | undefined;
-  },
+  showTime: Style['when'] = style.when,
+  graph?: readonly string[],
 ): readonly (readonly OutputCell[])[] {
   const starts = items.map((item, at) => [
     ...(graph === undefined ? [] : [new StyledText(graph[at] ?? '', graph[at]?.length ?? 0)]),

@@ -26,17 +26,10 @@ type ShortStatus = Pick<WorkDirStatus, 'changes' | 'refused' | 'ignored'> & {
 
 export function renderShortStatus(
   { changes, refused, ignored = [], remotes }: ShortStatus,
-  {
-    from: folder,
-    conflicts,
-    showsBranch,
-    showsNew,
-    showsIgnored,
-    endsWithNul,
-    kinds,
-  }: ShortStatusOptions,
+  options: ShortStatusOptions,
   out: TextOutput,
 ): void {
+  const { from: folder, conflicts, showsBranch, showsNew, endsWithNul, kinds } = options;
   if (showsBranch && endsWithNul) out.raw(`${branchLine(remotes)}\0`);
   else if (showsBranch) out.line(branchLine(remotes));
   const shown = (path: string): string => {
@@ -57,14 +50,12 @@ export function renderShortStatus(
     .filter(({ path }) => !filled.has(path) && !conflicts.has(path))
     .map(({ path, change, from }) => ({ mark: MARKS[change], path, from }));
   const unmerged = [...conflicts].map(([path, mark]) => ({ mark, path, from: undefined }));
-  for (const { mark, path, from } of conflicts.size === 0
-    ? rows
-    : [...rows, ...unmerged].sort(byPath))
-    print(mark, path, from);
+  const all = conflicts.size === 0 ? rows : [...rows, ...unmerged].sort(byPath);
+  for (const { mark, path, from } of all) print(mark, path, from);
   for (const { path } of refused)
     if (!listed.has(path))
       print(MARKS[kinds.get(path) === 'committed' ? 'modified' : 'added'], path);
-  if (showsIgnored) for (const { path } of ignored) print('!!', path);
+  if (options.showsIgnored) for (const { path } of ignored) print('!!', path);
 }
 
 /**

@@ -73,10 +73,7 @@ export function renderRemoteSummary(
   const { when, yellow } = out.style;
   const { working, failing } = remotesToShow(status, diagnosis);
   for (const { name, unwritten } of status.elsewhere?.filter(onlyAwaitsConflicts) ?? []) {
-    const paths = namesInProse(
-      unwritten.map(({ path }) => out.style.path(path)),
-      3,
-    );
+    const paths = out.pathsInProse(unwritten.map(({ path }) => path));
     out.prose`${name} keeps its version of ${paths} until the conflict is resolved.`;
   }
   const distanceOf = ({ ahead, behind, lastOkAt }: RemoteStatus): string =>

@@ -17,34 +17,29 @@ export function renderDecided(commit: string, result: StrongResult, out: TextOut
   const decided = decider === undefined ? 'Decided' : `Decided by ${decider}`;
   if (files === undefined) return out.prose`${id} Made a strong commit.`;
   if (files.named.length === 0 && files.unchanged.length > 0 && files.more === 0)
-    return out.prose`${id} ${decided}: ${pathsText(files.unchanged, out)}, as saved before.`;
+    return out.prose`${id} ${decided}: ${out.pathsInProse(files.unchanged)}, as saved before.`;
   renderCommittedFiles(commit, files, out);
   out.prose`${decided}.`;
 }
 
 export function renderBound({ bound = [], wholeFiles = [] }: StrongResult, out: TextOutput): void {
-  const [first, second] = bound;
+  const [first] = bound;
   if (first === undefined) return;
   const { path, fields } = first;
   const isWhole = bound.every((file) => wholeFiles.includes(file.path));
-  const what =
-    second === undefined
-      ? `${fieldsText(fields)} of ${out.style.path(path)}`
-      : `what this one wrote in ${pathsText(
-          bound.map((file) => file.path),
-          out,
-        )}`;
+  const isOne = bound.length === 1;
+  const paths = bound.map((file) => file.path);
+  const what = `${isOne ? `${fieldsText(fields)} of` : 'what this one wrote in'} ${out.pathsInProse(paths)}`;
   out.prose`From now on, only strong commits can change ${what}.`;
-  const release =
-    second === undefined
-      ? wn('strong release', [workspacePath(path), ...(isWhole ? [] : fields)])
-      : wn('strong release', [asTyped('FILE'), ...(isWhole ? [] : ['FIELD'])]);
+  const release = isOne
+    ? wn('strong release', [workspacePath(path), ...(isWhole ? [] : fields)])
+    : wn('strong release', [asTyped('FILE'), ...(isWhole ? [] : ['FIELD'])]);
   out.nextStep('To allow ordinary commits again', release);
 }
 
 export function renderUndecided({ undecided = [] }: StrongResult, out: TextOutput): void {
   if (undecided.length === 0) return;
-  out.prose`What wn has committed for you in ${pathsText(undecided, out)} stays an ordinary commit.`;
+  out.prose`What wn has committed for you in ${out.pathsInProse(undecided)} stays an ordinary commit.`;
   const paths = undecided.length > NAMED_MAX ? [asTyped('FILE')] : undecided.map(workspacePath);
   out.nextStep('To decide that, too', wn('commit', { strong: true }, paths));
 }
@@ -57,8 +52,4 @@ export function fieldsText(fields: readonly string[]): string {
     ...(named.length < fields.length ? ['the content'] : []),
     ...(named.length > 0 ? [list] : []),
   ].join(' and ');
-}
-
-function pathsText(paths: readonly string[], { style }: TextOutput): string {
-  return namesInProse(paths.map(style.path), NAMED_MAX);
 }

@@ -25,7 +25,7 @@ export function renderSyncResult(result: SyncResult & TerminalDetails, out: Text
   if (commit && files) renderCommittedFiles(commit, files, out);
   renderReceived(result, summary, out);
   if (summary.sent.length > 0 && !commit)
-    out.prose`Sent your changes of ${pathsText(summary.sent, out)}.`;
+    out.prose`Sent your changes of ${out.pathsInProse(summary.sent)}.`;
   if (note !== undefined) out.prose(note);
   renderOtherRemotes(result.remotes, out);
   renderRemoteTrouble(result, out);
@@ -116,15 +116,11 @@ function renderNextSteps(
   if (mode === 'pull') return;
   const { ready = [], blocked = [] } = result.uncommitted ?? {};
   if (ready.length > 0) {
-    out.prose`Not sent, because not committed: ${pathsText(ready, out)}`;
+    out.prose`Not sent, because not committed: ${out.pathsInProse(ready)}`;
     out.nextStep('To send that, too', wn(mode === 'push' ? mode : 'sync', { m: 'MESSAGE' }));
   }
   if (blocked.length > 0) {
-    out.prose`Not sent, because a commit isn’t possible now: ${pathsText(blocked, out)}`;
+    out.prose`Not sent, because a commit isn’t possible now: ${out.pathsInProse(blocked)}`;
     out.nextStep('To see why', wn('status'));
   }
-}
-
-function pathsText(paths: readonly string[], { style }: TextOutput): string {
-  return namesInProse(paths.map(style.path), NAMED_MAX);
 }

@@ -12,14 +12,15 @@ import type { TextOutput } from '../output.js';
 import { wn } from '../../core/hints/commandLine.js';
 
 /** One row for each move, which begins with its label. */
-export function renderTagMoves(
-  rows: readonly (readonly [label: string, move: TagMoveResult])[],
+export function renderTagMoves<Move extends TagMoveResult>(
+  moves: readonly Move[],
+  labelOf: (move: Move, at: number) => string,
   out: TextOutput,
 ): void {
   const { style } = out;
   out.table(
-    rows.map(([label, { state, time, device, deviceName, level, msg }]) => [
-      label,
+    moves.map(({ state, time, device, deviceName, level, msg }, at) => [
+      labelOf(moves[at]!, at),
       state === null ? 'deleted' : style.yellow(shortStateId(state)),
       style.time(time),
       deviceNameOrShortKey(device, deviceName),
@@ -40,10 +41,7 @@ export function renderTagDetails(tag: TagDetails, out: TextOutput): void {
   if (rivals !== null) out.line`${rivals}`;
   const labelOf = (back: number): string => (back === 0 ? name : `${name}@{${back}}`);
   const shown = out.style.isPlain ? moves.slice(0, MOVE_ROWS_MAX) : moves;
-  renderTagMoves(
-    shown.map((move, back) => [labelOf(back), move]),
-    out,
-  );
+  renderTagMoves(shown, (_, back) => labelOf(back), out);
   if (shown.length < moves.length)
     out.line`… and ${countWithNoun(moves.length - shown.length, 'earlier move')}; to list all, add --verbose`;
   renderServers(tag, out, true);
@@ -54,16 +52,11 @@ const SERVER_ROWS_MAX = 20;
 
 /** Without `listsAll`, only the servers that lack the release get a row. */
 export function renderServers(
-  {
-    name,
-    servers = [],
-    unreported = 0,
-    rollback = null,
-    rolledBackTo,
-  }: Partial<Rollout> & { readonly name: string },
+  rollout: Partial<Rollout> & { readonly name: string },
   out: TextOutput,
   listsAll = false,
 ): void {
+  const { name, servers = [], unreported = 0, rollback = null, rolledBackTo } = rollout;
   const lacking = servers.filter(({ status }) => status !== 'delivered');
   const having = servers.length - lacking.length;
   if (servers.length > 0) out.line`${having} of ${servers.length} servers have it.`;

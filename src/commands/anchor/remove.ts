@@ -31,12 +31,8 @@ export default class AnchorRemove extends WnCommand<typeof AnchorRemove, ListedW
 
   protected execute(): Promise<ListedWorkspace> {
     const { root, yes } = this.flags;
-    return removeWorkspace(
-      this.context,
-      root,
-      this.args.workspace,
-      async (listed) => yes || this.ask(listed),
-    );
+    const isWanted = async (listed: ListedWorkspace): Promise<boolean> => yes || this.ask(listed);
+    return removeWorkspace(this.context, root, this.args.workspace, isWanted);
   }
 
   private async ask(listed: ListedWorkspace): Promise<boolean> {

@@ -84,12 +84,8 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
     }
     if (forked) out.line`${FORKED_TEXT}; ${FORKED_REPAIR}`;
     out.line`${leader === null ? 'no leader; ' : ''}decided up to entry ${commit}`;
-    if (
-      leader === null &&
-      !needsRecovery &&
-      !forked &&
-      members.some(({ state }) => state === 'unreachable')
-    )
+    const isOneAway = members.some(({ state }) => state === 'unreachable');
+    if (leader === null && !needsRecovery && !forked && isOneAway)
       out.line`if an address has changed: ${wn('anchors add', ['ADDRESS'])}; for a place that is lost for good, see: ${wn('help', ['anchors'])}`;
     for (const { file, from, entries } of lost) {
       out.line`the recovered group lacks ${entries} that were decided here, from entry ${from} on: they are void, and kept in ${file}`;

@@ -28,11 +28,8 @@ export default class CapVerify extends WnCommand<typeof CapVerify, CapWithChain>
     const { replica } = await this.repository();
     const explained = explainCap(replica, this.args.id ?? null);
     if (explained.valid) return explained;
-    return new ResultWithExitCode(
-      explained,
-      EXIT.failed,
-      `the capability is not good: ${explained.why ?? ''}`,
-    );
+    const message = `the capability is not good: ${explained.why ?? ''}`;
+    return new ResultWithExitCode(explained, EXIT.failed, message);
   }
 
   protected render({ chain, valid }: CapWithChain, out: TextOutput): void {

@@ -84,14 +84,12 @@ function renderPlainRows(
 ): void {
   const { bold, dim, when } = out.style;
   out.fittedTable(
-    devices
-      .map((item) => [
-        `${item.self ? '*' : ' '} ${anchorNames.get(item.device) ?? nameText(item)}`,
-        dim(anchorNames.has(item.device) ? 'anchor' : grantedByText(item)),
-        rightsText(item, (right) => plainRightText(right, out.style)),
-        item.lastWriteAt === null ? 'never wrote' : `wrote ${when(item.lastWriteAt)}`,
-      ])
-      .map(([name, ...rest]) => [bold(name!), ...rest]),
+    devices.map((item) => [
+      bold(`${item.self ? '*' : ' '} ${anchorNames.get(item.device) ?? nameText(item)}`),
+      dim(anchorNames.has(item.device) ? 'anchor' : grantedByText(item)),
+      rightsText(item, (right) => plainRightText(right, out.style)),
+      item.lastWriteAt === null ? 'never wrote' : `wrote ${when(item.lastWriteAt)}`,
+    ]),
     1,
   );
   // A command needs an id where a name doesn't identify one device.

@@ -124,12 +124,8 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     const repository = await this.repository();
     const { replica } = repository;
     checkExecuteRight(replica);
-    const {
-      key,
-      name = key ?? randomJobName(replica, command),
-      wait,
-      input: inputs = [],
-    } = this.flags;
+    const { key, wait, input: inputs = [] } = this.flags;
+    const name = this.flags.name ?? key ?? randomJobName(replica, command);
     let program: PackedProgram | null = null;
     let run = commandJobSpec(replica, command, this.flags);
     if (script !== undefined) {
@@ -170,17 +166,8 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     { state, attempt, exit }: ClearedKey,
   ): Outcome<SubmitResult> {
     const { queue = DEFAULT_QUEUE, priority = 0, wait } = this.flags;
-    const result = {
-      job,
-      path: jobPath(job),
-      state,
-      attempt,
-      command,
-      queue,
-      priority,
-      created: false,
-      cleared: true,
-    } as const;
+    const last: JobStatus = { job, path: jobPath(job), state, attempt, command, queue, priority };
+    const result = { ...last, created: false, cleared: true } as const;
     if (!wait) return result;
     const status = jobExitStatus({ name: job, state }, exit, null);
     return new ResultWithExitCode(result, status.exit, status.message, 'failed');

@@ -2,7 +2,6 @@
 import { Args, type Outcome, type TextOutput } from '../../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../../app/results/committed.js';
 import { fieldsToRelease, releaseFields } from '../../app/strong/releaseFields.js';
-import { namesInProse } from '../../app/results/inWords.js';
 import type { BoundFile } from '../../tree/commit/boundFiles.js';
 import { CommitCommand } from '../../cli/options/commitCommand.js';
 import { timeoutFlag } from '../../cli/options/groupFlags.js';
@@ -50,10 +49,7 @@ export default class StrongRelease extends CommitCommand<typeof StrongRelease> {
   protected override render(result: CommitCommandResult, out: TextOutput): void {
     if (!out.style.isPlain || out.isQuiet) return super.render(result, out);
     const files = this.#released;
-    const names = namesInProse(
-      files.map(({ path }) => out.style.path(path)),
-      3,
-    );
+    const names = out.pathsInProse(files.map(({ path }) => path));
     const what = files.length === 1 ? `${fieldsText(files[0]!.fields)} of ${names}` : names;
     out.prose`Ordinary commits can change ${what} again.`;
     renderNotices(result, out);
