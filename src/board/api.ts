@@ -12,7 +12,7 @@
  * | POST cards/ID                 | CardEdit               | SavedCard              |
  * | GET cards/ID/authors          |                        | AuthoredPassage[]      |
  * | GET cards/ID/versions/COMMIT  |                        | EarlierVersion         |
- * | POST cards/ID/undo            | UndoCardRequest        | UndoResult             |
+ * | POST cards/ID/undo            | {commit}               | UndoResult             |
  * | POST cards/ID/delete          | {confirmed?}           | DeleteCardResult       |
  * | POST cards/ID/files?…         | the file’s bytes       | SavedCard              |
  * | GET cards/ID/files?…          |                        | UndoableResult         |

@@ -37,3 +37,23 @@ export function loadStaticAsset(name: string): StaticAsset | null {
   files.set(name, asset);
   return asset;
 }
+
+/** Phones fetch these without the session cookie. They are the same for every workspace. */
+export const PUBLIC_ICONS = ['icon-192.png', 'icon-512.png'];
+
+/** The web app manifest, by which a browser installs the board to the home screen. */
+export function webAppManifest(workspaceName: string): object {
+  return {
+    name: workspaceName,
+    start_url: './',
+    scope: './',
+    display: 'standalone',
+    background_color: '#f7f7f5',
+    icons: PUBLIC_ICONS.map((src) => ({
+      src,
+      sizes: src.replace(/\D+(\d+).*/, '$1x$1'),
+      type: 'image/png',
+      purpose: 'any maskable',
+    })),
+  };
+}

@@ -22,6 +22,8 @@ export const Flags = {
     helpValue: 'TEXT',
     parse: (text) => Promise.resolve((checkCommitMessage(text), text)),
   }),
+  /** Tab offers the tags for it. */
+  revision: OclifFlags.custom<string>({ helpValue: 'REV' }),
   /** In milliseconds. */
   duration: OclifFlags.custom<number>({
     helpValue: 'DURATION',

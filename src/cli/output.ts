@@ -176,21 +176,7 @@ export class TextOutput {
 
   /** Adds rows with aligned columns, separated by two spaces. The last column isn't padded. */
   table(rows: readonly (readonly OutputCell[])[]): void {
-    const cells = rows.map((row) => row.map((cell) => styled(cell)));
-    const widths: number[] = [];
-    for (const row of cells) {
-      row.forEach((cell, column) => {
-        widths[column] = Math.max(widths[column] ?? 0, cell.width);
-      });
-    }
-    for (const row of cells) {
-      const padded = row.map((cell, column) =>
-        column === row.length - 1
-          ? cell.text
-          : cell.text + ' '.repeat((widths[column] ?? 0) - cell.width),
-      );
-      this.#chunks.push(padded.join('  ').trimEnd(), '\n');
-    }
+    for (const line of tableLines(rows)) this.#chunks.push(line, '\n');
   }
 
   /**
@@ -200,9 +186,7 @@ export class TextOutput {
   fittedTable(rows: readonly (readonly OutputCell[])[], optionalColumns = 0): void {
     const { columns } = this.style;
     if (columns === Infinity) return this.table(rows);
-    const whole = new TextOutput(this.style, this.isQuiet, this.invocation);
-    whole.table(rows);
-    const lines = String(whole.content()).split('\n').slice(0, -1);
+    const lines = tableLines(rows);
     if (optionalColumns > 0 && lines.some((line) => visibleWidth(line) > columns)) {
       return this.fittedTable(
         rows.map((row) => row.slice(0, -1)),
@@ -243,4 +227,23 @@ export class TextOutput {
       this.#chunks.map((chunk) => (typeof chunk === 'string' ? Buffer.from(chunk) : chunk)),
     );
   }
+}
+
+/** The lines of `TextOutput.table`. */
+export function tableLines(rows: readonly (readonly OutputCell[])[]): readonly string[] {
+  const cells = rows.map((row) => row.map((cell) => styled(cell)));
+  const widths = columnWidths(cells);
+  return cells.map((row) => {
+    const padded = row.map(({ text, width }, column) =>
+      column === row.length - 1 ? text : text + ' '.repeat(widths[column]! - width),
+    );
+    return padded.join('  ').trimEnd();
+  });
+}
+
+export function columnWidths(rows: readonly (readonly StyledText[])[]): readonly number[] {
+  const widths: number[] = [];
+  for (const row of rows)
+    for (const [at, { width }] of row.entries()) widths[at] = Math.max(widths[at] ?? 0, width);
+  return widths;
 }

@@ -37,13 +37,12 @@ export default class Audit extends WnCommand<typeof Audit, AuditResult> {
     path: Args.string({ description: 'List who could write this file or folder.' }),
   };
   static override readonly flags = {
-    at: Flags.string({
-      helpValue: 'REV',
+    at: Flags.revision({
       exclusive: ['since', 'until'],
       description: 'Only this moment, or this whole day, such as 2026-11-20 or tuesday.',
     }),
-    since: Flags.string({ helpValue: 'REV', description: 'From this moment on.' }),
-    until: Flags.string({ helpValue: 'REV', description: 'Up to this moment.' }),
+    since: Flags.revision({ description: 'From this moment on.' }),
+    until: Flags.revision({ description: 'Up to this moment.' }),
     author: Flags.string({
       helpValue: 'NAME',
       description: 'Only this author, named as in wn log.',

@@ -26,9 +26,7 @@ export default class Batch extends ServerCommand<typeof Batch> {
     'a line for each command: {ok, line, result | error, warnings?: [text], exit}';
 
   protected async execute(): Promise<ResultWithExitCode<undefined>> {
-    return new ResultWithExitCode(
-      undefined,
-      await runBatch(this.context, stdinChunks(this.context)),
-    );
+    const exit = await runBatch(this.context, stdinChunks(this.context));
+    return new ResultWithExitCode(undefined, exit);
   }
 }

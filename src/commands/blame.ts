@@ -31,10 +31,7 @@ export default class Blame extends WnCommand<typeof Blame, BlameResult> {
     }),
   };
   static override readonly flags = {
-    at: Flags.string({
-      helpValue: 'REV',
-      description: 'Take the file as it was at this revision.',
-    }),
+    at: Flags.revision({ description: 'Take the file as it was at this revision.' }),
     lines: Flags.string({
       char: 'L',
       helpValue: 'FIRST,LAST',

@@ -112,14 +112,11 @@ export default class Join extends WnCommand<typeof Join, Joined> {
     const given = await readJoinArgument(this.context, words);
     if ('words' in given) return finish(await this.pair(given.words, given.dir, settings));
     if (this.flags.relay !== undefined) {
-      throw new WnError(
-        'usage',
-        `--relay is for the four words of ${commandName('pair')}, not for a ticket`,
-        {
-          safe: 'nothing was changed',
-          hint: 'to fetch from another address than the ticket’s, give --via',
-        },
-      );
+      const message = `--relay is for the four words of ${commandName('pair')}, not for a ticket`;
+      throw new WnError('usage', message, {
+        safe: 'nothing was changed',
+        hint: 'to fetch from another address than the ticket’s, give --via',
+      });
     }
     const { text, literal } = given.ticket;
     if (literal) await this.notice(LITERAL_TICKET_WARNING);

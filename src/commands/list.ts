@@ -60,10 +60,7 @@ export default class List extends WnCommand<typeof List, ListResult> {
       exclusive: ['at'],
       description: 'List deleted files, newest first. wn restore PATH brings one back.',
     }),
-    at: Flags.string({
-      helpValue: 'REV',
-      description: 'List the files as they were at this revision.',
-    }),
+    at: Flags.revision({ description: 'List the files as they were at this revision.' }),
     ...pageFlags,
     fields: Flags.string({
       helpValue: 'F,…',

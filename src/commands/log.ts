@@ -45,6 +45,8 @@ interface LogResult extends Page<LogItem> {
   readonly graph?: readonly string[];
 }
 
+type LogScope = Pick<CommitLogOptions, 'path' | 'since' | 'until' | 'after'>;
+
 export default class Log extends HistoryCommand<typeof Log, LogResult> {
   static override readonly summary = 'List commits, with their changes (-p) or by text (-S)';
   static override readonly description =
@@ -71,13 +73,11 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     }),
   };
   static override readonly flags = {
-    since: Flags.string({
-      helpValue: 'REV',
+    since: Flags.revision({
       description: 'Only commits after this revision: "2h ago", a commit, …',
     }),
-    until: Flags.string({
+    until: Flags.revision({
       aliases: ['before'],
-      helpValue: 'REV',
       description: 'Only commits up to this revision.',
     }),
     'last-sync': Flags.boolean({
@@ -197,9 +197,8 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
       throw new WnError('usage', '-S needs a text', {
         hint: say`for example: ${wn('log', { S: 'lamps' })}`,
       });
-    const { isRange, ...scope } = await this.scope(repository);
-    this.#isRange = isRange;
-    const listsAll = isRange || reverse || format !== undefined;
+    const scope = await this.scope(repository);
+    const listsAll = this.#isRange || reverse || format !== undefined;
     const isForPeople = !context.json && (context.stdout.isTty || format !== undefined);
     const devicesOf = (name: string) =>
       devicesMatchingAuthor(replica, withSshKeyAsId(context, name));
@@ -223,11 +222,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
   }
 
   /** The part of the history that the words and the flags for revisions select. */
-  private async scope(
-    repository: Repository,
-  ): Promise<
-    Pick<CommitLogOptions, 'path' | 'since' | 'until' | 'after'> & { readonly isRange: boolean }
-  > {
+  private async scope(repository: Repository): Promise<LogScope> {
     const { replica } = repository;
     const { context, argv, flags } = this;
     const wasPath = (path: string): boolean => wasEverPath(replica, path);
@@ -241,6 +236,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     const isAfterTime =
       after !== '' && (isTimeRevision(after, nowMs) || parseGitTime(after, nowMs) !== null);
     const older = revisions.flatMap(({ from }) => from ?? []);
+    this.#isRange = older.length > 0;
     const newer = revisions.flatMap(({ to, otherSide }) => [to ?? [], otherSide ?? []].flat());
     const since = [...(await resolved(flags.since)), ...(isAfterTime ? await resolved(after) : [])];
     const until =
@@ -250,7 +246,6 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
       since: unionOf(replica, [...older, ...since]),
       until: intersectionOf(replica, unionOf(replica, newer), until),
       after: isAfterTime ? undefined : flags.after,
-      isRange: older.length > 0,
     };
   }
 

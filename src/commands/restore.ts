@@ -84,10 +84,9 @@ export default class Restore extends CommitCommand<typeof Restore> {
     }),
   };
   static override readonly flags = {
-    at: Flags.string({ helpValue: 'REV', description: 'The revision to go back to.' }),
-    source: Flags.string({
+    at: Flags.revision({ description: 'The revision to go back to.' }),
+    source: Flags.revision({
       char: 's',
-      helpValue: 'REV',
       exclusive: ['at', 'saved', 'to', 'strong', 'message'],
       description: 'As in Git: short for --at REV --exact --discard.',
     }),

@@ -53,13 +53,8 @@ export default class Rm extends CommitCommand<typeof Rm> {
     }
     const path = [...named].filter((each) => !isBelowAnyFolder(each, named));
     const leavesNewFiles = this.context.interactive;
-    const request = {
-      path,
-      force,
-      message,
-      leavesNewFiles,
-      onEditsCommitted: this.onEditsCommitted,
-    };
+    const { onEditsCommitted } = this;
+    const request = { path, force, message, leavesNewFiles, onEditsCommitted };
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const by = committerOf(this.context, repository, this.flags);
     const removed = await removeWorknode(work, request, by);

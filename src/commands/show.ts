@@ -8,7 +8,6 @@ import { worknodeResult, type WorknodeResult } from '../app/results/worknode.js'
 import { disputedReadText } from '../app/results/openConflicts.js';
 import { warnEvenIfQuiet } from '../app/workspace/context.js';
 import { timeoutFlag } from '../cli/options/groupFlags.js';
-import { ConsensusClient } from '../app/group/client.js';
 import { receiptOf } from '../app/strong/makeReceipt.js';
 import { nullOn } from '../core/errors.js';
 import type { NodeId } from '../core/model/ids.js';
@@ -80,7 +79,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     }),
   };
   static override readonly flags = {
-    at: Flags.string({ helpValue: 'REV', description: 'Show it as it was at this revision.' }),
+    at: Flags.revision({ description: 'Show it as it was at this revision.' }),
     raw: Flags.boolean({
       description:
         'Print the exact bytes of the file and nothing else. Pulls an old version of a large file if it isn’t here.',
@@ -131,9 +130,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     this.#printer = commitPrinter({ ...this.flags, format }, this.context.clock.wallMs());
     const repository = await this.repository();
     const { replica, work } = repository;
-    if (this.flags.strong) {
-      await new ConsensusClient(this.context, repository).refresh(this.flags.timeout);
-    }
+    if (this.flags.strong) await (await this.group()).refresh(this.flags.timeout);
     const version = await this.versionNamed(repository);
     if (version !== null && this.args.what?.length === 1)
       return this.showVersion(repository, version);
@@ -378,19 +375,17 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
   ): Promise<WorknodeResult> {
     const { strong, nonce, timeout: timeoutMs } = this.flags;
     const fresh = strong ? { nonce, timeoutMs } : null;
-    const receipt = await receiptOf(new ConsensusClient(this.context, repository), node, fresh);
+    const receipt = await receiptOf(await this.group(), node, fresh);
     const { replica } = repository;
     return { ...worknodeResult(replica, replica, node, schema), receipt };
   }
 
   private async foldedAt(repository: Repository): Promise<FoldedState> {
     const { at } = this.flags;
-    if (at === undefined) return repository.replica;
+    const { replica } = repository;
+    if (at === undefined) return replica;
     await repository.flush();
-    return stateAtMoment(
-      repository.replica,
-      await revisionUpTo(this.context, repository.replica, at),
-    );
+    return stateAtMoment(replica, await revisionUpTo(this.context, replica, at));
   }
 
   /** Null if the word is no revision. */

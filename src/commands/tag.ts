@@ -7,7 +7,6 @@ import {
   type ServerWait,
   type WaitResult,
 } from '../app/delivery/verdict.js';
-import { ConsensusClient } from '../app/group/client.js';
 import { forgetServers, type ForgetResult } from '../app/history/forgetServers.js';
 import type { MovedTag } from '../app/history/moveTag.js';
 import { carryOutTagOrder, type TagOrder } from '../app/history/tagOrder.js';
@@ -93,8 +92,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     // Git's ways to ask for what each tag of wn has.
     annotate: Flags.boolean({ char: 'a', hidden: true }),
     sign: Flags.boolean({ char: 's', hidden: true }),
-    expect: Flags.string({
-      helpValue: 'REV',
+    expect: Flags.revision({
       description: 'With --strong: move the tag only if it names the files of this revision.',
     }),
     wait: Flags.duration({
@@ -173,7 +171,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     const repository = await this.flushedRepository();
     const { replica } = repository;
     if (strong) {
-      const group = new ConsensusClient(context, repository);
+      const group = await this.group();
       await group.refresh(timeoutMs);
       await group.updateFiles();
     }
@@ -267,7 +265,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
       return;
     }
     if (tags.length === 0) out.line`no tags; to name the present state: ${wn('tag', ['NAME'])}`;
-    renderTagMoves(tags, (tag) => tag.name, out);
+    renderTagMoves(tags, (at) => tags[at]!.name, out);
     for (const text of tags.flatMap(rivalsAdvice).map(adviceText)) out.line`${text}`;
   }
 }

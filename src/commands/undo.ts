@@ -94,14 +94,10 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
       exclusive: ['run'],
       description: 'Take back the commits that wn log lists for this author. Needs --since.',
     }),
-    since: Flags.string({
-      helpValue: 'REV',
+    since: Flags.revision({
       description: 'With --author: only commits after this revision: "2h ago", a commit, …',
     }),
-    until: Flags.string({
-      helpValue: 'REV',
-      description: 'With --author: only commits up to this revision.',
-    }),
+    until: Flags.revision({ description: 'With --author: only commits up to this revision.' }),
     'dry-run': Flags.boolean({
       description: 'With --author: only list what would change, and what would stay.',
     }),

@@ -19,10 +19,7 @@ export default class Watch extends WnCommand<typeof Watch, WatchEvent> {
     what: Args.string({ multiple: true, description: 'A path, or a query as in wn list.' }),
   };
   static override readonly flags = {
-    since: Flags.string({
-      helpValue: 'REV',
-      description: 'Begin with the changes after this revision.',
-    }),
+    since: Flags.revision({ description: 'Begin with the changes after this revision.' }),
     once: Flags.boolean({ description: 'Stop after the first change.' }),
     free: Flags.boolean({
       description: 'Only files that nobody has claimed and that this device may claim.',

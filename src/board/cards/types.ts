@@ -280,11 +280,6 @@ export interface AuthoredPassage {
   readonly lines: readonly string[];
 }
 
-export interface UndoCardRequest {
-  /** The commit to undo, from the card's history. It may itself be an undo. */
-  readonly commit: string;
-}
-
 export interface UndoChangeResult extends UndoableResult {
   /** The parts that weren't undone, because somebody has changed them since. */
   readonly notUndone: readonly string[];

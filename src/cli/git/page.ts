@@ -44,16 +44,13 @@ export function gitPageSections(command?: string): [title: string, rows: GitPage
       .map((each) => `${each} ${flags.split(' ').slice(0, FLAGS_SHOWN).join(', ')}`),
     text: printText(hint),
   }));
-  const sections: [string, GitPageRow[]][] = [
-    ...Object.entries(GIT_SPELLINGS).map(([title, rows]): [string, GitPageRow[]] => [
-      title,
-      rows.map(rowOf),
-    ]),
-    ['Flags that wn lacks', flagRows],
-  ];
+  const sections = new Map(
+    Object.entries(GIT_SPELLINGS).map(([title, rows]) => [title, rows.map(rowOf)]),
+  );
+  sections.set('Flags that wn lacks', flagRows);
   const isWanted = ({ git }: GitPageRow): boolean =>
     command === undefined || git.some((line) => line.split(' ')[0] === command);
-  return sections.flatMap(([title, rows]) =>
+  return [...sections].flatMap(([title, rows]) =>
     rows.some(isWanted) ? [[title, rows.filter(isWanted)]] : [],
   );
 }

@@ -29,14 +29,8 @@ export const sideArgs = {
 };
 
 export const sideFlags = {
-  from: Flags.string({
-    helpValue: 'REV',
-    description: 'The older revision. Default: the last commit.',
-  }),
-  to: Flags.string({
-    helpValue: 'REV',
-    description: 'The newer revision. Default: your files as they are.',
-  }),
+  from: Flags.revision({ description: 'The older revision. Default: the last commit.' }),
+  to: Flags.revision({ description: 'The newer revision. Default: your files as they are.' }),
   cached: Flags.boolean({ hidden: true, aliases: ['staged'] }),
 };
 

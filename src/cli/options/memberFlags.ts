@@ -10,6 +10,7 @@ import { Args, Flags } from '../flags.js';
 import { timeoutFlag } from './groupFlags.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
 import { commandName } from '../../core/hints/commandName.js';
+import { rightFlags } from './rightFlags.js';
 
 export const MEMBER_SHAPE =
   '{name, kind, role, act, path, expires, state, self, devices: [{device, name}], invitations: [{made, expires}]}';
@@ -46,10 +47,7 @@ export const termsFlags = {
     helpValue: 'A,…',
     description: 'These rights instead of the role’s usual ones, as in write,strong,execute.',
   }),
-  path: Flags.string({
-    helpValue: 'PATH',
-    description: 'Allow changes only to files made in this folder. Everything stays readable.',
-  }),
+  path: rightFlags.path,
   expires: Flags.duration({ description: 'End the membership after this time; 0 means never.' }),
 };
 

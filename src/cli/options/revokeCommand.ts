@@ -21,8 +21,7 @@ export const forceLeavingFlag = Flags.boolean({
 });
 
 export const revokeFlags = {
-  since: Flags.string({
-    helpValue: 'REV',
+  since: Flags.revision({
     description:
       'Also void commits made after this revision. With a time, a commit stays if this copy had it ' +
       'by then, or if a remaining device had it and committed by then. Only for administrators.',

@@ -45,9 +45,14 @@ export function renderCommit(shown: ShownCommit, view: ChangeView, out: TextOutp
     out.prose`void because of a revoked right; to bring it back: ${wn('quarantine adopt', [name])}`;
 }
 
+interface CountsAndChanges {
+  readonly stat?: readonly ChangedLineCounts[];
+  readonly changes?: readonly FileComparison[];
+}
+
 /** Prints the list and the patch, as far as the view asks for them. */
 export function renderChanges(
-  { stat = [], changes = [] }: Pick<ShownCommit, 'stat' | 'changes'>,
+  { stat = [], changes = [] }: CountsAndChanges,
   view: ChangeView,
   out: TextOutput,
 ): void {

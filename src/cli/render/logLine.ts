@@ -16,7 +16,7 @@ import { strongCommitSummary, type StrongCommitSummary } from '../../app/results
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import type { Replica } from '../../repo/replica.js';
 import type { TextMatch } from '../../tree/versions/textSearch.js';
-import { StyledText, type OutputCell, type Style } from '../output.js';
+import { columnWidths, StyledText, type OutputCell, type Style } from '../output.js';
 import { firstFew } from '../../app/results/counted.js';
 
 export type LogItem = (CommitHeading | CommitSummary | StrongCommitSummary) & {
@@ -85,13 +85,8 @@ const LAST_COLUMN_MIN = 16;
 /** The width that these first columns of a table leave on a plain screen. Otherwise Infinity. */
 export function roomAfter(rows: readonly (readonly StyledText[])[], style: Style): number {
   if (!style.isPlain) return Infinity;
-  const widths: number[] = [];
-  for (const row of rows)
-    for (const [at, { width }] of row.entries()) widths[at] = Math.max(widths[at] ?? 0, width + 2);
-  return Math.max(
-    LAST_COLUMN_MIN,
-    widths.reduce((left, width) => left - width, style.columns),
-  );
+  const left = columnWidths(rows).reduce((room, width) => room - width - 2, style.columns);
+  return Math.max(LAST_COLUMN_MIN, left);
 }
 
 /** Ends a longer text with `…`. */

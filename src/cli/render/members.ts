@@ -13,7 +13,7 @@ import type { OtherRight } from '../../app/rights/otherRights.js';
 import { visibleWidth } from '../../core/hints/wrapMessage.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say, joinTexts, type UserText } from '../../core/phrase.js';
-import { PLAIN_STYLE, TextOutput, type Style } from '../output.js';
+import { PLAIN_STYLE, tableLines, type Style, type TextOutput } from '../output.js';
 import type { RemoteNames } from '../../app/remotes/remoteNames.js';
 import { namesInProse } from '../../app/results/inWords.js';
 import { keysText, renderMemberRows, type EndedOptions } from './memberScreens.js';
@@ -41,10 +41,8 @@ export function renderMemberTable(
     facts: memberFacts(member, out.style, hasMore(member)),
   }));
   const rows = parts.map(({ head, facts }) => [...head, ...facts]);
-  const whole = new TextOutput(out.style, out.isQuiet, out.invocation);
-  whole.table(rows);
-  const lines = String(whole.content()).split('\n');
-  if (lines.every((line) => visibleWidth(line) <= out.style.columns)) return out.table(rows);
+  if (tableLines(rows).every((line) => visibleWidth(line) <= out.style.columns))
+    return out.table(rows);
   out.fittedTable(parts.map(({ head, facts }) => [...head, facts.join('; ')]));
 }
 

@@ -12,15 +12,15 @@ import type { TextOutput } from '../output.js';
 import { wn } from '../../core/hints/commandLine.js';
 
 /** One row for each move, which begins with its label. */
-export function renderTagMoves<Move extends TagMoveResult>(
-  moves: readonly Move[],
-  labelOf: (move: Move, at: number) => string,
+export function renderTagMoves(
+  moves: readonly TagMoveResult[],
+  labelOf: (at: number) => string,
   out: TextOutput,
 ): void {
   const { style } = out;
   out.table(
     moves.map(({ state, time, device, deviceName, level, msg }, at) => [
-      labelOf(moves[at]!, at),
+      labelOf(at),
       state === null ? 'deleted' : style.yellow(shortStateId(state)),
       style.time(time),
       deviceNameOrShortKey(device, deviceName),
@@ -41,7 +41,7 @@ export function renderTagDetails(tag: TagDetails, out: TextOutput): void {
   if (rivals !== null) out.line`${rivals}`;
   const labelOf = (back: number): string => (back === 0 ? name : `${name}@{${back}}`);
   const shown = out.style.isPlain ? moves.slice(0, MOVE_ROWS_MAX) : moves;
-  renderTagMoves(shown, (_, back) => labelOf(back), out);
+  renderTagMoves(shown, labelOf, out);
   if (shown.length < moves.length)
     out.line`… and ${countWithNoun(moves.length - shown.length, 'earlier move')}; to list all, add --verbose`;
   renderServers(tag, out, true);

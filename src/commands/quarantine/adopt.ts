@@ -56,10 +56,8 @@ export default class QuarantineAdopt extends WnCommand<typeof QuarantineAdopt, A
   protected async execute(): Promise<Outcome<AdoptCommandResult>> {
     const repository = await this.flushedRepository();
     const wanted = await this.wanted(repository);
-    return adoptSelected(
-      await workCopyAfterClaimCheck(this.context, repository, this.flags),
-      wanted,
-    );
+    const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
+    return adoptSelected(work, wanted);
   }
 
   private async wanted({ replica }: Repository): Promise<AdoptSelection> {

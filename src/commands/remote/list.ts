@@ -34,20 +34,7 @@ export default class RemoteList extends WnCommand<typeof RemoteList, RemoteListR
   protected render({ items }: RemoteListResult, out: TextOutput): void {
     if (this.flags.names) return out.table(items.map(({ name }) => [name]));
     const { style } = out;
-    if (style.isPlain && items.length === 0)
-      return out.nextStep(
-        'There are no remotes. To add one',
-        wn('remote add', ['NAME', 'ADDRESS']),
-      );
-    if (style.isPlain) {
-      return out.fittedTable(
-        items.map((each) => [
-          style.bold(each.name),
-          addressText(each.url, style),
-          stateText(each, style),
-        ]),
-      );
-    }
+    if (style.isPlain) return renderScreen(items, out);
     const { exactTime } = style;
     out.table(
       items.map(({ name, url, ahead, lastOkAt, refusedAt, lockedAt }) => [
@@ -63,6 +50,15 @@ export default class RemoteList extends WnCommand<typeof RemoteList, RemoteListR
       ]),
     );
   }
+}
+
+function renderScreen(items: readonly RemoteStatus[], out: TextOutput): void {
+  const { style } = out;
+  if (items.length === 0)
+    return out.nextStep('There are no remotes. To add one', wn('remote add', ['NAME', 'ADDRESS']));
+  out.fittedTable(
+    items.map((one) => [style.bold(one.name), addressText(one.url, style), stateText(one, style)]),
+  );
 }
 
 function stateText(remote: RemoteStatus, { when }: Style): string {
