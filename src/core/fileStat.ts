@@ -1,9 +1,8 @@
 /** Detects whether a file changed since the last `stat`, or is in use. */
-import type { Advice } from './errors.js';
 import type { FileStat } from './ports.js';
 import { mayBeDatabaseSize } from './sqliteFiles.js';
 import type { UserText } from './phrase.js';
-import { adviceOf } from './errors.js';
+import { adviceOf, type Advice } from './errors.js';
 
 /**
  * Checks that the same file, or nothing, is still at a path and that nobody wrote to it. Ignores

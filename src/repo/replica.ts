@@ -10,6 +10,7 @@ import type { NodeId } from '../core/model/ids.js';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { FORMAT_FOR_TEAMS } from '../core/model/op.js';
 import { say } from '../core/phrase.js';
+import type { FileAppend } from '../core/ports.js';
 import { areStillStored, finishFreeing, wasFreeingInterrupted } from './blobs/freeing.js';
 import { CommitAuthor } from './author.js';
 import {
@@ -30,7 +31,6 @@ import { basisOf, fitsRepository } from './indexCopy.js';
 import { IndexCopySchedule } from './indexCopySchedule.js';
 import { CommitIntake } from './intake.js';
 import { reportRebuild, InProcessSharedLock, withWriterLock } from './lock.js';
-import type { FileAppend } from './log/append.js';
 import { catchIndexDamage, INDEX_REBUILT, openSuccessor } from './openIndex.js';
 import type { PurgedNames } from './purge/names.js';
 import type { PurgeLedgerPort } from './purge/state.js';

@@ -2,6 +2,7 @@
  * Reads the folded state: worknodes by path, the entries of folders, fields, contents, and a hash
  * of everything. Changes nothing.
  */
+import { Counts } from '../core/counts.js';
 import { encodeCanonical, type Canonical } from '../core/encoding/canonical.js';
 import { fromHex } from '../core/bytes.js';
 import { hashEncoded, hasher, hashHex } from '../core/model/crypto.js';
@@ -137,10 +138,9 @@ export class View {
 
   /** Adds content keys to files that share a name. Others don't need them. */
   private withContentKeys(siblings: readonly Sibling[]): readonly Sibling[] {
-    const counts = new Map<string, number>();
-    for (const { name } of siblings) counts.set(name, (counts.get(name) ?? 0) + 1);
+    const counts = new Counts().addAll(siblings.map(({ name }) => name));
     return siblings.map((sibling) =>
-      sibling.type === 'file' && (counts.get(sibling.name) ?? 0) > 1
+      sibling.type === 'file' && counts.of(sibling.name) > 1
         ? { ...sibling, contentKey: this.contentKey(sibling.node) }
         : sibling,
     );

@@ -9,6 +9,7 @@ import { forEachPiece } from '../../core/progress.js';
 import { sleep } from '../../core/retry.js';
 import { say, joinTexts } from '../../core/phrase.js';
 import { loadOrCreateDeviceKey } from '../../node/home.js';
+import type { Remote } from '../../repo/config/api.js';
 import { Draft } from '../../repo/draft.js';
 import { frontierNow } from '../../repo/history/api.js';
 import { ALL_CONTENTS, WITHOUT } from '../../repo/omittedFolders.js';
@@ -33,7 +34,7 @@ import {
   secondAddressCommand,
   storageAddressOf,
 } from '../remotes/decidingStorage.js';
-import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
+import { exchangeWithRemotes, type ExchangeResult } from '../remotes/exchangeAll.js';
 import type { Gap } from '../remotes/gaps.js';
 import { anchorAddresses, currentRemotes } from '../remotes/learnedRemotes.js';
 import { fetchBlobsOrThrow } from '../remotes/oldVersions.js';
@@ -70,7 +71,7 @@ import { spellingInView } from '../../repo/spelling.js';
 import type { ServerWait } from '../delivery/verdict.js';
 import { serversNow, waitInCopy } from '../history/waitForServers.js';
 import { warnOfGaps } from '../remotes/shortfalls.js';
-import { hasStoredCommits } from '../remotes/exchangeVerdict.js';
+import { hasStoredCommits, type ExchangeNeed } from '../remotes/exchangeVerdict.js';
 
 type Answer<Call extends keyof RunnerAccess> = ReturnType<RunnerAccess[Call]>;
 
@@ -221,21 +222,22 @@ export class TemporaryCopy implements RunnerAccess {
     const remotes = (await currentRemotes(repository.replica)).filter(({ url }) =>
       anchors.includes(url),
     );
-    const options = { withFailover: true };
-    const { verdict } = await exchangeWithRemotes(
-      context,
-      repository,
-      remotes,
-      'pull',
-      'fetched',
-      options,
-    );
+    const { verdict } = await this.exchange(remotes, 'pull', 'fetched');
     if (verdict.answered.length === 0)
       await notice(
         context,
         'no anchor answered, so this may be out of date; with --strong, wn fails instead',
       );
     await warnOfGaps(context, verdict);
+  }
+
+  private exchange(
+    remotes: readonly Remote[],
+    mode: 'pull' | 'push',
+    need: ExchangeNeed,
+  ): Promise<ExchangeResult> {
+    const options = { withFailover: true };
+    return exchangeWithRemotes(this.context, this.repository, remotes, mode, need, options);
   }
 
   private async nameTask(file: RunnerNewFile, title: string): Promise<RunnerNewFile> {
@@ -305,15 +307,7 @@ export class TemporaryCopy implements RunnerAccess {
   private async push(timeoutMs: number): Promise<WnError | null> {
     const { context, repository } = this;
     const remotes = await currentRemotes(repository.replica);
-    const options = { withFailover: true };
-    const pushed = await exchangeWithRemotes(
-      context,
-      repository,
-      remotes,
-      'push',
-      'commitsAccepted',
-      options,
-    );
+    const pushed = await this.exchange(remotes, 'push', 'commitsAccepted');
     const { ends, verdict, refusedCommits, gaps = [] } = pushed;
     await warnOfGaps(context, { gaps: gaps.filter(({ kind }) => kind === 'room') });
     if (verdict.reached.length > 0) return this.confirmStored(verdict.reached, timeoutMs);

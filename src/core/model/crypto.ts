@@ -107,9 +107,13 @@ export function hash(tag: HashTag, ...parts: readonly Uint8Array[]): Uint8Array 
 
 export function hashHex(tag: HashTag, ...parts: readonly Uint8Array[]): string {
   const joined = joinShort(tag, parts);
-  if (joined !== null) return sha256Hex(joined);
+  return joined === null ? hashOfPieces(tag, parts) : sha256Hex(joined);
+}
+
+/** The same hash as `hashHex` gives, without all pieces in memory at once. */
+export function hashOfPieces(tag: HashTag, pieces: Iterable<Uint8Array>): string {
   const state = crypto.createHash('sha256').update(prefixOf(tag));
-  for (const part of parts) state.update(part);
+  for (const piece of pieces) state.update(piece);
   return state.digest('hex');
 }
 

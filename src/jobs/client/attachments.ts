@@ -5,7 +5,7 @@
 import { lowerBound } from '../../core/collections.js';
 import { encodeCanonical } from '../../core/encoding/canonical.js';
 import { WnError } from '../../core/errors.js';
-import { hasher } from '../../core/model/crypto.js';
+import { hashOfPieces } from '../../core/model/crypto.js';
 import type { BlobRef, Blobs } from '../../repo/blobs/api.js';
 import {
   bytesOf,
@@ -26,9 +26,7 @@ const LONG_LENGTH = 24;
 
 /** The same hash as that of a file with this content. */
 export function hashOfContent(content: BytesOrPieces): string {
-  const state = hasher('wn/file/1');
-  for (const piece of piecesOf(content)) state.update(piece);
-  return state.hex();
+  return hashOfPieces('wn/file/1', piecesOf(content));
 }
 
 export function packInputs(files: ReadonlyMap<string, BytesOrPieces>): StoredContent {

@@ -2,10 +2,11 @@
  * Waits for a job as a shell waits for a command, wherever the job runs. Meanwhile it syncs with
  * the remotes, so that the job reaches a worker and its output arrives here.
  */
+import type { Warn } from '../../app/claims/findCurrent.js';
 import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { EXIT, WnError, type ExitCode } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
-import { say, type UserText } from '../../core/phrase.js';
+import { say } from '../../core/phrase.js';
 import { isFinished, type Job } from '../model/job.js';
 import type { Context } from '../../app/workspace/context.js';
 import { interruptedError } from '../../app/workspace/failure.js';
@@ -28,8 +29,6 @@ const NO_WORKER_HINT_MS = 10_000;
 const OBSTACLE_WAIT_MS = 3_000;
 /** Interval for checking a job that hasn't changed, because callers have time limits. */
 const RECHECK_MS = 500;
-
-type Warn = (text: UserText) => Promise<void>;
 
 /**
  * Calls `isDone` with the job, now and after each change, until it returns true. `warn` receives

@@ -1,15 +1,12 @@
 /** Starts an engine of durable jobs as a process of its own, without access to this one's secrets. */
-import { join } from 'node:path';
 import type { SecureChannel } from '../../core/ports.js';
+import { builtFile } from '../../node/builtFile.js';
 import { FramedChannel } from '../../node/net/framing.js';
 import { spawn } from '../../node/system/childProcess.js';
 import { SYSTEM } from '../../node/system/current.js';
 import { temporaryFolderVariables } from './scratchFile.js';
 
-const PROGRAM = join(
-  import.meta.dirname,
-  import.meta.url.endsWith('.ts') ? '../../../bin/wn.js' : '../bin/wn.js',
-);
+const PROGRAM = builtFile('../bin/wn.js');
 
 export interface EngineProcess {
   readonly channel: SecureChannel;

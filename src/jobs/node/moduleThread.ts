@@ -1,15 +1,12 @@
 /** The thread of a compiled module. It blocks while the module waits for a step. */
-import { join } from 'node:path';
 import { parentPort, receiveMessageOnPort, Worker, workerData } from 'node:worker_threads';
+import { builtFile } from '../../node/builtFile.js';
 import type { MessageFromModule, ModuleThread } from '../engine/module/moduleRun.js';
 import type { ModuleStart, StepOutcome } from '../engine/module/wasiHost.js';
 import type { Scratch } from '../engine/fileContent.js';
 import { ScratchFile, temporaryFolderVariables } from './scratchFile.js';
 
-const PROGRAM = join(
-  import.meta.dirname,
-  import.meta.url.endsWith('.ts') ? '../../../bin/wn.js' : '../bin/wn.js',
-);
+const PROGRAM = builtFile('../bin/wn.js');
 /** The limit of the thread's JavaScript heap. The module's own memory doesn't count towards it. */
 const HEAP_MIB_MAX = 128;
 /** Each call of a module leaves a little garbage, which would otherwise fill 48 MiB. */

@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
 import { tryOr } from '../../core/errors.js';
-import { hasher } from '../../core/model/crypto.js';
+import { hashOfPieces } from '../../core/model/crypto.js';
 import { replaceFileAtomically } from './durable.js';
 import { ignoringSystemErrors } from './faults.js';
 import { readInPieces, readText, withOpenFile } from './readFile.js';
@@ -177,10 +177,9 @@ export class PublishedFolder {
 
   private hasContent(path: string, { version }: ListedPath): boolean {
     if (version?.startsWith('file ') !== true) return false;
-    const hash = hasher('wn/file/1');
     const matches = (fd: number): boolean => {
-      for (const piece of readInPieces(fd, fs.fstatSync(fd).size)) hash.update(piece);
-      return version.endsWith(` ${hash.hex()}`);
+      const hash = hashOfPieces('wn/file/1', readInPieces(fd, fs.fstatSync(fd).size));
+      return version.endsWith(` ${hash}`);
     };
     return ignoringSystemErrors(() => withOpenFile(join(this.path, path), 'r', matches)) === true;
   }

@@ -1,5 +1,5 @@
 /** Compares the segments on disk with what the index knows of them. */
-import { equalBytes } from '../../core/bytes.js';
+import { startsWithBytes } from '../../core/bytes.js';
 import { lowerBound } from '../../core/collections.js';
 import { orNull, unlessBadSector } from '../../core/errors.js';
 import { decodePayload, readRecord } from '../../core/model/frame.js';
@@ -54,12 +54,11 @@ export function checkSegment(
   const { stream, damage } =
     sealed === null ? { stream: tail, damage: null } : unseal(sealed, ports.deflate);
   if (stream === null || damage !== null) return { isIntact: false, bytes: 0 };
-  const header = encodeSegmentHeader(place);
   const { id, position } = history.record({ log, seq: last })!;
   const end = readRecord(stream, position.offset);
   const lastPlace = history.place({ log, seq: last });
   const isIntact =
-    equalBytes(stream.subarray(0, header.byteLength), header) &&
+    startsWithBytes(stream, encodeSegmentHeader(place)) &&
     countIntactRecords(stream).commits > last - first &&
     end.ok &&
     orNull(() => decodePayload(end.payload, lastPlace).id) === id;

@@ -44,6 +44,7 @@ import {
   type NodeRecord,
 } from './node.js';
 import { firstOpsOf, newFileOf, type FieldOp, type FirstOps } from './newFiles.js';
+import type { NodeOp } from './nodeOps.js';
 import { isLargeCommit, isUserEdit, nodeAffectedByOp, OpGroupCache, readOp } from './ops.js';
 import { isUnseenByStrongDelete } from './marks.js';
 import { strongIndexSeenAt } from './seen.js';
@@ -68,12 +69,7 @@ const NODES_CACHED_MIN = 512;
 const PART_NODES_KEPT_MAX = 16;
 const UNSAVED_MAX = { nodes: 512, bytes: 512 * 1024, partBytes: 4 * 1024 * 1024 } as const;
 
-interface StoredOp {
-  readonly op: Op;
-  readonly at: Stamp;
-  readonly ref: CommitRef;
-  /** The op's index in the commit. */
-  readonly index: number;
+interface StoredOp extends NodeOp {
   readonly live: boolean;
 }
 

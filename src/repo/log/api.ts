@@ -1,5 +1,5 @@
 /** What other layers may use of the logs on disk. */
-export type { FileAppend } from './append.js';
+export type { FileAppend } from '../../core/ports.js';
 export { checkLogs, type LogProblem } from './check.js';
 export {
   numberEntryHighWaterKey,

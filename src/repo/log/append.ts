@@ -24,8 +24,6 @@ import {
   type StoredCommitStart,
 } from './segment.js';
 
-export type { FileAppend };
-
 /** Data for one segment: `used` bytes that go to offset `start`, in a growing buffer. */
 interface Part {
   readonly segment: number;

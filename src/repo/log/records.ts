@@ -4,7 +4,7 @@
  * append to or cut a cached tail. So a record that looks damaged is read again from disk.
  */
 import { setBounded } from '../../core/collections.js';
-import { isBadSector, WnError, orNull } from '../../core/errors.js';
+import { hasCode, isBadSector, orNull, WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { readRecord } from '../../core/model/frame.js';
 import {
@@ -42,7 +42,7 @@ export class RecordReader {
     try {
       return this.readOrReload(log, position);
     } catch (error) {
-      if (isBadSector(error) || (error instanceof WnError && error.code === 'damage'))
+      if (isBadSector(error) || hasCode(error, 'damage'))
         this.onDamage(segmentPath(log, position.segment, 'tail'));
       throw error;
     }

@@ -3,7 +3,7 @@
  * then removes the tail. After a crash there is the tail, the sealed file, or both. All three cases
  * read the same, and sealing can be repeated. Needs the writer lock.
  */
-import { equalBytes } from '../../core/bytes.js';
+import { equalBytes, startsWithBytes } from '../../core/bytes.js';
 import { rethrowIfBug } from '../../core/errors.js';
 import { readRecord } from '../../core/model/frame.js';
 import type { Deflate, Path, Storage } from '../../core/ports.js';
@@ -49,7 +49,7 @@ export async function sealTail(
   if (ready === null) {
     if (end < stream.byteLength) return kept(tail, end, 'it ends in bytes that aren’t a commit');
     if (commits === 0) return null;
-    if (found !== null && !startsWith(stream, found.stream)) {
+    if (found !== null && !startsWithBytes(stream, found.stream)) {
       return kept(tail, 0, 'it differs from its sealed form');
     }
     const theirs = origin && (await readSealed(origin, deflate, file).catch(asMissing));
@@ -76,11 +76,7 @@ function kept(file: Path, offset: number, what: string): SealResult {
  */
 function holds(sealed: UnsealResult, tail: Uint8Array, end: number): boolean {
   if (sealed.damage !== null || sealed.stream.byteLength < tail.byteLength) return false;
-  return startsWith(sealed.stream, tail.subarray(0, end));
-}
-
-function startsWith(bytes: Uint8Array, start: Uint8Array): boolean {
-  return equalBytes(bytes.subarray(0, start.byteLength), start);
+  return startsWithBytes(sealed.stream, tail.subarray(0, end));
 }
 
 /** Counts intact records from the stream's start, and returns where they end. */

@@ -11,7 +11,7 @@
  * receiver can check blocks as they arrive.
  */
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
-import { concat, equalBytes, utf8 } from '../../core/bytes.js';
+import { concat, startsWithBytes, utf8 } from '../../core/bytes.js';
 import { assert, WnError, orNull } from '../../core/errors.js';
 import { crc32c } from '../../core/encoding/crc32c.js';
 import { encodeRecord, readRecord } from '../../core/model/frame.js';
@@ -80,7 +80,7 @@ export async function encodeSealed(
 
 /** Parses the first `SEALED_HEAD_BYTES_MAX` bytes of a file. Null if they are no valid head. */
 export function readSealedSegmentHeader(start: Uint8Array): SealedSegmentHeader | null {
-  if (!equalBytes(start.subarray(0, SEALED_MAGIC.byteLength), SEALED_MAGIC)) return null;
+  if (!startsWithBytes(start, SEALED_MAGIC)) return null;
   const read = readRecord(start, SEALED_MAGIC.byteLength, SEALED_HEAD_BYTES_MAX);
   return read.ok ? orNull(() => decodeHead(read.payload, read.next)) : null;
 }

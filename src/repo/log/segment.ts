@@ -10,7 +10,7 @@
  * commit. `logs/<dev>/<epoch>/<seq>.seg` is a tail, and `.segz` is sealed.
  */
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
-import { concat, equalBytes, utf8 } from '../../core/bytes.js';
+import { concat, startsWithBytes, utf8 } from '../../core/bytes.js';
 import type { Commit } from '../../core/model/commit.js';
 import { assert, orNull } from '../../core/errors.js';
 import {
@@ -106,7 +106,7 @@ export function encodeSegmentHeader(place: FramePosition): Uint8Array {
 export function readSegmentHeader(
   stream: Uint8Array,
 ): { place: FramePosition; next: number } | null {
-  if (!equalBytes(stream.subarray(0, SEGMENT_MAGIC.byteLength), SEGMENT_MAGIC)) return null;
+  if (!startsWithBytes(stream, SEGMENT_MAGIC)) return null;
   const read = readRecord(stream, SEGMENT_MAGIC.byteLength, SEGMENT_HEADER_BYTES_MAX);
   const place = read.ok ? orNull(() => HEADER.decode(decodeCanonical(read.payload))) : null;
   return read.ok && place ? { place, next: read.next } : null;

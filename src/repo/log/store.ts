@@ -8,8 +8,8 @@ import { assert } from '../../core/errors.js';
 import { damagedIndexError } from '../../core/hints/damagedIndex.js';
 import { readRecord, type FramePosition } from '../../core/model/frame.js';
 import { OPEN_FILES_MAX, SEALED_HEAD_BYTES_MAX, SEGMENT_BYTES_MAX } from '../../core/limits.js';
-import type { Deflate, Path, Spool, Storage } from '../../core/ports.js';
-import { AppendBuffer, type FileAppend } from './append.js';
+import type { Deflate, FileAppend, Path, Spool, Storage } from '../../core/ports.js';
+import { AppendBuffer } from './append.js';
 import { damage, RecordReader } from './records.js';
 import {
   scanSegments,

@@ -4,7 +4,7 @@
  *
  *   purges/chunks = record(CBOR [[chunk hash…], [hash of a chunk that lists chunks…]])…
  */
-import { batches } from '../../core/collections.js';
+import { slicesOf } from '../../core/collections.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { record } from '../../core/encoding/codec.js';
 import { unlessDamaged } from '../../core/errors.js';
@@ -60,10 +60,9 @@ export async function notePurgedChunks(
     if (list !== null && 'parts' in list) for (const part of list.parts) lists.add(part);
   }
   if (chunks.size + lists.size === before) return chunks;
-  const parts = (all: Iterable<string>) => [...batches(all, () => 1, HASHES_PER_RECORD)];
   const records = [
-    ...parts(chunks).map((part) => ({ chunks: part, lists: [] })),
-    ...parts(lists).map((part) => ({ chunks: [], lists: part })),
+    ...slicesOf([...chunks], HASHES_PER_RECORD).map((part) => ({ chunks: part, lists: [] })),
+    ...slicesOf([...lists], HASHES_PER_RECORD).map((part) => ({ chunks: [], lists: part })),
   ].map((each) => encodeRecord(encodeCanonical(NOTED.encode(each))));
   await replica.ports.storage.replace(CHUNKS, records);
   return chunks;

@@ -3,12 +3,12 @@ import { concat, utf8 } from '../../core/bytes.js';
 import { assert, WnError } from '../../core/errors.js';
 import { INDEX_KEY_BYTES_MAX } from '../../core/limits.js';
 import { NEWEST_FORMAT } from '../../core/model/op.js';
+import type { FileAppend } from '../../core/ports.js';
 import { raiseRepositoryFormat } from '../config/configFiles.js';
 import { encodeSeq } from '../index/records.js';
 import { INDEX_VERSION, key } from '../index/tables.js';
 import { markAsRebuilding } from '../index/version.js';
 import { fitsLedger } from '../indexCopy.js';
-import type { FileAppend } from '../log/append.js';
 import { foldLedger } from '../rebuild.js';
 import type { Replica } from '../replica.js';
 import {

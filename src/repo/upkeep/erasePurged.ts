@@ -3,7 +3,7 @@
  * step can be repeated, and counts as done only once it is durable. So after a kill, the next
  * command goes on. `tree/commit/purgedFiles.ts` does the same for the working directory.
  */
-import { WnError } from '../../core/errors.js';
+import { nullOn } from '../../core/errors.js';
 import { decodePayload, encodePayload, type FramePosition } from '../../core/model/frame.js';
 import type { BlobRef } from '../blobs/blobs.js';
 import { dropChunks } from './dropChunks.js';
@@ -70,11 +70,8 @@ export async function acceptOrdersFromLedger(replica: Replica): Promise<void> {
   const [intake, ledger] = [new OrderIntake(replica), await replica.purgeLedger()];
   for (const { index, request } of unread) {
     if (purges.has(request)) continue;
-    try {
-      await intake.accept(await ledger.receiptOf(index));
-    } catch (error) {
-      if (!(error instanceof WnError) || error.code !== 'invalid') throw error;
-    }
+    const receipt = await ledger.receiptOf(index).catch(nullOn('invalid'));
+    if (receipt !== null) await intake.accept(receipt).catch(nullOn('invalid'));
   }
   strong.noteOrdersRead();
   await replica.flush(null);

@@ -2,8 +2,8 @@
  * Heals chunks. A damaged chunk leaves the store and is wanted again, so every kind of remote
  * supplies it like one that has never arrived.
  */
-import { isDamagedIndexError, WnError, orNull, unlessBadSector } from '../../core/errors.js';
-import { hasher, hashHex } from '../../core/model/crypto.js';
+import { isDamagedDataError, orNull, unlessBadSector } from '../../core/errors.js';
+import { hashHex, hashOfPieces } from '../../core/model/crypto.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Path, Storage, WorkDir } from '../../core/ports.js';
 import type { BlobRef } from '../blobs/blobs.js';
@@ -109,8 +109,7 @@ async function wantLostChunks(
       wanted.want(ref);
     }
   } catch (error) {
-    if (!(error instanceof WnError) || error.code !== 'damage' || isDamagedIndexError(error))
-      throw error;
+    if (!isDamagedDataError(error)) throw error;
     // With a damaged log, nobody can say which chunks are in use.
     for (const hash of dropped) {
       if (blobs.holds(hash) || wanted.has(hash)) continue;
@@ -163,14 +162,9 @@ export async function restoreChunksFromFiles(replica: Replica, dir: WorkDir): Pr
     const path = node && view.pathOf(node);
     const ref = node && view.blobOf(node);
     if (!path || !ref || view.holdsBlob(ref)) continue;
-    if (orNull(() => dir.stat(path)?.size === ref.size && hashOfFile(dir, path)) === ref.hash)
+    const hashOfFile = (): string => hashOfPieces('wn/file/1', dir.readPieces(path));
+    if (orNull(() => dir.stat(path)?.size === ref.size && hashOfFile()) === ref.hash)
       await blobs.store(dir.readPieces(path), ref.size);
   }
   await noteChunksHealed(replica);
-}
-
-function hashOfFile(dir: WorkDir, path: Path): string {
-  const state = hasher('wn/file/1');
-  for (const piece of dir.readPieces(path)) state.update(piece);
-  return state.hex();
 }

@@ -1,4 +1,5 @@
 /** Events, effects and states of a relay's connections, and the counters that limit them. */
+import { Counts } from '../../core/counts.js';
 import { assert, WnError } from '../../core/errors.js';
 import { MAILBOX_ITEM_BYTES_MAX } from '../../core/limits.js';
 import type { MailAnswer, MailRequest } from './boxes.js';
@@ -114,22 +115,12 @@ export function checkedBodyLength({ state }: HubConnection, kind: number, length
 }
 
 /** Counters by key. Keys with a count of zero take no memory. */
-export class KeyedCounter {
-  private readonly counts = new Map<string, number>();
-
-  of(what: string): number {
-    return this.counts.get(what) ?? 0;
-  }
-
-  add(what: string, by = 1): void {
-    this.counts.set(what, this.of(what) + by);
-  }
-
+export class KeyedCounter extends Counts {
   remove(what: string): void {
     const left = this.of(what) - 1;
     assert(left >= 0, () => `the count of ${what} fell below zero`);
-    if (left === 0) this.counts.delete(what);
-    else this.counts.set(what, left);
+    if (left === 0) this.delete(what);
+    else this.set(what, left);
   }
 }
 

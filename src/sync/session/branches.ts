@@ -13,11 +13,10 @@
 import { WnError } from '../../core/errors.js';
 import { STRONG_BRANCHES_MAX, STRONG_RECEIVED_BYTES_MAX } from '../../core/limits.js';
 import type { Succession, SuccessionComparison } from '../../core/model/successions.js';
-import type { StrongBranch } from '../../repo/strong/api.js';
+import type { StrongBranch, StrongForkStore } from '../../repo/strong/api.js';
 import { sendMessage, type SyncEffect } from './effects.js';
 import { encodeMessage, TRAIL_SAMPLES_MAX, type BranchMessage, type MessageOf } from './frames.js';
 import { encodeRecordFrames, StrongRecordAssembler } from './strongRecords.js';
-import type { StrongForkStore } from './store.js';
 
 /** Each sample of a trail is so many times further from the end than the one before. */
 const SAMPLE_SPACING = 4;

@@ -5,6 +5,7 @@
  */
 import type { WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
+import type { StrongBranch } from '../../repo/strong/api.js';
 import { encodeMessage, type SyncMessage } from './frames.js';
 import type { ForkEvidence } from './have.js';
 import type { SentCommits } from './sentCommits.js';
@@ -15,7 +16,6 @@ import type {
   IngestResult,
   RejectedRun,
   CommitRun,
-  StrongBranch,
 } from './store.js';
 import type { ErasureState } from '../../repo/purge/api.js';
 import type { PeerDamage } from './damageNotices.js';

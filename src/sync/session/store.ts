@@ -4,12 +4,7 @@
  */
 import type { CommitId, DeviceId, Epoch, WorkspaceId } from '../../core/model/ids.js';
 import type { Succession } from '../../core/model/successions.js';
-import type {
-  DecidingStorage,
-  StrongBranch,
-  StrongForkStore,
-  StrongRecordBatch,
-} from '../../repo/strong/api.js';
+import type { DecidingStorage, StrongForkStore, StrongRecordBatch } from '../../repo/strong/api.js';
 import type {
   AdvertisedLogHead,
   Chunk,
@@ -26,16 +21,7 @@ import type { KnownDamage } from '../../repo/damage/record.js';
 import type { ErasureState } from '../../repo/purge/api.js';
 import type { DeclinedChunks } from '../../repo/upkeep/api.js';
 
-export type {
-  StrongBranch,
-  StrongForkStore,
-  StrongRecordBatch,
-  Chunk,
-  AdvertisedLogHead,
-  IngestResult,
-  RejectedRun,
-  CommitRun,
-};
+export type { Chunk, AdvertisedLogHead, IngestResult, RejectedRun, CommitRun };
 
 /**
  * Sync checkpoint: saved after a successful session, so that the next one exchanges only

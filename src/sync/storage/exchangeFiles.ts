@@ -44,8 +44,6 @@ import { holdsChunkTest, likelyCatalogues, readCatalogue } from './storedChunks.
 import type { PurgeFilter } from '../../repo/upkeep/api.js';
 import { forkedRanges } from '../../repo/history/api.js';
 
-export type { StorageSyncInputs };
-
 /** A clone's large upload can win several names in a row, before its commits arrive. */
 const COLLISIONS_MAX = 16;
 

@@ -13,7 +13,7 @@
  * after a revocation makes a new one. Earlier segments stay as they are.
  */
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
-import { concat, equalBytes, toHex, utf8 } from '../../core/bytes.js';
+import { concat, startsWithBytes, toHex, utf8 } from '../../core/bytes.js';
 import {
   AEAD_TAG_BYTES,
   x25519SharedSecret,
@@ -93,9 +93,7 @@ const boxKey = (agreed: Uint8Array): Uint8Array => mac('wn/storage-box/1', agree
  * Also returns who signed it.
  */
 export function unsealKeysFile(file: Uint8Array, seed: Uint8Array): OpenedKeys | null {
-  if (file.byteLength < BOXES_AT || !equalBytes(file.subarray(0, MAGIC.byteLength), MAGIC)) {
-    return null;
-  }
+  if (file.byteLength < BOXES_AT || !startsWithBytes(file, MAGIC)) return null;
   const fresh = file.subarray(MAGIC.byteLength, MAGIC.byteLength + KEY_BYTES);
   const agreed = x25519SharedSecret(x25519SecretFromSeed(seed), fresh);
   if (agreed === null) return null;
@@ -103,7 +101,7 @@ export function unsealKeysFile(file: Uint8Array, seed: Uint8Array): OpenedKeys |
   const hint = hintOf(agreed);
   for (let at = BOXES_AT; at < Math.min(bodyAt, file.byteLength); at += BOX_BYTES) {
     const box = file.subarray(at, at + BOX_BYTES);
-    if (!equalBytes(box.subarray(0, HINT_BYTES), hint)) continue;
+    if (!startsWithBytes(box, hint)) continue;
     const bodyKey = decryptWithOneTimeKey(boxKey(agreed), box.subarray(HINT_BYTES));
     const body = bodyKey && decryptWithOneTimeKey(bodyKey, file.subarray(bodyAt));
     return body && orNull(() => decodeBody(body));

@@ -13,7 +13,7 @@
  * that earlier versions skip: CBOR [255, [[writer, first, last, size]…]].
  */
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
-import { concat, equalBytes, utf8 } from '../../core/bytes.js';
+import { bufferOf, concat, equalBytes, startsWithBytes, utf8 } from '../../core/bytes.js';
 import {
   AEAD_TAG_BYTES,
   hash,
@@ -145,7 +145,7 @@ export function unsealSegment(
   deflate: Deflate,
 ): Segment | 'locked' | 'damaged' {
   if (bytes.byteLength < HEAD_BYTES + AEAD_TAG_BYTES) return 'damaged';
-  if (!equalBytes(bytes.subarray(0, MAGIC.byteLength), MAGIC)) return 'damaged';
+  if (!startsWithBytes(bytes, MAGIC)) return 'damaged';
   const id = bytes.subarray(MAGIC.byteLength, MAGIC.byteLength + KEY_ID_BYTES);
   const key = keys.find((each) => equalBytes(keyId(each), id));
   // Ids are hashes, so one that almost fits is no other key's.
@@ -165,7 +165,7 @@ export function unsealSegment(
 }
 
 function decodeSegment(plain: Uint8Array): Segment {
-  const view = Buffer.from(plain.buffer, plain.byteOffset, plain.byteLength);
+  const view = bufferOf(plain);
   const headerEnd = 4 + view.readUInt32BE(0);
   const { absent, ...header } = HEADER.decode(decodeCanonical(plain.subarray(4, headerEnd)));
   const frames: TimedFrame[] = [];
@@ -178,12 +178,7 @@ function decodeSegment(plain: Uint8Array): Segment {
   }
   const segment = { ...header, absent: absent.slice(0, STORED_ABSENT_CHUNKS_MAX), frames };
   const first = frames[0]?.frame;
-  if (
-    first === undefined ||
-    !equalBytes(first.subarray(0, REPLACES_START.length), REPLACES_START)
-  ) {
-    return segment;
-  }
+  if (first === undefined || !startsWithBytes(first, REPLACES_START)) return segment;
   const { parts } = REPLACES.decode(decodeCanonical(first));
   return { ...segment, frames: frames.slice(1), replaces: parts };
 }

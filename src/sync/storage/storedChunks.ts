@@ -10,13 +10,13 @@
  *
  * Earlier versions skip that frame, and download all segments.
  */
-import { equalBytes, fromHex, toHex } from '../../core/bytes.js';
+import { fromHex, startsWithBytes, toHex } from '../../core/bytes.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { bytes, hex, list, record, uint } from '../../core/encoding/codec.js';
 import { orNull } from '../../core/errors.js';
 import type { KnownSegment } from './memory.js';
 import { isDeviceFolder, type ListedSegment } from './names.js';
-import type { Segment, SegmentHeader, TimedFrame } from './segment.js';
+import { EMPTY_SEGMENT, type Segment, type SegmentHeader, type TimedFrame } from './segment.js';
 
 /** Chunk ids in hex, one after the other. Whole hashes would make the storage's state file large. */
 export type ChunkIds = string;
@@ -50,8 +50,7 @@ export function* eachChunkId(ids: ChunkIds = ''): Generator<string> {
 /** The hash that a frame gives for its chunk; null for other frames. Doesn't copy the chunk. */
 export function chunkHashIn(frame: Uint8Array): string | null {
   const end = BLOB_START.byteLength + 32;
-  const isChunk = equalBytes(frame.subarray(0, BLOB_START.byteLength), BLOB_START);
-  if (!isChunk || (frame[end] ?? CBOR_NULL) === CBOR_NULL) return null;
+  if (!startsWithBytes(frame, BLOB_START) || (frame[end] ?? CBOR_NULL) === CBOR_NULL) return null;
   return toHex(frame.subarray(BLOB_START.byteLength, end));
 }
 
@@ -92,7 +91,7 @@ export function catalogueOf(writer: string, listed: readonly KnownSegment[]): Se
     ids: fromHex(chunks),
   }));
   const frame = encodeCanonical(CATALOGUE.encode({ type: CATALOGUE_TYPE, writer, segments }));
-  return { spans: [], strong: null, absent: [], frames: [{ time: 0n, frame }] };
+  return { ...EMPTY_SEGMENT, frames: [{ time: 0n, frame }] };
 }
 
 /** The unread segments that follow another unread one after a gap of one number. */

@@ -2,7 +2,7 @@
  * Compares a storage's list with what this copy knows of it: which segments to read, which have
  * disappeared, and which commits the storage holds.
  */
-import { groupBy } from '../../core/collections.js';
+import { compareStrings, groupBy } from '../../core/collections.js';
 import { logKey } from '../session/have.js';
 import type { AdvertisedLogHead, SyncStoreQueries } from '../session/store.js';
 import type { KnownSegment } from './memory.js';
@@ -26,10 +26,7 @@ export function withoutSupersededSegments(
   listed: readonly ListedSegment[],
 ): readonly ListedSegment[] {
   const sorted = [...listed].sort(
-    (a, b) =>
-      (a.writer < b.writer ? -1 : a.writer > b.writer ? 1 : 0) ||
-      a.first - b.first ||
-      b.last - a.last,
+    (a, b) => compareStrings(a.writer, b.writer) || a.first - b.first || b.last - a.last,
   );
   const whole: ListedSegment[] = [];
   for (const part of sorted) {
@@ -133,10 +130,7 @@ export function isMergedInto(segments: readonly KnownSegment[]): (other: KnownSe
 
 /** Joins spans of one log that overlap or touch. */
 export function joinSpans(all: readonly CommitSpan[]): readonly CommitSpan[] {
-  const sorted = [...all].sort((a, b) => {
-    const [logA, logB] = [a.dev + a.epoch, b.dev + b.epoch];
-    return logA < logB ? -1 : logA > logB ? 1 : a.from - b.from;
-  });
+  const sorted = [...all].sort((a, b) => compareStrings(logKey(a), logKey(b)) || a.from - b.from);
   const result: CommitSpan[] = [];
   for (const span of sorted) {
     const last = result.at(-1);

@@ -12,6 +12,7 @@ import {
   type Fd,
   type Inode,
 } from '@bjorn3/browser_wasi_shim';
+import { getOrInsert } from '../../../core/collections.js';
 import type { Scratch } from '../fileContent.js';
 import { MODULE_FILES_BYTES_MAX, MODULE_FILES_MAX, MODULE_WRITTEN_BYTES_MAX } from '../limits.js';
 import { contentOfPages, PageWriter, readPages, type PagedFile } from './pages.js';
@@ -144,9 +145,7 @@ export class ModuleFileSystem {
   }
 
   private contentOf(file: File): PagedFile {
-    const content = this.contents.get(file) ?? { size: 0, pages: [] };
-    this.contents.set(file, content);
-    return content;
+    return getOrInsert(this.contents, file, () => ({ size: 0, pages: [] }));
   }
 
   private isSame(a: PagedFile, b: PagedFile): boolean {
@@ -204,7 +203,7 @@ export class AlignedFilestat extends wasi.Filestat {
   }
 }
 
-function fdstatOf(type: number, flags: number, base: bigint, inherited: bigint) {
+export function fdstatOf(type: number, flags: number, base: bigint, inherited: bigint) {
   const fdstat = new wasi.Fdstat(type, flags);
   fdstat.fs_rights_base = base;
   fdstat.fs_rights_inherited = inherited;

@@ -4,7 +4,7 @@
  */
 import { Fd, wasi } from '@bjorn3/browser_wasi_shim';
 import { MODULE_OUTPUT_CHARS_KEPT } from '../limits.js';
-import { AlignedFilestat } from './fileSystem.js';
+import { AlignedFilestat, fdstatOf } from './fileSystem.js';
 
 const PRINT_CHARS_MIN = 16 * 1024;
 /** Small enough for one step, even if JSON needs six characters for each. */
@@ -43,9 +43,7 @@ export class Printer extends Fd {
   }
 
   override fd_fdstat_get(): { ret: number; fdstat: wasi.Fdstat } {
-    const fdstat = new wasi.Fdstat(wasi.FILETYPE_CHARACTER_DEVICE, 0);
-    fdstat.fs_rights_base = BigInt(wasi.RIGHTS_FD_WRITE);
-    return { ret: wasi.ERRNO_SUCCESS, fdstat };
+    return fdstatOf(wasi.FILETYPE_CHARACTER_DEVICE, 0, BigInt(wasi.RIGHTS_FD_WRITE), 0n);
   }
 
   override fd_filestat_get(): { ret: number; filestat: wasi.Filestat } {
