@@ -5,6 +5,8 @@
 import type { Config } from '@oclif/core/config';
 import type { CommandClass } from './command.js';
 
+export { VERSION } from '../core/version.js';
+
 export type CommandLoaders = Readonly<Record<string, () => Promise<{ readonly default: unknown }>>>;
 
 export class CommandTable {

@@ -212,7 +212,10 @@ export default class Schedule extends WnCommand<typeof Schedule, ScheduleResult>
   }
 }
 
-/** Warnings with the same repair share it. Each command of a longer repair can be copied by itself. */
+/**
+ * Shows at a terminal what will keep a new schedule from syncing. Warnings with the same repair
+ * share it. Each command of a longer repair can be copied by itself.
+ */
 function renderObstacles(obstacles: readonly ScheduleObstacle[], out: TextOutput): void {
   for (const [repair, group] of groupBy(obstacles, (each) => out.printed(each.repair))) {
     for (const { message } of group) out.prose`warning: ${message}`;

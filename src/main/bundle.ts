@@ -1,10 +1,9 @@
 /** The program `wn`: its commands and the command line that runs them. Also describes them to the build. */
 import { describeAll as describeTable } from '../cli/help/describe.js';
 import { main as runLine, page as runPager } from '../cli/main.js';
-import { CommandTable } from '../cli/table.js';
+import { CommandTable, VERSION } from '../cli/table.js';
 import type { ColdStart, PagedText } from '../node/warm/protocol.js';
 import { COMMANDS } from './commandTable.js';
-import { VERSION } from '../core/version.js';
 
 export { toManifest } from '../cli/help/manifest.js';
 
