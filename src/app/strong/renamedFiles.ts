@@ -4,12 +4,11 @@ import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { CommitOptions } from '../../tree/commit/commitTypes.js';
 import { StrongMoveError, type StrongDraft } from '../../tree/commit/strongDraft.js';
-import { fileOnDisk } from '../../tree/conflicts/disputes.js';
 import { whyDeleteIgnored } from '../../tree/fields/owned.js';
 import { isBelowAnyFolder, matchesPathFilter, parentPath } from '../../tree/paths/names.js';
 import type { UncommittedChange } from '../../tree/scan/uncommitted.js';
 import type { TreeState } from '../../tree/snapshot/state.js';
-import { statOf } from '../../tree/write/onDisk.js';
+import { fileOnDisk, statOf } from '../../tree/write/onDisk.js';
 import type { Repository } from '../workspace/repository.js';
 import { outermost, sameCommit } from './lostRaces.js';
 
@@ -102,6 +101,6 @@ function hasMoreThanMoves(
     if (from === undefined)
       return !newFolders.has(path) && state.entries.get(path)?.type !== 'folder';
     const before = state.entries.get(from);
-    return before?.type === 'file' && fileOnDisk(own, path)?.hash !== before.hash;
+    return before?.type === 'file' && fileOnDisk(own.dir, path)?.hash !== before.hash;
   });
 }

@@ -147,3 +147,15 @@ export function shiftEdit(edit: DiffEdit, a: number, b: number): DiffEdit {
     bEnd: edit.bEnd + b,
   };
 }
+
+/** The position of each of `count` items after the edits, or -1 if they remove it. */
+export function keptPositions(edits: readonly DiffEdit[], count: number): Int32Array {
+  const positions = new Int32Array(count).fill(-1);
+  let [from, to] = [0, 0];
+  for (const { aStart, aEnd, bEnd } of edits) {
+    while (from < aStart) positions[from++] = to++;
+    [from, to] = [aEnd, bEnd];
+  }
+  while (from < count) positions[from++] = to++;
+  return positions;
+}

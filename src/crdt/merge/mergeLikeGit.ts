@@ -6,7 +6,7 @@
  */
 import { internKey } from '../../core/collections.js';
 import { linesOf, sequenceEdits } from '../diff/lines.js';
-import { slideEditsToEnd, type DiffEdit } from '../diff/myers.js';
+import { keptPositions, slideEditsToEnd, type DiffEdit } from '../diff/myers.js';
 import type { ConflictWidth } from './cautious/conflictingRegions.js';
 import {
   mapVersions,
@@ -83,14 +83,7 @@ function possibleEdits(a: Int32Array, b: Int32Array): readonly DiffEdit[] {
 function partnersOf(a: Int32Array, b: Int32Array): Int32Array {
   const equalIn = (ids: Int32Array) => (one: number, other: number) => ids[one] === ids[other];
   const edits = slideEditsToEnd(sequenceEdits(a, b), equalIn(a), equalIn(b), a.length);
-  const partners = new Int32Array(a.length).fill(-1);
-  let [at, partner] = [0, 0];
-  for (const { aStart, aEnd, bEnd } of edits) {
-    while (at < aStart) partners[at++] = partner++;
-    [at, partner] = [aEnd, bEnd];
-  }
-  while (at < a.length) partners[at++] = partner++;
-  return partners;
+  return keptPositions(edits, a.length);
 }
 
 function inverse(partners: Int32Array, length: number): Int32Array {

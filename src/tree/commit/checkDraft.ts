@@ -9,9 +9,7 @@
 import { utf8 } from '../../core/bytes.js';
 import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
-import type { WorkDir } from '../../core/ports.js';
 import { ITEMS_PER_STEP } from '../../core/progress.js';
-import { decodeText } from '../../core/text/textForm.js';
 import { register } from '../../crdt/register.js';
 import { set } from '../../crdt/set.js';
 import type { OpSink } from '../../repo/draft.js';
@@ -19,22 +17,18 @@ import type { Replica } from '../../repo/replica.js';
 import { asShown, equalFieldsOrUnset } from '../fields/field.js';
 import { parseFrontMatterFields } from '../fields/frontMatter.js';
 import { unpackBase, type TreeEntry } from '../snapshot/entry.js';
-import type { TreeState } from '../snapshot/state.js';
 import { baseOfEntry } from '../text/editedBase.js';
-import { hashOfFile, readForDecoding } from '../text/fileBytes.js';
+import { hashOfFile, textOnDisk } from '../text/fileBytes.js';
 import { bodyText } from '../text/readFile.js';
 import { withCorrectedBase } from '../text/recordedBase.js';
 import { supportsFields } from '../text/renderFields.js';
 import { fileHash, matchesEntryHash, renderDocumentAtPath, textAt } from '../text/renderFile.js';
+import { type WritePlanInput } from '../write/plan.js';
 import { fileHashOfBodyValue, isUpToDate, rendersToRecordedHash } from '../write/upToDate.js';
 import { contentOpsByFile, plannedFile, type ContentOp, type PlannedText } from './plannedFile.js';
 import type { ScanToDraftResult } from './record.js';
 
-interface Places {
-  readonly replica: Replica;
-  readonly dir: WorkDir;
-  readonly state: TreeState;
-}
+type Places = Pick<WritePlanInput, 'replica' | 'dir' | 'state'>;
 
 export interface DraftFaults {
   /** Files that the draft would give other bytes than they have. */
@@ -137,9 +131,8 @@ function differsByDesign(
   before: TreeEntry | undefined,
 ): boolean {
   if (!supportsFields(path)) return false;
-  const bytes = orNull(() => readForDecoding(dir, path));
-  const saved = bytes && decodeText(bytes);
-  if (saved?.ok !== true) return false;
+  const saved = orNull(() => textOnDisk(dir, path));
+  if (saved === null) return false;
   const matter = parseFrontMatterFields(saved.text);
   const isSound = matter.ok && matter.repeated.length === 0 && before?.invalid !== true;
   if (isSound || saved.eol !== planned.form.eol || saved.bom !== planned.form.bom) return false;

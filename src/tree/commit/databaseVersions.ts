@@ -8,18 +8,12 @@ import { stampLog } from '../../core/model/hlc.js';
 import { register } from '../../crdt/register.js';
 import { fieldState } from '../../crdt/registry.js';
 import type { Value } from '../../crdt/value.js';
-import type { OpSink } from '../../repo/draft.js';
-import type { Replica } from '../../repo/replica.js';
 import { makeFieldOp } from '../fields/fieldOps.js';
 import { baseName, whyUnsafeName } from '../paths/names.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { fileHashOfBodyValue } from '../write/upToDate.js';
 import { addFileBeside } from './fileBeside.js';
-
-interface Drafting {
-  readonly replica: Replica;
-  readonly draft: OpSink;
-}
+import { type RecordState } from './record.js';
 
 /** The same on all devices, so that two of them that keep one version make one file. */
 export function conflictCopyPath(path: string, hash: string): string {
@@ -33,8 +27,8 @@ export function conflictCopyPath(path: string, hash: string): string {
  * Replaces only the version that was on disk. In a register, that also replaces the earlier writes of
  * the same log, so each of those becomes a file of its own first.
  */
-export function writeDatabaseVersion(drafting: Drafting, from: TreeEntry, value: Value): void {
-  const { replica, draft } = drafting;
+export function writeDatabaseVersion(recording: RecordState, from: TreeEntry, value: Value): void {
+  const { replica, draft } = recording;
   const { entries } = fieldState(replica.view.record(from.node).fields, BODY_FIELD_PATH, register);
   const seen = entries.filter((entry) => fileHashOfBodyValue(entry.value) === from.hash);
   const covered = entries.filter(
@@ -42,13 +36,13 @@ export function writeDatabaseVersion(drafting: Drafting, from: TreeEntry, value:
       !seen.includes(entry) &&
       seen.some(({ at }) => entry.at < at && stampLog(entry.at) === stampLog(at)),
   );
-  const areKept = covered.every((entry) => addCopy(drafting, from.node, entry.value));
+  const areKept = covered.every((entry) => addCopy(recording, from.node, entry.value));
   const replaces = areKept ? seen.map(({ at }) => at) : [];
   draft.add(makeFieldOp(replica, from.node, BODY_FIELD_PATH, register, { replaces, value }));
 }
 
 /** False if this device can't make the file. */
-function addCopy({ replica, draft }: Drafting, node: NodeId, value: Value | undefined): boolean {
+function addCopy({ replica, draft }: RecordState, node: NodeId, value: Value | undefined): boolean {
   const { view, author } = replica;
   const [hash, path, { placed }] = [
     fileHashOfBodyValue(value),

@@ -1,6 +1,6 @@
 /** Ends a lost race for a whole file, by giving it the entry of the group's version. */
 import { readRaceNote, writeRaceNote } from '../race/raceNotes.js';
-import type { TreeEntry } from '../snapshot/entry.js';
+import { unreadSignature, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
 import { renderNode } from '../text/renderFile.js';
 import { treeEntryOf } from '../write/entryOfShown.js';
@@ -23,8 +23,7 @@ export async function keepChange(
     return;
   }
   const executable = shown.type === 'file' && shown.executable;
-  // No file has this signature, so the next scan reads the content.
-  const stamp = { size: 0, mtimeMs: -1, ctimeMs: 0, birthtimeMs: 0, ino: 0, executable };
+  const stamp = unreadSignature(executable);
   const entry = treeEntryOf({ path, node, type: shown.type }, shown, work.schemaInForce());
   await state.store(replica, [{ ...state.entries.get(path), ...entry, stamp }]);
   await writeRaceNote(replica.ports.storage, node, null);

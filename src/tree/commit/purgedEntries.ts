@@ -12,7 +12,7 @@ import type { Storage } from '../../core/ports.js';
 import type { Replica } from '../../repo/replica.js';
 import { packEntry, unpackEntry, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
-import { statOf, unlessPathFault } from '../write/onDisk.js';
+import { statIfReadable } from '../write/onDisk.js';
 import type { WritePlanInput } from '../write/plan.js';
 
 const FILE = 'tree/purging';
@@ -35,7 +35,7 @@ export async function savePurgedEntries(
 /** They replace what a repair has guessed, as for the new file that `--keep` puts at the same path. */
 export async function restorePurgedEntries({ replica, dir, state }: WritePlanInput): Promise<void> {
   const put = lostEntries(replica, state).filter(
-    ({ path, type }) => unlessPathFault(() => statOf(dir, path))?.kind === type,
+    ({ path, type }) => statIfReadable(dir, path)?.kind === type,
   );
   if (put.length > 0) await state.store(replica, put);
 }

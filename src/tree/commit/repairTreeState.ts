@@ -20,7 +20,7 @@ import type { TreeState } from '../snapshot/state.js';
 import { readFileBytes } from '../text/fileBytes.js';
 import { nearestBase } from '../text/nearestBase.js';
 import { renderNode } from '../text/renderFile.js';
-import { statOf, unlessPathFault } from '../write/onDisk.js';
+import { statIfReadable, statOf, unlessPathFault } from '../write/onDisk.js';
 import type { WritePlanInput } from '../write/plan.js';
 import { isUpToDate } from '../write/upToDate.js';
 import { isReconcilingFiles } from './adoptFiles.js';
@@ -92,7 +92,7 @@ export async function repairTreeState(input: RepairInput): Promise<void> {
     const { node, path } = entry;
     if (placed.has(node) || entries.has(path) || state.pathOf(node) !== path) continue;
     const isCurrent = replica.view.pathOf(node) === path && isUpToDate(replica, entry);
-    if (isCurrent || unlessPathFault(() => statOf(dir, path)) !== null) entries.set(path, entry);
+    if (isCurrent || statIfReadable(dir, path) !== null) entries.set(path, entry);
   }
   for (const { node } of [...shown, ...entries.values()]) replica.markOutdated(node);
   await replica.flush(null);

@@ -6,7 +6,6 @@
 import { groupBy } from '../../core/collections.js';
 import { orNull, unlessDamaged } from '../../core/errors.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
-import { decodeText } from '../../core/text/textForm.js';
 import { register } from '../../crdt/register.js';
 import { fieldState } from '../../crdt/registry.js';
 import type { OpSink } from '../../repo/draft.js';
@@ -20,7 +19,7 @@ import type { Findings } from '../scan/moves.js';
 import type { ScannedItem } from '../scan/scan.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { textOfEntry } from '../text/editedBase.js';
-import { readForDecoding } from '../text/fileBytes.js';
+import { textOnDisk } from '../text/fileBytes.js';
 import { bodyText } from '../text/readFile.js';
 import { textWithFields } from '../text/renderFile.js';
 import type { MixingTest } from '../write/onDisk.js';
@@ -119,9 +118,8 @@ export function mixingTest(places: Places): MixingTest {
     const stat = dir.stat(path);
     if (stat === null || replica.view.record(node).strong !== null) return false;
     const before = unlessDamaged(() => textOfEntry(replica, known));
-    const bytes = before === null ? null : orNull(() => readForDecoding(dir, path));
-    const saved = bytes && decodeText(bytes);
-    const isText = before !== null && saved?.ok === true;
+    const saved = before === null ? null : orNull(() => textOnDisk(dir, path));
+    const isText = before !== null && saved !== null;
     if (isText && wasReplacedSince(replica, known, before)) return true;
     const isSmallEdit = isText && keepsLines(path, before, saved.text, SMALL_EDIT_SHARE);
     if (isSmallEdit && isWrittenInPlace(known, stat)) return false;

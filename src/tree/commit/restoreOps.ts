@@ -4,21 +4,14 @@ import { ATTRIBUTE, type Op } from '../../core/model/op.js';
 import { register } from '../../crdt/register.js';
 import { fieldState } from '../../crdt/registry.js';
 import { sameValue } from '../../crdt/value.js';
-import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
 import { makeFieldOp } from '../fields/fieldOps.js';
 import { writeWithLatestDate } from '../fields/latestDate.js';
 import { markedWith } from '../text/textOps.js';
-import type { CommitOptions } from './commitTypes.js';
-
-interface Drafting {
-  readonly replica: Replica;
-  readonly draft: OpSink;
-  readonly options: CommitOptions;
-}
+import { type RecordState } from './record.js';
 
 /** Adds the ops that change a file's text, content or fields. In a restore, they leave conflicts open. */
-export function addEditOps({ replica, draft, options }: Drafting, ops: readonly Op[]): void {
+export function addEditOps({ replica, draft, options }: RecordState, ops: readonly Op[]): void {
   const isRestore =
     options.restored !== undefined && options.restored.isDecision !== true && !draft.whole;
   for (const op of isRestore ? markedWith({ isRestore }, ops) : ops)

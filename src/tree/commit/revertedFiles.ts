@@ -12,7 +12,7 @@ import { parentPath } from '../paths/names.js';
 import { deletedEntries } from '../scan/leftOut.js';
 import type { Findings } from '../scan/moves.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { statOf, unlessPathFault } from '../write/onDisk.js';
+import { statIfReadable } from '../write/onDisk.js';
 import type { WritePlanInput } from '../write/plan.js';
 import type { ScanToDraftResult } from './record.js';
 
@@ -28,7 +28,6 @@ export function findRevertedPaths(
   findings: Findings,
   { refused, late, revived, put }: ScanToDraftResult,
 ): readonly string[] {
-  const statAt = (path: string): FileStat | null => unlessPathFault(() => statOf(dir, path));
   // A save from an editor is newer than the recorded file, so most commits never ask the history.
   const reverts = ({ node, stamp }: TreeEntry, stat: FileStat | null): boolean =>
     stat !== null &&
@@ -41,13 +40,15 @@ export function findRevertedPaths(
   });
   // A missing file has no time, but `rsync -a --delete` gives its folder the time of the copy.
   const folderAbove = (path: string): FileStat | null =>
-    path === '' ? null : (statAt(parentPath(path)) ?? folderAbove(parentPath(path)));
+    path === '' ? null : (statIfReadable(dir, parentPath(path)) ?? folderAbove(parentPath(path)));
   const removed = deletedEntries(findings).filter(
     (entry) => entry.type === 'file' && reverts(entry, folderAbove(entry.path)),
   );
   const returned = put.filter(
     ({ node, type, path }) =>
-      revived.has(node) && type === 'file' && predatesOthersDelete(replica, node, statAt(path)),
+      revived.has(node) &&
+      type === 'file' &&
+      predatesOthersDelete(replica, node, statIfReadable(dir, path)),
   );
   const spared = new Set([...refused.map(({ path }) => path), ...late]);
   return [...replaced, ...removed, ...returned]

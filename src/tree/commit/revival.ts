@@ -8,7 +8,7 @@ import type { OpSink } from '../../repo/draft.js';
 import type { FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
-import type { TreeEntry } from '../snapshot/entry.js';
+import { unreadSignature, type TreeEntry } from '../snapshot/entry.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import { isPrivateNode, renderNode } from '../text/renderFile.js';
 import type { TreeState } from '../snapshot/state.js';
@@ -54,9 +54,6 @@ export async function forgetGoneFiles(
   if (gone.length > 0) await state.store(replica, [], gone);
 }
 
-/** A stat signature that matches no file, so the next scan reads the file's content. */
-const UNREAD = { size: 0, mtimeMs: -1, ctimeMs: 0, birthtimeMs: 0, ino: 0 };
-
 export function staleEntry(
   replica: FoldedState,
   { node, path, type }: Pick<ViewEntry, 'node' | 'path' | 'type'>,
@@ -67,7 +64,7 @@ export function staleEntry(
   const last = renderNode(replica, node, path);
   if (last === null || last.type === 'folder') return entry;
   const { executable, base } = last.type === 'file' ? last : { executable: false, base: null };
-  return { ...entry, stamp: { ...UNREAD, executable }, hash: last.hash, base };
+  return { ...entry, stamp: unreadSignature(executable), hash: last.hash, base };
 }
 
 /**

@@ -6,7 +6,6 @@
 import { orNull, rethrowIfBug, type Advice } from '../../core/errors.js';
 import { REGISTER_BYTES_MAX } from '../../core/limits.js';
 import { bufferOf } from '../../core/bytes.js';
-import { decodeText } from '../../core/text/textForm.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { parseSchemaFile, SCHEMA_PATH, schemaTextOnDisk } from '../fields/committedSchema.js';
@@ -17,7 +16,7 @@ import type { Findings } from '../scan/moves.js';
 import type { ScannedItem } from '../scan/scan.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { readSavedEdit } from '../text/editedFields.js';
-import { readForDecoding } from '../text/fileBytes.js';
+import { textOnDisk } from '../text/fileBytes.js';
 import { parseSavedFile } from '../text/parseFile.js';
 import { supportsFields } from '../text/renderFields.js';
 import { renderDocumentAtPath } from '../text/renderFile.js';
@@ -83,9 +82,8 @@ function whyNoteRefused(
   const hadLongFields = (from?.base?.byteLength ?? 0) > SHORT_BYTES;
   if (!hadLongFields && (stat.size <= SHORT_BYTES || !mayHaveLongFields(places, path))) return null;
   // The commit reports a file that can't be read.
-  const bytes = orNull(() => readForDecoding(dir, path));
-  const saved = bytes && decodeText(bytes);
-  if (saved?.ok !== true) return null;
+  const saved = orNull(() => textOnDisk(dir, path));
+  if (saved === null) return null;
   const edit = from && orNull(() => readSavedEdit(places, from, path, saved.text));
   const { seen, fields } = edit ?? readAsNew(path, saved.text, schema);
   try {

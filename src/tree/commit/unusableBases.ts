@@ -3,23 +3,16 @@ import { unlessDamaged } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { DAMAGE_HINT } from '../../repo/log/api.js';
-import type { Replica } from '../../repo/replica.js';
-import type { SkippedPath } from '../paths/names.js';
 import { unpackBase, type TreeEntry } from '../snapshot/entry.js';
 import { matchesEntryHash, textAt } from '../text/renderFile.js';
-
-interface Recording {
-  readonly replica: Replica;
-  readonly literal: boolean;
-  readonly refused: SkippedPath[];
-}
+import { type RecordState } from './record.js';
 
 /**
  * Leaves out and reports an edit of a text that lacked a commit's content (`formerTexts.ts`). No
  * version of the history has that text, so the edit would count as deleting what was fetched since.
  */
 export function refusesFormerText(
-  { replica, literal, refused }: Recording,
+  { replica, literal, refused }: RecordState,
   entry: TreeEntry,
   path: string,
 ): boolean {
@@ -38,7 +31,7 @@ export function refusesFormerText(
 
 /** Leaves out a file whose last version is in a damaged part of the logs, so that others can be committed. */
 export function refusesDamagedText(
-  { replica, refused }: Recording,
+  { replica, refused }: RecordState,
   { node, path, base }: TreeEntry,
 ): boolean {
   if (base === null || unlessDamaged(() => replica.view.text(node)) !== null) return false;

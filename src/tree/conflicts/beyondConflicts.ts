@@ -7,6 +7,7 @@ import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { isText } from '../../core/phrase.js';
 import { decodeText } from '../../core/text/textForm.js';
+import { withoutCommonEnds } from '../../crdt/diff/myers.js';
 import { lineReplacements } from '../../crdt/merge/common/merged.js';
 import { commitOfStamp, includes } from '../../repo/history/api.js';
 import { stateAtMoment, type Moment } from '../../repo/past/api.js';
@@ -124,11 +125,8 @@ export function differingPart({ merged, restored }: TakenBackLines): {
   readonly start: number;
   readonly length: number;
 } {
-  const shorter = Math.min(merged.length, restored.length);
-  let [start, end] = [0, 0];
-  while (start < shorter && merged[start] === restored[start]) start += 1;
-  while (start + end < shorter && merged.at(-1 - end) === restored.at(-1 - end)) end += 1;
-  return { start, length: merged.length + restored.length - 2 * (start + end) };
+  const { aStart, aEnd, bStart, bEnd } = withoutCommonEnds(merged, restored);
+  return { start: aStart, length: aEnd - aStart + (bEnd - bStart) };
 }
 
 function textOf(pieces: Iterable<Uint8Array>): string | null {

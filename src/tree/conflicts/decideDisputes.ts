@@ -8,6 +8,7 @@ import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { WorkCopy } from '../commit/workCopy.js';
+import { compareWithDisk, fileOnDisk, statOf } from '../write/onDisk.js';
 import { bothVersions } from './keepBoth.js';
 import type { ConflictChoice } from './resolve.js';
 import { withSpaceOfPlace } from './typedText.js';
@@ -19,15 +20,8 @@ import { fileBytesOf } from '../text/fileBytes.js';
 import { renderNode } from '../text/renderFile.js';
 import { forgetReplacedVersions } from '../text/staleSave.js';
 import { savedCopyPath } from '../write/materialise.js';
-import { compareWithDisk, statOf } from '../write/onDisk.js';
 import { isUpToDate } from '../write/upToDate.js';
-import {
-  disputeInputOf,
-  fileOnDisk,
-  listDisputes,
-  winnerHash,
-  type RaceDispute,
-} from './disputes.js';
+import { disputeInputOf, listDisputes, winnerHash, type RaceDispute } from './disputes.js';
 import { isOpen, withFieldValues, type PlaceState, type TextRace } from '../race/mergeRace.js';
 import { DELETE_NOTE, writeRaceNote, type RaceNote } from '../race/raceNotes.js';
 import { mergedContent, racedFile } from '../write/racedFile.js';
@@ -53,7 +47,7 @@ export async function mergeForStrongCommit(
       const known = state.entries.get(path);
       if (known === undefined || known.type === 'folder' || change === 'moved') continue;
       const { node } = known;
-      const [mine, theirs] = [fileOnDisk(work, path), renderNode(replica, node, path)];
+      const [mine, theirs] = [fileOnDisk(work.dir, path), renderNode(replica, node, path)];
       const isShown = replica.view.record(node).shown;
       if (isShown && isUpToDate(replica, known) && !input.raced.has(node)) continue;
       const isEdit = isShown && mine !== null && theirs?.type === 'file';
@@ -188,7 +182,7 @@ export function requireUnchanged(work: WorkCopy, dispute: RaceDispute): void {
   if (note === undefined) return;
   const theirs = renderNode(work.replica, node, path);
   const isSame = theirs?.type === 'file' && theirs.hash === note.theirs;
-  if (isSame && fileOnDisk(work, path)?.hash === note.mine) return;
+  if (isSame && fileOnDisk(work.dir, path)?.hash === note.mine) return;
   throw new WnError('conflict', `${path} has just changed again`, {
     safe: 'nothing was changed',
     hint: say`to see it: ${wn('conflicts', [workspacePath(path)])}`,
@@ -303,7 +297,7 @@ export async function mergeAsEditOf(
   await work.transact(async (state) => {
     const known = state.entries.get(path);
     const theirs = known && renderNode(work.replica, known.node, path);
-    const mine = fileOnDisk(work, path);
+    const mine = fileOnDisk(work.dir, path);
     if (known === undefined || mine === null || theirs?.type !== 'file') return;
     const input = await disputeInputOf(work, state);
     const file = racedFile(input, { known, mine, theirs, olderBase: opened });

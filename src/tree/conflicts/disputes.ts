@@ -17,12 +17,12 @@ import type { UncommittedChange } from '../scan/uncommitted.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
 import { editsOwnedField } from '../text/editedFields.js';
-import { fileBytesOf, readFileBytes, type FileBytes } from '../text/fileBytes.js';
+import { fileBytesOf, type FileBytes } from '../text/fileBytes.js';
 import { plainTextOf } from '../text/plainText.js';
 import { fileHash, renderNode, type RenderedFile } from '../text/renderFile.js';
 import { readStrongSentFiles } from '../text/strongSentFiles.js';
 import { hadSeenCurrentVersion } from '../write/conflictingDeletes.js';
-import { statOf } from '../write/onDisk.js';
+import { fileOnDisk, statOf } from '../write/onDisk.js';
 import { isUpToDate } from '../write/upToDate.js';
 import {
   fieldReader,
@@ -206,17 +206,12 @@ function disputesOfNewFile(input: DisputeInput, path: string): readonly RaceDisp
   if (node === null) return [];
   const shown = renderNode(input.replica, node, path);
   const theirs = shown?.type === 'file' ? shown : null;
-  return [{ node, path, kind: 'body', file: null, mine: fileOnDisk(input, path), theirs }];
-}
-
-export function fileOnDisk({ dir }: Pick<RaceInput, 'dir'>, path: string): FileBytes | null {
-  const stat = statOf(dir, path);
-  return stat?.kind === 'file' ? readFileBytes(dir, path, stat.size) : null;
+  return [{ node, path, kind: 'body', file: null, mine: fileOnDisk(input.dir, path), theirs }];
 }
 
 function disputesOfEdit(input: DisputeInput, known: TreeEntry): readonly RaceDispute[] {
   const { node, path } = known;
-  const [mine, theirs] = [fileOnDisk(input, path), renderNode(input.replica, node, path)];
+  const [mine, theirs] = [fileOnDisk(input.dir, path), renderNode(input.replica, node, path)];
   if (mine === null || theirs?.type !== 'file') return [];
   const file = racedFile(input, { known, mine, theirs });
   if (file?.isDisputed !== true) return [];

@@ -1,4 +1,5 @@
 /** Tells conflicts in code and settings, on which programs may act, from those in notes and pictures. */
+import { memoize } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import type { Replica } from '../../repo/replica.js';
@@ -9,11 +10,8 @@ import { listConflicts, type Conflict } from './conflicts.js';
 import { isProgramContent } from '../text/programContent.js';
 
 export function conflictsInProgramFiles(replica: Replica): readonly Conflict[] {
-  const verdicts = new Map<NodeId, boolean>();
-  return listConflicts(replica).filter(({ node }) => {
-    if (!verdicts.has(node)) verdicts.set(node, isProgramFile(replica, node));
-    return verdicts.get(node);
-  });
+  const isProgram = memoize(Infinity, (node: NodeId) => isProgramFile(replica, node));
+  return listConflicts(replica).filter(({ node }) => isProgram(node));
 }
 
 /** True for code and settings, also deleted ones, and for a folder that has some. */

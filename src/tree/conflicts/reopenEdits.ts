@@ -10,13 +10,13 @@ import type { WorkCopy } from '../commit/workCopy.js';
 import { parentPath } from '../paths/names.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import type { NodeId } from '../../core/model/ids.js';
-import type { TreeEntry } from '../snapshot/entry.js';
+import { unreadSignature, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
-import { fileBytesOf, readFileBytes } from '../text/fileBytes.js';
+import { fileBytesOf } from '../text/fileBytes.js';
 import { fileHash, renderNode, type RenderedFile } from '../text/renderFile.js';
 import { forgetReplacedVersions } from '../text/staleSave.js';
 import { treeEntryOf } from '../write/entryOfShown.js';
-import { compareWithDisk, statOf } from '../write/onDisk.js';
+import { compareWithDisk, fileOnDisk, statOf } from '../write/onDisk.js';
 import { racedFile, raceRulesOf, type RaceInput, type RaceVersions } from '../write/racedFile.js';
 import { statesAround, type LostCommits } from '../race/lostCommits.js';
 import { ownOverruledCommits, readLostNotes, writeLostNotes } from '../commit/lostNotes.js';
@@ -44,8 +44,7 @@ export function withEditOnDisk(
   theirs: RenderedFile,
   race: TextRace,
 ): { readonly race: TextRace; readonly bytes: Uint8Array } | null {
-  const stat = statOf(input.dir, known.path);
-  const mine = stat?.kind === 'file' ? readFileBytes(input.dir, known.path, stat.size) : null;
+  const mine = fileOnDisk(input.dir, known.path);
   if (mine === null) return null;
   const { note, encode } =
     racedFile(input, { known, mine, theirs }) ??
@@ -109,15 +108,7 @@ async function reopenEdit(
   if (files === null || theirs?.type !== 'file') return false;
   const { base } = files;
   let { mine, executable } = files;
-  // No file has this signature, so the next scan reads the content.
-  const stamp = {
-    size: 0,
-    mtimeMs: -1,
-    ctimeMs: 0,
-    birthtimeMs: 0,
-    ino: 0,
-    executable: base.executable,
-  };
+  const stamp = unreadSignature(base.executable);
   const known = { ...current, ...treeEntryOf({ path, node, type: 'file' }, base, schema), stamp };
   const input = { replica, dir, schema, sent: new Map() };
   let note = shown ? firstNote(input, { known, mine: fileBytesOf(mine), theirs }) : DELETE_NOTE;

@@ -13,8 +13,8 @@ import { OmittedFolders } from '../../repo/omittedFolders.js';
 import type { Replica } from '../../repo/replica.js';
 import { isAtOrBelow, isGitOrWnName, matchesPathFilter, splitPath } from '../paths/names.js';
 import type { TreeEntries } from '../snapshot/entries.js';
+import { statIfReadable } from '../write/onDisk.js';
 import { hasAnyFile, isSameDisk, type DiskPlaces } from './sameDisk.js';
-import { statOf, unlessPathFault } from '../write/onDisk.js';
 
 const RECORD = 'tree/disks.json';
 
@@ -137,22 +137,16 @@ export class MountedDisks implements MountGuard {
 
 /** Stops waiting for the disks at or below these paths. Needs the lock. Throws `usage` or `not_found`. */
 export async function giveUpDisks({ mounts }: WorkDir, under?: readonly string[]): Promise<void> {
-  if (under === undefined) {
-    throw new WnError('usage', '--disk-gone needs the path at which the disk was mounted', {
-      safe: 'nothing was committed',
-      hint: say`to see which disks are away: ${wn('status')}`,
-    });
-  }
+  const advice = {
+    safe: 'nothing was committed',
+    hint: say`to see which disks are away: ${wn('status')}`,
+  };
+  if (under === undefined)
+    throw new WnError('usage', '--disk-gone needs the path at which the disk was mounted', advice);
   const disks = mounts?.guard;
   if (disks instanceof MountedDisks && (await disks.release(under)).length > 0) return;
-  throw new WnError(
-    'not_found',
-    `no disk is away at ${under.map((path) => path || '.').join(', ')}`,
-    {
-      safe: 'nothing was committed',
-      hint: say`to see which disks are away: ${wn('status')}`,
-    },
-  );
+  const paths = under.map((path) => path || '.').join(', ');
+  throw new WnError('not_found', `no disk is away at ${paths}`, advice);
 }
 
 function isOutsideData({ path }: Mount): boolean {
@@ -162,7 +156,7 @@ function isOutsideData({ path }: Mount): boolean {
 /** A mount goes along if the user renames a folder above it. */
 function hasMoved(places: DiskPlaces, before: KnownDisk, mounts: readonly Mount[]): boolean {
   const { dir, entries } = places;
-  if (unlessPathFault(() => statOf(dir, before.path)) !== null) return false;
+  if (statIfReadable(dir, before.path) !== null) return false;
   return mounts.some(
     ({ path, id }) =>
       entries.within(path).length === 0 &&

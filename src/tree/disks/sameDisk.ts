@@ -1,9 +1,9 @@
 /** Decides whether a mounted disk is the one whose files the tree state records. */
 import type { Mount } from '../../core/mounts.js';
-import type { FileStat, WorkDir } from '../../core/ports.js';
+import type { WorkDir } from '../../core/ports.js';
 import type { TreeEntries } from '../snapshot/entries.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { compareWithDisk, statOf, unlessPathFault } from '../write/onDisk.js';
+import { compareWithDisk, statIfReadable, unlessPathFault } from '../write/onDisk.js';
 
 export interface DiskPlaces {
   readonly dir: WorkDir;
@@ -24,27 +24,23 @@ export function isSameDisk(places: DiskPlaces, { path, id }: Mount, before?: Mou
 export function hasAnyFile(places: DiskPlaces, path: string, now = path): boolean {
   return someEntry(places, path, (entry) => {
     const moved = now + entry.path.slice(path.length);
-    return entry.type !== 'folder' && statAt(places, moved)?.kind === entry.type;
+    return entry.type !== 'folder' && statIfReadable(places.dir, moved)?.kind === entry.type;
   });
 }
 
 function hasRecordedInode(places: DiskPlaces, path: string): boolean {
   return someEntry(places, path, ({ path: at, stamp }) => {
-    const stat = stamp !== null && stamp.birthtimeMs > 0 ? statAt(places, at) : null;
+    const stat = stamp !== null && stamp.birthtimeMs > 0 ? statIfReadable(places.dir, at) : null;
     return stat !== null && stat.ino === stamp?.ino && stat.birthtimeMs === stamp.birthtimeMs;
   });
 }
 
 function hasAllFiles(places: DiskPlaces, path: string): boolean {
-  const isMissing = (entry: TreeEntry): boolean => statAt(places, entry.path) === null;
+  const isMissing = (entry: TreeEntry): boolean => statIfReadable(places.dir, entry.path) === null;
   const differs = (entry: TreeEntry): boolean =>
     unlessPathFault(() => compareWithDisk(places.dir, entry))?.is !== 'same';
   // The first pass reads no file.
   return !someEntry(places, path, isMissing) && !someEntry(places, path, differs);
-}
-
-function statAt({ dir }: DiskPlaces, path: string): FileStat | null {
-  return unlessPathFault(() => statOf(dir, path));
 }
 
 function someEntry(places: DiskPlaces, path: string, test: (entry: TreeEntry) => boolean): boolean {

@@ -12,7 +12,7 @@ import { commitOfStamp, type CommitRef } from '../../repo/history/api.js';
 import type { FileStat } from '../../core/ports.js';
 import { joinPath, parentPath } from '../paths/names.js';
 import type { ScanResult } from '../scan/scan.js';
-import { statOf, unlessPathFault } from '../write/onDisk.js';
+import { statIfReadable, unlessPathFault } from '../write/onDisk.js';
 import { WITNESS, type RestoredFolder } from './placeNote.js';
 
 /** The files that one command writes or records are about this far apart. */
@@ -113,6 +113,6 @@ export class CopyAge {
   });
 
   private stat(path: string): FileStat | null {
-    return unlessPathFault(() => statOf(this.places.dir, path));
+    return statIfReadable(this.places.dir, path);
   }
 }

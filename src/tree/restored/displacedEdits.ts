@@ -4,7 +4,7 @@
  */
 import { unlessDamaged } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { decodeText, encodeText } from '../../core/text/textForm.js';
+import { encodeText } from '../../core/text/textForm.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import type { FormerPaths } from '../history/formerPath.js';
 import { isAnotherDocument } from '../identity/likeness.js';
@@ -12,7 +12,7 @@ import type { Findings } from '../scan/moves.js';
 import type { ScannedItem } from '../scan/scan.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { textOfEntry } from '../text/editedBase.js';
-import { readForDecoding } from '../text/fileBytes.js';
+import { textOnDisk } from '../text/fileBytes.js';
 import { wordDistance } from '../text/nearestBase.js';
 import { unlessPathFault } from '../write/onDisk.js';
 import type { HeldVersions } from './heldVersions.js';
@@ -62,10 +62,9 @@ function displacedEdit(search: DisplacedSearch, item: ScannedItem): DisplacedEdi
   const entry = state.entries.get(item.path);
   const others = formerOwners(search, item);
   if (others.length === 0) return null;
-  const bytes = readForDecoding(dir, item.path);
-  const mine = bytes && decodeText(bytes);
+  const mine = textOnDisk(dir, item.path);
   const recorded = entry === undefined ? null : textOfEntry(replica, entry);
-  if (mine?.ok !== true) return editOfUnknownOrigin(search, item, others);
+  if (mine === null) return editOfUnknownOrigin(search, item, others);
   const { text } = mine;
   const unlike = wordDistance('', text);
   const toRecorded = Math.min(unlike, recorded === null ? unlike : wordDistance(recorded, text));

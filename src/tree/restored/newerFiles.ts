@@ -9,7 +9,7 @@ import type { FileStat, Storage } from '../../core/ports.js';
 import { FormerPaths } from '../history/formerPath.js';
 import type { ScannedItem } from '../scan/scan.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { statOf, unlessPathFault } from '../write/onDisk.js';
+import { statIfReadable } from '../write/onDisk.js';
 import type { RestoredFolder } from './placeNote.js';
 import { HeldVersions } from './heldVersions.js';
 import { removeLeftOver } from './leftOvers.js';
@@ -44,9 +44,8 @@ export async function explainNewerFiles(input: RestoredFolder): Promise<void> {
   const hasArrivals = replica.hasDirtyNodes();
   const put: TreeEntry[] = [];
   const leftOver: { path: string; stat: FileStat; from: string | null }[] = [];
-  const statAt = (path: string): FileStat | null => unlessPathFault(() => statOf(dir, path));
   const left = noted.filter(([path, hash, ctimeMs]) => {
-    const [stat, entry] = [statAt(path), state.entries.get(path)];
+    const [stat, entry] = [statIfReadable(dir, path), state.entries.get(path)];
     if (stat?.ctimeMs !== ctimeMs || entry?.hash === hash) return false;
     if (!hasArrivals) return true;
     const wasHeld = (node: NodeId): boolean =>
@@ -59,7 +58,7 @@ export async function explainNewerFiles(input: RestoredFolder): Promise<void> {
   });
   // A file that has moved is missing at its recorded path, which would count as a delete.
   const removed = leftOver.flatMap(({ from }) =>
-    from !== null && statAt(from) === null ? from : [],
+    from !== null && statIfReadable(dir, from) === null ? from : [],
   );
   if (put.length + removed.length > 0) await state.store(replica, put, removed);
   for (const file of leftOver) removeLeftOver(input, file);

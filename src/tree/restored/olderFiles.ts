@@ -6,7 +6,7 @@ import { groupBy } from '../../core/collections.js';
 import { unlessDamaged } from '../../core/errors.js';
 import { isDatedBefore } from '../../core/fileStat.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { decodeText, encodeText } from '../../core/text/textForm.js';
+import { encodeText } from '../../core/text/textForm.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import { FormerPaths } from '../history/formerPath.js';
 import { parentPath } from '../paths/names.js';
@@ -14,7 +14,7 @@ import type { Findings } from '../scan/moves.js';
 import type { ScannedItem } from '../scan/scan.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { textOfEntry } from '../text/editedBase.js';
-import { readForDecoding } from '../text/fileBytes.js';
+import { textOnDisk } from '../text/fileBytes.js';
 import { wordDistance } from '../text/nearestBase.js';
 import { statOf, unlessPathFault } from '../write/onDisk.js';
 import { CopyAge } from './copyAge.js';
@@ -220,9 +220,8 @@ function firstArrivalMs(entries: readonly TreeEntry[]): number | null {
  */
 function editOfOlder(all: Comparison, file: ModifiedFile, isOlder: boolean): EditOfOlder | null {
   const { item, entry } = file;
-  const bytes = readForDecoding(all.dir, item.path);
-  const [mine, recorded] = [bytes && decodeText(bytes), textOfEntry(all.replica, entry)];
-  const isText = mine?.ok === true && recorded !== null;
+  const [mine, recorded] = [textOnDisk(all.dir, item.path), textOfEntry(all.replica, entry)];
+  const isText = mine !== null && recorded !== null;
   const base = isText ? nearerVersion(all, file, mine.text, recorded) : null;
   // The user has gone back to that version.
   if (isText && base === mine.text) return null;

@@ -9,7 +9,7 @@ import { utf8 } from '../../core/bytes.js';
 import { parseJson } from '../../core/encoding/json.js';
 import type { FileStat } from '../../core/ports.js';
 import { readCopyIdentity } from '../../repo/config/api.js';
-import { statOf, unlessPathFault } from '../write/onDisk.js';
+import { statIfReadable, unlessPathFault } from '../write/onDisk.js';
 import type { WritePlanInput } from '../write/plan.js';
 
 const PLACE_NOTE = 'tree/place.json';
@@ -52,7 +52,7 @@ function readNote({ replica }: Places): PlaceNote | null {
 
 /** The repository may be outside of the folder. */
 function witnessOf(places: Places): number | string {
-  return statAt(places, WITNESS)?.ctimeMs ?? places.replica.ports.placeMark;
+  return statIfReadable(places.dir, WITNESS)?.ctimeMs ?? places.replica.ports.placeMark;
 }
 
 /**
@@ -61,11 +61,13 @@ function witnessOf(places: Places): number | string {
  * mtime and ctime equal, except in the files that it replaces by a rename, so those don't count.
  */
 function lastBackdatedMs(places: Places): number {
-  if (statAt(places, '.wn')?.kind !== 'folder') return 0;
+  if (statIfReadable(places.dir, '.wn')?.kind !== 'folder') return 0;
   const folders = (unlessPathFault(() => places.dir.list('.wn')) ?? []).flatMap(({ name, kind }) =>
     kind === 'folder' ? `.wn/${name}` : [],
   );
-  const stats = ['.wn', ...folders, ...WRITTEN_IN_PLACE].flatMap((at) => statAt(places, at) ?? []);
+  const stats = ['.wn', ...folders, ...WRITTEN_IN_PLACE].flatMap(
+    (at) => statIfReadable(places.dir, at) ?? [],
+  );
   return Math.max(...stats.map((stat) => (isBackdated(stat) ? stat.ctimeMs : 0)));
 }
 
@@ -73,8 +75,4 @@ function lastBackdatedMs(places: Places): number {
 function isBackdated({ kind, mtimeMs, ctimeMs }: FileStat): boolean {
   if (!Number.isInteger(ctimeMs)) return mtimeMs < ctimeMs;
   return kind === 'file' && mtimeMs < ctimeMs - COARSEST_TICK_MS;
-}
-
-function statAt({ dir }: Places, path: string): FileStat | null {
-  return unlessPathFault(() => statOf(dir, path));
 }

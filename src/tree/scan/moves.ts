@@ -1,5 +1,5 @@
 /** A scan together with its moves, which `identity/findMoves.ts` finds. */
-import type { TreeEntry } from '../snapshot/entry.js';
+import { unreadSignature, type TreeEntry } from '../snapshot/entry.js';
 import type { ScannedItem, ScanResult } from './scan.js';
 import { isInRecycleBin } from './temporaryNames.js';
 
@@ -22,14 +22,12 @@ export function isInTrash(path: string): boolean {
   return /(?:^|\/)\.trash(?:\/|$)/i.test(path) || isInRecycleBin(path);
 }
 
-const NO_STAMP = { size: 0, ctimeMs: 0, birthtimeMs: 0, ino: 0, executable: false };
-
 /** An entry at another path, with a stamp that makes the next scan read the file. */
 export function unchangedItem(
   { type, hash, stamp, privacy }: TreeEntry,
   path: string,
 ): ScannedItem {
   const isPrivate = privacy && privacy.isPrivate !== privacy.hasOwnMode;
-  const stat = { ...(stamp ?? NO_STAMP), kind: type, mtimeMs: -1, isPrivate };
+  const stat = { ...(stamp ?? unreadSignature(false)), kind: type, mtimeMs: -1, isPrivate };
   return { path, type, stat, hash: type === 'folder' ? '' : hash };
 }

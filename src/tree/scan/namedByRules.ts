@@ -1,4 +1,5 @@
 /** Tries an ignore file that doesn't apply to a workspace on some of its files. */
+import { memoize } from '../../core/collections.js';
 import type { OuterIgnoreFile, WorkDir } from '../../core/ports.js';
 import { parentPath } from '../paths/names.js';
 import { IgnoreRules } from './ignore.js';
@@ -21,15 +22,10 @@ function ignoreTest(
   enter: (folder: string, above: IgnoreRules) => IgnoreRules,
 ): (path: string) => boolean {
   /** Null for an ignored folder. */
-  const byFolder = new Map<string, IgnoreRules | null>();
-  const rulesIn = (folder: string): IgnoreRules | null => {
-    let rules = byFolder.get(folder);
-    if (rules !== undefined) return rules;
+  const rulesIn = memoize(Infinity, (folder: string): IgnoreRules | null => {
     const above = folder === '' ? root : rulesIn(parentPath(folder));
     const isIgnored = above === null || (folder !== '' && above.ignores(folder, true));
-    rules = isIgnored ? null : enter(folder, above);
-    byFolder.set(folder, rules);
-    return rules;
-  };
+    return isIgnored ? null : enter(folder, above);
+  });
   return (path) => rulesIn(parentPath(path))?.ignores(path, false) ?? true;
 }

@@ -14,9 +14,6 @@ const LINKS_MAX = 8;
 /** Gives the text of an ignore file, or of a file that one includes. Undefined if there is none. */
 export type RuleReader = (path: string) => string | undefined;
 
-/** Called for an ignore file whose rules are unknown. `why` continues a sentence about the file. */
-export type OnUnreadable = (file: string, why: string) => void;
-
 export interface RuleFile {
   /** Undefined if there is no such file, or a link leads to none. */
   readonly text: string | undefined;
@@ -45,14 +42,16 @@ export function brokenLinkReason({ text, linked }: RuleFile): string | null {
   return text === undefined && linked !== undefined ? 'is a link to no readable file' : null;
 }
 
-/** The rules `above` a folder, with those of its own ignore files. */
+/**
+ * The rules `above` a folder, with those of its own ignore files. `faults` gets the files whose rules
+ * don't all apply. Each reason continues a sentence about the file.
+ */
 export function enterFolder(
   read: RuleReader,
   folder: string,
   above: IgnoreRules,
   holds: (name: string) => boolean = () => true,
-  onUnreadable?: OnUnreadable,
-  onPastLimit?: OnUnreadable,
+  faults?: Pick<RulesSeen, 'unreadable' | 'pastLimit'>,
 ): IgnoreRules {
   const [gitignore, wnignore, stignore] = IGNORE_FILES.map((name) =>
     holds(name) ? read(joinPath(folder, name)) : undefined,
@@ -65,23 +64,22 @@ export function enterFolder(
     const text = isInside ? read(path) : undefined;
     const where = isInside ? 'missing' : 'outside the workspace';
     if (text === undefined)
-      onUnreadable?.(joinPath(folder, ST_IGNORE), `includes ${file}, which is ${where}`);
+      faults?.unreadable.set(joinPath(folder, ST_IGNORE), `includes ${file}, which is ${where}`);
     return text;
   };
-  const onTooMany = (): void =>
-    onPastLimit?.(
-      joinPath(folder, ST_IGNORE),
-      `has over ${INCLUDED_FILES_MAX} files with those that it includes`,
-    );
+  const onTooMany = (): void => {
+    const why = `has over ${INCLUDED_FILES_MAX} files with those that it includes`;
+    faults?.pastLimit.set(joinPath(folder, ST_IGNORE), why);
+  };
   const included = stignore === undefined ? [] : readStignore(readIncluded, onTooMany);
-  if (onPastLimit !== undefined) {
+  if (faults !== undefined) {
     const reasons = [
       gitignore && whyRulesPastLimit(gitignore),
       wnignore && whyRulesPastLimit(wnignore, gitignore),
       stignore && whyStignorePastLimit(included),
     ];
     for (const [at, why] of reasons.entries())
-      if (why) onPastLimit(joinPath(folder, IGNORE_FILES[at]!), why);
+      if (why) faults.pastLimit.set(joinPath(folder, IGNORE_FILES[at]!), why);
   }
   return above.enter(folder, gitignore, wnignore, included);
 }
@@ -141,14 +139,7 @@ export class RulesSeen {
   };
 
   enter(folder: string, above: IgnoreRules, holds?: (name: string) => boolean): IgnoreRules {
-    return enterFolder(
-      this.read,
-      folder,
-      above,
-      holds,
-      (file, why) => this.unreadable.set(file, why),
-      (file, why) => this.pastLimit.set(file, why),
-    );
+    return enterFolder(this.read, folder, above, holds, this);
   }
 }
 

@@ -116,7 +116,7 @@ const LOOKED_UP_PATHS_MAX = 64;
 
 export type TrackedPaths = Pick<TreeState, 'entries' | 'leftovers'>;
 
-type Walk = ReturnType<typeof begin>;
+export type Walk = ReturnType<typeof begin>;
 
 function begin(dir: WorkDir, state: TrackedPaths, options: ScanOptions) {
   const { entries } = state;

@@ -1,29 +1,14 @@
 /** Finds the entries that a scan hasn't met, and whose files the user has removed. */
 import { getOrInsert } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
-import type { WorkDir } from '../../core/ports.js';
 import { databasePathOf } from '../../core/sqliteFiles.js';
 import { baseName, matchesPathFilter, parentPath } from '../paths/names.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { isOnlyInICloud } from './placeholders.js';
-import type { ScanOptions, TrackedPaths } from './scan.js';
+import type { Walk, TrackedPaths } from './scan.js';
 import { isSideFile } from './temporaryNames.js';
 
-interface FinishedWalk {
-  readonly dir: WorkDir;
-  readonly state: TrackedPaths;
-  readonly options: ScanOptions;
-  readonly seen: Uint8Array;
-  readonly inICloud: ReadonlySet<string>;
-}
-
-export function vanished({
-  dir,
-  state,
-  options,
-  seen,
-  inICloud,
-}: FinishedWalk): readonly TreeEntry[] {
+export function vanished({ dir, state, options, seen, inICloud }: Walk): readonly TreeEntry[] {
   const gone: TreeEntry[] = [];
   // A missing folder answers for all that was in it. Null stands for a folder that is there.
   const folders = new Map<string, boolean | null>();

@@ -53,6 +53,11 @@ export function statSignatureOf(stat: StatSignature, nowMs: number): StatSignatu
   return { size, mtimeMs: racy ? -1 : stat.mtimeMs, ctimeMs, birthtimeMs, ino, executable };
 }
 
+/** A stat signature that matches no file, so the next scan reads the file's content. */
+export function unreadSignature(executable: boolean): StatSignature {
+  return { size: 0, mtimeMs: -1, ctimeMs: 0, birthtimeMs: 0, ino: 0, executable };
+}
+
 /**
  * Like `statSignatureOf`, for a file that `wn` has just written. Its ctime is recent, so the next
  * update would hash all of it, which takes seconds for a large one. But it has the older mtime of its

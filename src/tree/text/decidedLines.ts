@@ -3,6 +3,7 @@
  * the diffs, so an equal line elsewhere in the file hides nothing. Pure functions.
  */
 import { diffByLine, withFinalNewline } from '../../crdt/diff/lines.js';
+import { keptPositions } from '../../crdt/diff/myers.js';
 import type { LackedChanges } from './staleSaveEvidence.js';
 
 /** `dropped` and `revived` are the places that the save has as they were before the decisions. */
@@ -88,15 +89,4 @@ function diff(from: string, to: string) {
 
 function growthOf({ aStart, aEnd, bStart, bEnd }: Edit): number {
   return bEnd - bStart - (aEnd - aStart);
-}
-
-/** The position of each line after the edits, or -1 if they remove it. */
-function keptPositions(edits: readonly Edit[], count: number): Int32Array {
-  const positions = new Int32Array(count).fill(-1);
-  let [from, to] = [0, 0];
-  for (const { aStart, aEnd, bEnd } of [...edits, { aStart: count, aEnd: count, bEnd: 0 }]) {
-    while (from < aStart) positions[from++] = to++;
-    [from, to] = [aEnd, bEnd];
-  }
-  return positions;
 }

@@ -121,19 +121,8 @@ export function earlierEditedBase(
   current: BaseVersion,
   saved: string,
 ): BaseVersion | null {
-  const nearest = nearestReplacedVersion(replica, replaced, file, current, saved);
+  const nearest = nearestCandidate(possibleOpenings(replica, replaced, file, current, saved));
   return nearest !== undefined && isOldBuffer(nearest) ? nearest.base : null;
-}
-
-/** Undefined if `saved` is nearest to `current`. */
-export function nearestReplacedVersion(
-  replica: Replica,
-  replaced: readonly ReplacedVersion[],
-  { path, node }: Pick<TreeEntry, 'path' | 'node'>,
-  current: BaseVersion,
-  saved: string,
-): (StaleSaveCandidate & { readonly base: BaseVersion }) | undefined {
-  return nearestCandidate(possibleOpenings(replica, replaced, { path, node }, current, saved));
 }
 
 /** The replaced versions that an editor may have shown, oldest first. */

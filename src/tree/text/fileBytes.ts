@@ -7,6 +7,7 @@ import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import { hasher, hashHex } from '../../core/model/crypto.js';
 import type { WorkDir } from '../../core/ports.js';
 import { hasSqliteHeader, SQLITE_HEAD_BYTES } from '../../core/sqliteFiles.js';
+import { decodeText, type DecodedText } from '../../core/text/textForm.js';
 import type { Replica } from '../../repo/replica.js';
 
 export interface FileBytes {
@@ -37,14 +38,11 @@ export function readFileBytes(dir: WorkDir, path: string, size: number): FileByt
 
 /** Null if there is no regular file. */
 export function hashOfFile(dir: WorkDir, path: string): string | null {
-  const state = hasher('wn/file/1');
-  try {
+  return orNull(() => {
+    const state = hasher('wn/file/1');
     for (const piece of dir.readPieces(path)) state.update(piece);
-  } catch (error) {
-    if (error instanceof WnError && error.code === 'not_found') return null;
-    throw error;
-  }
-  return state.hex();
+    return state.hex();
+  }, 'not_found');
 }
 
 /**
@@ -53,6 +51,13 @@ export function hashOfFile(dir: WorkDir, path: string): string | null {
  */
 export function readForDecoding(dir: WorkDir, path: string): Uint8Array | null {
   return dir.read(path, TEXT_BYTES_MAX + 1);
+}
+
+/** Null if there is no regular file, or if it isn't text. */
+export function textOnDisk(dir: WorkDir, path: string): Extract<DecodedText, { ok: true }> | null {
+  const bytes = readForDecoding(dir, path);
+  const decoded = bytes && decodeText(bytes);
+  return decoded?.ok === true ? decoded : null;
 }
 
 export function isDatabaseFile(dir: WorkDir, path: string): boolean {

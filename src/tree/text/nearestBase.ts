@@ -6,15 +6,9 @@ import { sameHeads, sameTextOpId, type TextOpId } from '../../crdt/text/op.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { commitKey } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { recordedOrCurrentBase } from './editedBase.js';
+import { recordedOrCurrentBase, textOfBase } from './editedBase.js';
 import { bodyText } from './readFile.js';
-import {
-  currentBase,
-  fileHash,
-  involvesStrongText,
-  renderDocumentAtPath,
-  textAt,
-} from './renderFile.js';
+import { currentBase, fileHash, involvesStrongText } from './renderFile.js';
 import { packBase, type BaseVersion, type TreeEntry } from '../snapshot/entry.js';
 
 /** An old version's text can take seconds to compute, so only the newest are tried. */
@@ -46,8 +40,7 @@ export function nearestBase(
   if (!decoded.ok) return null;
   const current = currentBase(replica, node);
   const known = recorded && recordedOrCurrentBase(replica, node, recorded);
-  const render = ({ heads, fields }: BaseVersion): string =>
-    renderDocumentAtPath(textAt(replica, node, heads), path, fields).text;
+  const render = (base: BaseVersion): string => textOfBase(replica, { node, path }, base);
   const whole = (base: BaseVersion): number => distance(render(base), decoded.text);
   const body = bodyText(path, decoded.text);
   const ofBody = (base: BaseVersion): number => distance(bodyText(path, render(base)), body);

@@ -2,12 +2,12 @@
 import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { WorkDir } from '../../core/ports.js';
-import { decodeText, encodeText } from '../../core/text/textForm.js';
+import { encodeText } from '../../core/text/textForm.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import type { Replica } from '../../repo/replica.js';
 import { isUntouched, type TreeEntry } from '../snapshot/entry.js';
 import { baseOfEntry, possibleOpenings } from './editedBase.js';
-import { readForDecoding } from './fileBytes.js';
+import { textOnDisk } from './fileBytes.js';
 import type { ReplacedVersionsByNode } from './staleSave.js';
 import {
   isOldBuffer,
@@ -58,7 +58,5 @@ export function findOldBuffer(
 export function savedTextOf(dir: WorkDir, entry: TreeEntry): string | null {
   const stat = orNull(() => dir.stat(entry.path));
   if (entry.base === null || stat?.kind !== 'file' || isUntouched(entry, stat)) return null;
-  const bytes = orNull(() => readForDecoding(dir, entry.path));
-  const saved = bytes && decodeText(bytes);
-  return saved?.ok === true ? saved.text : null;
+  return orNull(() => textOnDisk(dir, entry.path))?.text ?? null;
 }

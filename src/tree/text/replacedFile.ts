@@ -5,8 +5,8 @@
  *
  *   payload = CBOR [time, [[node, base]…]]
  */
-import { equalBytes, fromHex, toHex } from '../../core/bytes.js';
-import { lowerBound } from '../../core/collections.js';
+import { bufferOf, equalBytes, fromHex, toHex } from '../../core/bytes.js';
+import { lowerBound, slicesOf } from '../../core/collections.js';
 import {
   asArray,
   asUint,
@@ -29,10 +29,7 @@ const BLANK: ReplacedRecord = [Infinity, []];
 
 /** Returns nothing for a record without texts. */
 export function encodeReplaced([ms, texts]: ReplacedRecord): Uint8Array[] {
-  return Array.from({ length: Math.ceil(texts.length / RECORD_TEXTS_MAX) }, (_, part) => {
-    const start = part * RECORD_TEXTS_MAX;
-    return encodeRecord(encodeCanonical([ms, texts.slice(start, start + RECORD_TEXTS_MAX)]));
-  });
+  return slicesOf(texts, RECORD_TEXTS_MAX).map((part) => encodeRecord(encodeCanonical([ms, part])));
 }
 
 /** Ignores damaged records, and a torn end. */
@@ -41,7 +38,7 @@ export class ReplacedFile {
   private offsets: readonly number[] | undefined;
 
   constructor(bytes: Uint8Array | null) {
-    this.bytes = bytes ? Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length) : Buffer.of();
+    this.bytes = bytes ? bufferOf(bytes) : Buffer.of();
   }
 
   /** Oldest first. */

@@ -1,5 +1,5 @@
 /** Compares two edits of one text by the lines that they change. */
-import { diffByLine, withFinalNewline } from '../../crdt/diff/lines.js';
+import { diffByLine, linesOf, lineStarts, withFinalNewline } from '../../crdt/diff/lines.js';
 import type { Clash } from '../../crdt/merge/common/merged.js';
 import { hasWords } from '../../crdt/merge/outline/syntax.js';
 
@@ -30,8 +30,7 @@ export function placesChangedByBoth(
   const added = new Set(
     others.flatMap(({ lines }) => lines).filter((line) => hasWords(line) && !known.has(line)),
   );
-  const starts = [0];
-  for (const { length } of linesOf(one)) starts.push(starts.at(-1)! + length);
+  const starts = lineStarts(one);
   const rangeOf = (at: number, count: number): Clash['range'] => [starts[at]!, starts[at + count]!];
   let next = 0;
   return edits.flatMap(({ start, end, at, lines }) => {
@@ -48,7 +47,7 @@ export function placesChangedByBoth(
 
 /** If as many lines come as go, each is an edit of its own. */
 function lineEdits(base: string, text: string): readonly LineEdit[] {
-  const all = linesOf(comparable(text));
+  const all = [...linesOf(comparable(text))];
   return diffByLine(comparable(base), comparable(text)).edits.flatMap((edit) => {
     const { aStart: start, aEnd: end, bStart: at, bEnd } = edit;
     const lines = all.slice(at, bEnd);
@@ -65,8 +64,4 @@ function lineEdits(base: string, text: string): readonly LineEdit[] {
 /** In JSON, a line has a comma or none, depending on its place. */
 function comparable(text: string): string {
   return text && withFinalNewline(text).replaceAll(',\n', '\n');
-}
-
-function linesOf(text: string): readonly string[] {
-  return text === '' ? [] : text.split(/(?<=\n)/);
 }

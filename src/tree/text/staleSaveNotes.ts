@@ -13,12 +13,7 @@ import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import type { Replica } from '../../repo/replica.js';
 import { packBase, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
-import {
-  nearestReplacedVersion,
-  recordedOrCurrentBase,
-  textOfBase,
-  textOfEntry,
-} from './editedBase.js';
+import { possibleOpenings, recordedOrCurrentBase, textOfBase, textOfEntry } from './editedBase.js';
 import { withCorrectedBase } from './recordedBase.js';
 import { currentBase } from './renderFile.js';
 import {
@@ -30,6 +25,7 @@ import {
   dropsInDoubt,
   isOldBuffer,
   lackedChanges,
+  nearestCandidate,
   sentencesMissingIn,
   type LackedChanges,
 } from './staleSaveEvidence.js';
@@ -231,7 +227,7 @@ function suspectedDrop(
   if (earlier.length === 0) return null;
   const current = recordedOrCurrentBase(replica, before.node, overwritten);
   const saved = textOfEntry(replica, after) ?? '';
-  const nearest = nearestReplacedVersion(replica, earlier, before, current, saved);
+  const nearest = nearestCandidate(possibleOpenings(replica, earlier, before, current, saved));
   if (nearest === undefined || !(isOldBuffer(nearest) || dropsInDoubt(nearest))) return null;
   return {
     ...lackedChanges(nearest),

@@ -11,7 +11,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { privacyAsFound, recordedPrivacy, type RecordedPrivacy } from '../snapshot/privacy.js';
 import { isPrivateNode } from '../text/renderFile.js';
-import { catchPathFault, statOf, unlessPathFault } from './onDisk.js';
+import { catchPathFault, statIfReadable, statOf } from './onDisk.js';
 import type { WritePlanInput, WriteStep } from './plan.js';
 import type { WriteTargets } from './targets.js';
 
@@ -131,7 +131,7 @@ export async function noteUnrecordedModes({ replica, dir, state }: Places): Prom
   const noted = [...entries.keys()].flatMap((path) => {
     const known = entries.peek(path);
     if (known === undefined || known.privacy !== undefined) return [];
-    const stat = unlessPathFault(() => statOf(dir, path));
+    const stat = statIfReadable(dir, path);
     const privacy =
       stat === null
         ? { isPrivate: false, hasOwnMode: true }

@@ -51,7 +51,8 @@ export async function writeNewCopy(
   const { staging, outcome } = written;
   await announce(input, staged);
   const taken = new Set(staging.publish());
-  const lost = taken.size === 0 ? [] : [...staged.entries.keys()].filter(isBelow(taken));
+  const isTaken = (path: string): boolean => taken.has(splitPath(path)[0] ?? '');
+  const lost = taken.size === 0 ? [] : [...staged.entries.keys()].filter(isTaken);
   await staged.store(replica, restampedTopFiles({ ...input, state: staged }, taken), lost);
   await state.takeAll(staged);
   outcome.written -= lost.length;
@@ -124,8 +125,4 @@ function restampedTopFiles(
       ? [{ ...entry, stamp: signatureAfterWrite(stat, nowMs()) }]
       : [];
   });
-}
-
-function isBelow(names: ReadonlySet<string>): (path: string) => boolean {
-  return (path) => names.has(splitPath(path)[0] ?? '');
 }

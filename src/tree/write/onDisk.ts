@@ -8,9 +8,8 @@ import type { FileStat, WorkDir } from '../../core/ports.js';
 import type { UserText } from '../../core/phrase.js';
 import { isUntouched, type TreeEntry } from '../snapshot/entry.js';
 import { linkStaysInWorkspace } from '../paths/names.js';
-import { fileHash } from '../text/renderFile.js';
+import { fileHash, type RenderedNode } from '../text/renderFile.js';
 import { readFileBytes, type FileBytes } from '../text/fileBytes.js';
-import type { RenderedNode } from '../text/renderFile.js';
 
 /** A file compared with its recorded entry. */
 export type DiskComparison =
@@ -97,6 +96,17 @@ export function statOf(dir: WorkDir, path: string): FileStat | null {
     if (error instanceof WnError && error.ofPath === undefined) return null;
     throw error;
   }
+}
+
+/** Like `statOf`, and null for a path that can't be examined. */
+export function statIfReadable(dir: WorkDir, path: string): FileStat | null {
+  return unlessPathFault(() => statOf(dir, path));
+}
+
+/** Null if there is no regular file. */
+export function fileOnDisk(dir: WorkDir, path: string): FileBytes | null {
+  const stat = statOf(dir, path);
+  return stat?.kind === 'file' ? readFileBytes(dir, path, stat.size) : null;
 }
 
 /** Whether `arriving`, at the path `to`, is meant for another document than the one `seen` on disk. */
