@@ -12,7 +12,7 @@ import { commitOfMove, serversOfTag } from './rollout.js';
 
 const ANSWER_WITHIN_MS = 3_600_000;
 /** When this copy last fetched all reports. Absent unless they showed a silent server. */
-const FETCHED_AT = 'remotes/silent/fetched';
+const FETCHED_AT = 'remotes/servers-fetched';
 
 export interface SilentServer {
   readonly name: string;

@@ -47,4 +47,18 @@ describe('a server', () => {
       await world.advance(1_000);
       assert.deepEqual(await seen(), ['0']);
     }));
+
+  it('shows as silent in a copy that has also waited for an anchor in vain', () =>
+    inWorld(async (world) => {
+      const { desk, addServer, release } = await startSite(world, 3);
+      await addServer('web');
+      await release('v2');
+      for (const other of ['desk', 'a1', 'a2']) world.network.cut(other, 'a3');
+      await world.advance(5_000);
+      await desk.ok('sync');
+      assert(desk.has('.wn/remotes/silent'), 'the copy remembers the silent anchor');
+      world.jump(65 * 60_000);
+      await desk.ok('sync');
+      assert.match(await desk.text('status'), /web hasn’t answered/);
+    }));
 });
