@@ -4,11 +4,10 @@ import { named, say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { movesOfTag } from '../../repo/tags/api.js';
 import { isFailure, type DeliveryOutcome } from '../../sync/reports/format.js';
-import { reportStoreOf } from '../../sync/reports/store.js';
+import { hasAnyRight, reportStoreOf } from '../../sync/reports/store.js';
 import { deviceLabel } from '../results/authorship.js';
 import { releaseText } from '../../core/text/tagName.js';
 import { commitOfMove, OUTCOME_TEXTS, serversOfTag } from './rollout.js';
-import { hasRight } from './serverRight.js';
 
 /** The reports on one release come in a burst. */
 const GATHER_MS = 500;
@@ -42,7 +41,7 @@ export async function failedServers(
       const commit = newest && commitOfMove(replica, newest);
       const counting =
         tag === null
-          ? ofTag.filter(({ report }) => hasRight(replica, report.device))
+          ? ofTag.filter(({ report }) => hasAnyRight(replica, report.device))
           : serversOfTag(replica, ofTag, tag).flatMap(({ held }) => held ?? []);
       return counting.map(({ report: { device, move, outcome } }) => ({
         ...{ device, name: deviceLabel(replica, device), tag, outcome },

@@ -37,8 +37,7 @@ export function announcements(
   device?: DeviceId,
 ): ReadonlyMap<string, FollowAnnouncement> {
   const { history } = replica;
-  if (!scanned.has(replica)) scanned.set(replica, new Map());
-  const byLog = scanned.get(replica)!;
+  const byLog = getOrInsert(scanned, replica, () => new Map());
   const newest = new Map<string, FollowAnnouncement>();
   for (const [log, seq] of frontierNow(history)) {
     if (device === undefined ? history.isRunnerLog(log) : history.log(log)?.dev !== device)

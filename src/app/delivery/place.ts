@@ -1,6 +1,7 @@
 /** What tells apart the servers that share a device key (docs/design/reports.md). */
 import { realpathSync } from 'node:fs';
 import { toHex, utf8 } from '../../core/bytes.js';
+import { getOrInsert } from '../../core/collections.js';
 import { tryOr } from '../../core/errors.js';
 import { hash } from '../../core/model/crypto.js';
 import { SYSTEM } from '../../node/system/current.js';
@@ -11,8 +12,7 @@ const places = new WeakMap<Repository, string>();
 
 /** The host name doesn't count, because each new container has another. */
 export function placeOf(repository: Repository): string {
-  if (!places.has(repository)) places.set(repository, placeOn(SYSTEM.machine.id(), repository));
-  return places.get(repository)!;
+  return getOrInsert(places, repository, () => placeOn(SYSTEM.machine.id(), repository));
 }
 
 /** Without a machine id, this is also the place that 0.6.0 gave the copy. */

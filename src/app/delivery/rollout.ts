@@ -1,6 +1,8 @@
 /** How far a move of a tag has come at the servers that follow it. */
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
+import { leafOf, nearestEnrolled, type CapChain } from '../../caps/attenuate.js';
 import { isRunnerCap } from '../../caps/cap.js';
+import { compareStrings } from '../../core/collections.js';
 import { hlcMs } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
@@ -11,10 +13,9 @@ import {
   statePrefix,
   type DeliveryOutcome,
 } from '../../sync/reports/format.js';
-import type { HeldReport } from '../../sync/reports/store.js';
+import { hasAnyRight, type HeldReport } from '../../sync/reports/store.js';
 import { deviceIdAndName, deviceLabel, type DeviceIdAndName } from '../results/authorship.js';
 import { announcements, lastForgotten } from './followers.js';
-import { rightEndedAgoMs, wasRemoved } from './serverRight.js';
 
 export const OUTCOME_TEXTS: Readonly<Record<DeliveryOutcome, string>> = {
   taken: 'has it',
@@ -162,12 +163,8 @@ export function rolloutNow(
   reports: readonly HeldReport[],
   name: string,
 ): Rollout {
-  const question = { name, commit: null, waitedMs: 0, maxLagMs: null };
-  const {
-    commit: _commit,
-    position: _position,
-    ...rollout
-  } = rolloutOf(replica, reports, question);
+  const answer = rolloutOf(replica, reports, { name, commit: null, waitedMs: 0, maxLagMs: null });
+  const { commit: _commit, position: _position, ...rollout } = answer;
   return rollout;
 }
 
@@ -190,8 +187,7 @@ function statusOf(outcome: DeliveryOutcome | null, isSilent: boolean): ServerRes
 }
 
 function troubleFirst(a: ServerResult, b: ServerResult): number {
-  const [first, second] = [a, b].map(({ deviceName, device }) => deviceName ?? device);
-  const byName = first! < second! ? -1 : Number(first !== second);
+  const byName = compareStrings(a.deviceName ?? a.device, b.deviceName ?? b.device);
   return STATUS_ORDER.indexOf(a.status) - STATUS_ORDER.indexOf(b.status) || byName;
 }
 
@@ -271,4 +267,40 @@ export function refusalOfState(
   if (refusing.length === 0) return null;
   const refusedBy = refusing.map(({ device }) => deviceLabel(replica, device)).sort();
   return { refusedBy, ...rollbackState(replica, servers, name) };
+}
+
+/**
+ * Tells a server that somebody has removed from one that has only lost its ticket.
+ * True if the device has no right, and its last one was itself revoked, or its member removed.
+ */
+function wasRemoved(replica: Replica, device: DeviceId): boolean {
+  if (hasAnyRight(replica, device)) return false;
+  const { revocations, roster } = replica.authority;
+  const chain = chainsOf(replica, device).at(-1);
+  if (chain === undefined) return true;
+  if (revocations.of(chain, null, ({ cap }) => cap === leafOf(chain).id) !== null) return true;
+  const enrolment = nearestEnrolled(chain)?.enrolment;
+  return enrolment !== undefined && roster.member(enrolment.member)?.removedMs != null;
+}
+
+/** Null unless all rights of the device have ended. */
+function rightEndedAgoMs(replica: Replica, device: DeviceId): number | null {
+  if (hasAnyRight(replica, device)) return null;
+  const endMs = Math.max(...chainsOf(replica, device).map((chain) => endOf(replica, chain)));
+  const agoMs = Math.floor(replica.ports.clock.wallMs() - endMs);
+  return Number.isFinite(agoMs) ? Math.max(0, agoMs) : null;
+}
+
+function chainsOf({ authority }: Replica, device: DeviceId): readonly CapChain[] {
+  const chains = authority.deviceOf(device).caps.map((id) => authority.chainOf(id));
+  return chains.filter((chain) => chain !== null);
+}
+
+function endOf({ authority, history }: Replica, chain: CapChain): number {
+  const revocation = authority.revocations.of(chain, null, ({ byRoster }) => !byRoster);
+  return Math.min(
+    leafOf(chain).cap.exp ?? Infinity,
+    nearestEnrolled(chain)?.enrolment?.endings[0]?.timeMs ?? Infinity,
+    revocation === null ? Infinity : hlcMs(history.commit(revocation.at).header.hlc),
+  );
 }

@@ -8,11 +8,10 @@ import type { Replica } from '../../repo/replica.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { FileTrouble } from '../../sync/reports/exchange.js';
 import { isFailure } from '../../sync/reports/format.js';
-import { reportStoreOf } from '../../sync/reports/store.js';
+import { hasAnyRight, reportStoreOf } from '../../sync/reports/store.js';
 import { awaitedConflict } from '../../tree/hold/heldFiles.js';
 import { failedServers, failedServerText, type FailedServer } from '../delivery/failedServers.js';
 import { placeOf } from '../delivery/place.js';
-import { hasRight } from '../delivery/serverRight.js';
 import { knownSilentServers, type SilentServer } from '../delivery/silentServers.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
 import { countWithNoun } from '../results/counted.js';
@@ -63,7 +62,7 @@ export async function readTroubleElsewhere(repository: Repository): Promise<Else
   );
   const records = (await readRecords(replica)).filter(({ device, remote }) =>
     remote === undefined
-      ? hasRight(replica, device) && !repaired.has(device)
+      ? hasAnyRight(replica, device) && !repaired.has(device)
       : isConfigured(replica, remote),
   );
   const elsewhere = records.map(({ device, remote, trouble }) => ({

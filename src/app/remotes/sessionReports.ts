@@ -1,4 +1,5 @@
 /** Chooses what this copy says and asks about deliveries in a session, and remembers who has heard it. */
+import { getOrInsert } from '../../core/collections.js';
 import type { Replica } from '../../repo/replica.js';
 import {
   ReportExchange,
@@ -56,8 +57,7 @@ export async function fetchingAllReports<T>(
 
 /** By the names of remotes. */
 export function remotesReportedTo(repository: Repository): Map<string, ReportedTo> {
-  if (!reportedTo.has(repository)) reportedTo.set(repository, new Map());
-  return reportedTo.get(repository)!;
+  return getOrInsert(reportedTo, repository, () => new Map());
 }
 
 /** Call this after each session that has got as far as the greetings. */

@@ -82,7 +82,9 @@ export class ReportStore {
 
   /** True if the device had a right, and has none now. Nobody takes its reports any more. */
   hasLeft(device: DeviceId): boolean {
-    return this.replica.authority.deviceOf(device).caps.length > 0 && !this.hasRight(device);
+    return (
+      this.replica.authority.deviceOf(device).caps.length > 0 && !hasAnyRight(this.replica, device)
+    );
   }
 
   /** Call it between writes to the replica. */
@@ -92,7 +94,7 @@ export class ReportStore {
     if (report === null) return 'malformed';
     const { device, place } = report;
     // A new server's first report comes before the commit that introduces it.
-    if (device !== from && !this.hasRight(device)) return 'stranger';
+    if (device !== from && !hasAnyRight(this.replica, device)) return 'stranger';
     const places = this.placesOf(device);
     const held = places.get(place);
     if (held === undefined && places.size >= PLACES_PER_DEVICE_MAX) return 'surplus';
@@ -117,11 +119,6 @@ export class ReportStore {
   /** Resolves once the files have all that was taken, or the disk has refused it. */
   async saved(): Promise<void> {
     await this.saving;
-  }
-
-  private hasRight(device: DeviceId): boolean {
-    const { authority, ports } = this.replica;
-    return authority.capsInForce(device, ports.clock.wallMs()).length > 0;
   }
 
   private get isOnlyProcess(): boolean {
@@ -184,4 +181,8 @@ export class ReportStore {
 /** A restored server may sign two reports with one serial. All copies must then choose the same. */
 function isNewer(a: SignedReport, b: SignedReport): boolean {
   return (a.serial - b.serial || Buffer.compare(a.bytes, b.bytes)) > 0;
+}
+
+export function hasAnyRight({ authority, ports }: Replica, device: DeviceId): boolean {
+  return authority.capsInForce(device, ports.clock.wallMs()).length > 0;
 }
