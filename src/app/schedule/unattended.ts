@@ -107,13 +107,10 @@ async function runUnlessRunning(
     mode: 'sync',
     remotes: null,
     lan: false,
-    commit: commit ? { message: null, isScheduled: true } : null,
+    commit: commit ? { message: null } : null,
     isScheduled: true,
     failOnConflict: false,
-    retryMs: 0,
     tolerateMs,
-    backOffAfterRefusedLogin: true,
-    skipsConflictsFile: true,
     reportsConflicts: true,
   };
   return syncAndShowTrouble(withoutQuestions(context), options);

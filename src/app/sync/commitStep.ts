@@ -53,7 +53,7 @@ export async function commitBeforeExchange(
   let damage: WnError | null = null;
   // The commit or the exchange meets the same error, and reports it.
   await pullIfRestored(context, repository, options).catch(rethrowIfBug);
-  const committing = options.commit && commitAll(context, repository, options.commit);
+  const committing = options.commit && commitAll(context, repository, options.commit, options);
   const committed = await committing?.catch((error: unknown) => {
     if (error instanceof WnError && HOLDS_BACK.has(error.code)) heldBack = error;
     else if (isHealable(repository, error)) damage = error;
@@ -94,7 +94,7 @@ export async function commitIfDue(
     if (again.damage !== null) throw again.damage;
     return { ...again, sentSeq: first.sentSeq };
   }
-  const again = noticesOfCommit(await commitAll(context, repository, commit));
+  const again = noticesOfCommit(await commitAll(context, repository, commit, options));
   return {
     ...first,
     notices: mergeNotices({ ...first.notices, refused: [] }, again),
@@ -134,12 +134,8 @@ function waitingFor(error: unknown): string {
 async function commitAll(
   context: Context,
   repository: Repository,
-  {
-    message,
-    token,
-    allowsMassChange = false,
-    isScheduled = false,
-  }: NonNullable<SynchroniseOptions['commit']>,
+  { message, token, allowsMassChange = false }: NonNullable<SynchroniseOptions['commit']>,
+  { isScheduled = false }: SynchroniseOptions,
 ): Promise<CommitOutcome> {
   if (context.interactive && !allowsMassChange) {
     const { changes } = await repository.own.status();

@@ -6,7 +6,7 @@ import { SharedReplica } from '../../sync/shared.js';
 import type { ExchangeResult } from '../remotes/exchangeAll.js';
 import { ExchangeContext } from '../remotes/exchangeContext.js';
 import { exchangeWithOne } from '../remotes/exchangeOne.js';
-import { withGaps } from '../remotes/gaps.js';
+import { withGaps, type Gap } from '../remotes/gaps.js';
 import { exchangeWithLan } from '../remotes/lan.js';
 import { damageText, dataLosses } from '../results/damage.js';
 import type { Context } from '../workspace/context.js';
@@ -67,19 +67,16 @@ export function isDamaged({ replica: { knownDamage } }: Repository): boolean {
 
 /** Adds a gap for the damage that wasn't healed. */
 export function withDamageReport({ replica }: Repository, result: ExchangeResult): ExchangeResult {
-  const losses = dataLosses(replica).map((loss) => ({
+  const gaps = dataLosses(replica).map((loss): Gap => ({
     kind: loss.kind,
     message: damageText(loss),
   }));
   const ledger = replica.knownDamage.state.others[LEDGER_SUBJECT];
-  const lost = ledger ? [{ kind: 'decision' as const, message: damageText(ledger) }] : [];
+  if (ledger) gaps.push({ kind: 'decision', message: damageText(ledger) });
   // A session ends with this as its error. A storage or a bundle has no session.
-  const isUntold =
-    isForked(replica) && !result.verdict.failures.some(({ error }) => isForkedError(error));
-  const fork = isUntold
-    ? [{ kind: 'decision' as const, message: say`${FORKED_TEXT}; ${FORKED_REPAIR}` }]
-    : [];
-  return { ...result, ...withGaps([...losses, ...lost, ...fork, ...(result.gaps ?? [])]) };
+  if (isForked(replica) && !result.verdict.failures.some(({ error }) => isForkedError(error)))
+    gaps.push({ kind: 'decision', message: say`${FORKED_TEXT}; ${FORKED_REPAIR}` });
+  return { ...result, ...withGaps([...gaps, ...(result.gaps ?? [])]) };
 }
 
 /** For a sync that damage has stopped: says what is lost, instead of which bytes were being read. */

@@ -2,7 +2,6 @@
  * Keeps the message of a commit that finds nothing to do, because `wn up` or a schedule was faster.
  * Their commits are signed and may have been sent, so the message gets a commit of its own.
  */
-import { rethrowIfBug } from '../../core/errors.js';
 import { isDeviceRefused } from '../../core/retry.js';
 import { newestOwnSeq } from '../../tree/commit/claimedFiles.js';
 import { savedFilesBelow } from '../strong/openSaves.js';
@@ -45,9 +44,6 @@ export async function recordLateMessage(
     await notice(context, `${saved}; your message now follows them in the log`);
   } catch (error) {
     if (!isDeviceRefused(error)) throw error;
-    await notice(
-      context,
-      `${saved}; your message can’t be recorded: ${rethrowIfBug(error).message}`,
-    );
+    await notice(context, `${saved}; your message can’t be recorded: ${error.message}`);
   }
 }

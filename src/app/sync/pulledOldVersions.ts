@@ -1,12 +1,11 @@
 /** Checks that `wn pull --old-versions` has got them all, because the user may wipe the remote next. */
-import { EXIT } from '../../core/errors.js';
 import { shell, wn } from '../../core/hints/commandLine.js';
 import { joinTexts, say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { chunkPlanOf, missingOldVersions } from '../../repo/upkeep/api.js';
 import { FETCH_OLD_VERSIONS, oldVersionsText } from '../results/oldVersions.js';
 import type { SyncResult } from './types.js';
-import { resultOf, ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
+import { partlyIf, resultOf, ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
 
 /** Gives the pull the exit code 3 if old versions are still missing, unless it has failed anyway. */
 export async function partlyIfOldVersionsMissing(
@@ -17,13 +16,9 @@ export async function partlyIfOldVersionsMissing(
   if (length === 0) return pulled;
   const result = resultOf(pulled);
   const lack = say`this copy still lacks ${oldVersionsText(length)}${causeAndCure(replica, result)}`;
-  if (!(pulled instanceof ResultWithExitCode))
-    return new ResultWithExitCode(result, EXIT.partly, lack);
-  return new ResultWithExitCode(
-    result,
-    pulled.exit,
-    joinTexts([pulled.message ?? [], lack].flat(), '; '),
-  );
+  if (!(pulled instanceof ResultWithExitCode)) return partlyIf(result, lack);
+  const message = joinTexts([pulled.message ?? [], lack].flat(), '; ');
+  return new ResultWithExitCode(result, pulled.exit, message);
 }
 
 function causeAndCure(replica: Replica, { remotes }: SyncResult): UserText {

@@ -16,7 +16,7 @@ import type { Context } from '../workspace/context.js';
 import { countWithNoun } from '../results/counted.js';
 import { namesInProse } from '../results/inWords.js';
 import { untoldSeedingProblem } from '../remotes/seedingState.js';
-import { ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
+import { resultOf, ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
 import {
   exitCodeOfGaps,
   gapsOfRefusal,
@@ -69,7 +69,7 @@ export async function reportSync(
       )
     : null;
   const notices = { ...found, ...(refused && { refused }) };
-  const results = ends.map((end) => resultOf(end, verdict));
+  const results = ends.map((end) => remoteResultOf(end, verdict));
   const blocked = await blockedAmong(repository, rest.waiting);
   const { gaps = [] } = rest;
   const isTolerated = await areGapsTolerated(repository, options, exchange);
@@ -183,8 +183,7 @@ export function heldBackError(heldBack: WnError, ending: Outcome<SyncResult> | W
   if (ending instanceof WnError) return withNotes(heldBack, [`the sync failed: ${ending.message}`]);
   const { code, details } = heldBack;
   const { message, hint } = heldBack.wording;
-  const result = ending instanceof ResultWithExitCode ? ending.result : ending;
-  return new WnError(code, message, { hint, details, result });
+  return new WnError(code, message, { hint, details, result: resultOf(ending) });
 }
 
 /** Gives the result its exit code, or throws if no remote could be used. */
@@ -234,8 +233,13 @@ async function judgeResult(
   }
   if (exitCodeOfGaps(gaps) === EXIT.denied)
     return new ResultWithExitCode(result, EXIT.denied, partly ?? undefined);
+  if (partly !== null) return new ResultWithExitCode(result, EXIT.partly, partly);
   const undelivered = options.failOnUndelivered ? await undeliveredText(repository, result) : null;
-  return withExitCode(result, partly, undelivered, options);
+  if (undelivered !== null)
+    return new ResultWithExitCode(result, EXIT.conditionNotMet, undelivered);
+  if (!options.failOnConflict || result.conflicts === 0) return result;
+  const open = say`${countWithNoun(result.conflicts, 'conflict')} open: see ${wn('conflicts')}`;
+  return new ResultWithExitCode(result, EXIT.conditionNotMet, say`${open}; the rest is done`);
 }
 
 /** A failure at an earlier release doesn't count, since this sync may have sent the correction. */
@@ -247,22 +251,7 @@ async function undeliveredText(repository: Repository, { remotes }: SyncResult) 
   );
 }
 
-/** The ending of a sync in which no remote failed. `partly` says what was left undone. */
-function withExitCode(
-  result: SyncResult,
-  partly: UserText | null,
-  undelivered: UserText | null,
-  { failOnConflict }: SynchroniseOptions,
-): Outcome<SyncResult> {
-  if (partly !== null) return new ResultWithExitCode(result, EXIT.partly, partly);
-  if (undelivered !== null)
-    return new ResultWithExitCode(result, EXIT.conditionNotMet, undelivered);
-  if (!failOnConflict || result.conflicts === 0) return result;
-  const open = say`${countWithNoun(result.conflicts, 'conflict')} open: see ${wn('conflicts')}`;
-  return new ResultWithExitCode(result, EXIT.conditionNotMet, say`${open}; the rest is done`);
-}
-
-function resultOf(
+function remoteResultOf(
   { name, sent, received, bytes, ms, mailbox, through, files }: ExchangeEnd,
   { failures }: ExchangeVerdict,
 ): RemoteResult {

@@ -101,7 +101,7 @@ export class SyncLoop {
   private async exchange(done: Exchanges | null, mode: SyncMode): Promise<Exchanges> {
     const { context, repository, options, budget } = this;
     const { replica } = repository;
-    const { remotes: names, retryMs = 0, backOffAfterRefusedLogin = false } = options;
+    const { remotes: names, retryMs = 0, isScheduled: backOffAfterRefusedLogin = false } = options;
     // An earlier round may have changed the anchors.
     const { remotes: chosen, lan } = done
       ? { remotes: replica.config.remotes.filter((one) => isWanted(one, names)), lan: null }

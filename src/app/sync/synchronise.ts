@@ -27,8 +27,7 @@ export async function synchronise(
     .run()
     .then((exchange) => reportSync(context, repository, options, exchange))
     .finally(async () => {
-      if (loop.committed && options.skipsConflictsFile !== true)
-        await refreshConflictsFile(repository);
+      if (loop.committed && options.isScheduled !== true) await refreshConflictsFile(repository);
     })
     .catch((error: unknown) => explainDamage(repository, error));
   const outcome = await ending.catch(rethrowIfBug);

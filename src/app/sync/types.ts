@@ -12,10 +12,7 @@ import type { ReceivedFiles } from './changedFiles.js';
 import type { BlockedPath } from '../trouble/blockedPaths.js';
 import type { UserText } from '../../core/phrase.js';
 
-export interface SynchroniseOptions extends Pick<
-  ExchangeSettings,
-  'retryMs' | 'backOffAfterRefusedLogin'
-> {
+export interface SynchroniseOptions extends Pick<ExchangeSettings, 'retryMs'> {
   readonly mode: SyncMode;
   /** Null for all remotes. */
   readonly remotes: readonly string[] | null;
@@ -26,16 +23,15 @@ export interface SynchroniseOptions extends Pick<
     readonly message: string | null;
     readonly token?: number | undefined;
     readonly allowsMassChange?: boolean;
-    /** Nobody typed this sync, so its commit is like an autosave. */
-    readonly isScheduled?: boolean;
   } | null;
-  /** Nobody waits for this sync, so it may do more upkeep. */
+  /**
+   * Nobody typed this sync or waits for it. Its commit is like an autosave, it may do more upkeep, and
+   * it pauses after a refused login. Its caller updates the file of conflicts, to announce the new ones.
+   */
   readonly isScheduled?: boolean;
   readonly failOnConflict: boolean;
   /** Fail if a remote reports a refused state, a failed hook or an unwritten file. */
   readonly failOnUndelivered?: boolean;
-  /** Set by a caller that updates the file of conflicts itself, to announce the new ones. */
-  readonly skipsConflictsFile?: boolean;
   /** Adds `conflicted` to the result. Only a caller that shows it to the user may set this. */
   readonly reportsConflicts?: boolean;
   /** Adds `changed` and `commit` to the result. */
