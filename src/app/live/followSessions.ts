@@ -59,20 +59,10 @@ export class FollowSessions {
   readonly listen = this.listeners.add;
 
   /** Call this once both sides are up to date, and after each later progress. */
-  update(session: FollowSession | null): void {
+  update(session: FollowSession | null, news?: Pick<FollowSession, 'peerRoom' | 'heldBack'>): void {
     if (session === null) return;
-    this.sessions.add(session);
+    this.sessions.add(Object.assign(session, news));
     this.listeners.notify(session);
-  }
-
-  notePeerRoom(session: FollowSession | null, room: PeerRoom | null): void {
-    if (session !== null) session.peerRoom = room;
-    this.update(session);
-  }
-
-  noteHeldBack(session: FollowSession | null, commits: number): void {
-    if (session !== null) session.heldBack = commits;
-    this.update(session);
   }
 
   remove(session: FollowSession | null): void {

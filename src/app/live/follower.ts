@@ -3,6 +3,7 @@
  * Reconnects after a lost connection.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { nonEmpty } from '../../core/collections.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { onAbort } from '../../core/listeners.js';
 import type { DeviceId } from '../../core/model/ids.js';
@@ -19,6 +20,7 @@ import {
 import type { Connection } from '../../node/net/connection.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { AdvertisedLogHead } from '../../repo/history/api.js';
+import type { Replica } from '../../repo/replica.js';
 import { oldVersionsNotHere } from '../../repo/upkeep/api.js';
 import { runSync } from '../../sync/driver.js';
 import {
@@ -107,6 +109,7 @@ export interface FollowerOptions {
 }
 
 export class RemoteFollower {
+  private readonly replica: Replica;
   private readonly checkpoints: CheckpointStore;
   private readonly stopping = new AbortController();
   /** Ends the current connection or pause: at `stop`, and when a link takes over. */
@@ -142,10 +145,10 @@ export class RemoteFollower {
     private readonly live: LiveWorkspace,
     readonly remote: Remote,
     private readonly report: FollowListener,
-    private readonly options: FollowerOptions = {},
+    private readonly options: FollowerOptions,
   ) {
-    const { storage } = live.repository.replica.ports;
-    this.checkpoints = checkpointsOfRemote(storage, remote.name);
+    this.replica = live.repository.replica;
+    this.checkpoints = checkpointsOfRemote(this.replica.ports.storage, remote.name);
     this.reporter = new BackgroundTask(
       context.clock,
       () => this.writeAndReport(),
@@ -166,8 +169,7 @@ export class RemoteFollower {
   async run(): Promise<void> {
     const { signal } = this.stopping;
     checkCanFollow(this.endpoint);
-    const { replica } = this.live.repository;
-    this.checkedSeq = (await newestSentSeq(replica)) ?? newestOwnSeq(replica);
+    this.checkedSeq = (await newestSentSeq(this.replica)) ?? newestOwnSeq(this.replica);
     const unsubscribe = this.live.subscribe(() => this.unmailed.abort());
     const stopListening = this.live.sessions.listen((session) => this.noteLinked(session));
     this.unmailed.abort();
@@ -181,11 +183,7 @@ export class RemoteFollower {
         if (this.attempt.signal.aborted) continue;
         // A device that is away gets the commits as mail.
         if (!isDeviceUnavailableError(error))
-          await saveSyncFailure(
-            this.live.repository.replica,
-            this.remote.name,
-            error ?? this.shortfall,
-          );
+          await saveSyncFailure(this.replica, this.remote.name, error ?? this.shortfall);
         if (error?.code === 'usage') throw error;
         if (error?.code === 'denied' && this.options.retriesRefusals !== true) throw error;
         await this.waitForRetry(error);
@@ -213,13 +211,12 @@ export class RemoteFollower {
     const have = this.peerHolds();
     await this.checkpoints.save();
     await this.notingRoom;
-    const { repository } = this.live;
-    const { ports } = repository.replica;
+    const { ports } = this.replica;
     for (const { name } of [this.remote, ...vouchedFor]) {
       const isAssumed = name !== this.remote.name;
       await saveRemoteState(ports, name, have, { lastOkMs: inSyncMs, isAssumed });
-      await saveSyncFailure(repository.replica, name, isAssumed ? null : this.shortfall);
-      if (this.peerRoom === null) await noteRoom(repository.replica, name);
+      await saveSyncFailure(this.replica, name, isAssumed ? null : this.shortfall);
+      if (this.peerRoom === null) await noteRoom(this.replica, name);
     }
     const device = this.endpoint.mailbox?.device;
     if (device !== undefined) await saveRelayPeerVector(ports.storage, device, have);
@@ -227,8 +224,12 @@ export class RemoteFollower {
 
   /** Reports why there is no connection: once, not at each attempt. */
   async reportProblem(error: UserText, cause?: WnError): Promise<void> {
-    if (!this.problems.isChange('connection', printText(error))) return;
-    await this.report({ remote: this.remote.name, ...NO_CHANGES, error }, cause);
+    if (this.problems.isChange('connection', printText(error)))
+      await this.reportState(error, cause);
+  }
+
+  private reportState(error: UserText | null, cause?: WnError): Promise<void> {
+    return this.report({ remote: this.remote.name, ...NO_CHANGES, error }, cause);
   }
 
   /**
@@ -350,11 +351,9 @@ export class RemoteFollower {
   }
 
   private async explainEnd(error: WnError | null): Promise<WnError | null> {
-    const { repository } = this.live;
     if (isUnknownMemberError(error)) return this.exchangeOnce('pull');
-    if (isRefusedByRemote(error))
-      await saveRefusedByRemote(repository.replica.ports, this.remote.name);
-    return explainDenial(repository, this.remote, error);
+    if (isRefusedByRemote(error)) await saveRefusedByRemote(this.replica.ports, this.remote.name);
+    return explainDenial(this.live.repository, this.remote, error);
   }
 
   /**
@@ -378,14 +377,13 @@ export class RemoteFollower {
 
   /** A following session alone wouldn't fetch the old versions that a new remote lacks. */
   private async seedIfNew(): Promise<void> {
-    const { live, remote } = this;
-    const { repository } = live;
-    if ((await loadSeedingState(repository.replica, remote.name)) === null) return;
-    const old = await live.read(() => oldVersionsNotHere(repository.replica));
-    if (old.length === 0 && !omitsFolders(repository.replica.config)) return;
+    const { live, remote, replica } = this;
+    if ((await loadSeedingState(replica, remote.name)) === null) return;
+    const old = await live.read(() => oldVersionsNotHere(replica));
+    if (old.length === 0 && !omitsFolders(replica.config)) return;
     const error = await this.exchangeOnce('push');
     if (error !== null) throw error;
-    const problem = (await loadSeedingState(repository.replica, remote.name))?.problem;
+    const problem = (await loadSeedingState(replica, remote.name))?.problem;
     if (problem !== undefined) await this.reportProblem(problem);
   }
 
@@ -409,7 +407,7 @@ export class RemoteFollower {
     const dialling = new AbortController();
     const stopWatching = onAbort(this.attempt.signal, () => dialling.abort());
     return this.endpoint
-      .openSession(this.context, this.live.repository.replica, {
+      .openSession(this.context, this.replica, {
         // A login by `ssh` may prompt, and an earlier version would need a second one.
         isSingle: this.endpoint.device === null,
         signal: dialling.signal,
@@ -431,7 +429,7 @@ export class RemoteFollower {
       const { signal } = this.attempt;
       this.problems.clear('connection');
       await this.live.read(() => this.noteClaimedFiles());
-      await this.report({ remote: this.remote.name, ...NO_CHANGES, error: null });
+      await this.reportState(null);
       if (!hasSeeded) hasSeeded = (await this.seedIfNew().catch(rethrowIfBug)) === undefined;
       await sleep(this.context.clock, RECONNECT.maxMs, signal);
     }
@@ -471,34 +469,33 @@ export class RemoteFollower {
     // A link repeats this with each progress, and naming the files reads the whole history.
     if (isDeepStrictEqual(room, this.peerRoom)) return;
     this.peerRoom = room;
-    const { live, remote } = this;
-    const note = async (): Promise<void> => {
+    const { live, remote, replica } = this;
+    this.noteInOrder(async () => {
       const before = this.noRoom;
-      if (room === null) await noteRoom(live.repository.replica, remote.name);
+      if (room === null) await noteRoom(replica, remote.name);
       this.noRoom =
         room && (await live.read(() => noteDeclinedChunks(live.repository, remote.name, room)));
       if (before?.message === this.noRoom?.message) return;
-      await saveSyncFailure(live.repository.replica, remote.name, this.shortfall);
-      const report = { remote: remote.name, ...NO_CHANGES, error: this.noRoom?.message ?? null };
-      if (this.noRoom !== null) await this.report(report, this.noRoom);
-    };
-    this.notingRoom = this.notingRoom.then(note).catch((error: unknown) => live.fail(error));
+      await saveSyncFailure(replica, remote.name, this.shortfall);
+      if (this.noRoom !== null) await this.reportState(this.noRoom.message, this.noRoom);
+    });
   }
 
   private noteHeldBack(commits: number): void {
-    const { context, live, remote } = this;
-    const { replica } = live.repository;
+    const { context, remote, replica } = this;
     // If a storage decides, commits usually wait there until the remote has fetched its entries.
     const isHeld = commits > 0 && replica.strong.storage === null;
     if (isHeld === (this.heldBack !== null)) return;
     const text = heldBackWarning(remote.name, commits, context.clock.wallMs());
     const cause = (this.heldBack = isHeld ? new WnError('partly', text) : null);
-    const note = async (): Promise<void> => {
+    this.noteInOrder(async () => {
       await saveSyncFailure(replica, remote.name, this.shortfall);
-      const report = { remote: remote.name, ...NO_CHANGES, error: cause && text };
-      await this.report(report, cause ?? undefined);
-    };
-    this.notingRoom = this.notingRoom.then(note).catch((error: unknown) => live.fail(error));
+      await this.reportState(cause && text, cause ?? undefined);
+    });
+  }
+
+  private noteInOrder(note: () => Promise<void>): void {
+    this.notingRoom = this.notingRoom.then(note).catch((error: unknown) => this.live.fail(error));
   }
 
   private notePeerFiles(session: FollowSession | null, trouble: FileTrouble | null): void {
@@ -506,7 +503,7 @@ export class RemoteFollower {
     const { live, remote } = this;
     const peer = { device: session.device, remote: remote.name };
     this.savingPeerFiles = this.savingPeerFiles
-      .then(() => savePeerFileTrouble(live.repository.replica, peer, trouble))
+      .then(() => savePeerFileTrouble(this.replica, peer, trouble))
       .catch((error: unknown) => live.fail(error));
     this.unreportedFiles = trouble;
     if (trouble !== null) this.reporter.schedule();
@@ -536,16 +533,12 @@ export class RemoteFollower {
     );
     const error = this.unreportedRefusal;
     this.unreportedRefusal = null;
-    if (error === null) return;
-    await this.report(
-      { remote: this.remote.name, ...NO_CHANGES, error },
-      new WnError('partly', error),
-    );
+    if (error !== null) await this.reportState(error, new WnError('partly', error));
   }
 
   /** An exchange may have brought claims that this copy didn't know when it committed. */
   private noteClaimedFiles(): Promise<void> {
-    const { replica } = this.live.repository;
+    const { replica } = this;
     const claimed = claimedAndChangedSince(replica, this.checkedSeq);
     this.checkedSeq = newestOwnSeq(replica);
     return storeUntold(replica, 'claimed', claimed);
@@ -554,16 +547,11 @@ export class RemoteFollower {
   private async updateFiles(): Promise<
     Omit<FollowReport, 'remote' | 'error' | 'sent' | 'received'>
   > {
-    const { live } = this;
-    const { replica } = live.repository;
+    const { live, replica } = this;
     const { applied, unwritten } = await live.files.flush();
     return live.write(async () => {
       await this.noteClaimedFiles();
-      return {
-        applied,
-        conflicts: countConflicts(replica),
-        ...(unwritten.length > 0 && { unwritten }),
-      };
+      return { applied, conflicts: countConflicts(replica), ...nonEmpty({ unwritten }) };
     });
   }
 }

@@ -3,6 +3,7 @@
  * the open sessions report how it went.
  */
 import type { BackgroundTask, BackgroundWork } from '../../core/backgroundTask.js';
+import { backOffMs, type BackOff } from '../../core/retry.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { deliveryFingerprint } from '../delivery/ownReport.js';
 import type { Context } from '../workspace/context.js';
@@ -15,7 +16,7 @@ import type { Repository } from '../workspace/repository.js';
 const GATHER_MS = 100;
 /** Without arrivals, damage behind a published link is repaired this often, and old folders go. */
 const INSPECT_MS = 60_000;
-const RETRY_MS = { first: 5_000, longest: 300_000 };
+const RETRY: BackOff = { firstMs: 5_000, maxMs: 300_000 };
 
 interface LiveParts {
   readonly context: Context;
@@ -28,7 +29,7 @@ export class LiveArrivals {
   private readonly arrivals: Arrivals;
   private readonly task: BackgroundTask;
   private readonly stopListening: () => void;
-  private pauseMs = RETRY_MS.first;
+  private failures = 0;
   private retryAtMs = -Infinity;
   private lastFailure: string | undefined;
   private lastDelivery = '';
@@ -80,14 +81,12 @@ export class LiveArrivals {
     if (failure !== null && failure.message !== this.lastFailure)
       await printFailure(context, failure);
     if (failure === null && !arrivals.isDue) {
-      [this.pauseMs, this.retryAtMs, this.lastFailure] = [RETRY_MS.first, -Infinity, undefined];
+      [this.failures, this.retryAtMs, this.lastFailure] = [0, -Infinity, undefined];
       return arrivals.isPublishing ? INSPECT_MS : undefined;
     }
     this.lastFailure = failure?.message ?? this.lastFailure;
-    if (retries) {
-      this.retryAtMs = context.clock.monotonicMs() + this.pauseMs;
-      this.pauseMs = Math.min(RETRY_MS.longest, 2 * this.pauseMs);
-    }
+    if (retries)
+      this.retryAtMs = context.clock.monotonicMs() + backOffMs(RETRY, ++this.failures, null);
     return Math.max(GATHER_MS, this.retryAtMs - context.clock.monotonicMs());
   }
 }

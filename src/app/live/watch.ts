@@ -3,15 +3,18 @@
  * changes of claims from the consensus group. With a query, reports files when they start to match.
  */
 import { WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { LIST_READY_TIMEOUT_MS, GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { showTime } from '../../core/model/hlc.js';
 import { showId, type NodeId } from '../../core/model/ids.js';
-import { printText } from '../../core/phrase.js';
+import { printText, say } from '../../core/phrase.js';
+import { settingOf } from '../../repo/config/api.js';
 import type { Frontier } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { queryUsesReadiness } from '../../tree/query/query.js';
+import { unwrittenPaths } from '../../tree/write/upToDate.js';
 import { fetchMissingFolder, warnOfMissingTasks, type Warn } from '../claims/findCurrent.js';
 import type { FileEventKind, FileEvent } from '../group/events.js';
 import { catchUpWithRemotes } from '../remotes/catchUp.js';
@@ -22,7 +25,6 @@ import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { fileEventsSince, currentReplicaPosition, type ReplicaPosition } from './changes.js';
-import { FileGate } from './fileGate.js';
 import { pollGroupDecisions, sharedConsensusClient } from './liveGroup.js';
 import { withLiveWorkspace, type LiveWorkspace } from './liveWorkspace.js';
 import { paceRulesOf, pollPauseMs } from '../remotes/pace.js';
@@ -93,7 +95,7 @@ export async function watchWorkspace(
     await refreshing.drain();
     const selector = new EventSelector(live, words, free);
     const problems = new ProblemDeduplicator();
-    const gate = new FileGate<WatchEvent>(live, needsFiles, warn);
+    const gate = new FileGate(live, needsFiles, warn);
     let fetchMs = isForTasks ? 0 : Infinity;
     let decided = start.strong;
     let changedMs = clock.monotonicMs();
@@ -154,6 +156,61 @@ async function fetchTasks(
     failures.filter((failure) => problems.isNew('fetch', printText(failure))),
     warn,
   );
+}
+
+/** No notification says that a blocked file can be written now. */
+const FILE_RETRY_MS = 2_000;
+
+/**
+ * Lets changes pass once they are in the files. A commit shows in the index before the process that
+ * has received it writes the files, and whoever hears of a change reads its file next.
+ */
+class FileGate {
+  private held = new Map<string, WatchEvent>();
+
+  constructor(
+    private readonly live: LiveWorkspace,
+    /** If false, a change also passes if its file can't be written. */
+    private readonly holds: boolean,
+    private readonly warn: Warn,
+  ) {}
+
+  /** The time after which `pass` should be called again. */
+  get retryMs(): number {
+    return this.held.size > 0 ? FILE_RETRY_MS : Infinity;
+  }
+
+  /** Returns the changes that may be reported now, among them those that were held back before. */
+  async pass(changes: readonly WatchEvent[]): Promise<readonly WatchEvent[]> {
+    const before = this.held;
+    const all = [...before.values(), ...changes];
+    const unwritten = all.length === 0 ? [] : await this.writeFiles();
+    const isHeld = ({ path }: WatchEvent): boolean =>
+      unwritten.some((each) => matchesPathFilter(each, [path]));
+    this.held = new Map(all.filter(isHeld).map((each) => [`${each.change} ${each.path}`, each]));
+    for (const [key, { path }] of this.held)
+      if (!before.has(key))
+        await this.warn(
+          say`the command waits until ${path} is written; for the reason: ${wn('status')}`,
+        );
+    return all.filter((each) => !isHeld(each));
+  }
+
+  /** Returns the paths whose changes must wait. */
+  private async writeFiles(): Promise<readonly string[]> {
+    const { live } = this;
+    const { replica, work } = live.repository;
+    if (!settingOf(replica.config, 'receive.materialise')) return [];
+    if (!(await live.read(() => replica.hasDirtyNodes()))) return [];
+    // Takes the lock, and so also waits for another process that is writing the files.
+    live.files.schedule();
+    await live.files.drain();
+    if (!this.holds) return [];
+    return live.write(async () => {
+      const state = await work.treeState();
+      return unwrittenPaths(work.shown, state, work.dir);
+    });
+  }
 }
 
 /** Picks the events that the user has asked for. */

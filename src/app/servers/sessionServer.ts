@@ -363,12 +363,13 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       if (live !== undefined && device !== null)
         saving = saving.then(() => savePeerFileTrouble(shared.replica, { device }, trouble));
     };
-    const reports = reportsOf(workspace, mode === 'follow', (trouble) =>
+    const isDialled = mode === 'follow';
+    const reports = reportsOf(workspace, isDialled, (trouble) =>
       savePeerFiles(followed?.device ?? null, trouble),
     );
     const following: FollowHooks = {
-      peerRoom: (room) => live?.sessions.notePeerRoom(followed, room),
-      heldBack: (commits) => live?.sessions.noteHeldBack(followed, commits),
+      peerRoom: (peerRoom) => live?.sessions.update(followed, { peerRoom }),
+      heldBack: (heldBack) => live?.sessions.update(followed, { heldBack }),
       listen: (listener) => (live ? live.subscribe(listener) : shared.listen(listener)),
       settled: (outcome, holds) => {
         const { received, sent, blobsReceived, peer: device, peerRoom = null } = outcome;
@@ -377,7 +378,6 @@ export class SessionServer<Workspace extends ServedWorkspace> {
         if (refused !== null) host.onError(new WnError('invalid', refused));
         caller.isFollowing = true;
         const { way = 'address', isInPeerLink: isLinked = false } = caller;
-        const isDialled = mode === 'follow';
         followed = device === null ? null : { device, way, isDialled, isLinked, holds, peerRoom };
         live?.sessions.update(followed);
         onProgress(received, sent, blobsReceived);
@@ -395,7 +395,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     const session =
       live === undefined ? channel : overrideChannel(channel, { close: async () => {} });
     await this.prepareExchange(workspace);
-    const vouches = mode === 'follow' ? live?.sessions.hearVouches(channel.peer) : undefined;
+    const vouches = isDialled ? live?.sessions.hearVouches(channel.peer) : undefined;
     const report = await shared
       .read(() =>
         runSync(
@@ -411,7 +411,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
             live: following,
             voucher: host.voucherFor?.(workspace),
             vouchRequest: vouches,
-            likely: mode === 'follow' ? channel.peer : null,
+            likely: isDialled ? channel.peer : null,
           },
         ),
       )
