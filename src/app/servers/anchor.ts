@@ -11,11 +11,7 @@ import { every } from '../../core/retry.js';
 import type { DhtAccess } from '../../node/dht/access.js';
 import type { DhtListenOptions } from '../../node/dht/dht.js';
 import type { CallerHandlers } from '../../node/net/acceptedCallers.js';
-import {
-  createAnchorMetrics,
-  type AnchorMetrics,
-  type QueueGauges,
-} from '../../node/net/metrics.js';
+import { createAnchorMetrics, type AnchorMetrics } from '../../node/net/metrics.js';
 import type { StatusResponse } from '../../node/net/statusServer.js';
 import type { HostPort } from '../../node/net/tcp.js';
 import {
@@ -193,7 +189,7 @@ function metricsOf(host: () => AnchorHost, { jobs }: AnchorOptions): Promise<Anc
     groups: () => host().voters.gauges(),
     replication: () => host().peers.gauges(),
     damage: () => host().damage.gauges(),
-    queues: () => queueGauges(host(), jobs),
+    queues: () => host().voters.queueGauges(jobs),
     findings: () => host().findings.gauges(),
     space: () => host().space.gauges(),
   });
@@ -224,16 +220,6 @@ async function maintainUntilStopped(context: Context, host: AnchorHost): Promise
   stopChecking();
   await removing.stop();
   stopTrimming?.();
-}
-
-async function queueGauges(
-  host: AnchorHost,
-  jobs: AnchorJobService,
-): Promise<Map<string, readonly QueueGauges[]>> {
-  const queues = new Map<string, readonly QueueGauges[]>();
-  for (const [label, workspace] of host.voters.byLabel())
-    queues.set(label, await jobs.queues(workspace));
-  return queues;
 }
 
 function callerHandlers(host: AnchorHost): CallerHandlers {

@@ -32,8 +32,7 @@ import { createDiskPorts } from '../workspace/repository.js';
 import type { AnchorConfig } from './anchorConfig.js';
 import { AnchorFindings } from './anchorFindings.js';
 import type { AnchorFolder } from './anchorFolder.js';
-import { AnchorPeers } from './anchorPeers.js';
-import { AnchorVoucher } from './anchorVoucher.js';
+import { AnchorPeers, AnchorVoucher } from './anchorPeers.js';
 import { HostedWorkspacePool, type HostedWorkspace } from './anchorWorkspaces.js';
 import { CallerRateLimiter } from './callers.js';
 import { commitVoidNotes, uncommittedVoidNotes } from '../workspace/voidRecord.js';
@@ -122,17 +121,9 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     this.signer = signerFromSeed(key.seed);
     const { workspaces, log, signer, disk, onError } = this;
     const isRefused = (device: DeviceId): boolean => this.config.refuse.has(device);
-    const peers = (this.peers = new AnchorPeers({ context, workspaces, log, isRefused, onError }));
-    this.voters = new AnchorVoters({
-      context,
-      workspaces,
-      log,
-      metrics,
-      signer,
-      peers,
-      disk,
-      onError,
-    });
+    const common = { context, workspaces, log, onError };
+    this.peers = new AnchorPeers({ ...common, isRefused });
+    this.voters = new AnchorVoters({ ...common, metrics, signer, peers: this.peers, disk });
     this.findings = new AnchorFindings(context.clock, workspaces, this.voters);
     this.server = new SessionServer(context, this);
   }
@@ -380,7 +371,8 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
   }
 
   private logExchange(report: SyncReport, problem: string | null, who: LogFields): void {
-    const { sent, received, pending, bytes, ms, error } = report;
+    const { sent, received, pending, bytes, error } = report;
+    const ms = Math.round(report.ms);
     if (error?.code === 'denied') return this.logRefusal('denied', who);
     const end = error?.code ?? 'ok';
     this.metrics.session(end);
@@ -388,16 +380,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     const room = report.hasDeclinedChunks && 'some files don’t fit on the disk or in the quota';
     const why =
       [problem, waits, room ?? null].filter((each) => each !== null).join('; ') || undefined;
-    this.log.info('session', {
-      ...who,
-      sent,
-      received,
-      pending,
-      bytes,
-      ms: Math.round(ms),
-      end,
-      why,
-    });
+    this.log.info('session', { ...who, sent, received, pending, bytes, ms, end, why });
   }
 }
 

@@ -73,8 +73,8 @@ export class HostedWorkspacePool {
 
   /** Any workspace that is open already. Null if there is none. */
   async acquireAny(): Promise<HostedWorkspace | null> {
-    const { oldest } = this.pool;
-    return oldest === null ? null : this.acquire(this.folder.workspaceAt(oldest));
+    const [oldest] = this.pool.locations;
+    return oldest === undefined ? null : this.acquire(this.folder.workspaceAt(oldest));
   }
 }
 

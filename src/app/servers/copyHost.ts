@@ -7,7 +7,6 @@ import { WnError } from '../../core/errors.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { inodeIdentity } from '../../node/disk/copyIdentity.js';
 import type { RelayLocation } from '../../node/relay/relaySocket.js';
-import type { SharedReplica } from '../../sync/shared.js';
 import { notAdmittedError } from '../../sync/session/hello.js';
 import { Gateway } from '../group/gateway.js';
 import type { ExclusiveWriteRunner } from '../group/ledgerCopy.js';
@@ -28,7 +27,7 @@ import {
   type SessionHost,
   type SessionResult,
 } from './sessionServer.js';
-import { WorkspacePool, type AcquiredWorkspace } from './workspacePool.js';
+import { WorkspacePool, type AcquiredWorkspace, type PooledWorkspace } from './workspacePool.js';
 import { routeOf } from '../group/route.js';
 import { UpkeepBudget } from '../../repo/upkeep/api.js';
 import { checkForDamage } from '../workspace/healing.js';
@@ -36,10 +35,8 @@ import { checkForDamage } from '../workspace/healing.js';
 /** Commands that follow each other closely find the copy open. */
 const LINK_HOLD_MS = 5_000;
 
-interface OpenCopy {
-  readonly shared: SharedReplica;
+interface OpenCopy extends PooledWorkspace {
   readonly live: LiveWorkspace;
-  readonly close: () => Promise<void>;
 }
 
 export class WorkingCopyHost implements SessionHost<AcquiredWorkspace<OpenCopy>> {

@@ -4,11 +4,7 @@
  */
 import type { Clock } from '../../core/ports.js';
 
-interface Releasable {
-  readonly release: () => void;
-}
-
-export class LinkHold<Workspace extends Releasable> {
+export class LinkHold<Workspace extends { readonly release: () => void }> {
   /** Null while the link is idle. Resolves to null if the workspace couldn't be opened. */
   private held: Promise<Workspace | null> | null;
   private sessions = 0;

@@ -1,7 +1,7 @@
 /** `wn relay`: runs the relay on real sockets, with its log on standard error. */
 import { join } from 'node:path';
 import type { SecureContext } from 'node:tls';
-import { WnError } from '../../core/errors.js';
+import { errorText, WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { RELAY_DRAIN_MS } from '../../core/limits.js';
 import { say } from '../../core/phrase.js';
@@ -83,7 +83,7 @@ export async function runRelay(
       log.info('reloaded');
     } catch (error) {
       // Keeps the previous certificate, which may still be valid.
-      log.error('not_reloaded', { why: error instanceof Error ? error.message : String(error) });
+      log.error('not_reloaded', { why: errorText(error) });
     }
   };
   process.on('SIGHUP', reload);

@@ -2,13 +2,18 @@
  * `wn serve`: one session over standard input and output, or all callers on a port, in the local
  * network or through a relay.
  */
+import { join } from 'node:path';
 import { toHex } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { tryOr, WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { SERVE_DRAIN_MS } from '../../core/limits.js';
 import { say } from '../../core/phrase.js';
+import { splitWords } from '../../core/text/shellWords.js';
+import { userHomeFolder } from '../../node/home.js';
 import type { CallerHandlers } from '../../node/net/acceptedCallers.js';
 import { FramedChannel } from '../../node/net/framing.js';
+import { OTHER_FOLDER_TEXT } from '../../node/ssh/remoteCommand.js';
+import { userAccount } from '../../node/userAccount.js';
 import { readConfig } from '../../repo/config/api.js';
 import { lanKeyOf } from '../../sync/lan/announcement.js';
 import {
@@ -27,9 +32,8 @@ import {
 } from '../workspace/location.js';
 import { deviceKey, createDiskPorts, withRepositoryAt } from '../workspace/repository.js';
 import { WorkingCopyHost } from './copyHost.js';
-import { checkRequestedFolder } from './forcedCommand.js';
 import { parseListenAddress, untilStopped } from './listen.js';
-import { resolveTyped } from '../../node/disk/nativePaths.js';
+import { realPathOrNull, resolveTyped } from '../../node/disk/nativePaths.js';
 
 /** Throws the error that ended the session. */
 export async function serveStdio(context: Context, folder: string | undefined): Promise<void> {
@@ -39,6 +43,32 @@ export async function serveStdio(context: Context, folder: string | undefined): 
   const error = await host.answer(new FramedChannel(duplex, { peer: null }), 'standard input');
   process.stdin.destroy();
   if (error !== null) throw error;
+}
+
+/**
+ * With a forced command, sshd runs `wn serve --stdio` for one folder, whatever the caller has asked for.
+ * The caller's own command is in `SSH_ORIGINAL_COMMAND` (sshd(8)).
+ * Throws `denied` if the caller has asked for another folder than `served`.
+ */
+function checkRequestedFolder({ env, cwd }: Pick<Context, 'env' | 'cwd'>, served: string): void {
+  const words = tryOr([], () => splitWords(env['SSH_ORIGINAL_COMMAND'] ?? ''));
+  const [command, flag, asked] = words.slice(-3);
+  if (command !== 'serve' || flag !== '--stdio' || asked === undefined) return;
+  const [, user, rest = ''] = /^~([\w-]*)(\/.*|$)/s.exec(asked) ?? [];
+  const home = tryOr(cwd, () => userHomeFolder(env));
+  const real = realPathOrNull(resolveTyped(cwd, served));
+  const isServed = (from: string, path: string): boolean =>
+    realPathOrNull(resolveTyped(from, path)) === real;
+  if (user === undefined) {
+    // The forced command may have left the home folder.
+    if (isServed(cwd, asked) || isServed(home, asked)) return;
+  } else if (user === '' || user === userAccount()?.username) {
+    if (isServed(home, `.${rest}`)) return;
+  } else if (join(resolveTyped(cwd, served), '/').endsWith(join(rest, '/'))) {
+    // Node.js can't look up another user's home folder, so only the rest is compared.
+    return;
+  }
+  throw new WnError('denied', `${OTHER_FOLDER_TEXT} ${served}, not ${asked}`);
 }
 
 /** Answers callers until it is interrupted. `ready` receives the address for them. */

@@ -14,7 +14,12 @@ import { printText } from '../../core/phrase.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { isWriteBlocked, sleep } from '../../core/retry.js';
 import { FsyncError } from '../../node/disk/durable.js';
-import { metricLabel, type AnchorMetrics, type GroupGauges } from '../../node/net/metrics.js';
+import {
+  metricLabel,
+  type AnchorMetrics,
+  type GroupGauges,
+  type QueueGauges,
+} from '../../node/net/metrics.js';
 import { finishPurges, hasUnfinishedPurges, isLedgerDue } from '../../repo/upkeep/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { membersOf } from '../../consensus/strong/configuration.js';
@@ -33,7 +38,7 @@ import { VoterCommits } from '../group/voterCommits.js';
 import type { AnchorPeers, AnchorPeersOptions } from './anchorPeers.js';
 import type { DiskWatch } from './diskWatch.js';
 import type { HostedWorkspace } from './anchorWorkspaces.js';
-import type { VotingWorkspace } from './jobService.js';
+import type { AnchorJobService, VotingWorkspace } from './jobService.js';
 
 /** Time that a removed member still answers others that may not know of its removal. */
 const LINGER_MS = 10_000;
@@ -92,14 +97,17 @@ export class AnchorVoters {
     }));
   }
 
+  /** The queues of the workspaces in which this anchor votes, by their labels in the metrics. */
+  async queueGauges(jobs: AnchorJobService): Promise<Map<string, readonly QueueGauges[]>> {
+    const queues = new Map<string, readonly QueueGauges[]>();
+    for (const [workspace, voting] of [...this.running])
+      queues.set(labelOf(workspace), await jobs.queues(voting));
+    return queues;
+  }
+
   /** True if the decisions of some workspace have forked. */
   get hasSeenFork(): boolean {
     return [...this.waiting.values()].some(({ isForked }) => isForked);
-  }
-
-  /** The workspaces in which this anchor votes, by their labels in the metrics. */
-  byLabel(): readonly (readonly [string, VotingWorkspace])[] {
-    return [...this.running].map(([workspace, voting]) => [labelOf(workspace), voting]);
   }
 
   /** True if the workspace's voter has failed, or waits for a repair of its ledger. */

@@ -47,12 +47,7 @@ export class WorkspacePool<Workspace extends PooledWorkspace> {
     return this.slots.size;
   }
 
-  /** The open workspace that was used longest ago. Null if none is open. */
-  get oldest(): RepositoryLocation | null {
-    const [slot] = this.slots.values();
-    return slot?.location ?? null;
-  }
-
+  /** The one that was used longest ago comes first. */
   get locations(): readonly RepositoryLocation[] {
     return [...this.slots.values()].map(({ location }) => location);
   }

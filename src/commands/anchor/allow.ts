@@ -1,6 +1,6 @@
 /** Lets an anchor host a workspace. */
+import { allowWorkspace, type AllowResult } from '../../app/servers/operate.js';
 import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
-import { allowWorkspace, type AllowResult } from '../../app/servers/allow.js';
 import { isWildcardAddress, ANCHOR_ADDRESS_HINT } from '../../app/remotes/connect/address.js';
 import { LITERAL_TICKET_WARNING, readTicketArgument } from '../../app/rights/tickets.js';
 import { anchorRootFlag } from '../../cli/options/anchorFlags.js';
