@@ -4,11 +4,12 @@ import { SSH_LOGIN_MS } from '../../core/limits.js';
 import { say } from '../../core/phrase.js';
 import type { RemoteProbe } from '../remotes/probe.js';
 import type { ScheduleObstacle } from '../schedule/plan.js';
-import { isLoginFailure, probeUnattended, startOfSchedule } from '../schedule/probe.js';
+import { isLoginFailure, probeUnattended } from '../schedule/probe.js';
 import { keyFailureInBackground } from '../schedule/protectedKey.js';
 import {
   readSchedules,
   scheduleAgainCommand,
+  startOfSchedule,
   type ScheduleWithCommand,
 } from '../schedule/schedule.js';
 import {

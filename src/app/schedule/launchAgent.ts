@@ -22,16 +22,17 @@ import {
   type SchedulerProgram,
 } from './plan.js';
 import {
+  escapeXml,
   findProgram,
   RESTART_SECONDS,
   runTool,
+  unescapeXml,
   userVariables,
   type Env,
   type ServiceManager,
   type SystemJob,
 } from './systemJob.js';
 import { writeIfChanged } from './variables.js';
-import { escapeXml, unescapeXml } from './xml.js';
 
 /** `bootout` may return before the old agent has ended. Until then, `bootstrap` fails. */
 const RELOAD_ATTEMPTS = 10;

@@ -6,11 +6,11 @@ import { rethrowIfBug } from '../../core/errors.js';
 import { say } from '../../core/phrase.js';
 import { openCurrentRepository, type Repository } from '../workspace/repository.js';
 import type { ScheduleObstacle } from './plan.js';
-import { startOfSchedule } from './probe.js';
 import {
   readSchedules,
   scheduleAgainCommand,
   schedulerObstacle,
+  startOfSchedule,
   type ScheduleWithCommand,
 } from './schedule.js';
 import { isGoneAfterLogout, wnProgram } from './systemJob.js';

@@ -21,7 +21,6 @@ import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import { openCurrentRepository } from '../workspace/repository.js';
 import type { ScheduledLaunch } from './plan.js';
-import { launchOfSchedule, type ScheduleWithCommand } from './schedule.js';
 import { withStoredVariables } from './variables.js';
 
 export interface ScheduleProbeOptions {
@@ -72,14 +71,6 @@ export interface UnattendedStart {
   readonly launch: ScheduledLaunch | null;
   readonly folder: string;
   readonly variablesFile: string | null;
-}
-
-export function startOfSchedule(context: Context, schedule: ScheduleWithCommand): UnattendedStart {
-  return {
-    launch: launchOfSchedule(context, schedule),
-    folder: schedule.folder ?? '',
-    variablesFile: schedule.variables?.file ?? null,
-  };
 }
 
 /** Ends the program after `limitMs`. Throws `interrupted`. */
@@ -143,7 +134,7 @@ export async function tryRemotesAsScheduled(
   variablesFile: string | null,
   { remotes: names, withoutAgent, timeoutMs }: ScheduleProbeOptions,
 ): Promise<readonly FailedRemote[]> {
-  const stored = variablesFile === null ? given : withStoredVariables(given, variablesFile);
+  const stored = withStoredVariables(given, variablesFile);
   const context: Context = {
     ...stored,
     env: withoutAgent ? { ...stored.env, SSH_AUTH_SOCK: undefined } : stored.env,

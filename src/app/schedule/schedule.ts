@@ -26,20 +26,20 @@ import {
   wordAfter,
   type SchedulePlanOptions,
   type ScheduleEntry,
-  type ScheduledLaunch,
   type ScheduleObstacle,
 } from './plan.js';
+import type { UnattendedStart } from './probe.js';
 import { checkKeyOpensInBackground } from './protectedKey.js';
 import { SYSTEMD_SCHEDULER } from './systemd.js';
 import {
   expiringVariables,
   hasEverScheduled,
+  ownKeysOf,
   readVariables,
-  sshKeyFile,
+  removeUnusedKeys,
+  removeVariables,
   storeVariablesFor,
   variablesFile,
-  ownKeysOf,
-  removeUnusedKeys,
 } from './variables.js';
 import { WINDOWS_SCHEDULER } from './windowsTask.js';
 
@@ -199,10 +199,8 @@ type RemovedEntry = Pick<ScheduleEntry, 'edited'>;
 function removeWhole(env: Context['env'], ids: readonly string[]): readonly RemovedEntry[] {
   const removed = removeFrom(env, ids);
   for (const id of ids) {
-    const variables = variablesFile(env, id);
-    const key = sshKeyFile(variables);
-    for (const file of [variables, key, `${key}.pub`, logFile(env, id)])
-      rmSync(file, { force: true });
+    removeVariables(variablesFile(env, id));
+    rmSync(logFile(env, id), { force: true });
   }
   removeUnusedKeys(env);
   return removed;
@@ -226,11 +224,12 @@ export interface ScheduleWithCommand extends InstalledSchedule, Pick<ScheduleEnt
   readonly id: string;
 }
 
-export function launchOfSchedule(
-  { env }: Context,
-  { using, id }: ScheduleWithCommand,
-): ScheduledLaunch | null {
-  return SCHEDULERS[using].launch(env, id);
+export function startOfSchedule({ env }: Context, schedule: ScheduleWithCommand): UnattendedStart {
+  return {
+    launch: SCHEDULERS[schedule.using].launch(env, schedule.id),
+    folder: schedule.folder ?? '',
+    variablesFile: schedule.variables?.file ?? null,
+  };
 }
 
 export function schedulerObstacle(

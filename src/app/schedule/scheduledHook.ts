@@ -28,8 +28,7 @@ export interface EndedRun {
 export async function runScheduledHook(given: Context, ended: EndedRun): Promise<void> {
   const { run, exit, variablesFile, isMailed } = ended;
   if (exit === EXIT.done && !hasSynced(run)) return;
-  const context =
-    (variablesFile !== null && orNull(() => withStoredVariables(given, variablesFile))) || given;
+  const context = orNull(() => withStoredVariables(given, variablesFile)) ?? given;
   const location = scheduledLocation(context, variablesFile);
   const copy = location && orNull(() => readCopy(context, location));
   if (!copy || !hasHook(copy, 'scheduled')) return;

@@ -1,17 +1,29 @@
 /** Makes the trouble of a scheduled run visible, since nobody may ever read its output. */
-import { WnError, rethrowIfBug } from '../../core/errors.js';
-import { say, printTextsIn, type UserText } from '../../core/phrase.js';
+import { rethrowIfBug, WnError, type FailureWording } from '../../core/errors.js';
+import { stampTime, hlcMs } from '../../core/model/hlc.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { printText, printTextsIn, say } from '../../core/phrase.js';
+import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
+import { sidesOfConflict } from '../../tree/conflicts/conflictSides.js';
+import { conflictsInProgramFiles } from '../../tree/conflicts/programConflicts.js';
 import { readFilesStatus } from '../findings/fileFindings.js';
 import type { CopyFinding, FindingKind } from '../findings/finding.js';
 import { findingsIn, readStoredStatus } from '../findings/listFindings.js';
 import type { LiveProblem } from '../live/problems.js';
 import type { RemoteStatus } from '../remotes/remotes.js';
+import type { ConflictedFile } from '../results/notices.js';
+import { openConflictsText } from '../results/openConflicts.js';
 import { untoldTakenOut } from '../results/quarantined.js';
 import type { SyncResult } from '../sync/types.js';
-import type { Context } from '../workspace/context.js';
+import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { updateConflictsFile } from '../trouble/conflictsFile.js';
-import { notifyOfConflicts, notifyOfProblems, notifyOfTakenOut } from '../trouble/notifications.js';
+import {
+  notify,
+  notifyOfConflicts,
+  notifyOfProblems,
+  notifyOfTakenOut,
+} from '../trouble/notifications.js';
 
 export interface RunProblem extends CopyFinding {
   /** Tells releases, or a remote's kinds of failure, apart. Unlike the message, it has no times. */
@@ -29,6 +41,47 @@ export async function showConflicts(context: Context, repository: Repository): P
   if (update instanceof WnError) return 0;
   await notifyOfConflicts(context, repository, update);
   return update.fresh.length;
+}
+
+/** For each file, when a run last named it. */
+const REMINDED_PATH = 'reminded-conflicts';
+const WEEK_MS = 7 * 24 * 3_600_000;
+
+/**
+ * Repeats open conflicts in code and settings, since programs go on reading those files.
+ * If one file is due, names them all, so that cron sends one mail a week. `fresh` were just named.
+ */
+export async function remindOfConflicts(
+  context: Context,
+  repository: Repository,
+  fresh: readonly ConflictedFile[] = [],
+): Promise<void> {
+  const { replica } = repository;
+  const { storage } = replica.ports;
+  const nowMs = context.clock.wallMs();
+  const before = (await readJsonCache<Record<NodeId, number>>(storage, REMINDED_PATH)) ?? {};
+  const conflicts = conflictsInProgramFiles(replica);
+  const named = new Set(fresh.map(({ path }) => path));
+  const toldMs: Record<NodeId, number> = {};
+  for (const conflict of conflicts) {
+    const { node, path } = conflict;
+    const { shown, hidden } = sidesOfConflict(replica, conflict);
+    // If another command has reported the conflict, its week began no earlier than its last write.
+    const writtenMs = [...shown, ...hidden].reduce(
+      (newest, at) => Math.max(newest, hlcMs(stampTime(at))),
+      toldMs[node] ?? 0,
+    );
+    toldMs[node] = Math.min(nowMs, named.has(path) ? nowMs : (before[node] ?? writtenMs));
+  }
+  if (Object.values(toldMs).some((ms) => nowMs - ms >= WEEK_MS)) {
+    const paths = conflicts.map(({ path }) => path);
+    const text = openConflictsText(repository, paths);
+    await warnEvenIfQuiet(context, say`wn: ${text}`);
+    await notify(context, repository, printText(text));
+    for (const { node } of conflicts) toldMs[node] = nowMs;
+  }
+  if (JSON.stringify(toldMs) !== JSON.stringify(before))
+    await writeJsonCache(storage, REMINDED_PATH, toldMs).catch(rethrowIfBug);
 }
 
 /** The problems in the list of findings after a run. Also records them, and shows them on the desktop. */
@@ -51,7 +104,11 @@ export async function showProblemsOfRun(
   );
   const sinceMs = context.clock.wallMs();
   const notified = new Map<string, LiveProblem>();
-  const note = (kind: LiveProblem['kind'], subject: string, { message, hint }: Advice): void => {
+  const note = (
+    kind: LiveProblem['kind'],
+    subject: string,
+    { message, hint }: FailureWording,
+  ): void => {
     const problem = { kind, subject, message, ...(hint && { hint }), sinceMs };
     notified.set(`${kind} ${subject}`, printTextsIn(problem));
   };
@@ -80,11 +137,6 @@ export async function showProblemsOfRun(
     const { code = '', refusal = false } = failure ?? {};
     return isTolerated(each.subject) ? [] : { ...each, cause: `${code} ${refusal}`, failure };
   });
-}
-
-interface Advice {
-  readonly message: UserText;
-  readonly hint?: UserText | undefined;
 }
 
 /** Each release that fails in one of these ways is news. */

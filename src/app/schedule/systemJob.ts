@@ -109,3 +109,12 @@ export function checkNoControlCharacters({ words, env }: Pick<SystemJob, 'words'
     hint: 'no scheduler takes such a path, so rename the folder',
   });
 }
+
+/** For text within the XML files of launchd and of Windows' Task Scheduler. */
+export function escapeXml(text: string): string {
+  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
+}
+
+export function unescapeXml(xml: string): string {
+  return xml.replaceAll('&lt;', '<').replaceAll('&gt;', '>').replaceAll('&amp;', '&');
+}

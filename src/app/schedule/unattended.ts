@@ -2,23 +2,29 @@
  * Runs a scheduled sync, after a random pause. Skips the run if the workspace's previous one is
  * still running.
  */
-import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { basename } from 'node:path';
+import { orNull, rethrowIfBug, WnError } from '../../core/errors.js';
 import { printText } from '../../core/phrase.js';
 import { randomBelow, sleep } from '../../core/retry.js';
+import { resolveTyped } from '../../node/disk/nativePaths.js';
 import { withoutQuestions, type Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import { findRepository } from '../workspace/location.js';
 import { resultOf, ResultWithExitCode } from '../workspace/outcome.js';
+import { CRON_SCHEDULER } from './crontab.js';
 import { noteRunEnd, noteRunStart, type RunFailure } from './failedRun.js';
 import { checkScheduledFolder, scheduledLocation } from './goneFolder.js';
-import { remindOfConflicts } from './remindOfConflicts.js';
 import { RunLock } from './runLock.js';
-import { showConflicts, showProblemsOfRun, type RunProblem } from './scheduledTrouble.js';
+import {
+  remindOfConflicts,
+  showConflicts,
+  showProblemsOfRun,
+  type RunProblem,
+} from './scheduledTrouble.js';
 import { createDiskPorts, openRepositoryToHeal } from '../workspace/repository.js';
 import { synchronise } from '../sync/synchronise.js';
 import type { SyncResult, SynchroniseOptions } from '../sync/types.js';
-import { applyStoredUmask } from './umask.js';
-import { withStoredVariables } from './variables.js';
+import { readUmask, withStoredVariables } from './variables.js';
 
 export interface ScheduledSyncOptions {
   readonly jitterMs: number;
@@ -92,7 +98,7 @@ async function runUnlessRunning(
   { jitterMs, commit, tolerateMs, variablesFile }: ScheduledSyncOptions,
   lock: RunLock,
 ): Promise<ScheduledRun> {
-  const context = variablesFile === null ? given : withStoredVariables(given, variablesFile);
+  const context = withStoredVariables(given, variablesFile);
   if (variablesFile !== null) applyStoredUmask(context, variablesFile);
   checkScheduledFolder(context, variablesFile);
   const location = findRepository(context.cwd, context.env);
@@ -133,4 +139,15 @@ async function syncAndShowTrouble(
   if (ending instanceof WnError || ending instanceof ResultWithExitCode || !hasNewConflicts)
     return { ending, problems, hasNewConflicts };
   return { ending: { ...ending, newConflicts }, problems, hasNewConflicts };
+}
+
+/**
+ * Gives a scheduled run the umask of `wn schedule`, so that files arrive as in a typed sync.
+ * A `umask` that the user has put into the crontab's line stays in force.
+ */
+function applyStoredUmask({ cwd, env }: Context, variablesFile: string): void {
+  const umask = readUmask(resolveTyped(cwd, variablesFile));
+  if (umask === null || umask === process.umask()) return;
+  const entry = orNull(() => CRON_SCHEDULER.entry(env, basename(variablesFile, '.json')));
+  if (!entry?.edited?.some((line) => /^[^#]*\bumask\s/.test(line))) process.umask(umask);
 }

@@ -78,14 +78,16 @@ export function hasEverScheduled(env: Env): boolean {
   return existsSync(dirname(variablesFile(env, '')));
 }
 
-/** The SSH key that the user may add at a Git or SFTP host, so that runs need no agent. */
-export function sshKeyFile(variablesPath: string): string {
-  return `${variablesPath.replace(/\.json$/, '')}.key`;
+/** `general` is the SSH key that the user may add at a Git or SFTP host, so that runs need no agent. */
+export function ownKeysOf(variablesPath: string): OwnKeys {
+  const general = `${variablesPath.replace(/\.json$/, '')}.key`;
+  return { general, folder: `${general}s` };
 }
 
-export function ownKeysOf(variablesPath: string): OwnKeys {
-  const general = sshKeyFile(variablesPath);
-  return { general, folder: `${general}s` };
+/** Also deletes the general SSH key. */
+export function removeVariables(file: string): void {
+  const { general } = ownKeysOf(file);
+  for (const each of [file, general, `${general}.pub`]) rmSync(each, { force: true });
 }
 
 /** Deletes the restricted keys of each schedule and service whose variables were removed. */
@@ -170,8 +172,8 @@ export function areVariablesLost({ cwd }: Context, file: string): boolean {
  * Throws `invalid`: without its variables, a run might log in as somebody else. If they are lost with
  * the home, the run goes on as `wn sync` would, and `reportOfRun` says so.
  */
-export function withStoredVariables(context: Context, file: string): Context {
-  if (areVariablesLost(context, file)) return context;
+export function withStoredVariables(context: Context, file: string | null): Context {
+  if (file === null || areVariablesLost(context, file)) return context;
   const stored = readVariables(resolveTyped(context.cwd, file));
   if (stored === null) {
     throw new WnError('invalid', `the schedule’s variables can’t be read from ${file}`, {

@@ -30,6 +30,7 @@ import {
   type SchedulerProgram,
 } from './plan.js';
 import {
+  escapeXml,
   RESTART_SECONDS,
   runTool,
   type Env,
@@ -37,7 +38,6 @@ import {
   type SystemJob,
 } from './systemJob.js';
 import { withoutLoginVariables, writeIfChanged, writePrivateFile } from './variables.js';
-import { escapeXml } from './xml.js';
 
 const FIRST_RUN_AFTER_MS = 60_000;
 

@@ -3,15 +3,7 @@
  * the process again unless it exits with 0, so after a crash and after an upgrade.
  */
 import { createHash } from 'node:crypto';
-import {
-  closeSync,
-  openSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { closeSync, openSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { commandName } from '../../core/hints/commandName.js';
 import { sleep } from '../../core/retry.js';
@@ -37,6 +29,7 @@ import {
   ownKeysOf,
   readVariables,
   removeUnusedKeys,
+  removeVariables,
   storeVariables,
   variablesFile,
   withoutEndedAgent,
@@ -156,9 +149,7 @@ export async function storeLoginVariables(
 }
 
 export function forgetLoginVariables({ env }: Context, root: string): void {
-  const variables = loginVariablesFile(env, root);
-  const { general } = ownKeysOf(variables);
-  for (const file of [variables, general, `${general}.pub`]) rmSync(file, { force: true });
+  removeVariables(loginVariablesFile(env, root));
   removeUnusedKeys(env);
 }
 
