@@ -4,6 +4,7 @@
  * without it.
  */
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { onAbort } from '../../core/listeners.js';
 import { timeLimitClock } from '../../core/terminal.js';
 import type { UserText } from '../../core/phrase.js';
 import { meansAllLanMembers } from './connect/address.js';
@@ -19,23 +20,23 @@ import { currentRemotes } from './learnedRemotes.js';
 import { searchesLanItself } from './lan.js';
 
 /** Returns a line for each remote that failed: its name and the cause. */
-export function catchUpWithRemotes(
+export async function catchUpWithRemotes(
   context: Context,
   repository: Repository,
   withinMs: number,
   shared?: SharedReplica,
 ): Promise<readonly UserText[]> {
-  return exchangeWithAll(context, repository, 'pull', withinMs, { shared });
+  return failureLines(await exchangeUnattended(context, repository, 'pull', withinMs, { shared }));
 }
 
 /** The same for a caller that asks the group next, which pulls from a storage that decides. */
-export function catchUpBeforeRefresh(
+export async function catchUpBeforeRefresh(
   context: Context,
   repository: Repository,
   withinMs: number,
 ): Promise<readonly UserText[]> {
   const except = decidingRemoteOf(repository)?.name;
-  return exchangeWithAll(context, repository, 'pull', withinMs, { except });
+  return failureLines(await exchangeUnattended(context, repository, 'pull', withinMs, { except }));
 }
 
 /**
@@ -64,7 +65,7 @@ export async function pushChangesOfFile(
 ): Promise<boolean> {
   const { replica } = repository;
   if (!(await fileHasUnsentChanges(replica, path))) return true;
-  await exchangeWithAll(context, repository, 'push', withinMs, { shared });
+  await exchangeUnattended(context, repository, 'push', withinMs, { shared });
   return !(await fileHasUnsentChanges(replica, path));
 }
 
@@ -77,18 +78,7 @@ export async function pushUnsentCommits(
 ): Promise<void> {
   const statuses = await remoteStatuses(repository.replica);
   if (statuses.every(({ ahead }) => ahead === 0)) return;
-  await exchangeWithAll(context, repository, 'push', withinMs, { shared });
-}
-
-async function exchangeWithAll(
-  context: Context,
-  repository: Repository,
-  mode: 'pull' | 'push',
-  withinMs: number,
-  options: CatchUpOptions = {},
-): Promise<readonly UserText[]> {
-  const more = { connectMs: withinMs, ...options };
-  return failureLines(await exchangeUnattended(context, repository, mode, withinMs, more));
+  await exchangeUnattended(context, repository, 'push', withinMs, { shared });
 }
 
 type CatchUpOptions = Pick<
@@ -117,32 +107,27 @@ async function exchangeUnattended(
     (await searchesLanItself(repository.replica));
   if (remotes.length === 0 && !isLanOnly) return null;
   await unlockKeyAtTerminal(context);
-  const { signal } = context.interruption;
   const ending = new AbortController();
   const end = (): void => ending.abort();
   const cancel = withinMs === null ? null : timeLimitClock(context).after(withinMs, end);
   // Only a new interruption aborts the exchange. A program that was already told to stop must still
   // push its remaining commits.
-  signal.addEventListener('abort', end);
+  const stopWatching = onAbort(context.interruption.signal, end);
   const unattended = { ...withInterruptSignal(context, ending.signal), interactive: false };
   const options = {
     backOffAfterRefusedLogin: true,
     withFailover: true,
     lan: isLanOnly ? { name: 'lan', remembered: false, required: false } : null,
+    ...(withinMs !== null && { connectMs: withinMs }),
     ...more,
   };
   const need = mode === 'pull' ? 'fetched' : 'commitsAccepted';
-  const done = await exchangeWithRemotes(
-    unattended,
-    repository,
-    remotes,
-    mode,
-    need,
-    options,
-  ).catch(rethrowIfBug);
-  signal.removeEventListener('abort', end);
-  cancel?.();
-  return done;
+  return exchangeWithRemotes(unattended, repository, remotes, mode, need, options)
+    .catch(rethrowIfBug)
+    .finally(() => {
+      stopWatching();
+      cancel?.();
+    });
 }
 
 function failureLines(done: ExchangeResult | WnError | null): readonly UserText[] {

@@ -32,8 +32,8 @@ import {
 import { decidingRemoteOf } from './decidingStorage.js';
 import { endpointOf, type Endpoint } from './endpoint.js';
 import {
-  sumRemoteOutcomes,
   NOTHING_EXCHANGED,
+  sumRemoteOutcomes,
   type ExchangeContext,
   type RemoteOutcome,
 } from './exchangeContext.js';
@@ -164,13 +164,15 @@ function retryPolicy(
 ): RetryPolicy {
   const { name } = remote;
   const { retryMs = 0, connectMs } = settings;
+  const { signal } = context.interruption;
+  const spare = failover.spareSignal(remote);
   // A caller with its own limit for connecting is in a hurry.
   const retryIf = connectMs === undefined ? mayBeOverloaded : isDeadLogin;
   return {
     ...EXCHANGE_RETRY_POLICY,
     forMs: retryMs,
     ...(retryMs === 0 && { retryIf, forMs: OVERLOAD_RETRY_MS }),
-    signal: failover.retrySignal(remote, context.interruption.signal),
+    signal: spare ? AbortSignal.any([signal, spare]) : signal,
     onRetry: ({ message }, delayMs) =>
       logDebug(context, 'retry', () => `${name} in ${Math.round(delayMs)} ms, after: ${message}`),
   };
@@ -195,21 +197,19 @@ async function trySession(
   try {
     if (exchange.context.interruption.signal.aborted) throw interruptedError();
     const report = await runSession(exchange, endpoint, mode);
-    const { sent, received, bytes, ms, error, peerHave: holds, rejected, rejectedByPeer } = report;
+    const { sent, sentRanges, received, bytes, error, rejected, rejectedByPeer } = report;
     const warning = forkOrRollbackWarning(report);
     if (warning !== null) exchange.warnings.push(say`${name}: ${warning}`);
-    const [strongIndex, files] = [report.peerStrongIndex ?? 0, report.peerFiles];
-    const { peerDeclined: declined, sentRanges } = report;
-    const counts = { sent, sentRanges, received, bytes, ms: Math.round(ms) };
-    const there = {
-      holds,
-      strongIndex,
-      files,
-      declined,
+    const outcome: RemoteOutcome = {
+      ...{ name, sent, sentRanges, received, bytes, ms: Math.round(report.ms) },
+      holds: report.peerHave,
+      strongIndex: report.peerStrongIndex ?? 0,
+      files: report.peerFiles,
+      declined: report.peerDeclined,
       peerHoldsBack: report.peerHoldsBack,
       hadVoidEntries: report.peerHadVoidEntries,
+      ...{ error, mailbox: false, rejected, rejectedByPeer },
     };
-    const outcome = { name, ...counts, ...there, error, mailbox: false, rejected, rejectedByPeer };
     await noteRoomThere(exchange, name, mode, report);
     if (error !== null || (await haveChunksArrived(exchange, report, round))) return outcome;
     return sumRemoteOutcomes(outcome, await trySession(exchange, endpoint, mode, round + 1));

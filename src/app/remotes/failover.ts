@@ -1,4 +1,5 @@
 /** Learned remotes are ways to one service: if one of them answers, the others may be away. */
+import { whenAborted } from '../../core/listeners.js';
 import type { Connection } from '../../node/net/connection.js';
 import type { DialOptions } from '../../node/net/tcp.js';
 import type { Config, Remote } from '../../repo/config/api.js';
@@ -83,11 +84,6 @@ export class Failover {
     if (this.isAnchor(remote)) this.served.abort();
   }
 
-  /** Like `signal`, but also aborted once another try with `remote` is needless. */
-  retrySignal(remote: Remote, signal: AbortSignal): AbortSignal {
-    return this.isAnchor(remote) ? AbortSignal.any([signal, this.served.signal]) : signal;
-  }
-
   /** Aborted once another remote has done the work of `remote`. */
   spareSignal(remote: Remote): AbortSignal | undefined {
     return this.isAnchor(remote) ? this.served.signal : undefined;
@@ -114,11 +110,9 @@ export class Failover {
     // A command with several exchanges waits only once.
     const graceMs = (): number => (wasSilent() ? 0 : GRACE_MS);
     const startGrace = (): void => void (cancel = this.clock.after(graceMs(), () => late.abort()));
-    const served = this.served.signal;
-    if (served.aborted) startGrace();
-    served.addEventListener('abort', startGrace);
+    const stopWatching = whenAborted(this.served.signal, startGrace);
     const endGrace = (): void => {
-      served.removeEventListener('abort', startGrace);
+      stopWatching();
       cancel();
     };
     try {

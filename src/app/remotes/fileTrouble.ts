@@ -158,8 +158,7 @@ function readRecord({ ports }: Replica, path: string): Promise<PeerFileTrouble |
 }
 
 async function readRecords(replica: Replica): Promise<readonly PeerFileTrouble[]> {
-  const records: PeerFileTrouble[] = [];
-  for (const path of await replica.ports.storage.list(FOLDER))
-    records.push(...[(await readRecord(replica, path)) ?? []].flat());
-  return records;
+  const paths = await replica.ports.storage.list(FOLDER);
+  const records = await Promise.all(paths.map((path) => readRecord(replica, path)));
+  return records.filter((record) => record !== null);
 }

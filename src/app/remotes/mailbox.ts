@@ -5,7 +5,7 @@
  */
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import { getOrInsert } from '../../core/collections.js';
-import { hasCode, type WnError } from '../../core/errors.js';
+import { hasCode, hasReason, type WnError } from '../../core/errors.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -198,13 +198,12 @@ export async function collectMailBeforeSession(
     return await collectMail(context, shared, address, [address.device]);
   } catch (error) {
     // Connecting to the remote reports any other problem with the relay.
-    if (!hasCode(error, 'unreachable')) throw error;
-    if (RELAY_SILENT.has(error.details['reason'])) throw error;
+    if (!hasCode(error, 'unreachable') || hasReason(error, ...RELAY_SILENT)) throw error;
     return NO_MAIL;
   }
 }
 
-const RELAY_SILENT: ReadonlySet<unknown> = new Set(['no_connection', 'no_tls', 'no_answer']);
+const RELAY_SILENT = ['no_connection', 'no_tls', 'no_answer'];
 
 /**
  * Leaves mail for an absent device that lacks something. False if mail can't reach it. Throws
@@ -224,8 +223,7 @@ export async function leaveMailIfOffline(
   try {
     return await leaveMail(mailContext, remote, address);
   } catch (fault) {
-    if (!hasCode(fault, 'unreachable')) throw fault;
-    if (fault.details['reason'] === 'full') throw fault;
+    if (!hasCode(fault, 'unreachable') || hasReason(fault, 'full')) throw fault;
     return false;
   }
 }

@@ -186,10 +186,8 @@ async function noteSameAs(
 ): Promise<void> {
   const known = replica.config.remotes.find((each) => each.name === name);
   if (known === undefined || (known.sameAs ?? null) === sameAs) return;
-  const noted = ({ sameAs: _, ...rest }: Remote): Remote => ({
-    ...rest,
-    ...(sameAs !== null && { sameAs }),
-  });
+  const noted = ({ sameAs: _, ...rest }: Remote): Remote =>
+    sameAs === null ? rest : { ...rest, sameAs };
   await shared.write(() =>
     changeRemotes(replica, (all) => all.map((each) => (each.name === name ? noted(each) : each))),
   );

@@ -3,7 +3,7 @@
  * two devices.
  */
 import type { Signer } from '../../../core/model/crypto.js';
-import { assert, WnError } from '../../../core/errors.js';
+import { assert, hasReason } from '../../../core/errors.js';
 import {
   SSH_HANDSHAKE_TIMEOUT_MS,
   RELAY_ANSWER_MS,
@@ -66,7 +66,7 @@ async function pair(
 ): Promise<void> {
   greeted.connection.readTimeoutMs = SSH_HANDSHAKE_TIMEOUT_MS;
   await callListener(greeted, caller, name).catch((error: unknown) => {
-    const silent = error instanceof WnError && error.details['reason'] === 'no_answer';
+    const silent = hasReason(error, 'no_answer');
     throw silent ? relayRefusedError('the device does not answer', 'unavailable') : error;
   });
 }

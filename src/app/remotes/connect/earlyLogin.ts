@@ -32,7 +32,8 @@ export function startEarlySshLogin(argv: readonly string[]): PrestartedSsh | nul
   if (argv.some((word) => ELSEWHERE.test(word))) return null;
   try {
     const { env } = process;
-    const location = findRepositoryOrNull(resolve(...directories(argv)), env);
+    const directories = argv.filter((_, at) => argv[at - 1] === '-C');
+    const location = findRepositoryOrNull(resolve(...directories), env);
     if (location === null) return null;
     const config = configOf(location.data);
     const remotes = config?.remotes ?? [];
@@ -56,11 +57,6 @@ function namesIn(argv: readonly string[]): readonly string[] {
   const isPlain = (word: string, at: number): boolean =>
     !word.startsWith('-') && !VALUED.includes(argv[at - 1] ?? '');
   return argv.filter(isPlain).slice(1);
-}
-
-/** The values of all `-C` flags. */
-function directories(argv: readonly string[]): readonly string[] {
-  return argv.filter((_, at) => argv[at - 1] === '-C');
 }
 
 /** Null if the configuration has another format, or if only the device mark can vouch for its commands. */
