@@ -1,4 +1,5 @@
 /** Leaves a workspace: revokes this device's rights, and tells the others. */
+import { takeDownAfterLeaving } from '../app/up/start.js';
 import { WnCommand, type Outcome, type TextOutput } from '../cli/command.js';
 import { endingFlags, forceLeavingFlag } from '../cli/options/revokeCommand.js';
 import { endingLines } from '../app/rights/endingText.js';
@@ -9,7 +10,6 @@ import { removalCommand, removeScheduleOf } from '../app/schedule/schedule.js';
 import type { RepositoryLocation } from '../app/workspace/location.js';
 import { rethrowIfBug } from '../core/errors.js';
 import { say } from '../core/phrase.js';
-import { takeDownAfterLeaving } from '../app/up/afterLeaving.js';
 import { DRY_RUN_TEXT } from '../cli/render/revoked.js';
 import { renderNotices } from '../cli/render/notices.js';
 import { renderSync } from '../cli/render/sync.js';

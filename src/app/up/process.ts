@@ -3,7 +3,7 @@
  * opens one again after it has failed or vanished. One workspace's trouble doesn't stop the others.
  */
 import { toHex } from '../../core/bytes.js';
-import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { orNull, rethrowIfBug, WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { commandName } from '../../core/hints/commandName.js';
 import { SERVE_DRAIN_MS } from '../../core/limits.js';
@@ -12,9 +12,12 @@ import { printText, say, type UserText } from '../../core/phrase.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { backOffMs, type BackOff } from '../../core/retry.js';
 import { WakeableSleep } from '../../core/wakeUp.js';
+import { readDeviceSettings } from '../../node/deviceSettings.js';
 import type { Listener } from '../../node/net/tcp.js';
 import { interfaceAddresses } from '../../node/net/interfaces.js';
+import { settingOf } from '../../repo/config/api.js';
 import { denyAndClose, readGreeting } from '../../sync/session/readHello.js';
+import { TokenBucket, type Bandwidth } from '../../sync/tokenBucket.js';
 import { showWnAddress } from '../remotes/connect/address.js';
 import { parseListenAddress } from '../servers/listen.js';
 import { describeError, errorReporter, type ErrorReporter } from '../servers/log.js';
@@ -38,7 +41,6 @@ import {
 } from './registry.js';
 import { limitServiceLog, untilUpgrade, withLoginVariables } from './service.js';
 import { UpWorkspace } from './upWorkspace.js';
-import { bandwidthOfUp } from './bandwidth.js';
 
 /** Interval of the checks for sleep, a change of network, and workspaces that are gone or back. */
 const CHECK_MS = 5_000;
@@ -344,4 +346,34 @@ function machineAddresses(): string {
     .map(({ address }) => address)
     .sort()
     .join();
+}
+
+const READ_SETTING_MS = 2_000;
+/** Smaller messages count, but never wait. They are notes, receipts and signs of life. */
+const WAITING_BYTES_MIN = 4 * 1024;
+const STEP_BYTES = 64 * 1024;
+const BURST_SECONDS = 0.1;
+
+/** Applies the setting `up.bytesPerSecondMax` to all workspaces of the background process together. */
+function bandwidthOfUp(context: Context): Bandwidth {
+  return { sending: throttle(context), receiving: throttle(context) };
+}
+
+function throttle({ clock, env, interruption }: Context): (bytes: number) => Promise<void> {
+  let bucket: TokenBucket | null = null;
+  let readMs = -Infinity;
+  return async (bytes) => {
+    if (bytes < WAITING_BYTES_MIN) return bucket?.charge(bytes);
+    if (clock.monotonicMs() - readMs > READ_SETTING_MS) {
+      readMs = clock.monotonicMs();
+      const settings = orNull(() => readDeviceSettings(env)) ?? {};
+      const perSecond = settingOf({ settings }, 'up.bytesPerSecondMax');
+      const rate = { perSecond, burst: perSecond * BURST_SECONDS };
+      bucket = perSecond === 0 ? null : (bucket ?? new TokenBucket(clock, rate));
+      bucket?.change(rate);
+    }
+    // In steps, so that sessions get their turns during a storage's long wait.
+    for (let left = bytes; left > 0 && !interruption.signal.aborted; left -= STEP_BYTES)
+      await bucket?.take(Math.min(left, STEP_BYTES));
+  };
 }

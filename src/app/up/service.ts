@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { closeSync, openSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { tryOr } from '../../core/errors.js';
 import { commandName } from '../../core/hints/commandName.js';
 import { sleep } from '../../core/retry.js';
 import { wn } from '../../core/hints/commandLine.js';
@@ -199,12 +200,10 @@ export async function untilUpgrade(
 
 /** Changes when the program is replaced. npm gives all files one modification time. */
 function installedVersion(): string | null {
-  try {
+  return tryOr(null, () => {
     const program = realpathSync(process.argv[1] ?? '');
     const file = isStandalone() ? program : join(program, '../../dist/wn.cjs');
     const { ino, size, ctimeMs } = statSync(file);
     return `${ino} ${size} ${ctimeMs}`;
-  } catch {
-    return null;
-  }
+  });
 }

@@ -9,6 +9,7 @@ import { printText, say, type UserText } from '../../core/phrase.js';
 import { readConfig } from '../../repo/config/api.js';
 import { makeWorkspace } from '../copies/create.js';
 import { prepareForNotesPrograms } from '../copies/notesPrograms.js';
+import { backgroundStatus, type DeviceStatus } from '../findings/backgroundStatus.js';
 import { askAboutInternet } from '../remotes/connect/discovery.js';
 import type { ScheduleObstacle } from '../schedule/plan.js';
 import { checkKeyOpensInBackground } from '../schedule/protectedKey.js';
@@ -24,7 +25,7 @@ import {
   repositoryLocationAt,
   type RepositoryLocation,
 } from '../workspace/location.js';
-import { createDiskPorts, withRepositoryAt } from '../workspace/repository.js';
+import { createDiskPorts, withRepositoryAt, type Repository } from '../workspace/repository.js';
 import { UpRegistry, type OpeningResult, type Registration } from './registry.js';
 import {
   forgetLoginVariables,
@@ -257,4 +258,38 @@ async function unregister(
     await removeService(context);
   }
   return left;
+}
+
+const TELL_DEVICES_MS = 3_000;
+const JUST_NOW_MS = 1_000;
+const TELL_LOOK_MS = 100;
+
+const ENDED = `${commandName('up')} has told the connected devices, and no longer syncs this workspace`;
+const STILL_UP = say`no other device is connected, so ${commandName('up')} goes on until you run ${wn('down')}; do that after one was online`;
+
+/**
+ * Ends `wn up` for a workspace that this device has left.
+ * Gives `wn up` a moment to tell the connected devices, and then takes the workspace down. It stays
+ * up if that is the only way in which anybody can still hear of it. Returns a note for the user.
+ */
+export async function takeDownAfterLeaving(
+  context: Context,
+  repository: Repository,
+): Promise<UserText | null> {
+  const { clock } = context;
+  const untilMs = clock.monotonicMs() + TELL_DEVICES_MS;
+  const sinceMs = clock.wallMs() - JUST_NOW_MS;
+  // A device that hears of it may hang up without confirming the commit.
+  const hasHeard = ({ behind, lastSeenAt }: DeviceStatus): boolean =>
+    behind === 0 || (lastSeenAt !== null && Date.parse(lastSeenAt) >= sinceMs);
+  for (;;) {
+    const { up, devices } = await backgroundStatus(repository);
+    if (up === 'off') return null;
+    if (devices.length === 0 || devices.some(hasHeard)) break;
+    if (clock.monotonicMs() < untilMs) await sleep(clock, TELL_LOOK_MS);
+    else if (repository.replica.config.remotes.length === 0) return STILL_UP;
+    else break;
+  }
+  await takeDown(context, { folder: repository.location.root, all: false });
+  return ENDED;
 }

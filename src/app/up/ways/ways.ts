@@ -2,18 +2,19 @@
  * Opens the ways of a workspace, and tries them side by side. The direct ways get a head start over
  * relays. If a relay is faster all the same, they go on, and may replace its connection later.
  */
-import { WnError, rethrowIfBug } from '../../../core/errors.js';
+import { orNull, rethrowIfBug, WnError } from '../../../core/errors.js';
 import { showDevice, type DeviceId } from '../../../core/model/ids.js';
 import { say, type UserText } from '../../../core/phrase.js';
 import { backOffMs, sleep, waitAtMost, type BackOff } from '../../../core/retry.js';
 import { USE_A_RELAY } from '../../../node/dht/dhtErrors.js';
 import type { Connection } from '../../../node/net/connection.js';
 import type { WayName } from '../../live/followSessions.js';
+import { parseAddressOfKind } from '../../remotes/connect/address.js';
 import { NO_INTERNET_HINT } from '../../remotes/connect/discovery.js';
+import { readConfiguredRemotes } from '../../remotes/remotes.js';
 import { logDebug } from '../../workspace/debugLog.js';
 import { InternetWays } from './internetWays.js';
 import { openLanWays } from './lanWays.js';
-import { remoteWay } from './remoteWay.js';
 import type { DialledConnection, Way, WayHost } from './way.js';
 import { closeConnection, firstConnection } from '../../../core/firstConnection.js';
 
@@ -32,6 +33,29 @@ export async function openWays(host: WayHost): Promise<Ways> {
   const internet = new InternetWays(host);
   await internet.start();
   return new Ways(host, fixed, internet);
+}
+
+/** The `wn://` addresses that the user has given as remotes. */
+function remoteWay({ context, live, seed }: WayHost): Way {
+  return {
+    name: 'address',
+    async dial(device, signal) {
+      let failure = new WnError('unreachable', 'wn knows no address of it', {
+        details: { reason: 'not_found' },
+      });
+      for (const { url } of await readConfiguredRemotes(live.repository.replica)) {
+        const address = orNull(() => parseAddressOfKind('wn', url, context.cwd));
+        if (address?.device !== device) continue;
+        const dialled = await context.network.dial(address, seed, { signal }).catch(rethrowIfBug);
+        if (!(dialled instanceof WnError)) return dialled;
+        failure = dialled;
+      }
+      throw failure;
+    },
+    // The devices of remotes are dialled in any case, so no search needs this way.
+    knows: () => false,
+    close: () => Promise.resolve(),
+  };
 }
 
 /** All ways of a workspace. */
