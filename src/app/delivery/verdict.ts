@@ -5,7 +5,7 @@ import { joinTexts, say, type UserText } from '../../core/phrase.js';
 import { namesInProse } from '../results/inWords.js';
 import { shortStateId } from '../../core/text/tagName.js';
 import type { Context } from '../workspace/context.js';
-import { ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
+import { partlyIf, ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
 import type { RefusedRelease, Rollout, RolloutAnswer, ServerResult } from './rollout.js';
 import { labelsAmong } from './serverLabels.js';
 
@@ -66,11 +66,7 @@ export function endingOfWait<Result extends object>(
   const notMet = (text: UserText) => new ResultWithExitCode(result, EXIT.conditionNotMet, text);
   const verdict = answer && verdictOn(answer);
   if (verdict === 'failed')
-    return new ResultWithExitCode(
-      result,
-      EXIT.partly,
-      `the release failed at ${namesOf(having('failed'))}`,
-    );
+    return partlyIf(result, `the release failed at ${namesOf(having('failed'))}`);
   if (verdict === 'moved_on') {
     throw new WnError('conflict', `${name} has moved on before all servers had the release`, {
       hint: say`to see where it is now: ${wn('tag', { show: true }, [name])}`,

@@ -229,28 +229,21 @@ export function withLaterExchange(
   need: ExchangeNeed,
   tolerance: ExchangeTolerance,
 ): ExchangeResult {
-  const both = <T>(
-    listOf: (result: ExchangeResult) => readonly T[] | undefined,
-    keyOf: (item: T) => string,
-  ): T[] => {
-    const items = [first, later].flatMap((result) => listOf(result) ?? []);
-    return [...new Map(items.map((item) => [keyOf(item), item])).values()];
-  };
   const ends = mergeByName(first.ends, later.ends, sumExchangeCounts);
-  const asked = both(
-    (result) => result.asked,
-    ({ name }) => name,
-  );
-  const gaps = both(
-    (result) => result.gaps,
-    ({ message }) => printText(message),
-  );
-  const refused = both(
-    (result) => result.refusedCommits,
-    ({ from, by, device, seq }) => [from, by, device, seq].join(),
+  const asked = lastOfEach([...first.asked, ...later.asked], ({ name }) => name);
+  const allGaps = [first, later].flatMap((result) => result.gaps ?? []);
+  const gaps = lastOfEach(allGaps, ({ message }) => printText(message));
+  const allRefused = [first, later].flatMap((result) => result.refusedCommits ?? []);
+  const refused = lastOfEach(allRefused, ({ from, by, device, seq }) =>
+    [from, by, device, seq].join(),
   );
   const verdict = judgeExchange(ends, asConfigured(here, asked), need, tolerance);
   return { ...first, ends, asked, verdict, ...withRefusedCommits(refused), ...withGaps(gaps) };
+}
+
+/** The last item of each key, in the order in which the keys first appear. */
+function lastOfEach<T>(items: readonly T[], keyOf: (item: T) => string): T[] {
+  return [...new Map(items.map((item) => [keyOf(item), item])).values()];
 }
 
 /** The address of a link of `wn up` would hide that its remote is an anchor. */
@@ -337,9 +330,8 @@ async function exchangeAndLearn(
     await exchangeWithEach(formerAnchorRemotes(here.replica));
   const added = remotesNotIn(before, await currentRemotes(here.replica, shared));
   // A new anchor may have taken over the name of a removed one.
-  const byName = new Map([...remotes, ...added].map((remote) => [remote.name, remote]));
-  const ends = mergeExchangeRounds(first, await exchangeWithEach(added));
-  return { remotes: [...byName.values()], ends };
+  const all = lastOfEach([...remotes, ...added], ({ name }) => name);
+  return { remotes: all, ends: mergeExchangeRounds(first, await exchangeWithEach(added)) };
 }
 
 /**

@@ -9,10 +9,9 @@ import { noticesIn } from '../findings/presentNotices.js';
 import type { Context } from '../workspace/context.js';
 import type { RepositoryLocation } from '../workspace/location.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
-import { scheduledLocation } from './goneFolder.js';
 import { RunRecord } from './runRecords.js';
 import type { RunProblem } from './scheduledTrouble.js';
-import type { ScheduledRun } from './unattended.js';
+import { scheduledLocation, type ScheduledRun } from './unattended.js';
 import { areVariablesLost } from './variables.js';
 
 /** The causes that runs have reported, by the hash of what failed. Hashes keep file names out of it. */

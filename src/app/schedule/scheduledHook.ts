@@ -9,10 +9,9 @@ import type { RepositoryLocation } from '../workspace/location.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
 import { createDiskPorts } from '../workspace/repository.js';
 import { hasHook, hookLogPath, runHook, type CopyWithHooks } from '../workspace/runHook.js';
-import { scheduledLocation } from './goneFolder.js';
 import { scheduleId } from './plan.js';
 import { RunRecord } from './runRecords.js';
-import type { ScheduledRun } from './unattended.js';
+import { scheduledLocation, type ScheduledRun } from './unattended.js';
 import { withStoredVariables } from './variables.js';
 
 export interface EndedRun {

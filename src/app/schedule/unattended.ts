@@ -2,19 +2,27 @@
  * Runs a scheduled sync, after a random pause. Skips the run if the workspace's previous one is
  * still running.
  */
-import { basename } from 'node:path';
-import { orNull, rethrowIfBug, WnError } from '../../core/errors.js';
-import { printText } from '../../core/phrase.js';
+import { existsSync, readdirSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { orNull, rethrowIfBug, tryOr, WnError } from '../../core/errors.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { printText, say, type UserText } from '../../core/phrase.js';
 import { randomBelow, sleep } from '../../core/retry.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
 import { withoutQuestions, type Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
-import { findRepository } from '../workspace/location.js';
+import {
+  findRepository,
+  findRepositoryOrNull,
+  repositoryLocationAt,
+  type RepositoryLocation,
+} from '../workspace/location.js';
 import { resultOf, ResultWithExitCode } from '../workspace/outcome.js';
 import { CRON_SCHEDULER } from './crontab.js';
 import { noteRunEnd, noteRunStart, type RunFailure } from './failedRun.js';
-import { checkScheduledFolder, scheduledLocation } from './goneFolder.js';
+import { scheduleId } from './plan.js';
 import { RunLock } from './runLock.js';
+import { readSchedules, removalCommand, scheduleAgainCommand } from './schedule.js';
 import {
   remindOfConflicts,
   showConflicts,
@@ -150,4 +158,50 @@ function applyStoredUmask({ cwd, env }: Context, variablesFile: string): void {
   if (umask === null || umask === process.umask()) return;
   const entry = orNull(() => CRON_SCHEDULER.entry(env, basename(variablesFile, '.json')));
   if (!entry?.edited?.some((line) => /^[^#]*\bumask\s/.test(line))) process.umask(umask);
+}
+
+/**
+ * Explains a schedule whose workspace was renamed, moved or deleted. Only the user knows which.
+ * Throws unless a run has its workspace. A run with `variablesFile` comes from `wn schedule`, so it
+ * must not sync a workspace further up in place of its own.
+ */
+function checkScheduledFolder(context: Context, variablesFile: string | null): void {
+  const { cwd } = context;
+  const exists = existsSync(cwd);
+  if (exists && variablesFile === null) return;
+  if (scheduledLocation(context, variablesFile) !== null) return;
+  const moved = variablesFile && renamedHint(context, basename(variablesFile, '.json'));
+  const again =
+    moved || say`if you have moved it, run ${elsewhere(wn('schedule'))} at its new place`;
+  throw new WnError(
+    exists ? 'no_repository' : 'usage',
+    `the schedule can’t sync ${cwd}, because ${exists ? 'it is no workspace any more' : 'that folder is gone'}`,
+    {
+      hint: say`no file was deleted on other devices; ${again}; to stop the schedule: ${removalCommand(cwd)}`,
+    },
+  );
+}
+
+/** The workspace of a run. Null if it is gone. */
+export function scheduledLocation(
+  { cwd, env }: Context,
+  variablesFile: string | null,
+): RepositoryLocation | null {
+  const find =
+    variablesFile === null || env['WN_DIR'] ? findRepositoryOrNull : repositoryLocationAt;
+  return existsSync(cwd) ? orNull(() => find(cwd, env)) : null;
+}
+
+/** Looks beside the old folder. The id of a schedule stays the same when its folder is renamed. */
+function renamedHint(context: Context, id: string): UserText | null {
+  const parent = dirname(context.cwd);
+  for (const name of tryOr([], () => readdirSync(parent))) {
+    const location = tryOr(null, () => repositoryLocationAt(join(parent, name)));
+    if (location === null || tryOr('', () => scheduleId(location)) !== id) continue;
+    const [schedule] = readSchedules(context, location, [id]);
+    const { root } = location;
+    const there = schedule ? scheduleAgainCommand(schedule, root) : wn('schedule', { C: root });
+    return say`it was renamed to ${name}; to sync it there: ${there}`;
+  }
+  return null;
 }

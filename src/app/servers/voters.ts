@@ -216,17 +216,15 @@ export class AnchorVoters {
   private reportRecall(id: WorkspaceId, state: RecallState): void {
     const [{ log }, workspace] = [this.options, showId(id)];
     if (state === 'done') return log.info('votes_again', { workspace });
-    if (state === 'restored') {
-      return log.warn('votes_lost', {
-        workspace,
-        why: 'its data was put back from a snapshot',
-        next: `it votes again once all other members have answered it; if that lasts, on a member: ${commandName('anchors status')}`,
-      });
+    const next = 'it votes again once all other members have answered it';
+    if (state !== 'restored') {
+      const why = 'its record of votes is damaged, cut or missing';
+      return log.warn('votes_lost', { workspace, why, next });
     }
     log.warn('votes_lost', {
       workspace,
-      why: 'its record of votes is damaged, cut or missing',
-      next: 'it votes again once all other members have answered it',
+      why: 'its data was put back from a snapshot',
+      next: `${next}; if that lasts, on a member: ${commandName('anchors status')}`,
     });
   }
 
