@@ -6,18 +6,18 @@ import { parentPath } from '../../tree/paths/names.js';
 
 /** True if the device may read the file or folder at this path now. */
 export function mayReadPath(replica: Replica, device: DeviceId | null, path: string): boolean {
-  return hasRight(replica, device, 'read', path);
+  return hasRightAt(replica, device, 'read', path);
 }
 
 /** True if the device may replace the whole file at this path now, or create it. */
 export function mayWritePath(replica: Replica, device: DeviceId | null, path: string): boolean {
   let known = path;
   while (known !== '' && replica.view.entry(known) === null) known = parentPath(known);
-  const mayWrite = hasRight(replica, device, 'write', known);
-  return mayWrite && (known === path || hasRight(replica, device, 'create', known));
+  const mayWrite = hasRightAt(replica, device, 'write', known);
+  return mayWrite && (known === path || hasRightAt(replica, device, 'create', known));
 }
 
-function hasRight(
+function hasRightAt(
   { authority, view, root, ports }: Replica,
   device: DeviceId | null,
   right: 'read' | 'write' | 'create',
