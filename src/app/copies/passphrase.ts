@@ -12,7 +12,7 @@ import {
 } from '../../node/home.js';
 import { passphraseIn } from '../../node/passphraseSources.js';
 import { isTerminal } from '../../node/tty.js';
-import { keyFailureInBackground } from '../schedule/protectedKey.js';
+import { keyFailureInBackground } from '../schedule/unattendedLogins.js';
 import type { Context } from '../workspace/context.js';
 import { readStdin } from '../workspace/input.js';
 import { findRepositoryOrNull } from '../workspace/location.js';

@@ -5,7 +5,6 @@ import { say } from '../../core/phrase.js';
 import type { RemoteProbe } from '../remotes/probe.js';
 import type { ScheduleObstacle } from '../schedule/plan.js';
 import { isLoginFailure, probeUnattended } from '../schedule/probe.js';
-import { keyFailureInBackground } from '../schedule/protectedKey.js';
 import {
   readSchedules,
   scheduleAgainCommand,
@@ -18,6 +17,7 @@ import {
   vanishedEntry,
   whyNotStarted,
 } from '../schedule/stoppedSchedule.js';
+import { keyFailureInBackground } from '../schedule/unattendedLogins.js';
 import { readVariables, withoutEndedAgent } from '../schedule/variables.js';
 import { checkNoRunHangs, lastRunStartMs } from '../schedule/runLock.js';
 import type { Context } from '../workspace/context.js';

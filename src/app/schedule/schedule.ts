@@ -29,8 +29,8 @@ import {
   type ScheduleObstacle,
 } from './plan.js';
 import type { UnattendedStart } from './probe.js';
-import { checkKeyOpensInBackground } from './protectedKey.js';
 import { SYSTEMD_SCHEDULER } from './systemd.js';
+import { checkKeyOpensInBackground } from './unattendedLogins.js';
 import {
   expiringVariables,
   hasEverScheduled,

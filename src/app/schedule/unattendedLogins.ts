@@ -9,13 +9,15 @@ import { CONNECT_MS, REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
 import { joinTexts, say, type UserText } from '../../core/phrase.js';
 import { mapConcurrent } from '../../core/pool.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
+import { isDeviceKeyProtected } from '../../node/home.js';
 import type { SshTarget } from '../../node/ssh/sshArguments.js';
 import type { Remote } from '../../repo/config/api.js';
 import { repairOf } from '../findings/finding.js';
 import { endLoginPause } from '../remotes/connect/logins.js';
 import { endpointOrNull, isBySsh, type Endpoint } from '../remotes/endpoint.js';
-import { notice, type Context } from '../workspace/context.js';
-import type { Repository } from '../workspace/repository.js';
+import { notice, withoutQuestions, type Context } from '../workspace/context.js';
+import type { RepositoryLocation } from '../workspace/location.js';
+import { deviceKey, deviceKeyFolder, type Repository } from '../workspace/repository.js';
 import {
   authorizedLine,
   installCommands,
@@ -34,7 +36,8 @@ import {
   type ScheduleProbe,
   type UnattendedStart,
 } from './probe.js';
-import { ownKeysOf } from './variables.js';
+import { startVariables, userVariables, type Env } from './systemJob.js';
+import { loginVariables, ownKeysOf } from './variables.js';
 
 /** A login that takes longer gets a warning. */
 const PROBE_LIMIT_MS = 3 * CONNECT_MS;
@@ -347,4 +350,33 @@ async function repairByKeys(
     repair: say`${lead}: ${before}add ${general}.pub ${where}; then: ${again}`,
     steps: [first, adding, last],
   };
+}
+
+/**
+ * Schedules and the service of `wn up` have no terminal, so a protected key needs a command or a file.
+ * Tries the key with no other variables than a background run has. Null if it opens.
+ */
+export async function keyFailureInBackground(
+  context: Context,
+  location: RepositoryLocation | null,
+  stored: Env = loginVariables(context.env),
+): Promise<WnError | null> {
+  if (!isDeviceKeyProtected(deviceKeyFolder(context, location))) return null;
+  const env = { ...userVariables(context.env), ...startVariables(context.env), ...stored };
+  const background = { ...withoutQuestions(context), env, unlockedKeys: new Map() };
+  const key = await deviceKey(background, location).catch(rethrowIfBug);
+  return key instanceof WnError ? key : null;
+}
+
+/** Call this before anything is installed. Throws `denied`, or `not_found` for a missing file. */
+export async function checkKeyOpensInBackground(
+  context: Context,
+  location: RepositoryLocation,
+): Promise<void> {
+  const failure = await keyFailureInBackground(context, location);
+  if (failure === null) return;
+  throw new WnError(failure.code, `in the background, ${failure.message}`, {
+    hint: failure.wording.hint ?? say`see: ${wn('help', ['id'])}`,
+    safe: 'nothing was set up',
+  });
 }

@@ -12,8 +12,11 @@ import { prepareForNotesPrograms } from '../copies/notesPrograms.js';
 import { backgroundStatus, type DeviceStatus } from '../findings/backgroundStatus.js';
 import { askAboutInternet } from '../remotes/connect/discovery.js';
 import type { ScheduleObstacle } from '../schedule/plan.js';
-import { checkKeyOpensInBackground } from '../schedule/protectedKey.js';
-import { remotesWithLogin, setUpUnattendedLogins } from '../schedule/unattendedLogins.js';
+import {
+  checkKeyOpensInBackground,
+  remotesWithLogin,
+  setUpUnattendedLogins,
+} from '../schedule/unattendedLogins.js';
 import { parseListenAddress } from '../servers/listen.js';
 import { letGoOfWorkspaces } from '../../node/warm/askProcess.js';
 import type { Context } from '../workspace/context.js';
