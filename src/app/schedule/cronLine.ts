@@ -9,12 +9,8 @@ import { orNull, WnError } from '../../core/errors.js';
 import { CRON_LINE_BYTES_MAX, SCHEDULE_EVERY_MS_MAX } from '../../core/limits.js';
 import { splitWords } from '../../core/text/shellWords.js';
 import { parseDuration } from '../../tree/fields/dates.js';
-import { cronIntervalMs } from './cronTimes.js';
+import { cronIntervalMs, DAY_MS, HOUR_MS, MINUTE_MS } from './cronTimes.js';
 import { jobOfPlan, showDuration, wordAfter, type SchedulePlan } from './plan.js';
-
-const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
-const DAY_MS = 24 * HOUR_MS;
 
 /** With `env`, the command is still one program, which can follow `nice` or `flock`. */
 const ENV = '/usr/bin/env';

@@ -1,7 +1,8 @@
 /** Reads the times of a crontab's line, which the user may have changed. See crontab(5). */
 
-const MINUTE_MS = 60_000;
-const DAY_MS = 24 * 60 * MINUTE_MS;
+export const MINUTE_MS = 60_000;
+export const HOUR_MS = 60 * MINUTE_MS;
+export const DAY_MS = 24 * HOUR_MS;
 /** A start that is further away than this counts as none. */
 const SEARCHED_MS = 366 * DAY_MS;
 /** Two weeks of 2024 without a change of the clocks, in which to compare starts. */

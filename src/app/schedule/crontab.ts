@@ -10,7 +10,7 @@ import { say, type UserText } from '../../core/phrase.js';
 import { splitWords } from '../../core/text/shellWords.js';
 import { userHomeFolder } from '../../node/home.js';
 import { cronLine, parseCronLine, rewriteCronLine, type CronLine } from './cronLine.js';
-import { cronStartsMs } from './cronTimes.js';
+import { cronStartsMs, DAY_MS } from './cronTimes.js';
 import {
   launchOf,
   variablesIn,
@@ -29,7 +29,6 @@ const CRONTAB_BYTES_MAX = 4 * 1024 * 1024;
 
 const COMMAND_TIMEOUT_MS = 10_000;
 const DAEMONS = ['cron', 'crond'];
-const DAY_MS = 24 * 3_600_000;
 /** The shell reads variables from a file or a program, as keychain has it, so `wn` can't know them. */
 const LOADS_VARIABLES = /(^|[\s;&('"])(\.|source|eval)\s|\$\(|`/;
 

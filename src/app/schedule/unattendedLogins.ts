@@ -117,12 +117,9 @@ async function failedLogins(
   const now = await probeEachHost(context, use, endpoints, false);
   const working = endpoints.filter(({ remote }) => !now.some(({ name }) => name === remote.name));
   const mayLoseAgent = use.outlivesLogin && Boolean(context.env['SSH_AUTH_SOCK']);
-  const later = await probeEachHost(
-    context,
-    use,
-    mayLoseAgent ? working.filter(isBySsh) : [],
-    true,
-  );
+  const later = mayLoseAgent
+    ? await probeEachHost(context, use, working.filter(isBySsh), true)
+    : [];
   return Promise.all(
     [...now, ...later].map(async (each) => {
       const endpoint = endpoints.find(({ remote }) => remote.name === each.name)!;
