@@ -28,7 +28,7 @@ export const RIGHTS: ChecksByTest = {
     ['repo/pendingRights.ts', 'authorizeCommit(commit, lookup).ok'],
   ],
   'sync/reports': [
-    ['sync/reports/store.ts', 'device !== from && !this.hasRight(device)', 'false'],
+    ['sync/reports/store.ts', 'device !== from && !hasAnyRight(this.replica, device)', 'false'],
     ['sync/reports/store.ts', '!isNewer(report, held.report)', 'false'],
   ],
   'repo/revocations: had seen stays|no right to revoke|push out': [
