@@ -37,13 +37,12 @@ import { decidingRemoteOf, storageAddressOf } from '../remotes/decidingStorage.j
 import { deviceIdAndName } from '../results/authorship.js';
 import type { GrantEnd } from '../results/grantEnd.js';
 import { FETCH_OLD_VERSIONS } from '../results/oldVersions.js';
-import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { putRemote } from '../remotes/remotes.js';
 import { endpointOf, endpointOrNull } from '../remotes/endpoint.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Repository } from '../workspace/repository.js';
-import { fetchStatusFromMember } from '../group/callMember.js';
+import { fetchStatusFromMember, type MemberAddress } from '../group/callMember.js';
 import type { ConsensusClient } from '../group/client.js';
 import { decidingSshRemoteOf } from '../group/sshVoter.js';
 import { configure, finishedConfiguration, untilMajorityHas } from './changeMembers.js';
@@ -55,6 +54,7 @@ import {
   placesInUse,
   takeDecisionsBack,
   tellFormerPlaces,
+  exchangeWithDecider,
 } from './moveDecisions.js';
 import {
   checkSecondAddress,
@@ -64,7 +64,6 @@ import {
 import { currentRemotes, freeRemoteName } from '../remotes/learnedRemotes.js';
 import { letSshCopyDecide } from './sshCopy.js';
 import { endOfVote, grantRightToVote, rightToVote } from './votingRight.js';
-import { throwOrWarn } from '../remotes/shortfalls.js';
 import type { ExchangeNeed } from '../remotes/exchangeVerdict.js';
 
 /** `expires` is the end of the voter's right, and absent for a storage or this repository. */
@@ -113,16 +112,8 @@ export async function addAnchor(
   );
   if (url === '.') {
     const notes = await letRepositoryDecide(group, timeoutMs);
-    const device = showDevice(repository.replica.device);
-    return {
-      device,
-      address: '',
-      remote: '',
-      voters: 1,
-      founderLeft: false,
-      here: true,
-      ...nonEmpty({ notes }),
-    };
+    const place = decidingAlone(repository.replica.device, { name: '', url: '' });
+    return { ...place, founderLeft: false, here: true, ...nonEmpty({ notes }) };
   }
   const given = remoteFor(group, url);
   const { storage = null, ssh = null } = endpointOrNull(given, repository.location.root) ?? {};
@@ -130,26 +121,20 @@ export async function addAnchor(
   if (ssh !== null && !/^\d+,?$/.test(ssh.path)) {
     if (keepFounder) throw decidesAloneError('a copy that ssh reaches');
     const { device, remote, notes } = await letSshCopyDecide(group, given, { timeoutMs, force });
-    const place = { device: showDevice(device), address: remote.url, remote: remote.name };
     const end = endOfVote(repository, device);
-    return { ...place, voters: 1, founderLeft: true, ssh: true, ...end, ...nonEmpty({ notes }) };
+    return { ...decidingAlone(device, remote), ssh: true, ...end, ...nonEmpty({ notes }) };
   }
   if (storage !== null) {
     if (keepFounder) throw decidesAloneError('a storage');
     const notes = await letStorageDecide(group, given, storage, { timeoutMs, force });
     for (const second of seconds) notes.push(await declareSecondAddress(group, second, timeoutMs));
-    const [device, address] = [showDevice(STORAGE_DEVICE), given.url];
-    return {
-      device,
-      address,
-      remote: given.name,
-      voters: 1,
-      founderLeft: true,
-      storage: true,
-      ...nonEmpty({ notes }),
-    };
+    return { ...decidingAlone(STORAGE_DEVICE, given), storage: true, ...nonEmpty({ notes }) };
   }
   return addServer(group, { url: given.url, keepFounder, timeoutMs });
+}
+
+function decidingAlone(device: DeviceId, { name, url }: Remote): AddAnchorResult {
+  return { device: showDevice(device), address: url, remote: name, voters: 1, founderLeft: true };
 }
 
 /** Adds a server that runs `wn anchor`. */
@@ -158,12 +143,12 @@ async function addServer(
   { url, keepFounder, timeoutMs }: AddAnchorOptions,
 ): Promise<AddAnchorResult> {
   const { context, repository } = group;
-  const address = anchorAddress(repository, url);
-  const right = await rightToVote(repository, address.device);
+  const { device, address } = anchorAddress(repository, url);
+  const right = await rightToVote(repository, device);
   const seat = await requestHosting(group, address, right.chain);
   // Commits the grant only after the anchor has agreed to host, so that an anchor that refuses or
   // is unreachable gets no right.
-  const anchor = { device: address.device, seat, address: address.url };
+  const anchor = { device, seat, address };
   const chain = await grantRightToVote(group, right, anchor, timeoutMs);
   const remote = await push(group, anchor.address, 'everything');
   const before = await placesInUse(group);
@@ -225,20 +210,16 @@ function decidesAloneError(place: string): WnError {
   });
 }
 
-interface AnchorAddress {
-  readonly device: DeviceId;
-  readonly url: string;
-}
-
 /** Completes an anchor's address with this workspace. Throws `usage`. */
-function anchorAddress({ replica, location }: Repository, url: string): AnchorAddress {
+function anchorAddress({ replica, location }: Repository, url: string): MemberAddress {
   const whole = appendWorkspaceId(url, replica.ws);
   checkNotWildcardAddress(whole);
   const address = parseAddressOfKind('wn', whole, location.root);
-  if (address?.workspace === replica.ws) return { ...address, url: showWnAddress(address) };
+  if (address?.workspace === replica.ws)
+    return { device: address.device, address: showWnAddress(address) };
   const inDht = parseAddressOfKind('dht', whole, location.root);
   if (inDht?.workspace === replica.ws) {
-    return { ...inDht, url: showDhtAddress(inDht.device, replica.ws) };
+    return { device: inDht.device, address: showDhtAddress(inDht.device, replica.ws) };
   }
   throw new WnError('usage', `not the address of an anchor for this workspace: ${url}`, {
     safe: 'nothing was changed',
@@ -248,29 +229,22 @@ function anchorAddress({ replica, location }: Repository, url: string): AnchorAd
 
 async function requestHosting(
   { context, repository: { replica } }: ConsensusClient,
-  address: AnchorAddress,
+  address: string,
   caps: CapChain,
 ): Promise<Seat> {
   const { ports, config } = replica;
-  const { channel } = await endpointOf(address.url, context.cwd).open(context, config);
+  const { channel } = await endpointOf(address, context.cwd).open(context, config);
   const hello = greetingFrame('host', new ReplicaStore(replica), ports.rng);
   const brought = { workspace: replica.ws, name: config.name, caps };
   return askToHost(channel, hello, brought, ports.clock);
 }
 
 /** Sends the history to the anchor, and adds it as a remote. Throws if the history can't arrive. */
-async function push(
-  { context, repository }: ConsensusClient,
-  url: string,
-  need: ExchangeNeed,
-): Promise<string> {
-  const { replica } = repository;
+async function push(group: ConsensusClient, url: string, need: ExchangeNeed): Promise<string> {
+  const { replica } = group.repository;
   const remote = remoteAt(replica, url);
   await putRemote(replica, remote);
-  await throwOrWarn(
-    context,
-    exchangeWithRemotes(context, repository, [remote], 'sync', need, { sendsDecisionsNext: true }),
-  );
+  await exchangeWithDecider(group, remote, 'sync', need, { sendsDecisionsNext: true });
   return remote.name;
 }
 
@@ -356,6 +330,10 @@ export interface RemoveAnchorResult {
   readonly warning?: UserText;
 }
 
+function removedStorage(): RemoveAnchorResult {
+  return { device: showDevice(STORAGE_DEVICE), voters: 1 };
+}
+
 /**
  * `who` is a device's id or name, an address, or a remote's name. Throws `not_found` or `conflict`.
  */
@@ -368,16 +346,11 @@ export async function removeAnchor(
   const { replica } = group.repository;
   const before = (await group.ledger()).state.configuration;
   if (await withdrawSecondAddress(group, who, timeoutMs))
-    return { device: showDevice(STORAGE_DEVICE), voters: 1, secondAddress: true };
+    return { ...removedStorage(), secondAddress: true };
   const storage = decidingRemoteOf(group.repository);
   if (storage !== null && (isNamed(storage, who) || findMember(replica, before, who))) {
     const [warning] = await letRepositoryDecide(group, timeoutMs);
-    return {
-      device: showDevice(STORAGE_DEVICE),
-      voters: 1,
-      storage: true,
-      ...(warning && { warning }),
-    };
+    return { ...removedStorage(), storage: true, ...(warning && { warning }) };
   }
   // The ledger has no address for that copy.
   if (isNamed(decidingSshRemoteOf(group.repository, before), who)) throw onlyVoterError();
@@ -416,12 +389,11 @@ export async function previewAnchorRemoval(
   const { configuration } = (await group.ledger()).state;
   const storage = decidingRemoteOf(repository);
   if (storage !== null) {
-    const removed = { device: showDevice(STORAGE_DEVICE), voters: 1 };
     if (isNamed(storage, who) || findMember(replica, configuration, who))
-      return { ...removed, storage: true };
+      return { ...removedStorage(), storage: true };
     const isSecond = (remote: Remote): boolean =>
       remote.sameAs !== undefined && isNamed(remote, who);
-    if (replica.config.remotes.some(isSecond)) return { ...removed, secondAddress: true };
+    if (replica.config.remotes.some(isSecond)) return { ...removedStorage(), secondAddress: true };
   }
   if (isNamed(decidingSshRemoteOf(repository, configuration), who)) throw onlyVoterError();
   const { id, device } = removable(replica, configuration, who);

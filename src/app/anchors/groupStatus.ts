@@ -103,11 +103,9 @@ export async function fetchGroupStatus(
   const known = membersOf(configuration);
   const isRemote = known.some(({ address }) => address !== '');
   let cannotAsk = isRemote ? await whyKeyIsLocked(context, repository) : null;
-  const { answers, voteless, holdings, badDisks, refusing, ask } = memberPoll(
-    context,
-    replica,
-    timeoutMs,
-  );
+  const poll = new MemberPoll();
+  const { answers, voteless, holdings, badDisks, refusing } = poll;
+  const ask = (member: Member): Promise<void> => poll.ask(context, replica, member, timeoutMs);
   if (cannotAsk === null) await Promise.all(known.map(ask));
   if (here === null && refusing.size > 0 && answers.size + voteless.size === 0)
     cannotAsk = await whyRefused(repository, refusing);
@@ -177,36 +175,27 @@ export async function fetchGroupStatus(
   };
 }
 
-interface MemberPoll {
-  readonly answers: ReadonlyMap<DeviceId, GroupStatus>;
-  readonly voteless: ReadonlySet<DeviceId>;
-  readonly holdings: ReadonlyMap<DeviceId, Holdings>;
-  readonly badDisks: ReadonlyMap<DeviceId, string>;
+class MemberPoll {
+  readonly answers = new Map<DeviceId, GroupStatus>();
+  readonly voteless = new Set<DeviceId>();
+  readonly holdings = new Map<DeviceId, Holdings>();
+  readonly badDisks = new Map<DeviceId, string>();
   /** The members that don't admit this device. */
-  readonly refusing: ReadonlySet<DeviceId>;
-  /** Adds the member's answer to the other fields. */
-  readonly ask: (member: Member) => Promise<void>;
-}
+  readonly refusing = new Set<DeviceId>();
 
-function memberPoll(context: Context, replica: Replica, timeoutMs: number): MemberPoll {
-  const answers = new Map<DeviceId, GroupStatus>();
-  const voteless = new Set<DeviceId>();
-  const holdings = new Map<DeviceId, Holdings>();
-  const badDisks = new Map<DeviceId, string>();
-  const refusing = new Set<DeviceId>();
-  const ask = async (member: Member): Promise<void> => {
-    const onBadDisk = (text: string): void => void badDisks.set(member.device, text);
+  /** Adds the member's answer to the fields. */
+  async ask(context: Context, replica: Replica, member: Member, timeoutMs: number): Promise<void> {
+    const onBadDisk = (text: string): void => void this.badDisks.set(member.device, text);
     const onError = (error: WnError): void => {
-      if (isDeviceRefused(error)) refusing.add(member.device);
+      if (isDeviceRefused(error)) this.refusing.add(member.device);
     };
     const answer = await probeMember(context, replica, member, timeoutMs, { onBadDisk, onError });
-    voteless.delete(member.device);
-    if (answer === 'voteless') voteless.add(member.device);
-    else if (answer !== null) answers.set(member.device, answer);
+    this.voteless.delete(member.device);
+    if (answer === 'voteless') this.voteless.add(member.device);
+    else if (answer !== null) this.answers.set(member.device, answer);
     const held = answer && (await fetchHoldings(context, replica, member, timeoutMs));
-    if (held !== null) holdings.set(member.device, held);
-  };
-  return { answers, voteless, holdings, badDisks, refusing, ask };
+    if (held !== null) this.holdings.set(member.device, held);
+  }
 }
 
 async function whyKeyIsLocked(

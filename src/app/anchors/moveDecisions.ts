@@ -16,10 +16,11 @@ import { elsewhere, shell, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import type { Remote } from '../../repo/config/api.js';
-import { readOrMakeSeat, SEAT_BYTES } from '../../repo/strong/api.js';
+import { SEAT_BYTES } from '../../repo/strong/api.js';
 import { beginSlotLog } from '../../sync/storage/beginSlots.js';
 import { loadStorageState } from '../../sync/storage/memory.js';
 import { slotWriterName } from '../../sync/storage/names.js';
+import type { SyncMode } from '../../sync/session/frames.js';
 import type { ConsensusClient } from '../group/client.js';
 import { voterRemotes } from '../group/contacts.js';
 import { refusalFor } from '../group/requests/refusals.js';
@@ -33,7 +34,7 @@ import {
   type StorageRemote,
   storageAddressOf,
 } from '../remotes/decidingStorage.js';
-import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
+import { exchangeWithRemotes, type ExchangeOptions } from '../remotes/exchangeAll.js';
 import { checkAnchorsCanFollow, outdatedText } from '../remotes/formatReaders.js';
 import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { slotSealingInputs } from '../remotes/overStorage.js';
@@ -44,8 +45,9 @@ import { warnOfLastCopy } from '../remotes/lastCopyWarning.js';
 import { saveLastCopies } from './lastCopies.js';
 import { handOver, isAcceptedMove } from './seatCall.js';
 import { checkNoOtherRepositoryVotes, takeOver } from './takeOver.js';
-import { adminOf } from './votingRight.js';
+import { adminOf, ownSeat } from './votingRight.js';
 import { throwOrWarn } from '../remotes/shortfalls.js';
+import type { ExchangeNeed } from '../remotes/exchangeVerdict.js';
 
 export interface MoveOptions {
   readonly timeoutMs: number;
@@ -68,10 +70,7 @@ export async function letStorageDecide(
   const { replica } = repository;
   checkAddress(remote, storage);
   const admin = await adminOf(repository);
-  await throwOrWarn(
-    context,
-    exchangeWithRemotes(context, repository, [remote], 'pull', 'bestEffort'),
-  );
+  await exchangeWithDecider(group, remote, 'pull', 'bestEffort');
   // A deciding storage that this copy has only just heard of must not look as if the user removed it.
   await currentRemotes(replica);
   const [present, former] = [decidingRemoteOf(repository), await placesInUse(group)];
@@ -79,10 +78,7 @@ export async function letStorageDecide(
   if (present === null) await checkNoOtherRepositoryVotes(group);
   const notes: UserText[] = await checkAllReadMoves(group, force);
   const renamed = isSame ? undefined : await asRenamedStorage(group, remote, timeoutMs);
-  await throwOrWarn(
-    context,
-    exchangeWithRemotes(context, repository, [remote], 'sync', 'bestEffort'),
-  );
+  await exchangeWithDecider(group, remote, 'sync', 'bestEffort');
   if (!isSame || !(await group.route.storage.takesThisClock(timeoutMs))) {
     const seat = toHex(replica.ports.rng.bytes(SEAT_BYTES));
     const open = () => openStorage(context, storage, repository, remote.name, { isCached: false });
@@ -113,14 +109,8 @@ export async function checkAllReadMoves(
 }
 
 /** The last step of a move. It is decided here already, whatever fails now. */
-export async function sendMove(
-  { context, repository }: ConsensusClient,
-  remote: Remote,
-): Promise<void> {
-  await throwOrWarn(
-    context,
-    exchangeWithRemotes(context, repository, [remote], 'sync', 'everything'),
-  ).catch((error: unknown) => {
+export async function sendMove(group: ConsensusClient, remote: Remote): Promise<void> {
+  await exchangeWithDecider(group, remote, 'sync', 'everything').catch((error: unknown) => {
     const hint = say`${remote.name} decides once it has synced, so run: ${wn('sync')}`;
     throw withHint(rethrowIfBug(error), hint);
   });
@@ -245,10 +235,8 @@ async function asRenamedStorage(
 
 /** Makes this repository the only voter again. Throws `denied`, `no_quorum` or `unknown_outcome`. */
 export async function takeDecisionsBack(group: ConsensusClient, timeoutMs: number): Promise<void> {
-  const { ports, device } = group.repository.replica;
   const admin = await adminOf(group.repository);
-  const seat = await readOrMakeSeat(ports);
-  await moveFromStorage(group, { device, seat, address: '' }, admin, timeoutMs);
+  await moveFromStorage(group, await ownSeat(group.repository.replica), admin, timeoutMs);
 }
 
 /** The log goes to all members, and into receipts. The user in `https://TOKEN@host/…` may be a secret. */
@@ -321,4 +309,18 @@ function accepted({ repository }: ConsensusClient, run: CertifiedRun): Certified
 export async function announceFormat({ own }: Repository, decider: string): Promise<void> {
   const message = `${decider} decides from now on; earlier versions must update wn`;
   await own.change(message, (draft) => draft.add({ op: 'format', version: FORMAT_WITH_MOVES }));
+}
+
+/** Throws if the remote doesn't answer, and warns of what else `need` lacks. */
+export async function exchangeWithDecider(
+  { context, repository }: ConsensusClient,
+  remote: Remote,
+  mode: SyncMode,
+  need: ExchangeNeed,
+  options?: ExchangeOptions,
+): Promise<void> {
+  await throwOrWarn(
+    context,
+    exchangeWithRemotes(context, repository, [remote], mode, need, options),
+  );
 }

@@ -37,7 +37,6 @@ import { takeRecovery } from '../workspace/ledgerSync.js';
 import { holdsAnyCapability, recoveryRightOf } from '../group/requests/rights.js';
 import { beginNewGroup } from '../group/rollback.js';
 import type { Replica } from '../../repo/replica.js';
-import { readOrMakeSeat } from '../../repo/strong/api.js';
 import { readRecoveryKey } from '../workspace/recoveryKey.js';
 import { allCounters } from '../group/counters.js';
 import { stoppingNumbers, unpassedVoidToken } from '../group/void/voidState.js';
@@ -50,6 +49,7 @@ import {
   type ShownNumber,
 } from './settleFork.js';
 import { collectDecisions, type DroppedDecisions } from './collectDecisions.js';
+import { ownSeat } from './votingRight.js';
 
 const SLOW_STORAGE_MS = 60_000;
 
@@ -122,14 +122,12 @@ export async function recoverLostGroup(
   if (replacement !== null) await takeRecovery(replica, replacement, true);
   // The entries that have come since may have changed the owners.
   const by = await recoveryAuthority(group, key);
-  const { ports, device } = replica;
-  const seat = await readOrMakeSeat(ports);
+  const voter = await ownSeat(replica);
   const own = await signer();
   const { seen, counters } = planNumbers(replica, await group.ledger(), numbers, skip);
   const result = await ledgerStoreOf(replica).grow(lockTimeoutMs, async (ledger) => {
     const old = ledger.state;
-    const voter = { device, seat, address: '' };
-    const options = { nowMs: ports.clock.wallMs(), voter, signer: own, by };
+    const options = { nowMs: replica.ports.clock.wallMs(), voter, signer: own, by };
     await beginNewGroup(replica, ledger, options);
     if (storageOf(old.configuration) !== null) await vouchForRecoveredEntries(ledger, options);
     const raised = await raiseAsLoneVoter(replica, ledger, own, seen);

@@ -17,22 +17,21 @@ import {
   loneRepositoryOf,
   noteDecidingSshRemote,
 } from '../group/sshVoter.js';
-import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { putRemote } from '../remotes/remotes.js';
 import {
   announceFormat,
   checkAllReadMoves,
   sendMove,
-  type MoveOptions,
   gatherDecisionsHere,
   moveFromHere,
   placesInUse,
   tellFormerPlaces,
+  exchangeWithDecider,
+  type MoveOptions,
 } from './moveDecisions.js';
 import { askForSeat } from './seatCall.js';
 import { checkNoOtherRepositoryVotes } from './takeOver.js';
 import { adminOf, grantRightToVote, rightToVote } from './votingRight.js';
-import { throwOrWarn } from '../remotes/shortfalls.js';
 
 interface SshCopyMove {
   readonly device: DeviceId;
@@ -49,7 +48,7 @@ export async function letSshCopyDecide(
   given: Remote,
   { timeoutMs, force }: MoveOptions,
 ): Promise<SshCopyMove> {
-  const { context, repository } = group;
+  const { repository } = group;
   const admin = await adminOf(repository).catch(async (error: unknown) => {
     // The right alone wouldn't help on a device that doesn't decide.
     await checkNoOtherRepositoryVotes(group);
@@ -59,10 +58,7 @@ export async function letSshCopyDecide(
   const isKnown = repository.replica.config.remotes.includes(given);
   const remote = isKnown ? given : await findOrAddRemote(group, given);
   // The copy may not know this device's right yet.
-  await throwOrWarn(
-    context,
-    exchangeWithRemotes(context, repository, [remote], 'sync', 'bestEffort'),
-  );
+  await exchangeWithDecider(group, remote, 'sync', 'bestEffort');
   const { device, seat } = await seatAt(group, remote);
   const voter = loneRepositoryOf((await group.ledger()).state.configuration);
   if (voter?.device === device && voter.seat === seat) {
@@ -83,10 +79,7 @@ export async function letSshCopyDecide(
   const notes = await gatherDecisionsHere(group, timeoutMs);
   await grantRightToVote(group, right, { device, address: remote.url }, timeoutMs);
   // The copy must have all commits that earlier decisions rest on.
-  await throwOrWarn(
-    context,
-    exchangeWithRemotes(context, repository, [remote], 'sync', 'bestEffort'),
-  );
+  await exchangeWithDecider(group, remote, 'sync', 'bestEffort');
   await noteDecidingSshRemote(repository, remote);
   await moveFromHere(group, { device, seat, address: '' }, admin);
   await announceFormat(repository, 'A copy on a server');
@@ -105,14 +98,11 @@ async function renewRightToVote(
   remote: Remote,
   timeoutMs: number,
 ): Promise<void> {
-  const { context, repository } = group;
+  const { repository } = group;
   const right = await rightToVote(repository, device);
   if (!right.isNew) return;
   await grantRightToVote(group, right, { device, address: remote.url }, timeoutMs);
-  await throwOrWarn(
-    context,
-    exchangeWithRemotes(context, repository, [remote], 'sync', 'commitsAccepted'),
-  );
+  await exchangeWithDecider(group, remote, 'sync', 'commitsAccepted');
 }
 
 /** A hint from another device may name a remote of this one by another address. */

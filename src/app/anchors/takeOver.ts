@@ -3,7 +3,6 @@
  * one more change promotes it and removes all others. Raft orders both changes, so no decision is lost.
  * A copy that SSH reaches hands over by a move instead.
  */
-import { RIGHT_BITS } from '../../caps/acts.js';
 import { signMove } from '../../consensus/ledger/appender.js';
 import { membersOf } from '../../consensus/strong/configuration.js';
 import type { MembershipChange } from '../../consensus/strong/types.js';
@@ -11,7 +10,6 @@ import { WnError } from '../../core/errors.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { Remote } from '../../repo/config/api.js';
-import { readOrMakeSeat } from '../../repo/strong/api.js';
 import type { ConsensusClient } from '../group/client.js';
 import { ownGroupMember, ownMemberIfAlone } from '../group/membership.js';
 import { capsToVote } from '../group/requests/rights.js';
@@ -19,8 +17,7 @@ import { noteDecided } from '../group/rollback.js';
 import { decidingSshRemoteOf } from '../group/sshVoter.js';
 import { configure, finishedConfiguration } from './changeMembers.js';
 import { askForSeat } from './seatCall.js';
-import { adminOf } from './votingRight.js';
-import { howMemberGetsRight } from '../../repo/rights/api.js';
+import { adminOf, missingRightError, ownSeat } from './votingRight.js';
 
 /** A move names the last entry, so it fails if another request is decided while it travels. */
 const MOVE_ATTEMPTS_MAX = 5;
@@ -61,7 +58,7 @@ async function takeOverFromSshCopy(
 ): Promise<void> {
   const { replica } = group.repository;
   const admin = await adminOf(group.repository);
-  const to = { device: replica.device, seat: await readOrMakeSeat(replica.ports), address: '' };
+  const to = await ownSeat(replica);
   for (let attempts = 0; ; attempts++) {
     // Also brings the move, which the copy may have taken although its answer was lost.
     const { shortfall } = await group.exchange(remote, 'sync', timeoutMs);
@@ -86,20 +83,10 @@ async function joinAsLearner(group: ConsensusClient, timeoutMs: number): Promise
   const { replica } = group.repository;
   const caps = capsToVote(replica);
   if (caps === null) {
-    throw new WnError('denied', 'this device lacks the right to vote in place of the anchors', {
-      safe: 'nothing was changed',
-      hint:
-        howMemberGetsRight(replica, { act: RIGHT_BITS.admin }) ??
-        say`ask another member: ${elsewhere(wn('invite', { act: 'write,strong,admin,vote' }))}`,
-    });
+    throw missingRightError(replica, 'vote in place of the anchors', 'write,strong,admin,vote');
   }
   const id = (await group.ledger()).state.nextMember;
-  const member = {
-    id,
-    device: replica.device,
-    seat: await readOrMakeSeat(replica.ports),
-    address: '',
-  };
+  const member = { id, ...(await ownSeat(replica)) };
   await configure(group, [{ change: 'add', member, caps }], timeoutMs);
   return id;
 }

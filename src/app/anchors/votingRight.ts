@@ -25,6 +25,7 @@ import { grantEnd, type GrantEnd } from '../results/grantEnd.js';
 import { freeMemberName } from '../results/memberNames.js';
 import type { Repository } from '../workspace/repository.js';
 import { howMemberGetsRight } from '../../repo/rights/api.js';
+import { readOrMakeSeat } from '../../repo/strong/api.js';
 
 interface RightToVote {
   readonly chain: CapChain;
@@ -40,8 +41,8 @@ export async function rightToVote(repository: Repository, device: DeviceId): Pro
   const { replica, signer } = repository;
   const { authority, ports } = replica;
   const nowMs = ports.clock.wallMs();
-  const isAnchor = workspaceWideCapFilter(replica, ANCHOR_ACTS);
-  const mayGrant = workspaceWideCapFilter(replica, ANCHOR_ACTS | RIGHT_BITS.delegate);
+  const isAnchor = workspaceWideCapFilter(replica, ANCHOR_RIGHTS);
+  const mayGrant = workspaceWideCapFilter(replica, ANCHOR_RIGHTS | RIGHT_BITS.delegate);
   const endOf = ({ cap }: SignedCap): number => cap.exp ?? Infinity;
   const longestLived = (holder: DeviceId, serves: (cap: Cap) => boolean): SignedCap | null =>
     authority
@@ -59,26 +60,23 @@ export async function rightToVote(repository: Repository, device: DeviceId): Pro
   const leaf = isKnown ? known : granter;
   const verified = leaf === null ? null : verifyChain(leaf, authority);
   if (leaf === null || own === null || verified?.ok !== true) {
-    throw new WnError('denied', 'this device lacks the right to add an anchor', {
-      safe: 'nothing was changed',
-      hint:
-        howMemberGetsRight(replica, { act: RIGHT_BITS.admin }) ??
-        say`ask another member: ${elsewhere(wn('invite', { act: 'write,strong,admin,vote,delegate' }))}`,
-    });
+    throw missingRightError(replica, 'add an anchor', 'write,strong,admin,vote,delegate');
   }
   if (isKnown) return { chain: signedLinksOf(verified.chain), isNew: false };
   const { nbf } = own.cap;
   // A member gets its lasting right from the roster, so this one only has to begin the hosting.
   const endMs = mayAddAnchorMember(replica) ? nowMs + FIRST_RIGHT_MS : Infinity;
   const exp = endMs < (own.cap.exp ?? Infinity) ? endMs : own.cap.exp;
-  const terms = { aud: device, scope: [replica.root], act: ANCHOR_ACTS, nbf, exp, fields: null };
+  // An anchor stores, forwards and votes. Its only commit publishes its own name and capability, so
+  // it needs no right to write.
+  const terms = { aud: device, scope: [replica.root], act: ANCHOR_RIGHTS, nbf, exp, fields: null };
   const cap = delegateCap(own, terms, await signer(), ports.rng);
   return { chain: [...signedLinksOf(verified.chain), cap], isNew: true };
 }
 
 /** When a device's last right to vote ends. A voter is meant to stay for ever. */
 export function endOfVote({ replica }: Repository, device: DeviceId): GrantEnd {
-  const isAnchor = workspaceWideCapFilter(replica, ANCHOR_ACTS);
+  const isAnchor = workspaceWideCapFilter(replica, ANCHOR_RIGHTS);
   const rights = replica.authority.capsInForce(device, replica.ports.clock.wallMs());
   const ends = rights.filter(({ cap }) => isAnchor(cap)).map(({ cap }) => cap.exp ?? Infinity);
   return grantEnd(ends.length === 0 ? null : Math.max(...ends), null);
@@ -107,22 +105,11 @@ export async function grantRightToVote(
 
 const FIRST_RIGHT_MS = 86_400_000;
 
-/**
- * An anchor stores, forwards and votes. Its only commit publishes its own name and capability, so
- * it needs no right to write.
- */
-const ANCHOR_ACTS = RIGHT_BITS.read | RIGHT_BITS.vote;
-
 /** Throws `denied`. */
 export async function adminOf({ replica, signer }: Repository): Promise<EntitledSigner> {
   const admin = entitledSigner(replica, await signer(), 'admin');
   if (admin !== null) return admin;
-  throw new WnError('denied', 'this device lacks the right to change who decides', {
-    safe: 'nothing was changed',
-    hint:
-      howMemberGetsRight(replica, { act: RIGHT_BITS.admin }) ??
-      say`ask another member: ${elsewhere(wn('invite', { act: 'write,strong,admin' }))}`,
-  });
+  throw missingRightError(replica, 'change who decides', 'write,strong,admin');
 }
 
 /** False without a list of members, and for an administrator who is no member. */
@@ -158,4 +145,19 @@ function membershipOfAnchor(
   const role = hasRights(act, RIGHT_BITS.write) ? 'writer' : 'reader';
   const terms = { role, act, scope: [root], exp: null } as const;
   return { change: 'add', name, kind: 'anchor', terms, keys: [newKey('device', device)] };
+}
+
+/** `act` has the rights of a ticket that would help. */
+export function missingRightError(replica: Replica, purpose: string, act: string): WnError {
+  return new WnError('denied', `this device lacks the right to ${purpose}`, {
+    safe: 'nothing was changed',
+    hint:
+      howMemberGetsRight(replica, { act: RIGHT_BITS.admin }) ??
+      say`ask another member: ${elsewhere(wn('invite', { act }))}`,
+  });
+}
+
+/** This repository as a new voter. It has no address, because it is no server. */
+export async function ownSeat({ device, ports }: Replica): Promise<Omit<Member, 'id'>> {
+  return { device, seat: await readOrMakeSeat(ports), address: '' };
 }
