@@ -5,7 +5,7 @@
  * command runs.
  */
 import { effectsOf } from '../../consensus/strong/outcome.js';
-import { hasCode, nullOn, WnError, safeAndNext } from '../../core/errors.js';
+import { hasCode, nullOn, WnError } from '../../core/errors.js';
 import { showWallTime } from '../../core/model/hlc.js';
 import { showDevice, type NodeId } from '../../core/model/ids.js';
 import {
@@ -41,8 +41,13 @@ import { withSkippedLast } from './skippedTasks.js';
 import { tokenFromFlagOrEnv } from './token.js';
 import { asTyped, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
-import { acceptedEarlierRelease, noteUnansweredRelease } from './repeatRelease.js';
+import {
+  acceptedEarlierRelease,
+  noteUnansweredRelease,
+  type ReleasedClaim,
+} from './repeatRelease.js';
 import { hasChunksToHandIn } from '../group/requests/basisHere.js';
+import { CLAIM_AGAIN } from '../group/requests/refusals.js';
 import { howMemberGetsRight } from '../../repo/rights/api.js';
 
 export interface ClaimResult {
@@ -273,7 +278,7 @@ export async function releaseClaim(
   group: ConsensusClient,
   token: number,
   timeoutMs: number,
-): Promise<{ readonly path: string; readonly token: number }> {
+): Promise<ReleasedClaim> {
   const { replica } = group.repository;
   try {
     const node = await requireClaimedNode(group, token, timeoutMs);
@@ -327,15 +332,12 @@ export function ownTokenOn(repository: Repository, node: NodeId, argument: strin
 }
 
 function unclaimed(path: string, held: FoldedClaim | null): WnError {
-  const hint =
-    held === null
-      ? safeAndNext('nothing was changed', say`claim it: ${wn('claim', [asTyped('PATH')])}`)
-      : safeAndNext(
-          'nothing was changed',
-          say`an administrator of the folder can end the claim: ${wn('release', { token: held.token })}`,
-        );
   return new WnError('fenced', `this device has no claim on ${path}`, {
-    hint,
+    safe: 'nothing was changed',
+    hint:
+      held === null
+        ? say`claim it: ${wn('claim', [asTyped('PATH')])}`
+        : say`an administrator of the folder can end the claim: ${wn('release', { token: held.token })}`,
     details: held === null ? {} : { owner: showDevice(held.owner), token: held.token },
   });
 }
@@ -353,8 +355,7 @@ export async function requireClaimedNode(
   const node = nodeOfToken(replica, token);
   if (node !== null) return node;
   throw new WnError('fenced', `the claim with token ${token} is over`, {
-    safe: 'nothing was changed',
-    hint: say`claim it again if it is free: ${wn('claim', [asTyped('PATH')])}`,
+    hint: CLAIM_AGAIN,
     details: { token },
   });
 }

@@ -10,6 +10,7 @@ import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { ConsensusClient } from '../group/client.js';
 import { claimOn } from '../group/requests/claimsHere.js';
 import { pushChangesOfFile } from '../remotes/catchUp.js';
+import { firstFew } from '../results/counted.js';
 import type { Repository } from '../workspace/repository.js';
 import { releaseClaim, renewClaim, requireClaimedNode } from './claims.js';
 import { skipTask } from './skippedTasks.js';
@@ -127,7 +128,5 @@ export async function uncommittedWork(
 const PATHS_SHOWN = 3;
 
 export function uncommittedWorkText(paths: readonly string[]): UserText {
-  const more = paths.length > PATHS_SHOWN ? ` and ${paths.length - PATHS_SHOWN} more` : '';
-  const names = paths.slice(0, PATHS_SHOWN).join(', ') + more;
-  return say`your uncommitted changes to ${names} stay behind, so the next holder won’t see them; to send them: ${wn('sync', { m: 'MESSAGE' })}`;
+  return say`your uncommitted changes to ${firstFew(paths, PATHS_SHOWN)} stay behind, so the next holder won’t see them; to send them: ${wn('sync', { m: 'MESSAGE' })}`;
 }

@@ -11,10 +11,7 @@ import type { ActiveClaim } from '../group/requests/claimsHere.js';
 import type { Repository } from '../workspace/repository.js';
 import { deviceLabel } from '../results/authorship.js';
 
-interface Claim {
-  readonly owner: string;
-  readonly token: number;
-}
+type Claim = Pick<ActiveClaim['claim'], 'owner' | 'token'>;
 
 /** Has a file for each worknode, with the token of its last noted claim and the worktree's name. */
 const FOLDER = 'worktree-claims';

@@ -3,13 +3,15 @@ import { nonEmpty } from '../../core/collections.js';
 import { rethrowIfBug } from '../../core/errors.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import { markShown } from '../../tree/conflicts/decideDisputes.js';
+import { LostSaveError } from '../../tree/commit/lostRace.js';
+import { StrongDraft } from '../../tree/commit/strongDraft.js';
 import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
 import { commitResult } from '../results/committed.js';
 import { withMemberNames, type ConflictResult } from '../results/conflict.js';
 import { compareKeys, isSortKey, pageOf, type Page, type SortKey } from '../results/paging.js';
 import type { StaleSaveResult } from '../results/staleSave.js';
 import { committerOf } from '../strong/commitLevel.js';
-import { keepLostSaves } from '../strong/resolveRaces.js';
+import { addSavesToDraft } from '../strong/savedEdits.js';
 import {
   selectsAll,
   type ConflictRequest,
@@ -21,6 +23,7 @@ import { parseAnswer, placeOfValue } from './parseAnswer.js';
 import { LOST_RACES } from './raceSource.js';
 import { STALE_SAVES, TYPED_OVER } from './saveSources.js';
 import { SHARED_CONFLICTS } from './sharedSource.js';
+import { newNonce } from '../group/requests/requests.js';
 
 export interface ConflictPage extends Page<ConflictResult> {
   /** Conflicts that an automatic commit has closed. Only on the last page, and absent if empty. */
@@ -68,7 +71,8 @@ export async function answerConflicts(
 ): Promise<{ readonly result: ResolvedResult; readonly where: string | null }> {
   const [source, listed] = await firstSourceAt(request);
   const answer = await parseAnswer(request, listed, word);
-  const kept = source !== LOST_RACES && answer.take === 'mine' ? await keepSaves(request) : null;
+  const kept =
+    source !== LOST_RACES && answer.take === 'mine' ? await keepLostSaves(request) : null;
   const result = kept ?? (await source.choose(request, listed, answer));
   if (answer.take !== 'value') return { result, where: null };
   return { result: { ...result, wrote: word }, where: placeOfValue(request, listed) };
@@ -91,18 +95,19 @@ async function firstSourceAt(
   return [SHARED_CONFLICTS, []];
 }
 
-/** Null unless `--strong` is given for a file whose saves have lost a race. */
-async function keepSaves(request: ConflictRequest): Promise<ResolvedResult | null> {
+/** Has the group decide the saves of a file that have lost a race. Null without `--strong`, or if there are none. */
+async function keepLostSaves(request: ConflictRequest): Promise<ResolvedResult | null> {
   const { context, repository, path, flags } = request;
   if (!flags.strong || !selectsAll(request)) return null;
+  const { replica } = repository;
   const committer = committerOf(context, repository, flags);
-  const kept = await keepLostSaves(
-    repository,
-    path,
-    committer,
-    FILE_MESSAGES.resolve(path, 'mine'),
-  );
-  return (
-    kept && { ...commitResult(kept), resolved: 1, remaining: countConflicts(repository.replica) }
-  );
+  const under = [path];
+  const draft = new StrongDraft(replica, newNonce(replica));
+  const trial = await replica.blobs.pins
+    .during(() => addSavesToDraft(replica, draft, { under }))
+    .catch(rethrowIfBug);
+  if (!(trial instanceof LostSaveError) || trial.file.path !== path) return null;
+  const message = FILE_MESSAGES.resolve(path, 'mine');
+  const kept = await committer.commit({ message, under, keepsLostSaves: true });
+  return { ...commitResult(kept), resolved: 1, remaining: countConflicts(replica) };
 }

@@ -8,20 +8,22 @@ import {
   listDisputes,
   winnerOf,
   withoutDisputed,
+  isUnseen,
   type RaceDispute,
 } from '../../tree/conflicts/disputes.js';
 import { conflictsForChoice, type ConflictChoice } from '../../tree/conflicts/resolve.js';
 import { commitResult } from '../results/committed.js';
 import type { ConflictResult } from '../results/conflict.js';
 import { disputeResult } from '../results/dispute.js';
+import { authorText, deviceAndMember } from '../results/authorship.js';
 import { committerOf } from '../strong/commitLevel.js';
 import {
   commitsToRepeat,
   readRememberedCommits,
   type RememberedCommit,
 } from '../strong/rememberedCommits.js';
-import { takenNumberHint, takenNumbersAmong } from '../strong/lostRaces.js';
-import { resolveDisputes, warnOfUnseen } from '../strong/resolveRaces.js';
+import { takenNumberHint, takenNumbersAmong, placeOf } from '../strong/lostRaces.js';
+import { resolveDisputes } from '../strong/resolveRaces.js';
 import { NOTHING_COMMITTED } from '../strong/strongCommit.js';
 import {
   isSelected,
@@ -31,7 +33,10 @@ import {
   type ResolvedResult,
 } from './conflictSource.js';
 import { listRaces } from '../trouble/openConflicts.js';
+import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
+import type { Repository } from '../workspace/repository.js';
 
+const UNSEEN_NAMED_MAX = 10;
 /** After these errors, the group has certainly not taken the commit. */
 const UNDECIDED: ReadonlySet<string> = new Set(['no_quorum', 'conflict', 'fenced', 'denied']);
 
@@ -102,4 +107,24 @@ export async function afterDisputes(
       ...nonEmpty({ commitWith: ready.map(({ command }) => command) }),
     }),
   };
+}
+
+async function warnOfUnseen(
+  context: Context,
+  { replica }: Repository,
+  disputes: readonly RaceDispute[],
+  choice: ConflictChoice,
+): Promise<void> {
+  if (['theirs', 'lost', 'both'].includes(choice.take)) return;
+  // A sync in the background may have brought further decisions since the user has looked.
+  const unseen = disputes.filter(isUnseen);
+  for (const dispute of unseen.slice(0, UNSEEN_NAMED_MAX)) {
+    const winner = authorText(deviceAndMember(replica, winnerOf(replica, dispute).author));
+    await warnEvenIfQuiet(
+      context,
+      `your choice replaces a version by ${winner} that wn hasn’t shown you: ${placeOf(dispute)}`,
+    );
+  }
+  if (unseen.length > UNSEEN_NAMED_MAX)
+    await warnEvenIfQuiet(context, `and ${unseen.length - UNSEEN_NAMED_MAX} more such places`);
 }

@@ -8,7 +8,7 @@ import type { Ledger } from '../../consensus/ledger/ledger.js';
 import type { SettledEntry } from '../../consensus/ledger/ledgerIndex.js';
 import type { SignedRequest } from '../../consensus/strong/types.js';
 import { STRONG_ACTIONS_MAX } from '../../consensus/limits.js';
-import { batches } from '../../core/collections.js';
+import { slicesOf, groupBy } from '../../core/collections.js';
 import { rethrowIfBug, type WnError } from '../../core/errors.js';
 import { semaphore } from '../../core/pool.js';
 import { isRetryable, retry, sleep, type BackOff } from '../../core/retry.js';
@@ -174,11 +174,8 @@ export class BatchingConsensusClient extends ConsensusClient {
       for (const { reject } of waiters) reject(error);
       return;
     }
-    const byRequest = new Map<SignedRequest, Waiter[]>();
-    for (const waiter of waiters) {
-      const { signed } = waiter.pending;
-      if (signed !== undefined) byRequest.set(signed, [...(byRequest.get(signed) ?? []), waiter]);
-    }
+    const ready = waiters.filter(({ pending }) => pending.signed !== undefined);
+    const byRequest = groupBy(ready, ({ pending }) => pending.signed!);
     if (await this.settleDirectly(ledger, byRequest)) return;
     await Promise.all([...byRequest].map(([signed, sharers]) => this.settleFor(sharers, signed)));
   }
@@ -276,8 +273,8 @@ function groupIntoRequests(waiters: readonly Waiter[]): readonly (readonly Waite
     waiters.filter(({ pending }) => pending.kind === kind);
   return [
     ...ofKind('other').map((waiter) => [waiter]),
-    ...batches(ofKind('record'), () => 1, JOB_RECORDS_TOGETHER),
-    ...batches(ofKind('renewal'), () => 1, STRONG_ACTIONS_MAX),
+    ...slicesOf(ofKind('record'), JOB_RECORDS_TOGETHER),
+    ...slicesOf(ofKind('renewal'), STRONG_ACTIONS_MAX),
   ];
 }
 

@@ -1,4 +1,4 @@
-/** What a strong commit of files says if it has lost a race, or if `--force` lets it win all the same. */
+/** What a strong commit of files says if it has lost a race. */
 import { WnError } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { byReader, say, type UserText } from '../../core/phrase.js';
@@ -8,14 +8,12 @@ import { toJson } from '../../tree/fields/field.js';
 import { isBelowAnyFolder, matchesPathFilter } from '../../tree/paths/names.js';
 import { markShown, mergeForStrongCommit } from '../../tree/conflicts/decideDisputes.js';
 import { choicesAt, passedNumberOf, pathForAll } from '../../tree/conflicts/disputeHints.js';
-import { listDisputes, winnerOf, type RaceDispute } from '../../tree/conflicts/disputes.js';
+import { winnerOf, type RaceDispute } from '../../tree/conflicts/disputes.js';
 import { isCounter } from '../group/counters.js';
 import { deviceLabel } from '../results/authorship.js';
 import { countWithNoun } from '../results/counted.js';
 import { openLedger } from '../workspace/ledger.js';
 import type { Repository } from '../workspace/repository.js';
-import { nodesWithRaceNotes } from '../../tree/race/raceNotes.js';
-import { isUpToDate } from '../../tree/write/upToDate.js';
 import { lossTo } from './winner.js';
 import { toDecideAt } from '../../tree/commit/lostRace.js';
 
@@ -133,24 +131,4 @@ export function takenNumberHint(dispute: FieldDispute): UserText {
 export function drawHint(path: string, field: string, typed: number): UserText {
   const draw = wn('set', [workspacePath(path), `${field}++`], { strong: true });
   return say`the number ${typed} is taken; to draw the next number: ${draw}`;
-}
-
-/** The changed files that lack a decision, and the warnings about numbers that they would give out twice. */
-export async function overruledByForce(
-  repository: Repository,
-  under: readonly string[] | undefined,
-): Promise<{ readonly paths: readonly string[]; readonly warnings: readonly UserText[] }> {
-  const { own, replica } = repository;
-  const state = await own.treeState();
-  const raced = await nodesWithRaceNotes(replica.ports.storage);
-  const { changes } = await own.status(under, state);
-  const lacking = changes.filter(({ path }) => {
-    const known = state.entries.get(path);
-    return known === undefined || raced.has(known.node) || !isUpToDate(replica, known);
-  });
-  const taken = await takenNumbersAmong(replica, await listDisputes(own, under, changes));
-  return {
-    paths: lacking.map(({ path }) => path),
-    warnings: taken.map((each) => say`${each.path}: ${takenNumberHint(each)}`),
-  };
 }

@@ -9,6 +9,7 @@ import { encodeReceipt } from '../../consensus/receipts/receiptText.js';
 import { confChangeIndexesBetween } from '../../consensus/strong/recovery.js';
 import type { FreshnessProof, Proof, Receipt } from '../../consensus/strong/types.js';
 import type { ConsensusClient } from '../group/client.js';
+import { newNonce } from '../group/requests/requests.js';
 
 /** Has the voters also sign that the entry is the worknode's latest. */
 interface Freshness {
@@ -16,8 +17,6 @@ interface Freshness {
   readonly nonce: string | undefined;
   readonly timeoutMs: number;
 }
-
-const NONCE_BYTES = 16;
 
 /** The receipt of the last entry that changed a worknode. Throws `not_found` or `no_quorum`. */
 export async function receiptOf(
@@ -34,8 +33,7 @@ export async function receiptOf(
   // A storage signs nothing, so only a caller who needs that proof gets an error.
   const isPlain = group.repository.replica.strong.storage !== null && fresh?.nonce === undefined;
   if (fresh === null || isPlain) return encodeReceipt(await (await group.ledger()).receipt(before));
-  const { rng } = group.repository.replica.ports;
-  const nonce = fresh.nonce ?? toHex(rng.bytes(NONCE_BYTES));
+  const nonce = fresh.nonce ?? toHex(newNonce(group.repository.replica));
   return encodeReceipt(await freshReceipt(group, { nonce, node }, fresh.timeoutMs));
 }
 

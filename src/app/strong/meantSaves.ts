@@ -5,6 +5,7 @@
 import type { WnError } from '../../core/errors.js';
 import type { StrongDraft } from '../../tree/commit/strongDraft.js';
 import { nameTheFilesError, refuseManyUnnamed, type SavedFile } from './openSaves.js';
+import { firstFew } from '../results/counted.js';
 
 const PATHS_SHOWN_MAX = 3;
 
@@ -33,8 +34,7 @@ export function meantSaves<File extends SaveCandidate>(
 }
 
 function unclearError(files: readonly SavedFile[]): WnError {
-  const paths = files.slice(0, PATHS_SHOWN_MAX).map(({ path }) => path);
-  const more = files.length > paths.length ? ` and ${files.length - paths.length} more` : '';
-  const what = `several files were committed for you: ${paths.join(', ')}${more}`;
+  const paths = files.map(({ path }) => path);
+  const what = `several files were committed for you: ${firstFew(paths, PATHS_SHOWN_MAX)}`;
   return nameTheFilesError(what, 'one', paths.slice(0, 1));
 }

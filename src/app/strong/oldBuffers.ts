@@ -5,18 +5,21 @@
  */
 import { WnError } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
-import { say } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { CommitOptions } from '../../tree/commit/commitTypes.js';
 import type { OldBufferSave } from '../../tree/text/oldBuffer.js';
 import { findOldBufferSaves } from '../../tree/commit/staleSavePolicy.js';
 import { mergeAsEditOf } from '../../tree/conflicts/decideDisputes.js';
+import { listDisputes } from '../../tree/conflicts/disputes.js';
 import { nodesWithRaceNotes } from '../../tree/race/raceNotes.js';
 import { forgetReplacedVersions } from '../../tree/text/staleSave.js';
+import { isUpToDate } from '../../tree/write/upToDate.js';
 import { isCounter } from '../group/counters.js';
+import type { ConsensusClient } from '../group/client.js';
 import { openLedger } from '../workspace/ledger.js';
 import { lackedLines } from '../results/staleSave.js';
 import type { Repository } from '../workspace/repository.js';
-import { sameCommit } from './lostRaces.js';
+import { sameCommit, takenNumberHint, takenNumbersAmong } from './lostRaces.js';
 import { compareSaves, type ComparedSave } from './touchedDecisions.js';
 
 interface StrongOldBuffer extends OldBufferSave {
@@ -84,4 +87,27 @@ export async function settleOldBuffers(
       hint: say`to put them back: ${answering('restore')}; to keep the file as you saved it: ${answering('undo')}; then: ${sameCommit(options)}`,
     });
   }
+}
+
+/** The changed files that lack a decision, and the warnings about numbers that they would give out twice. */
+export async function overruledByForce(
+  group: ConsensusClient,
+  { force, under }: CommitOptions,
+): Promise<{ readonly paths: readonly string[]; readonly warnings: readonly UserText[] }> {
+  if (force !== true) return { paths: [], warnings: [] };
+  const { own, replica } = group.repository;
+  await group.updateFiles();
+  const state = await own.treeState();
+  const raced = await nodesWithRaceNotes(replica.ports.storage);
+  const { changes } = await own.status(under, state);
+  const lacking = changes.filter(({ path }) => {
+    const known = state.entries.get(path);
+    return known === undefined || raced.has(known.node) || !isUpToDate(replica, known);
+  });
+  const taken = await takenNumbersAmong(replica, await listDisputes(own, under, changes));
+  const saves = await oldBuffersForGroup(group.repository, under);
+  return {
+    paths: [...lacking, ...saves].map(({ path }) => path),
+    warnings: taken.map((each) => say`${each.path}: ${takenNumberHint(each)}`),
+  };
 }

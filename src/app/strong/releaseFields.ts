@@ -5,6 +5,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import { BODY_FIELD_PATH, type FieldPath } from '../../core/model/op.js';
 import type { StrongWrite } from '../../core/model/strong.js';
 import { say } from '../../core/phrase.js';
+import { batches } from '../../core/collections.js';
 import { pathKey } from '../../crdt/registry.js';
 import { isOwned } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -111,11 +112,15 @@ export async function releaseFields(
   timeoutMs: number,
 ): Promise<CommitOutcome> {
   const { replica } = group.repository;
+  // The fields of one file stay together.
+  const all = files.map((file) => ({ path: file.path, writes: releasesOf(replica, file) }));
+  const groups = [...batches(all, ({ writes }) => writes.length, RELEASES_PER_REQUEST)];
   // All are guarded first: a write that arrives between two requests must not count as seen.
-  const requests = inBatches(replica, files).map((batch) => ({
-    ...batch,
-    guarded: guardWrites(replica, new StrongDraft(replica, newNonce(replica)), batch.writes),
-  }));
+  const requests = groups.map((batch) => {
+    const writes = batch.flatMap((file) => file.writes);
+    const guarded = guardWrites(replica, new StrongDraft(replica, newNonce(replica)), writes);
+    return { paths: batch.map(({ path }) => path), writes, guarded };
+  });
   const stored = { purpose: 'commit', message: null } as const;
   let outcome: CommitOutcome = NOTHING_COMMITTED;
   let released = 0;
@@ -144,26 +149,11 @@ export async function releaseFields(
   return outcome;
 }
 
-interface ReleaseBatch {
-  readonly paths: string[];
-  readonly writes: StrongWrite[];
-}
-
-/** The fields of one file stay together. */
-function inBatches(replica: Replica, files: readonly BoundFile[]): readonly ReleaseBatch[] {
-  const batches: ReleaseBatch[] = [];
-  for (const { path, fields } of files) {
-    const node = nodeAt(replica, path);
-    const writes = fields
-      .flatMap((field) => (field === 'body' ? contentPaths(replica, node) : [fieldPathOf(field)]))
-      .map((each) => ({ action: 'release', node, path: each }) as const);
-    const last = batches.at(-1);
-    if (last !== undefined && last.writes.length + writes.length <= RELEASES_PER_REQUEST) {
-      last.paths.push(path);
-      last.writes.push(...writes);
-    } else batches.push({ paths: [path], writes });
-  }
-  return batches;
+function releasesOf(replica: Replica, { path, fields }: BoundFile): readonly StrongWrite[] {
+  const node = nodeAt(replica, path);
+  return fields
+    .flatMap((field) => (field === 'body' ? contentPaths(replica, node) : [fieldPathOf(field)]))
+    .map((each) => ({ action: 'release', node, path: each }));
 }
 
 /**

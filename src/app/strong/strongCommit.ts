@@ -14,6 +14,7 @@ import {
   safeAndNext,
   withHint,
   WnError,
+  hasReason,
 } from '../../core/errors.js';
 import { checkCommitMessage } from '../../core/model/gate.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -55,18 +56,12 @@ import {
 import type { ConsensusClient } from '../group/client.js';
 import { newNonce } from '../group/requests/requests.js';
 import { requireOwnClaimedNode } from '../claims/claims.js';
-import {
-  guardWrites,
-  retryLostRaces,
-  sendWrites,
-  type GuardedWrites,
-  type WritesRequest,
-} from './sendWrites.js';
+import { guardWrites, retryLostRaces, sendWrites, type GuardedWrites } from './sendWrites.js';
 import { refersToChunks } from '../group/requests/basisHere.js';
 import { rememberingLoss } from './rememberedCommits.js';
 import { refuseRenamed, withMovesFirst } from './renamedFiles.js';
-import { commitAgainHint, followingMoves, overruledByForce, refuseDisputes } from './lostRaces.js';
-import { oldBuffersForGroup, settleOldBuffers } from './oldBuffers.js';
+import { commitAgainHint, followingMoves, refuseDisputes } from './lostRaces.js';
+import { settleOldBuffers, overruledByForce } from './oldBuffers.js';
 import { watchDecidedLines } from './touchedDecisions.js';
 import { warnEvenIfQuiet } from '../workspace/context.js';
 import { forgetReplacedVersions, replacedBasesOfAnyAge } from '../../tree/text/staleSave.js';
@@ -176,7 +171,7 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
     const { context, repository } = this.group;
     const { own, replica } = repository;
     const draft = this.newDraft();
-    const overruled = await this.overruledByForce(options);
+    const overruled = await overruledByForce(this.group, options);
     let [saves, lastSeq] = [NO_SAVES, -1];
     let endDeciding = null as (() => void) | null;
     try {
@@ -231,15 +226,6 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
     }
   }
 
-  private async overruledByForce({ force, under }: CommitOptions) {
-    if (force !== true) return { paths: [], warnings: [] };
-    const { repository } = this.group;
-    await this.group.updateFiles();
-    const { paths, warnings } = await overruledByForce(repository, under);
-    const saves = await oldBuffersForGroup(repository, under);
-    return { paths: [...paths, ...saves.map(({ path }) => path)], warnings };
-  }
-
   /** Whoever has committed these files no longer has the versions before. */
   private async forgetOldVersions({ writes }: StrongDraft): Promise<void> {
     const { own, replica } = this.group.repository;
@@ -290,9 +276,10 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
     draft: StrongDraft,
     { refused, guarded, overrules, warnsOfAnyNumber = false }: StrongPlan,
   ): Promise<CommitOutcome> {
-    const { own, replica } = this.group.repository;
+    const { group } = this;
+    const { own, replica } = group.repository;
     if (guarded === null) {
-      await this.group.write(() => commitDeferredEdits(own, draft));
+      await group.write(() => commitDeferredEdits(own, draft));
       return { ...NOTHING_COMMITTED, refused };
     }
     const reported = relativeFieldNames(draft, draft.writes);
@@ -308,19 +295,21 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
         'the strong commit',
       stored: { purpose: 'commit', message, overrules, reported } as const,
     };
-    const { strong, ops, hasChunks } = await commitStrong(
-      this.group,
+    const { signed, settled, effects } = await sendWrites(
+      group,
       proposal,
       this.options.timeoutMs,
     ).catch((error: unknown) => {
       throw withLargestFile(replica, draft, error);
     });
-    await recordStrongCommitMessage(this.group, proposal.stored, strong);
-    await this.group.write(() => commitDeferredEdits(own, draft));
-    const { noRoomText } = this.group.route.carrier;
-    if (hasChunks && noRoomText !== null)
+    await group.updateFiles();
+    const strong = await acceptedRequestReport(group, settled, signed, reported);
+    await recordStrongCommitMessage(group, proposal.stored, strong);
+    await group.write(() => commitDeferredEdits(own, draft));
+    const { noRoomText } = group.route.carrier;
+    if (refersToChunks(signed) && noRoomText !== null)
       throw new WnError('partly', say`the strong commit is decided, but ${noRoomText}`);
-    return { ...NOTHING_COMMITTED, ops, refused, strong };
+    return { ...NOTHING_COMMITTED, ops: effects.length, refused, strong };
   }
 
   /** If the draft writes nothing, no request is sent, so the expectations are checked here. */
@@ -355,25 +344,8 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
 
 /** False for other errors, and so also for the failure of an `--expect`. */
 function isLostRace(replica: Replica, error: unknown, { given }: StrongPlan): error is WnError {
-  if (!hasCode(error, 'conflict')) return false;
-  if (!['index', 'owned', 'deleted'].includes(String(error.details['reason']))) return false;
+  if (!hasCode(error, 'conflict') || !hasReason(error, 'index', 'owned', 'deleted')) return false;
   return given.every((one) => expectationHolds(replica, one));
-}
-
-/** Sends a strong commit and updates the files. */
-async function commitStrong(
-  group: ConsensusClient,
-  proposal: WritesRequest,
-  timeoutMs: number,
-): Promise<{
-  readonly strong: StrongCommitInfo;
-  readonly ops: number;
-  readonly hasChunks: boolean;
-}> {
-  const { signed, settled, effects } = await sendWrites(group, proposal, timeoutMs);
-  await group.updateFiles();
-  const strong = await acceptedRequestReport(group, settled, signed, proposal.stored?.reported);
-  return { strong, ops: effects.length, hasChunks: refersToChunks(signed) };
 }
 
 /** The fields whose new value the author can't know beforehand, so the result reports it. */

@@ -6,7 +6,6 @@ import { isLowering, type NumberWrite } from '../../consensus/strong/draws.js';
 import { WnError, joinHints, safeAndNext } from '../../core/errors.js';
 import { commandName } from '../../core/hints/commandName.js';
 import { showHlc } from '../../core/model/hlc.js';
-import { showId } from '../../core/model/ids.js';
 import { asTyped, wn, workspacePath, type PathArgument } from '../../core/hints/commandLine.js';
 import { say, joinTexts, type UserText } from '../../core/phrase.js';
 import { pathKey } from '../../crdt/registry.js';
@@ -17,6 +16,7 @@ import { equalValues, isScalar } from '../../tree/fields/field.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { fieldShown } from '../../tree/text/renderFile.js';
 import { newestUndoableChange } from '../../tree/history/undo.js';
+import { shortCommitId } from '../../tree/history/undoMessage.js';
 import { parseValue } from '../../tree/fields/assignments.js';
 import { countersOf } from '../group/counters.js';
 import { openLedger } from '../workspace/ledger.js';
@@ -24,7 +24,6 @@ import type { Repository } from '../workspace/repository.js';
 import type { StrongCommit, WriteEffect } from '../../repo/strong/api.js';
 import { filesEditedBy, stateAround } from './undoEdits.js';
 
-const NAME_CHARS = 10;
 /** For more worknodes than this, the error explains how to look up the paths. */
 const COMMANDS_MAX = 3;
 
@@ -33,7 +32,9 @@ export async function refuseUndoIfNewestIsStrong(repository: Repository): Promis
   const { replica } = repository;
   const ordinary = newestUndoableChange(replica);
   const older =
-    ordinary === null ? '' : say`the change before it: ${wn('undo', [name(ordinary.record)])}`;
+    ordinary === null
+      ? ''
+      : say`the change before it: ${wn('undo', [shortCommitId(ordinary.record.id)])}`;
   const strong = newerOwnStrongCommit(replica, ordinary);
   if (strong !== null) await refuseUndoOfStrongCommit(repository, strong, older);
 }
@@ -55,7 +56,7 @@ export async function refuseUndoOfStrongCommit(
   commit: StrongCommit,
   further: UserText = '',
 ): Promise<never> {
-  const id = name({ id: commit.request });
+  const id = shortCommitId(commit.request);
   const { nodes } = repository.replica.purges.scope;
   if (commit.writes.every(({ node }) => nodes.has(node))) {
     throw new WnError('invalid', `the files of ${id} were purged, and nothing brings them back`, {
@@ -72,10 +73,6 @@ export async function refuseUndoOfStrongCommit(
   );
 }
 
-function name({ id }: { readonly id: string }): string {
-  return showId(id).slice(0, NAME_CHARS);
-}
-
 /** Offers no command that turns a counter back, since others may have drawn from it by now. */
 async function undoAdvice(repository: Repository, commit: StrongCommit): Promise<UserText> {
   const { replica } = repository;
@@ -90,9 +87,9 @@ async function undoAdvice(repository: Repository, commit: StrongCommit): Promise
       isLowering(value, before.view.fields(node).get(path.join('.'))?.value),
     );
   const edited = filesEditedBy(replica, commit);
-  const merging = wn('undo', [name({ id: request })], { strong: true });
+  const merging = wn('undo', [shortCommitId(request)], { strong: true });
   if (nodes.length > COMMANDS_MAX && risen.length === 0) {
-    const all = say`${edited.size > 0 ? 'other ' : ''}path that ${wn('show', [name({ id: request })])} lists`;
+    const all = say`${edited.size > 0 ? 'other ' : ''}path that ${wn('show', [shortCommitId(request)])} lists`;
     const restore = say`${wn('restore', [asTyped('PATH')], { at: showHlc(time) })}, for each ${all}`;
     const others = nodes.some((node) => !edited.has(node)) ? [restore] : [];
     return say`to take it back: ${joinTexts([...(edited.size > 0 ? [merging] : []), ...others], ', ')}`;

@@ -13,9 +13,7 @@ import { NODE_ID_CODEC } from '../strong/actions.js';
 import type { StrongState } from '../strong/state.js';
 import type { Effect, ClaimEntryIndex } from '../strong/types.js';
 
-interface Deadline {
-  readonly token: ClaimEntryIndex;
-  readonly renewal: number;
+interface Deadline extends Omit<ExpiredClaim, 'node'> {
   /** On this process's monotonic clock. */
   readonly endsMs: number;
 }

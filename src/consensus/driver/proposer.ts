@@ -15,6 +15,7 @@ import type { MemberOptions } from './options.js';
 import type { Overlay } from './overlay.js';
 import { isConfChangeRequest } from './proposals.js';
 import { wrapAsConfChange } from './translate.js';
+import { slicesOf } from '../../core/collections.js';
 
 /**
  * Longest time that the leader collects new requests into one batch while earlier entries are still
@@ -62,9 +63,8 @@ export class Proposer {
       this.leaveJoint();
       if (this.queue.length > 0 && !this.options.isHeld() && !this.gathers()) this.lead();
     } else if (lead !== 0) {
-      for (let at = 0; at < this.queue.length; at += STRONG_FORWARDED_TOGETHER_MAX) {
-        this.options.forward(lead, this.queue.slice(at, at + STRONG_FORWARDED_TOGETHER_MAX));
-      }
+      for (const some of slicesOf(this.queue, STRONG_FORWARDED_TOGETHER_MAX))
+        this.options.forward(lead, some);
       this.queue = [];
     } else if (this.queue.length > STRONG_OPEN_REQUESTS_MAX) {
       this.queue = this.queue.slice(-STRONG_OPEN_REQUESTS_MAX);

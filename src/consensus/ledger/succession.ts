@@ -28,6 +28,7 @@ import {
 } from '../strong/recovery.js';
 import { nullIfInvalid } from '../strong/request.js';
 import { refusedRecordsError } from './stagedAppend.js';
+import type { BranchRecords } from './branch.js';
 import type { GenesisSettings, Member, StrongEntry } from '../strong/types.js';
 
 export interface RecoveryOptions {
@@ -86,22 +87,16 @@ export async function vouchForRecoveredEntries(
   await ledger.extend([runForMove(state, voter, admin, alone)]);
 }
 
-export interface OfferedRecords {
+export interface OfferedRecords extends BranchRecords {
   readonly storage: Storage;
   readonly genesis: GenesisSettings;
-  /** In the format of `Ledger.take`. */
-  readonly after: number;
-  readonly records: readonly Uint8Array[];
 }
 
 /**
  * Returns true if the records contain a valid recovery that the ledger lacks. Only then is it worth
  * evaluating the whole ledger again.
  */
-export function containsNewRecovery(
-  ledger: Ledger,
-  { after, records }: Omit<OfferedRecords, 'storage' | 'genesis'>,
-): boolean {
+export function containsNewRecovery(ledger: Ledger, { after, records }: BranchRecords): boolean {
   const { group, successions, index: head } = ledger.state;
   if (after > head) return false;
   let id = groupIdAtConfiguration(successions, groupId(group.ws), after);

@@ -7,6 +7,7 @@ import type { Action, SignedRequest } from '../../../consensus/strong/types.js';
 import { showId, type NodeId } from '../../../core/model/ids.js';
 import { ATTRIBUTE } from '../../../core/model/op.js';
 import type { Replica } from '../../../repo/replica.js';
+import { firstFew } from '../../results/counted.js';
 
 const ACTIONS_NAMED_MAX = 3;
 
@@ -15,9 +16,8 @@ export function describeRequest(replica: Replica, signed: SignedRequest): string
   const actions = (parseSignedRequest(signed).request?.actions ?? []).filter(
     (one) => one.action !== 'set' || one.path[0] !== ATTRIBUTE.name,
   );
-  const named = actions.slice(0, ACTIONS_NAMED_MAX).map((one) => describeAction(replica, one));
-  const more = actions.length - named.length;
-  return `${named.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+  const named = actions.map((one) => describeAction(replica, one));
+  return firstFew(named, ACTIONS_NAMED_MAX);
 }
 
 function describeAction({ view }: Replica, action: Action): string {

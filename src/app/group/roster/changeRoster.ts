@@ -5,12 +5,12 @@ import type { RosterChange } from '../../../caps/roster/changes.js';
 import type { RosterProposal } from '../../../caps/roster/records.js';
 import { planRosterChanges, proposalId } from '../../../caps/roster/rules.js';
 import type { Ledger } from '../../../consensus/ledger/ledger.js';
-import { withBasis } from '../../../consensus/strong/basis.js';
+import { withBasis, mergeBases } from '../../../consensus/strong/basis.js';
 import { encodeRequest, signRequests } from '../../../consensus/strong/request.js';
 import { rosterRecordsIn } from '../../../consensus/strong/rosterRequest.js';
 import type { SignedRequest } from '../../../consensus/strong/types.js';
 import { fromHex, toHex } from '../../../core/bytes.js';
-import { afterPartialChange, WnError, rethrowIfBug } from '../../../core/errors.js';
+import { afterPartialChange, WnError, rethrowIfBug, hasReason } from '../../../core/errors.js';
 import { wn } from '../../../core/hints/commandLine.js';
 import type { Signer } from '../../../core/model/crypto.js';
 import { say } from '../../../core/phrase.js';
@@ -92,7 +92,7 @@ export async function changeRoster(
     if (!(outcome instanceof WnError)) return outcome;
     if (revoked.length > 0 && !needsGroup && isUnanswered(outcome))
       return { state: 'revoked', revoked, error: outcome };
-    const isRace = ['roster', 'group'].includes(String(outcome.details['reason']));
+    const isRace = hasReason(outcome, 'roster', 'group');
     if (!isRace || tries === TRIES_MAX) throw withWhatStays(outcome);
   }
 }
@@ -159,9 +159,8 @@ export function signRosterRequest(
     signatureOf: (id) => signer.sign(fromHex(id)),
   }).after;
   const { hlc } = requestWithoutCaps(replica, ledger, { actions: [], expects: [], nonce });
-  const basis = new Map(cut === null ? [] : [[cut.at.log, cut.at.seq]]);
-  for (const [log, seq] of basisForRequest(replica, hlc))
-    basis.set(log, Math.max(seq, basis.get(log) ?? seq));
+  const ofCut = new Map(cut === null ? [] : [[cut.at.log, cut.at.seq]]);
+  const basis = mergeBases([ofCut, basisForRequest(replica, hlc)]);
   const request = encodeRequest({
     ...{ group: group.id, author: signer.publicKey, hlc, nonce, creationSteps: [] },
     cap: by.id,
