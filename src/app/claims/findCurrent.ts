@@ -81,7 +81,7 @@ export async function fetchMissingFolder(
   context: Context,
   repository: Repository,
   words: readonly string[],
-  warn: Warn = () => Promise.resolve(),
+  warn: Warn,
 ): Promise<boolean> {
   const [folder = '', ...rest] = words;
   const queryOf = (some: readonly string[]) => orNull(() => parseQuery(some.join(' ')));

@@ -35,7 +35,7 @@ export async function connectToMember(
   replica: Replica,
   { address: url, device }: MemberAddress,
   purpose: ChannelPurpose,
-  dialOptions: DialOptions = {},
+  dialOptions: DialOptions,
 ): Promise<SecureChannel> {
   const endpoint = memberEndpoint(context, url);
   // Raft has a connection of its own: a heartbeat that waits behind a transfer starts an election.
@@ -118,11 +118,7 @@ export async function probeMember(
   try {
     const channel = await connectToMember(context, replica, member, 'group', dialOptions);
     const client = new RpcClient(channel, replica.ports.clock);
-    try {
-      return await client.status({ timeoutMs, hops: 0 });
-    } finally {
-      await client.close();
-    }
+    return await client.status({ timeoutMs, hops: 0 }).finally(() => client.close());
   } catch (error) {
     if (!(error instanceof WnError)) throw error;
     onError?.(error);

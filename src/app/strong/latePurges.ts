@@ -59,9 +59,9 @@ export async function purgeNotesAfterExchange(
   repository: Repository,
   mode: SyncMode,
 ): Promise<readonly string[]> {
-  if (repository.replica.purges.isEmpty) return [];
-  const group = mode === 'sync' && new ConsensusClient(context, repository);
-  const result = group && (await purgeLateContent(group, STRONG_TIMEOUT_MS).catch(rethrowIfBug));
+  if (repository.replica.purges.isEmpty || mode !== 'sync') return [];
+  const group = new ConsensusClient(context, repository);
+  const result = await purgeLateContent(group, STRONG_TIMEOUT_MS).catch(rethrowIfBug);
   if (!(result instanceof WnError)) return [];
   const failure = `edits of a purged file have arrived; they are hidden, and the next ${commandName('sync')} tries again to erase them: ${result.message}`;
   return [failure];

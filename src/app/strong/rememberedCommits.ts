@@ -43,15 +43,17 @@ export interface RememberedCommit {
   readonly edits: readonly string[];
 }
 
-interface Conditions {
+export interface CommitConditions {
+  /** The values of `--expect`. */
   readonly expect: readonly string[];
-  readonly token: number | undefined;
   readonly changedPath?: string | undefined;
+  /** The token of a claim that must be in force. */
+  readonly token: number | undefined;
 }
 
 export interface RepeatedCommit {
   readonly options: CommitOptions;
-  readonly conditions: Conditions;
+  readonly conditions: CommitConditions;
   readonly files: readonly string[];
   readonly command: UserText;
 }
@@ -60,7 +62,7 @@ export interface RepeatedCommit {
 export async function rememberingLoss(
   repository: Repository,
   options: CommitOptions,
-  conditions: Conditions,
+  conditions: CommitConditions,
   commit: () => Promise<CommitOutcome>,
 ): Promise<CommitOutcome> {
   const commitNow = followingMoves(repository.replica, options);
@@ -78,7 +80,7 @@ export async function rememberingLoss(
 async function remember(
   repository: Repository,
   { message, under }: CommitOptions,
-  { expect, token }: Conditions,
+  { expect, token }: CommitConditions,
 ): Promise<void> {
   const { own } = repository;
   const [disputes, state] = [await listDisputes(own, under), await own.treeState()];
@@ -191,7 +193,7 @@ export async function withWaitingCommit(
 export async function commitsToRepeat(
   repository: Repository,
   lost: readonly RememberedCommit[],
-  choice: Record<'decided' | 'left', readonly NamedFile[]> & Pick<Conditions, 'token'>,
+  choice: Record<'decided' | 'left', readonly NamedFile[]> & Pick<CommitConditions, 'token'>,
 ): Promise<readonly RepeatedCommit[]> {
   const { own, replica } = repository;
   const [state, edited] = [await own.treeState(), await editedPaths(repository)];

@@ -58,7 +58,7 @@ import { newNonce } from '../group/requests/requests.js';
 import { requireOwnClaimedNode } from '../claims/claims.js';
 import { guardWrites, retryLostRaces, sendWrites, type GuardedWrites } from './sendWrites.js';
 import { refersToChunks } from '../group/requests/basisHere.js';
-import { rememberingLoss } from './rememberedCommits.js';
+import { rememberingLoss, type CommitConditions } from './rememberedCommits.js';
 import { refuseRenamed, withMovesFirst } from './renamedFiles.js';
 import { commitAgainHint, followingMoves, refuseDisputes } from './lostRaces.js';
 import { settleOldBuffers, overruledByForce } from './oldBuffers.js';
@@ -68,12 +68,7 @@ import { forgetReplacedVersions, replacedBasesOfAnyAge } from '../../tree/text/s
 import { mergeForStrongCommit } from '../../tree/conflicts/decideDisputes.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 
-export interface StrongCommitOptions {
-  /** The values of `--expect`. */
-  readonly expect: readonly string[];
-  readonly changedPath?: string | undefined;
-  /** The token of a claim that must be in force. */
-  readonly token: number | undefined;
+export interface StrongCommitOptions extends CommitConditions {
   readonly timeoutMs: number;
   /** For a caller that must recognise its request in the ledger. Default: a random one. */
   readonly nonce?: Uint8Array | undefined;

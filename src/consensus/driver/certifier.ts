@@ -10,13 +10,13 @@ import {
   STRONG_RECORDS_BATCH_BYTES,
 } from '../limits.js';
 import type { Index } from '../raft/types.js';
-import type { SettledEntry } from '../ledger/ledgerIndex.js';
+import { settledOf, type SettledEntry } from '../ledger/ledgerIndex.js';
 import { entryEndsRights } from '../ledger/recordBases.js';
 import type { CertifiedRun } from '../ledger/stagedAppend.js';
 import { rosterRecordsIn } from '../strong/rosterRequest.js';
 import type { Certificate, Effect, Member, Vote } from '../strong/types.js';
 import type { MemberOptions } from './options.js';
-import type { EvaluatedEntry, Overlay } from './overlay.js';
+import type { Overlay } from './overlay.js';
 import type { PendingReads } from './reads.js';
 import type { VoteSigner } from './voteSigner.js';
 import type { OutcomeWaiters } from './waiters.js';
@@ -71,7 +71,7 @@ export class Certifier {
 
   constructor(private readonly options: CertifierOptions) {
     this.writer = new DelayedWriter(options, (runs) =>
-      this.written(runs.flatMap(({ evaluated }) => evaluated.map(settledOf))),
+      this.written(runs.flatMap(({ evaluated }) => settledIn(evaluated))),
     );
   }
 
@@ -153,7 +153,7 @@ export class Certifier {
 
   private settle(certificate: Certificate): void {
     const evaluated = this.options.overlay.settle(certificate.index);
-    this.answerWaiters(evaluated.map(settledOf));
+    this.answerWaiters(settledIn(evaluated));
     this.writer.add({ evaluated, certificate });
     // Write a configuration change to disk now: the members that it removes may stop at once, and
     // nobody could then fetch its certificate from them.
@@ -265,19 +265,8 @@ export class Certifier {
   }
 }
 
-function settledOf({
-  entry,
-  evaluation,
-}: Pick<EvaluatedEntry, 'entry' | 'evaluation'>): SettledEntry {
-  const { asked, outcome, state } = evaluation;
-  return {
-    index: entry.index,
-    timeMs: state.timeMs,
-    request: asked?.request ?? null,
-    author: asked?.author ?? null,
-    hlc: asked?.hlc ?? null,
-    outcome,
-  };
+function settledIn(evaluated: CertifiedRun['evaluated']): readonly SettledEntry[] {
+  return evaluated.map(({ evaluation }) => settledOf(evaluation));
 }
 
 /**

@@ -76,7 +76,9 @@ export class VoteSigner {
    * are durable.
    */
   votes(entries: readonly RaftEntry[], term: Term, committed: Index): readonly Vote[] {
-    for (const { index } of entries.filter(isEnd(entries))) this.ends.add(index);
+    // The entries to vote at are the last one and each configuration change.
+    for (const entry of entries)
+      if (entry === entries.at(-1) || entry.type === 'confChange') this.ends.add(entry.index);
     const ballots: Ballot[] = [];
     for (const end of [...this.ends].sort((a, b) => a - b)) {
       if (this.isEarly(end, committed)) continue;
@@ -178,10 +180,4 @@ function disagreement(index: Index): WnError {
       details: { index },
     },
   );
-}
-
-/** Returns a filter for the entries to vote at: the last one and each configuration change. */
-function isEnd(entries: readonly RaftEntry[]): (entry: RaftEntry) => boolean {
-  const last = entries.at(-1);
-  return (entry) => entry === last || entry.type === 'confChange';
 }

@@ -55,6 +55,11 @@ export interface SettledEntry {
   readonly outcome: EntryOutcome;
 }
 
+export function settledOf({ state, outcome, asked }: Evaluation): SettledEntry {
+  const { request = null, author = null, hlc = null } = asked ?? {};
+  return { index: state.index, timeMs: state.timeMs, request, author, hlc, outcome };
+}
+
 /** The ledger's last certificate, and the offset after its record. */
 export interface LedgerHead {
   readonly certificate: Certificate | null;
@@ -142,13 +147,8 @@ export class LedgerIndex {
    * versions.
    */
   private async fits({ index, tree }: StrongState): Promise<boolean> {
-    for (const [path, file] of [
-      [PLACES, this.places],
-      [HASHES, this.hashes],
-      [OUTCOMES, this.outcomes],
-    ] as const) {
-      if (((await this.storage.size(path)) ?? 0) < file.size) return false;
-    }
+    for (const { path, size } of [this.places, this.hashes, this.outcomes])
+      if (((await this.storage.size(path)) ?? 0) < size) return false;
     const { peaks } = frontierOf(index, this.readHash);
     return peaks.every((peak, at) => equalBytes(peak, tree.peaks[at] ?? peak.subarray(1)));
   }
@@ -174,7 +174,8 @@ export class LedgerIndex {
   }
 
   /** Adds an entry; `at` is its record's offset in the log. */
-  append({ state, outcome, leaf, hashes, asked }: Evaluation, at: number): void {
+  append(evaluation: Evaluation, at: number): void {
+    const { state, leaf, hashes, asked } = evaluation;
     assert(
       state.index === this.count + 1,
       () => `entry ${state.index} doesn’t follow the ${this.count} indexed entries`,
@@ -186,17 +187,9 @@ export class LedgerIndex {
     if (asked !== null) place.set(idHead(asked.request), 16 + HASH_BYTES);
     this.places.append(place);
     this.hashes.append(concat(hashes));
-    const { index, timeMs } = state;
-    const { request = null, author = null, hlc = null, basis } = asked ?? {};
-    this.recent.push({ index, timeMs, request, author, hlc, outcome, leaf, basis });
-    const value = OUTCOME.encode({
-      timeMs,
-      request,
-      author,
-      hlc,
-      outcomeHash: leaf.outcome,
-      outcome,
-    });
+    const settled = settledOf(evaluation);
+    this.recent.push({ ...settled, leaf, basis: asked?.basis });
+    const value = OUTCOME.encode({ ...settled, outcomeHash: leaf.outcome });
     this.outcomes.append(encodeRecord(encodeCanonical(value)));
   }
 

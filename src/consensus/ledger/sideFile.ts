@@ -13,7 +13,7 @@ export class BufferedIndexFile {
   /** `written` is the valid length of the file; anything after it is cut off. */
   constructor(
     private readonly storage: Storage,
-    private readonly path: Path,
+    readonly path: Path,
     private written: number,
     private readonly damageError: (path: Path) => WnError,
   ) {}

@@ -27,7 +27,7 @@ import { provesRight, type DeviceProof } from '../strong/deviceProof.js';
 import { firstConfiguration, founderOf, groupFromGenesis, groupId } from '../strong/group.js';
 import { decodeMoveOrNull, isAuthorizedMove } from '../strong/move.js';
 import { isIncluded, leafHash } from '../strong/merkle.js';
-import { outcomeHash } from '../strong/outcome.js';
+import { outcomeHash, effectsOf } from '../strong/outcome.js';
 import { decodeRecovery, isAuthorizedRecovery, recoverySignerOf } from '../strong/recovery.js';
 import { nullIfInvalid } from '../strong/request.js';
 import type {
@@ -140,8 +140,7 @@ function devicesIn(configuration: Configuration): readonly (readonly [MemberId, 
 
 /** Returns the configuration that an outcome created, or null. */
 export function configurationCreatedBy(outcome: EntryOutcome): Configuration | null {
-  if (outcome.outcome !== 'accepted') return null;
-  const effect = outcome.effects.find((one) => one.effect === 'configured');
+  const effect = effectsOf(outcome).find((one) => one.effect === 'configured');
   return effect?.configuration ?? null;
 }
 
