@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { Machine, workspaceOfTwo, type Json } from './machine.js';
 
 const SCHEMA = `types:
@@ -379,5 +380,48 @@ describe('wn conflicts', function () {
     assert.deepEqual([rest.items.length, rest.next], [1, null]);
     assert.equal((await desk.ok('conflicts', 't1.md')).total, 1);
     assert.equal((await desk.ok('conflicts', '--field', 'tag')).total, 1);
+  });
+
+  /** Also checks that pages of one conflict give the same conflicts as the whole list. */
+  async function pagedOneByOne(machine: Machine): Promise<readonly Json[]> {
+    const { items } = await machine.ok('conflicts');
+    const paged: Json[] = [];
+    for (let after: string[] | null = []; after !== null && paged.length <= items.length;) {
+      const page: Json = await machine.ok('conflicts', '--limit', '1', ...after);
+      paged.push(...page.items);
+      after = page.next === null ? null : ['--after', page.next];
+    }
+    const sorted = (all: readonly Json[]) => all.map((each) => JSON.stringify(each)).sort();
+    assert.deepEqual(sorted(paged), sorted(items));
+    return items;
+  }
+
+  it('of a lost race come in pages, whatever the order of its fields', async () => {
+    const task = (status: string, area: string) =>
+      `---\nstatus: ${status}\narea: ${area}\n---\nBody\n`;
+    const ticket = join(desk.root, 'strong-ticket');
+    await desk.ok('invite', '--act', 'write,strong', '--via', desk.folder, '--out', ticket);
+    const loser = new Machine(desk.root, 'loser');
+    await loser.ok('join', ticket, loser.folder);
+    desk.write('t1.md', task('doing', 'web'));
+    await desk.ok('commit', '--strong', 't1.md');
+    loser.write('t1.md', task('done', 'api'));
+    assert.equal((await loser.run('commit', '--strong', 't1.md')).failure?.code, 'conflict');
+    const fields = (await pagedOneByOne(loser)).map(({ field }) => field);
+    assert.deepEqual(fields, ['status', 'area']);
+  });
+
+  it('in one line come in pages', async () => {
+    const note = (day: string, room: string) =>
+      `We meet on ${day}. Everybody brings a laptop. The room is ${room}.\n`;
+    desk.write('n.md', note('Monday', 'blue'));
+    await desk.ok('commit');
+    await inStep();
+    desk.write('n.md', note('Tuesday', 'red'));
+    lap.write('n.md', note('Friday', 'green'));
+    for (const machine of [desk, lap]) await machine.ok('commit');
+    await inStep();
+    const lines = (await pagedOneByOne(desk)).map(({ place }) => place.line);
+    assert.deepEqual(lines, [1, 1]);
   });
 });

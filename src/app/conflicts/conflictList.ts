@@ -1,5 +1,5 @@
 /** The one list of conflicts: joins its four sources, and passes an answer to the right one. */
-import { nonEmpty } from '../../core/collections.js';
+import { nonEmpty, groupBy } from '../../core/collections.js';
 import { rethrowIfBug } from '../../core/errors.js';
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import { markShown } from '../../tree/conflicts/decideDisputes.js';
@@ -8,7 +8,13 @@ import { StrongDraft } from '../../tree/commit/strongDraft.js';
 import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
 import { commitResult } from '../results/committed.js';
 import { withMemberNames, type ConflictResult } from '../results/conflict.js';
-import { compareKeys, isSortKey, pageOf, type Page, type SortKey } from '../results/paging.js';
+import {
+  compareKeys,
+  sortedPage,
+  type Page,
+  type SortKey,
+  type PageOptions,
+} from '../results/paging.js';
 import type { StaleSaveResult } from '../results/staleSave.js';
 import { committerOf } from '../strong/commitLevel.js';
 import { addSavesToDraft } from '../strong/savedEdits.js';
@@ -35,26 +41,36 @@ export interface ConflictPage extends Page<ConflictResult> {
 /** The disputes on the page count as shown from now on. */
 export async function pageOfConflicts(
   request: ConflictRequest,
-  paging: Parameters<typeof pageOf>[4],
+  paging: PageOptions,
   namesMembers: boolean,
 ): Promise<ConflictPage> {
   const { own, replica } = request.repository;
   const races = await LOST_RACES.list(request);
   const open = [...(await SHARED_CONFLICTS.list(request)), ...races];
-  // Paging needs one order across both sources.
+  // Paging needs one order across both sources. Within a file, a page keeps their own order.
   open.sort((a, b) => compareKeys([a.result.path], [b.result.path]));
-  const found = pageOf(open, keyOf, compareKeys, isSortKey, paging);
+  const keys = uniqueKeys(open);
+  const found = sortedPage(open, (each) => keys.get(each)!, paging);
   const onPage = new Set(found.items);
   const disputes = races.filter((each) => onPage.has(each)).map(({ dispute }) => dispute);
   // A copy that can't be written just now can still list its disputes.
   await markShown(own, disputes).catch(rethrowIfBug);
   const shown = ({ result }: SourceConflict<ConflictResult>): ConflictResult =>
     namesMembers ? withMemberNames(replica, result) : result;
-  const page = { ...found, items: found.items.map(shown) };
+  const page = { ...found, items: open.filter((each) => onPage.has(each)).map(shown) };
   if (page.next !== null) return page;
   const typedOver = (await TYPED_OVER.list(request)).map(shown);
   const staleSaves = (await STALE_SAVES.list(request)).map(({ save }) => save);
   return { ...page, ...nonEmpty({ typedOver, staleSaves }) };
+}
+
+/** A cursor would skip the second of two conflicts in one line, so repeated keys get a number. */
+function uniqueKeys(all: readonly SourceConflict<ConflictResult>[]): ReadonlyMap<unknown, SortKey> {
+  const keys = new Map<unknown, SortKey>();
+  for (const alike of groupBy(all, (each) => JSON.stringify(keyOf(each))).values())
+    for (const [at, each] of alike.entries())
+      keys.set(each, at === 0 ? keyOf(each) : [...keyOf(each), String(at).padStart(10, '0')]);
+  return keys;
 }
 
 function keyOf({ result }: SourceConflict<ConflictResult>): SortKey {
