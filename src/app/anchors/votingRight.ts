@@ -12,6 +12,7 @@ import { managesRole } from '../../caps/enrolment.js';
 import { newKey, type RosterChange } from '../../caps/roster/changes.js';
 import { ANCHOR_RIGHTS } from '../../caps/roster/terms.js';
 import type { EntitledSigner } from '../../consensus/strong/deviceProof.js';
+import type { Member } from '../../consensus/strong/types.js';
 import { WnError } from '../../core/errors.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import type { DeviceId } from '../../core/model/ids.js';

@@ -6,6 +6,7 @@ import { markShown } from '../../tree/conflicts/decideDisputes.js';
 import { LostSaveError } from '../../tree/commit/lostRace.js';
 import { StrongDraft } from '../../tree/commit/strongDraft.js';
 import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
+import { newNonce } from '../group/requests/requests.js';
 import { commitResult } from '../results/committed.js';
 import { withMemberNames, type ConflictResult } from '../results/conflict.js';
 import {
@@ -29,7 +30,6 @@ import { parseAnswer, placeOfValue } from './parseAnswer.js';
 import { LOST_RACES } from './raceSource.js';
 import { STALE_SAVES, TYPED_OVER } from './saveSources.js';
 import { SHARED_CONFLICTS } from './sharedSource.js';
-import { newNonce } from '../group/requests/requests.js';
 
 export interface ConflictPage extends Page<ConflictResult> {
   /** Conflicts that an automatic commit has closed. Only on the last page, and absent if empty. */
