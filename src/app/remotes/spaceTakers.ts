@@ -6,10 +6,15 @@ import { posix } from 'node:path';
 import { getOrInsert, groupBy } from '../../core/collections.js';
 import { LARGE_FILE_BYTES } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { blobWritesInOps, chunkHashesOfBlobs, type BlobRef } from '../../repo/blobs/api.js';
+import {
+  blobWritesInOps,
+  chunkHashesOfBlobs,
+  type BlobRef,
+  type BlobWrite,
+} from '../../repo/blobs/api.js';
 import { commitsBeyond, frontierNow, includes, type Frontier } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { allBlobWrites } from '../../repo/upkeep/api.js';
+import { strongBlobWrites } from '../../repo/upkeep/api.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { parentPath } from '../../tree/paths/names.js';
 
@@ -112,10 +117,8 @@ export async function measureFiles(
   what: Refused = { hashes: [] },
 ): Promise<FileSpace[]> {
   const { blobs, view } = replica;
-  const versions = new Map<NodeId, Map<string, BlobRef>>();
-  for await (const { node, ref } of allBlobWrites(replica))
-    getOrInsert(versions, node, () => new Map()).set(ref.hash, ref);
-  const { texts, unsentBlobs } = readCommits(replica, 'beyond' in what ? what.beyond : null);
+  const sent = 'beyond' in what ? what.beyond : null;
+  const { versions, texts, unsentBlobs } = await readHistory(replica, sent);
   const declined = new Set('hashes' in what ? what.hashes : []);
   // Without the list of a version's chunks, this copy can't tell, and the remote lacks it anyway.
   const isRefused = (ref: BlobRef): boolean =>
@@ -147,14 +150,21 @@ export async function measureFiles(
   return [...files.values()];
 }
 
-/** The length of all text that was written to each file, and the contents of unsent commits. */
-function readCommits({ history, fold }: Replica, sent: Frontier | null) {
+/** Each file's versions and the length of all text written to it, and the contents of unsent commits. */
+async function readHistory(replica: Replica, sent: Frontier | null) {
+  const { history, fold } = replica;
+  const versions = new Map<NodeId, Map<string, BlobRef>>();
+  const addVersion = ({ node, ref }: BlobWrite): void =>
+    void getOrInsert(versions, node, () => new Map()).set(ref.hash, ref);
   const texts = new Map<NodeId, { bytes: number; unsent: number }>();
   const unsentBlobs = new Set<string>();
   for (const at of commitsBeyond(history, frontierNow(history), new Map())) {
     const groups = fold.groups.of(history.commitOnce(at));
     const isUnsent = sent !== null && !includes(sent, at);
-    if (isUnsent) for (const { ref } of blobWritesInOps(groups)) unsentBlobs.add(ref.hash);
+    for (const write of blobWritesInOps(groups)) {
+      addVersion(write);
+      if (isUnsent) unsentBlobs.add(write.ref.hash);
+    }
     for (const op of groups.flatMap((group) => group?.ops ?? [])) {
       if (op.op !== 'text') continue;
       const bytes = op.runs.reduce((sum, [, text]) => sum + String(text).length, 0);
@@ -163,5 +173,6 @@ function readCommits({ history, fold }: Replica, sent: Frontier | null) {
       if (isUnsent) text.unsent += bytes;
     }
   }
-  return { texts, unsentBlobs };
+  (await strongBlobWrites(replica)).forEach(addVersion);
+  return { versions, texts, unsentBlobs };
 }

@@ -23,6 +23,7 @@ export {
   missingOldVersions,
   oldVersionsNotHere,
   omittedContents,
+  strongBlobWrites,
 } from './largeFiles.js';
 export { longMessageAdvice, refuseLongMessages, shortenLongMessages } from '../longMessages.js';
 export { PurgeFilter } from './purgeFilter.js';

@@ -92,19 +92,23 @@ async function strongChangesOf(replica: ReplicaState): Promise<readonly StrongCh
   return index < strong.index ? [...strong.history.changes()] : changes;
 }
 
+type TimedBlobWrite = BlobWrite & { readonly timeMs: number };
+
 /** Every blob of the folded commits, even void ones, and of the strong log. Reads the whole history. */
-export async function* allBlobWrites(
-  replica: ReplicaState,
-): AsyncGenerator<BlobWrite & { readonly timeMs: number }> {
+export async function* allBlobWrites(replica: ReplicaState): AsyncGenerator<TimedBlobWrite> {
   const { history, fold } = replica;
   for (const at of commitsBeyond(history, frontierNow(history), new Map())) {
     const commit = history.commit(at);
     const timeMs = hlcMs(commit.header.hlc);
     for (const write of blobWritesInOps(fold.groups.of(commit))) yield { ...write, timeMs };
   }
-  for (const change of await strongChangesOf(replica)) {
-    for (const write of blobWritesInStrongChange(change)) yield { ...write, timeMs: change.timeMs };
-  }
+  yield* await strongBlobWrites(replica);
+}
+
+export async function strongBlobWrites(replica: ReplicaState): Promise<readonly TimedBlobWrite[]> {
+  return (await strongChangesOf(replica)).flatMap((change) =>
+    Array.from(blobWritesInStrongChange(change), (write) => ({ ...write, timeMs: change.timeMs })),
+  );
 }
 
 /**
