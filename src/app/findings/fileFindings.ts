@@ -4,6 +4,7 @@ import { unfinished } from '../../core/hints/commandName.js';
 import { INNER_REPOSITORY, repositoryFinder } from '../../core/innerRepository.js';
 import { named, say, type UserText } from '../../core/phrase.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { nonEmpty } from '../../core/collections.js';
 import { chunkPlanOf } from '../../repo/upkeep/api.js';
 import { choicesAt, type DisputedFiles } from '../../tree/conflicts/disputeHints.js';
 import { strongChangesAmong } from '../../tree/conflicts/strongChanges.js';
@@ -85,9 +86,7 @@ export async function readFilesStatus(
     ...tree,
     waiting,
     incomplete: waiting.filter((path) => lacksChunks(shown ?? replica, path)),
-    ...(inUse.length > 0 && { inUse }),
-    ...(blocked.length > 0 && { blocked }),
-    ...(disputed.length > 0 && { disputed }),
+    ...nonEmpty({ inUse, blocked, disputed }),
     ...(heldBack !== null && { heldBack }),
     ...(needStrong.length > 0 && { needStrong }),
     ...(disputes > 0 && { uncommittedConflicts: disputes }),

@@ -29,6 +29,7 @@ import { withRoomAsCause } from './roomFindings.js';
 import { staleSaveFindings } from './staleSaveFindings.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
+import { nonEmpty } from '../../core/collections.js';
 import { isServer } from '../delivery/ownReport.js';
 
 /** All that is known of a copy without a scan of its folder. Empty lists of `Elsewhere` are absent. */
@@ -76,9 +77,7 @@ export async function readStoredStatus(repository: Repository): Promise<StoredSt
     ...(await readHistoryStatus(replica)),
     conflicts: countConflicts(replica),
     remotes: await remoteStatuses(replica),
-    ...(elsewhere.length > 0 && { elsewhere }),
-    ...(failedServers.length > 0 && { failedServers }),
-    ...(silentServers.length > 0 && { silentServers }),
+    ...nonEmpty({ elsewhere, failedServers, silentServers }),
     ...(await backgroundStatus(repository)),
   };
 }

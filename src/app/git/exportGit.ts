@@ -1,6 +1,6 @@
 /** Writes a workspace's files with their history to a new Git repository. */
 import { chmodSync } from 'node:fs';
-import { nonEmpty } from '../../core/collections.js';
+import { nonEmpty, slicesOf } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -217,8 +217,7 @@ function signatureOf(name: string, time: Hlc): string {
  */
 function squash(steps: readonly ExportStep[], size: number): readonly ExportStep[] {
   if (size <= 1) return steps;
-  return Array.from({ length: Math.ceil(steps.length / size) }, (_, index) => {
-    const group = steps.slice(index * size, (index + 1) * size);
+  return slicesOf(steps, size).map((group) => {
     const messages = group.map(({ message }) => message).filter((message) => message !== '');
     return { ...group.at(-1)!, message: messages.join('\n\n') };
   });

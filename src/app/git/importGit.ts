@@ -1,7 +1,7 @@
 /** Creates a workspace from a Git repository's files and their history. */
 import { lutimesSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { nullOn, WnError } from '../../core/errors.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { COMMIT_MESSAGE_BYTES_MAX } from '../../core/limits.js';
 import { printText, say, type UserText } from '../../core/phrase.js';
@@ -124,12 +124,8 @@ function defaultFolder(cwd: string, from: string): string {
 
 /** Reads with the program `git`, which knows all kinds of repositories, or else with a library. */
 async function openSource(folder: string, env: Context['env']): Promise<GitRepositoryReader> {
-  try {
-    return await openRepositoryReaderViaGit(folder, env);
-  } catch (error) {
-    if (rethrowIfBug(error).code !== 'not_found') throw error;
-  }
-  return openWithIsomorphicGit(folder);
+  const reader = await openRepositoryReaderViaGit(folder, env).catch(nullOn('not_found'));
+  return reader ?? openWithIsomorphicGit(folder);
 }
 
 interface Snapshot {

@@ -13,6 +13,7 @@ import type { Replica } from '../../repo/replica.js';
 import { frontierOfLogHeads } from '../../repo/runs.js';
 import { changesIn, stretchesOf, type DiffWithVersions } from '../../tree/versions/commitDiffs.js';
 import { Versions } from '../../tree/versions/versions.js';
+import { byPath } from '../../tree/paths/names.js';
 import type { UserText } from '../../core/phrase.js';
 import { readFilesStatus } from '../findings/fileFindings.js';
 import { changesOf, countChangedLines, type ChangedLineCounts } from './changes.js';
@@ -251,9 +252,7 @@ function changesByAuthor(
     })();
     // Without diffs, the texts of an import needn't all be in memory.
     const changes = diffForm && [...diffs];
-    const files = countChangedLines(changes ?? diffs).toSorted((a, b) =>
-      a.path < b.path ? -1 : 1,
-    );
+    const files = countChangedLines(changes ?? diffs).toSorted(byPath);
     return {
       ...deviceAndMember(replica, device),
       files,

@@ -4,7 +4,7 @@
  */
 import { orNull, WnError } from '../../core/errors.js';
 import { commandName } from '../../core/hints/commandName.js';
-import { stampTime, type Stamp } from '../../core/model/hlc.js';
+import { stampTime } from '../../core/model/hlc.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { printText, say, type UserText } from '../../core/phrase.js';
 import { invocationOf } from '../workspace/invocation.js';
@@ -28,6 +28,7 @@ import { commitOfRevision, type Revision } from '../results/revision.js';
 import { strongCommitSummary } from '../results/strongCommit.js';
 import {
   frontierBeforeStamp,
+  stampOfListed,
   type TimelineCommit,
   type TimelineOptions,
 } from '../results/timeline.js';
@@ -282,11 +283,11 @@ async function concurrentWorkWarning(
   const { history } = replica;
   const named = commitOfRevision(revision);
   if (named === null) return null;
-  const at = stampOf(replica, named);
+  const at = stampOfListed(history, named);
   const frontier = frontierBeforeStamp(history, frontierNow(history), at);
   const until = { frontier, time: stampTime(at), strong: null };
   const below = (await droppedCommits(replica, revision, restored, until))
-    .filter((commit) => stampOf(replica, commit) < at)
+    .filter((commit) => stampOfListed(history, commit) < at)
     .map((commit) => labelText(commitLabel(replica, commit)));
   if (below.length === 0) return null;
   const { id, author } = commitLabel(replica, named);
@@ -309,10 +310,8 @@ async function droppedCommits(
     if (paths.some((path) => path === '' || view.entry(path)?.type === 'folder'))
       commits = [...at((path) => matchesPathFilter(path, paths) && view.entry(path) !== null)];
   }
-  const byStamp = new Map(commits.map((commit) => [stampOf(replica, commit), commit]));
+  const byStamp = new Map(
+    commits.map((commit) => [stampOfListed(replica.history, commit), commit]),
+  );
   return [...byStamp].sort(([a], [b]) => (a > b ? -1 : 1)).map(([, commit]) => commit);
-}
-
-function stampOf({ history }: Replica, commit: TimelineCommit): Stamp {
-  return 'at' in commit ? commit.at : history.stampOf(commit);
 }

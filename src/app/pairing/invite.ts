@@ -16,6 +16,7 @@ import type { DeviceId } from '../../core/model/ids.js';
 import { waitAtMost } from '../../core/retry.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
+import { whenAborted } from '../../core/listeners.js';
 import { Multiplexer } from '../../node/net/multiplexer.js';
 import type { PairingChannel } from '../../sync/pairing/channel.js';
 import { checkPairingProof, signPairing } from '../../sync/pairing/handshake.js';
@@ -109,8 +110,7 @@ export async function startPairing(
     },
   });
   const cancel = (): void => invitation.cancel(interruptedError());
-  interruption.signal.addEventListener('abort', cancel);
-  if (interruption.signal.aborted) cancel();
+  const stopWatching = whenAborted(interruption.signal, cancel);
   const host: MeetingHost = {
     place: meetingPlaceOf(words),
     seed,
@@ -130,7 +130,7 @@ export async function startPairing(
   });
   const settled = Promise.allSettled(opening);
   const joined = invitation.outcome.finally(async () => {
-    interruption.signal.removeEventListener('abort', cancel);
+    stopWatching();
     await Promise.allSettled(opening.map(async (close) => (await close)()));
   });
   // The caller can't wait for `joined` before this function returns.
@@ -255,10 +255,7 @@ function noWayError(failures: readonly string[], { ways, member }: PairingOption
     ? say`${NO_INTERNET_HINT}; or name a relay with ${wn('pair', { relay: 'ADDRESS' })}`
     : say`check the network, name a relay with ${wn('pair', { relay: 'ADDRESS' })}`;
   const why = failures.length === 0 ? '' : ` (${failures.join('; ')})`;
-  const byFile =
-    member === null
-      ? say`an invitation with ${wn('member invite')}`
-      : say`an invitation with ${wn('member invite', [member])}`;
+  const byFile = say`an invitation with ${wn('member invite', member === null ? [] : [member])}`;
   return new WnError('unreachable', `no other device can reach this one${why}`, {
     safe: 'nothing was changed',
     hint: say`${next}, or make ${byFile}`,

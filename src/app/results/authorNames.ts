@@ -1,5 +1,5 @@
 /** Resolves the NAME of `--author`, so that it means the same in `wn log`, `wn undo` and `wn audit`. */
-import { orNull, WnError } from '../../core/errors.js';
+import { orNull, tryOr, WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import { say } from '../../core/phrase.js';
@@ -16,12 +16,8 @@ const NAMES_IN_HINT_MAX = 20;
 export function devicesMatchingAuthor(replica: Replica, name: string): ReadonlySet<DeviceId> {
   const exact = orNull(() => devicesOfAuthor(replica, name));
   if (exact !== null) return exact;
-  let pattern: RegExp;
-  try {
-    pattern = new RegExp(name.replaceAll('\\|', '|'), 'i');
-  } catch {
-    return devicesOfAuthor(replica, name);
-  }
+  const pattern = tryOr(null, () => new RegExp(name.replaceAll('\\|', '|'), 'i'));
+  if (pattern === null) return devicesOfAuthor(replica, name);
   const matching = writers(replica).filter((device) =>
     [replica.authority.deviceOf(device).name, memberBehind(replica, device)?.name].some(
       (each) => each != null && pattern.test(each),

@@ -11,6 +11,7 @@ import { messageOf } from './commit.js';
 import {
   frontierBeforeStamp,
   openTimeline,
+  stampOfListed,
   type TimelineCommit,
   type TimelineOptions,
 } from './timeline.js';
@@ -93,7 +94,7 @@ export function listedCommitBack(
       if ('at' in commit) index = Math.min(index, commit.index - 1);
       continue;
     }
-    const at = 'at' in commit ? commit.at : replica.history.stampOf(commit);
+    const at = stampOfListed(replica.history, commit);
     const frontier = new Map(frontierBeforeStamp(replica.history, until.frontier, at));
     if (!('at' in commit)) frontier.set(commit.log, commit.seq);
     // The list is sorted by time, so a slow clock can put a commit below an entry that it needs.

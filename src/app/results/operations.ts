@@ -1,7 +1,7 @@
 /** Shows a commit's operations, for `--json` and for people. */
 import type { Canonical } from '../../core/encoding/canonical.js';
 import { stampedOps, type Commit } from '../../core/model/commit.js';
-import { WnError } from '../../core/errors.js';
+import { orNull } from '../../core/errors.js';
 import { showId, type LogId, type NodeId } from '../../core/model/ids.js';
 import { isModifiedTimesOp } from '../../core/model/modifiedTimes.js';
 import { isReplacementMark, ATTRIBUTE, type FieldPath, type Op } from '../../core/model/op.js';
@@ -92,12 +92,8 @@ function fieldFacts(op: Extract<Op, { op: 'field' }>, own: string): Record<strin
   const type = fieldTypeByNumber(op.type);
   const field = fieldName(op.path);
   if (type === undefined) return { field, type: op.type };
-  try {
-    return { field, type: type.name, ...argFacts(type.number, op.arg, own) };
-  } catch (error) {
-    if (error instanceof WnError) return { field, type: type.name, malformed: true };
-    throw error;
-  }
+  const facts = orNull(() => argFacts(type.number, op.arg, own)) ?? { malformed: true };
+  return { field, type: type.name, ...facts };
 }
 
 function argFacts(type: number, arg: Canonical, own: string): Record<string, unknown> {

@@ -22,6 +22,7 @@ import { strongIndexAt, type Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { FormerPaths } from '../../tree/history/formerPath.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { StrongCommit, StrongCommitRef } from '../../repo/strong/api.js';
 import { listedAutosaves, type FoldedCommit } from './autosaves.js';
 import { decodeCursor, encodeCursor, type Page } from './paging.js';
@@ -90,7 +91,13 @@ interface Candidate {
  */
 export function timeline(replica: Replica, options: TimelineOptions): Page<TimelineCommit> {
   const { commits, total } = openTimeline(replica, options);
-  return { ...takePage(replica.history, commits, options.limit), total };
+  const items: TimelineCommit[] = [];
+  for (const commit of commits) {
+    if (options.limit > 0 && items.length === options.limit)
+      return { items, next: cursorAfter(replica.history, items.at(-1)!), total };
+    items.push(commit);
+  }
+  return { items, next: null, total };
 }
 
 export interface Timeline {
@@ -281,22 +288,12 @@ function isEarlierPart(history: History, now: Frontier, ref: CommitRef): boolean
   return ref.seq < (now.get(ref.log) ?? -1) && history.record(ref)?.part === true;
 }
 
-type Items = Omit<Page<TimelineCommit>, 'total'>;
-
-function takePage(history: History, commits: Iterable<TimelineCommit>, limit: number): Items {
-  const items: TimelineCommit[] = [];
-  for (const commit of commits) {
-    const last = items.at(-1);
-    if (limit > 0 && items.length === limit && last !== undefined) {
-      return { items, next: cursorAfter(history, last) };
-    }
-    items.push(commit);
-  }
-  return { items, next: null };
+export function cursorAfter(history: History, commit: TimelineCommit): string {
+  return encodeCursor(stampOfListed(history, commit));
 }
 
-export function cursorAfter(history: History, commit: TimelineCommit): string {
-  return encodeCursor('at' in commit ? commit.at : history.stampOf(commit));
+export function stampOfListed(history: History, commit: TimelineCommit): Stamp {
+  return 'at' in commit ? commit.at : history.stampOf(commit);
 }
 
 /** The part of a frontier that is older than a stamp. */
@@ -368,7 +365,7 @@ function nodesUnder(replica: Replica, path: string): readonly NodeId[] {
   if (path === '') return below([view.root]);
   if (entry !== null) return below(entry.united);
   const nodes = index.nodes();
-  const gone = nodes.filter((node) => isPathOrBelow(lastKnownPath(view, node), path));
+  const gone = nodes.filter((node) => matchesPathFilter(lastKnownPath(view, node), [path]));
   return gone.length > 0 ? gone : below(new FormerPaths(replica).at(path));
 }
 
@@ -383,8 +380,4 @@ function isBelow({ view }: Replica, node: NodeId, tops: ReadonlySet<NodeId>): bo
     passed.add(at);
   }
   return false;
-}
-
-function isPathOrBelow(path: string, top: string): boolean {
-  return path === top || path.startsWith(`${top}/`);
 }

@@ -11,7 +11,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { MemberDecision } from '../../repo/strong/api.js';
 import { keysChangedBy, memberChangesOf, type DecisionStep } from '../results/decisionSteps.js';
 import { strongCommitDetails } from '../results/strongCommit.js';
-import { authorOfLog } from '../results/authorship.js';
+import { authorOfLog, type DeviceAndMember } from '../results/authorship.js';
 import { memberNameOf } from '../results/memberNames.js';
 import { messageOf } from '../results/commit.js';
 import {
@@ -110,17 +110,8 @@ function devicesIn(decision: MemberDecision): readonly DeviceId[] {
 }
 
 function decisionEvent(replica: Replica, decided: MemberDecision): DecisionEvent {
-  const {
-    commit,
-    time,
-    device,
-    deviceName,
-    member,
-    msg,
-    decision = [],
-  } = strongCommitDetails(replica, decided);
-  const by = { by: device, byName: deviceName, ...(member !== undefined && { byMember: member }) };
-  return { what: 'decided', commit, time, ...by, msg, decision };
+  const { commit, time, msg, decision = [], ...author } = strongCommitDetails(replica, decided);
+  return { what: 'decided', commit, time, ...eventAuthor(author), msg, decision };
 }
 
 /** For each capability, the first commit that carries it. */
@@ -192,13 +183,15 @@ function voidCommitEvent(replica: Replica, ref: CommitRef): VoidOrHeldCommitEven
 
 export function auditEventBaseOf(replica: Replica, ref: CommitRef): AuditEventBase {
   const record = replica.history.record(ref);
-  const { device, deviceName, member } = authorOfLog(replica, ref.log);
+
   return {
     commit: showId(record?.id ?? ''),
     time: showTime(record?.hlc ?? 0n),
-    by: device,
-    byName: deviceName,
-    ...(member !== undefined && { byMember: member }),
+    ...eventAuthor(authorOfLog(replica, ref.log)),
     msg: messageOf(replica, ref),
   };
+}
+
+function eventAuthor({ device, deviceName, member }: DeviceAndMember) {
+  return { by: device, byName: deviceName, ...(member !== undefined && { byMember: member }) };
 }

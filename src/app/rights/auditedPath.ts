@@ -11,7 +11,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { View } from '../../repo/view.js';
 import { FormerPaths, placementsOf } from '../../tree/history/formerPath.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
-import { splitPath } from '../../tree/paths/names.js';
+import { foldersAbove } from '../../node/disk/paths.js';
 
 /** Both ends belong to the period. */
 export interface Period {
@@ -77,9 +77,7 @@ export async function findAuditedPath(
     });
   }
   if (existed(latest)) return answer('elsewhere', [latest], lastKnownPath(end, latest));
-  const above = splitPath(path)
-    .map((_, depth, names) => names.slice(0, depth).join('/'))
-    .reverse();
+  const above = ['', ...foldersAbove(path)].reverse();
   const folders = above
     .map((at) => nodesAt(at).filter((node) => view.typeOf(node) === 'folder'))
     .find((nodes) => nodes.length > 0);

@@ -1,6 +1,6 @@
 /** Turns the value of `--since` into the commits that a revocation leaves valid. */
 import type { SignedCap } from '../../caps/cap.js';
-import { nullOn, withHint, WnError, joinHints } from '../../core/errors.js';
+import { joinHints, nullOn, rethrowIfBug, withHint, WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { LogId } from '../../core/model/ids.js';
@@ -41,12 +41,10 @@ export async function prepareCutoff(
 }
 
 /** A stolen device must not stay in while its owner looks for the right revision. */
-function refuseCutoff(error: unknown): never {
-  if (!(error instanceof WnError)) throw error;
-  throw withHint(
-    error,
-    joinHints(WITHOUT_SINCE_HINT, say`for --since, ${error.wording.hint ?? say`see ${wn('log')}`}`),
-  );
+function refuseCutoff(thrown: unknown): never {
+  const error = rethrowIfBug(thrown);
+  const hint = error.wording.hint ?? say`see ${wn('log')}`;
+  throw withHint(error, joinHints(WITHOUT_SINCE_HINT, say`for --since, ${hint}`));
 }
 
 function isTime({ commit, tag, isByPosition }: Revision): boolean {

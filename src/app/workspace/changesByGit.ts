@@ -13,6 +13,7 @@ import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { pathInside, relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import { readText } from '../../node/disk/readFile.js';
+import { foldersAbove } from '../../node/disk/paths.js';
 import { gitIndexTimesMs, gitOutputOrNull, isGitWriting } from '../../node/workDir/gitCheckout.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { SCHEMA_PATH } from '../../tree/fields/committedSchema.js';
@@ -56,17 +57,13 @@ export function withoutChangesByGit(
     ...removedTasks(checkout, deleted),
   ];
   // A task's folder has to stay with it.
-  const kept = new Set(left.flatMap(({ path }) => withFolders(path)));
+  const kept = new Set(left.flatMap(({ path }) => [...foldersAbove(path), path]));
   return {
     ...found,
     modified: found.modified.filter(({ path }) => !kept.has(path)),
     vanished: found.vanished.filter(({ path }) => !kept.has(path)),
     refused: [...found.refused, ...left, ...editsInGitsCopy(checkout)],
   };
-}
-
-function withFolders(path: string): readonly string[] {
-  return path.split('/').map((_, at, names) => names.slice(0, at + 1).join('/'));
 }
 
 function leftOut(path: string, what: string): SkippedPath {

@@ -6,6 +6,7 @@
 import { BackgroundTask } from '../../core/backgroundTask.js';
 import { isInUse } from '../../core/fileStat.js';
 import type { Clock } from '../../core/ports.js';
+import { nonEmpty } from '../../core/collections.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import type { MaterialiseResult } from '../../tree/write/materialise.js';
@@ -88,11 +89,7 @@ export class FileUpdater {
     const totals = { applied: this.applied, merged: [...this.merged], waiting, unwritten };
     this.applied = 0;
     this.merged.clear();
-    return {
-      ...totals,
-      ...(crossings.length > 0 && { crossings }),
-      ...(incomplete.length > 0 && { incomplete }),
-    };
+    return { ...totals, ...nonEmpty({ crossings, incomplete }) };
   }
 
   /** Finishes the scheduled update, and ignores `schedule` from then on. */

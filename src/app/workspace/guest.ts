@@ -105,10 +105,9 @@ export async function openGuest(
 ): Promise<Repository> {
   const ports = createDiskPorts(context, location, () => deviceHomeFolder(context.env));
   const storage = guestStorage(ports.storage, id);
-  const { placeMark, isOthers } = ports;
-  const own = { ...ports, storage, placeMark, ...(isOthers !== undefined && { isOthers }) };
   // The copy of the index depends on the host's settings, so only the host makes it.
-  const replica = await openReplica({ ...own, indexFiles: undefined }, context.lockTimeoutMs);
+  const own = { ...ports, storage, indexFiles: undefined };
+  const replica = await openReplica(own, context.lockTimeoutMs);
   const key = await deviceKeyIn(context, keyFolder(location, id));
   const signer = (): ReturnType<Repository['signer']> => Promise.resolve(signerFromSeed(key.seed));
   const dir = openWorkDir(location.root, { savedRoot: location.data });

@@ -8,7 +8,7 @@ import { genesisOf } from '../../consensus/strong/group.js';
 import { isWorknodeEffect } from '../../consensus/strong/outcome.js';
 import { rosterRecordsIn } from '../../consensus/strong/rosterRequest.js';
 import { toHex } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { nullIfThrows, WnError } from '../../core/errors.js';
 import { mappedStorage } from '../../core/mappedStorage.js';
 import type { Commit } from '../../core/model/commit.js';
 import { hlcFromMs } from '../../core/model/hlc.js';
@@ -102,10 +102,5 @@ function changesOf(
 
 /** An entry whose record is damaged still has its outcome, and must not keep the index from being built. */
 function basisIfReadable(ledger: Ledger, index: number): Basis {
-  try {
-    return ledger.basisOf(index);
-  } catch (error) {
-    if (!isLedgerDamage(error)) throw error;
-    return new Map();
-  }
+  return nullIfThrows(isLedgerDamage, () => ledger.basisOf(index)) ?? new Map();
 }

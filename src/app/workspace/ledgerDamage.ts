@@ -14,7 +14,7 @@ import { LEDGER_CHECKPOINT_PATH } from '../../consensus/ledger/ledgerIndex.js';
 import { salvageRecords } from '../../consensus/ledger/salvage.js';
 import { isRefusedRecordsError } from '../../consensus/ledger/stagedAppend.js';
 import { utf8 } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { hasCode, hasReason, WnError } from '../../core/errors.js';
 import { hashHex } from '../../core/model/crypto.js';
 import { compareSuccessions } from '../../core/model/successions.js';
 import type { Storage } from '../../core/ports.js';
@@ -65,11 +65,9 @@ export function checkLacksNoEntries(replica: Replica, ledger: Ledger): void {
 
 /** True for an error that a sync with a healthy copy ends. */
 export function isLostDecisionsError(error: unknown): boolean {
-  if (!(error instanceof WnError)) return false;
-  const { file, reason } = error.details;
-  const isInLedger =
-    error.code === 'damage' && typeof file === 'string' && file.startsWith('strong/');
-  return isInLedger || reason === LEDGER_DAMAGE_DETAILS.reason;
+  const file = hasCode(error, 'damage') && error.details['file'];
+  const isInLedger = typeof file === 'string' && file.startsWith('strong/');
+  return isInLedger || hasReason(error, LEDGER_DAMAGE_DETAILS.reason);
 }
 
 /** What the ledger is known to have lost. Null if nothing. */

@@ -26,7 +26,7 @@ import { decodeSignedRequest, parseSignedRequest } from '../../consensus/strong/
 import type { Receipt, Request, SignedRequest } from '../../consensus/strong/types.js';
 import { equalBytes, toHex, utf8 } from '../../core/bytes.js';
 import { asArray, decodeCanonical } from '../../core/encoding/canonical.js';
-import { orNull, WnError } from '../../core/errors.js';
+import { nullOn, orNull, WnError } from '../../core/errors.js';
 import { payloadsIn } from '../../core/model/frame.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import { standInHash, type StandInListing } from '../../core/model/purge.js';
@@ -93,13 +93,8 @@ export const purgeLedgerOf = (replica: Replica): PurgeLedgerPort => ({
     const hasDropped = (await listLostEntries(ports.storage)).length > 0;
     if (!hasDropped && listedEntries(replica, await store.open()).length === 0) return true;
     if (store.voter !== null) return false;
-    try {
-      await store.append(LOCK_TIMEOUT_MS, (ledger) => replaceLog(replica, ledger));
-    } catch (error) {
-      if (error instanceof WnError && error.code === 'busy') return false;
-      throw error;
-    }
-    return true;
+    const replaced = store.append(LOCK_TIMEOUT_MS, (ledger) => replaceLog(replica, ledger));
+    return (await replaced.catch(nullOn('busy'))) !== null;
   },
 
   async eraseRecords(after, records) {

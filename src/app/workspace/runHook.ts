@@ -4,6 +4,7 @@
  */
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { canAskNow, withTerminal } from '../../core/terminal.js';
+import { onAbort } from '../../core/listeners.js';
 import { settingOf, type HookName } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Context } from './context.js';
@@ -99,14 +100,12 @@ async function startHook(
     isLate = true;
     stop();
   });
-  signal.addEventListener('abort', stop);
+  const stopWatching = onAbort(signal, stop);
   const ending = await command
     .ended()
     .catch(rethrowIfBug)
-    .finally(() => {
-      cancelTimer();
-      signal.removeEventListener('abort', stop);
-    });
+    .finally(cancelTimer)
+    .finally(stopWatching);
   await replica.ports.storage.replace(hookLogPath(name), tail, false).catch(rethrowIfBug);
   // A hook that handles SIGTERM may exit with 0, although it hasn't done its work.
   if (signal.aborted) throw interruptedError();

@@ -7,11 +7,8 @@ import { toFileError } from '../../node/disk/faults.js';
 
 /** Writes a new file atomically, readable by its owner only. Throws `exists` or another error. */
 export async function writeSecretFile(file: string, text: string, hint: UserText): Promise<void> {
-  let isNew: boolean;
-  try {
-    isNew = await createFileIfAbsent(file, utf8(text));
-  } catch (error) {
+  const isNew = await createFileIfAbsent(file, utf8(text)).catch((error: unknown) => {
     throw toFileError(error, file, { hint });
-  }
+  });
   if (!isNew) throw new WnError('exists', `${file} exists already`, { hint });
 }
