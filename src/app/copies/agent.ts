@@ -59,11 +59,7 @@ export async function cloneForAgent(
   const there = contextAsDeviceOf({ ...context, cwd: isOutside ? from.root : context.cwd }, from);
   const { ticket, end } = await withRepositoryAt(there, from, async (repository) => {
     const folderPath = path === undefined ? null : repository.path(path);
-    const terms = {
-      act,
-      path: folderPath,
-      expiresMs: forMs === undefined || forMs === 0 ? null : forMs,
-    };
+    const terms = { act, path: folderPath, expiresMs: forMs || null };
     const options = { ...terms, via: [from.root], name: null, isForGuest: true };
     const { end } = planDelegation(repository.replica, terms);
     return { ticket: await makeUncommittedTicket(repository, options), end };

@@ -95,18 +95,16 @@ export async function findExistingCopy(
   name: string,
   replacesOther = false,
 ): Promise<RepositoryLocation | null> {
+  const isOfTicket = async (copy: RepositoryLocation): Promise<boolean> =>
+    (await readConfig(createDiskPorts(context, copy).storage)).workspace === ws;
   const around = dir === undefined ? findRepositoryOrNull(context.cwd, context.env) : null;
-  if (around !== null && (await workspaceAt(context, around)) === ws) return around;
+  if (around !== null && (await isOfTicket(around))) return around;
   const there = madeRepositoryAt(resolveTyped(context.cwd, dir ?? name));
-  if (there === null || replacesOther || (await workspaceAt(context, there)) === ws) return there;
+  if (there === null || replacesOther || (await isOfTicket(there))) return there;
   throw new WnError('exists', `${there.root} is a copy of another workspace`, {
     safe: 'nothing was changed',
     hint: say`to make a copy of your own, name a new folder: ${wn('join', ['TICKET', 'DIR'])}; ${mergeIntoOtherHint(there.root, null)}`,
   });
-}
-
-async function workspaceAt(context: Context, location: RepositoryLocation): Promise<string> {
-  return (await readConfig(createDiskPorts(context, location).storage)).workspace;
 }
 
 /**

@@ -1,5 +1,5 @@
 /** Finds a workspace in a storage, with the keys that a device or a ticket has to its files. */
-import { WnError, rethrowIfBug, safeAndNext } from '../../core/errors.js';
+import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import type { WorkspaceId } from '../../core/model/ids.js';
 import { STORAGE_LISTINGS_MAX } from '../../core/limits.js';
@@ -106,17 +106,8 @@ function inviteCommandFor({ kind }: StorageAddress): UserText {
 
 function noKey(hasTicket: boolean, address: StorageAddress): WnError {
   const hint = hasTicket
-    ? safeAndNext(
-        'nothing was changed',
-        say`run ${elsewhere(wn('sync'))} on the device that made the ticket, wait until its files have arrived, and join again`,
-      )
-    : safeAndNext(
-        'nothing was changed',
-        say`a new device joins with a ticket: run ${inviteCommandFor(address)} on another device, and here ${wn('join', ['TICKET'])}`,
-      );
-  return new WnError(
-    'denied',
-    `this storage has no workspace for this ${hasTicket ? 'ticket' : 'device'} yet`,
-    { hint },
-  );
+    ? say`run ${elsewhere(wn('sync'))} on the device that made the ticket, wait until its files have arrived, and join again`
+    : say`a new device joins with a ticket: run ${inviteCommandFor(address)} on another device, and here ${wn('join', ['TICKET'])}`;
+  const message = `this storage has no workspace for this ${hasTicket ? 'ticket' : 'device'} yet`;
+  return new WnError('denied', message, { safe: 'nothing was changed', hint });
 }

@@ -37,7 +37,8 @@ export class GitAttributes {
   /** Starts over with these `.gitattributes` files. Paths are from the top of the repository. */
   async load(files: ReadonlyMap<string, Buffer>, format: 'sha1' | 'sha256'): Promise<void> {
     await this.endLookup();
-    for (const name of fs.readdirSync(this.scratch)) remove(join(this.scratch, name));
+    for (const name of fs.readdirSync(this.scratch))
+      fs.rmSync(join(this.scratch, name), { recursive: true });
     const init = ['init', '--template=', `--object-format=${format}`, this.scratch];
     await runGit({ env: this.env, args: init });
     const { gitFolder } = this.source;
@@ -87,7 +88,7 @@ export class GitAttributes {
 
   async close(): Promise<void> {
     await this.endLookup();
-    remove(this.scratch);
+    fs.rmSync(this.scratch, { recursive: true });
   }
 
   private async endLookup(): Promise<void> {
@@ -119,8 +120,4 @@ export class GitAttributes {
     fs.mkdirSync(dirname(join(this.scratch, path)), { recursive: true });
     fs.writeFileSync(join(this.scratch, path), content);
   }
-}
-
-function remove(path: string): void {
-  fs.rmSync(path, { recursive: true });
 }

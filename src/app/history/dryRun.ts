@@ -21,7 +21,7 @@ import { findTakenBack } from './takenBack.js';
 import { currentReplicaPosition, type ReplicaPosition } from '../live/changes.js';
 import { ExchangeContext } from '../remotes/exchangeContext.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
-import { pullWithoutFiles, type ExchangeResult } from '../remotes/exchangeAll.js';
+import { pullWithoutFiles } from '../remotes/exchangeAll.js';
 import { saveSeenByDryRun } from '../remotes/remotes.js';
 import { deviceAndMember, type DeviceAndMember } from '../results/authorship.js';
 import { fileDiffResult, type FileDiffResult } from '../results/fileDiff.js';
@@ -37,7 +37,7 @@ import {
   type Repository,
 } from '../workspace/repository.js';
 import { changedNodes, combinedPaths } from '../sync/changedFiles.js';
-import { chooseRemotes, NO_REMOTE, type ChosenRemotes } from '../sync/chooseRemotes.js';
+import { chooseRemotes, NO_REMOTE } from '../sync/chooseRemotes.js';
 import { commitsSince } from '../sync/lastSync.js';
 import type { ConflictedFile } from '../results/notices.js';
 import { conflictedFiles, conflictNotesOf } from '../trouble/newConflicts.js';
@@ -90,16 +90,19 @@ export async function dryRun(
 ): Promise<Outcome<DryRunResult>> {
   const repository = await openCurrentRepository(context);
   await repository.flush();
-  const chosen = await chooseRemotes(repository, options);
+  const { remotes, lan } = await chooseRemotes(repository, options);
   const { changes } = await readFilesStatus(repository);
   return withScratchCopy(context, repository, async (copy) => {
     const { replica } = copy;
-    const { mode } = options;
+    const { mode, retryMs = 0 } = options;
     const held = currentReplicaPosition(replica);
     const head = await resolveRevision(replica, '@', context.clock.wallMs());
     const present = { ...head, strong: { index: held.strong } };
     const known = new Set(conflictNotesOf(replica).map(({ key }) => key));
-    const { ends, verdict } = await pullInto(context, copy, chosen, options);
+    const exchange = new ExchangeContext(context, copy, { retryMs, isDryRun: true });
+    const how = { lan, withFailover: options.remotes === null };
+    const { ends, verdict } = await pullWithoutFiles(exchange, remotes, 'bestEffort', how);
+    await exchange.shared.settle();
     const failed = verdict.shortfalls;
     if (failed[0] && failed.length === ends.length) throw failed[0].error;
     const answered = ends.filter(({ name }) => verdict.reached.includes(name));
@@ -161,19 +164,6 @@ async function withScratchCopy<T>(
       release();
     }
   }
-}
-
-async function pullInto(
-  context: Context,
-  copy: Repository,
-  { remotes, lan }: ChosenRemotes,
-  { retryMs = 0, remotes: names }: SynchroniseOptions,
-): Promise<Pick<ExchangeResult, 'ends' | 'verdict'>> {
-  const exchange = new ExchangeContext(context, copy, { retryMs, isDryRun: true });
-  const how = { lan, withFailover: names === null };
-  const pulled = await pullWithoutFiles(exchange, remotes, 'bestEffort', how);
-  await exchange.shared.settle();
-  return pulled;
 }
 
 async function rememberForStatus(

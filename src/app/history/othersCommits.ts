@@ -213,7 +213,7 @@ export async function confirmRestoreOverOthers(
   const warn = revision.isByPosition === true ? othersWorkWarning : concurrentWorkWarning;
   const warning = await warn(replica, revision, restored);
   const conflicted = await beyondConflictsAt(replica, restored.paths, revision);
-  await confirmWarnings(context, repository, { warning, conflicted }, yes);
+  await confirmWarnings(context, repository, warning, conflicted, yes);
 }
 
 /** The same for `wn restore --saved`, which replaces the whole file. */
@@ -230,18 +230,14 @@ export async function confirmSavedOverLater(
     later &&
     `this takes back changes that the saved version lacks; the file’s last commit is ${labelText(commitLabel(replica, later))}`;
   const conflicted = beyondConflictsOf(replica, saved.entry.path, saved.bytes);
-  await confirmWarnings(context, repository, { warning, conflicted }, yes);
-}
-
-interface RestoreLosses {
-  readonly warning: UserText | null;
-  readonly conflicted: readonly BeyondConflicts[];
+  await confirmWarnings(context, repository, warning, conflicted, yes);
 }
 
 async function confirmWarnings(
   context: Context,
   repository: Repository,
-  { warning, conflicted }: RestoreLosses,
+  warning: UserText | null,
+  conflicted: readonly BeyondConflicts[],
   yes: boolean,
 ): Promise<void> {
   const shown = (path: string): string => repository.pathFromCurrentFolder(path);

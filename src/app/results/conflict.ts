@@ -7,7 +7,7 @@ import { isNote } from '../../crdt/merge/cautious/fileKinds.js';
 import type { Clash } from '../../crdt/merge/common/merged.js';
 import { isWaitingChange } from '../../crdt/text/clashes.js';
 import type { Value } from '../../crdt/value.js';
-import { commitOfStamp } from '../../repo/history/api.js';
+import { commitOfStamp, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { chooseSide } from '../../tree/conflicts/chooseSide.js';
 import type { Conflict } from '../../tree/conflicts/conflicts.js';
@@ -177,7 +177,9 @@ const EDITS_LISTED_MAX = 10;
 type Sides = Pick<ConflictResult, 'kept' | 'mine' | 'theirs' | 'lost' | 'place' | 'late'>;
 
 function sides(replica: Replica, conflict: Conflict): Sides {
-  const { view } = replica;
+  const { view, history } = replica;
+  const sideBy = (value: unknown, ref: CommitRef): LosingValue =>
+    lostSide(replica, value, history.stampOf(ref));
   switch (conflict.kind) {
     case 'field':
     case 'type':
@@ -187,7 +189,9 @@ function sides(replica: Replica, conflict: Conflict): Sides {
         conflict.kind === 'body' && isFileWithoutStrongState(replica, conflict.node);
       // Shows a text by its size and hash, like other contents.
       const show = (side: Value | undefined): unknown =>
-        jsonValue(isContent && typeof side === 'string' ? utf8(side) : side);
+        side === undefined
+          ? null
+          : fieldValueForJson(isContent && typeof side === 'string' ? utf8(side) : side);
       const lost = losers
         .map((loser) => lostSide(replica, show(loser.value), loser.at))
         .map((side) =>
@@ -201,12 +205,12 @@ function sides(replica: Replica, conflict: Conflict): Sides {
       const { clash, shown: kept, shownBy, line, before, after } = conflict.place;
       const text = isNote(conflict.path) ? '' : view.text(conflict.node);
       const { lead, tail } = restOfLine(text, clash.range);
-      const { value: _, ...keptBy } = lostSide(replica, kept, replica.history.stampOf(shownBy));
+      const { value: _, ...keptBy } = sideBy(kept, shownBy);
       return {
         kept,
         mine: chosenClashText(replica, conflict.node, conflict.place, 'mine'),
         theirs: chosenClashText(replica, conflict.node, conflict.place, 'theirs'),
-        lost: [lostSide(replica, clash.lost, replica.history.stampOf(clash.lostBy))],
+        lost: [sideBy(clash.lost, clash.lostBy)],
         place: {
           line,
           before,
@@ -219,9 +223,7 @@ function sides(replica: Replica, conflict: Conflict): Sides {
       };
     }
     case 'delete': {
-      const lost = conflict.deletes.map((ref) =>
-        lostSide(replica, 'deleted', replica.history.stampOf(ref)),
-      );
+      const lost = conflict.deletes.map((ref) => sideBy('deleted', ref));
       return sidesWithoutValues(conflict.path, lost);
     }
     case 'edit':
@@ -229,17 +231,13 @@ function sides(replica: Replica, conflict: Conflict): Sides {
         'deleted',
         conflict.edits.map((at) => lostSide(replica, 'edited', at)),
       );
-    case 'replace': {
-      const lost = conflict.edits.map((ref) =>
-        lostSide(replica, 'edited', replica.history.stampOf(ref)),
-      );
+    case 'replace':
       return {
         kept: 'keep',
         mine: replacedEditsDecision(replica, conflict, 'mine'),
         theirs: replacedEditsDecision(replica, conflict, 'theirs'),
-        lost: lost.slice(-EDITS_LISTED_MAX),
+        lost: conflict.edits.slice(-EDITS_LISTED_MAX).map((ref) => sideBy('edited', ref)),
       };
-    }
     case 'name': {
       const lost = conflict.others.map(({ path, node }) =>
         lostSide(replica, path, view.record(node).placed?.at ?? ''),
@@ -259,9 +257,7 @@ function sides(replica: Replica, conflict: Conflict): Sides {
         theirs: lateWorkDecision(replica, conflict, 'theirs'),
         lost: conflict.changes
           .slice(-1)
-          .map((ref) =>
-            lostSide(replica, describeLateWork(replica, conflict), replica.history.stampOf(ref)),
-          ),
+          .map((ref) => sideBy(describeLateWork(replica, conflict), ref)),
         late: lateWorkResult(replica, conflict),
       };
   }
@@ -270,10 +266,6 @@ function sides(replica: Replica, conflict: Conflict): Sides {
 /** For conflicts without values: `mine` is the side that shows, even if somebody else wrote it. */
 function sidesWithoutValues(kept: string, lost: readonly LosingValue[]): Sides {
   return { kept, mine: kept, theirs: lost[0]?.value ?? null, lost };
-}
-
-function jsonValue(value: Value | undefined): unknown {
-  return value === undefined ? null : fieldValueForJson(value);
 }
 
 function lostSide(replica: Replica, value: unknown, at: Stamp): LosingValue {

@@ -302,11 +302,11 @@ function revisionOf(moment: Moment, named: TimelineCommit | null): Revision {
 
 /** `@` is now, `@~0` this device's newest commit, `@~1` the one before. */
 function ownRevision(replica: Replica, steps: string | undefined): Revision {
-  const { history } = replica;
-  const found = ownCommit(replica, Number(steps ?? 0));
-  if (steps === undefined) {
-    return { frontier: frontierNow(history), commit: found, time: HLC_MAX, strong: null };
-  }
+  const { history, device } = replica;
+  const frontier = frontierNow(history);
+  const own = [...frontier].filter(([log]) => history.log(log)?.dev === device);
+  const found = commitBack(replica, new Map(own), Number(steps ?? 0));
+  if (steps === undefined) return { frontier, commit: found, time: HLC_MAX, strong: null };
   if (found !== null) return atCommit(replica, found);
   throw new WnError(
     'not_found',
@@ -315,13 +315,6 @@ function ownRevision(replica: Replica, steps: string | undefined): Revision {
       hint: say`see ${wn('log')}`,
     },
   );
-}
-
-function ownCommit(replica: Replica, steps: number): CommitRef | null {
-  const { history, device } = replica;
-  const now = frontierNow(history);
-  const own = [...now].filter(([log]) => history.log(log)?.dev === device);
-  return commitBack(replica, new Map(own), steps);
 }
 
 /**

@@ -9,7 +9,7 @@ import { orNull, tryOr } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
 import { declareTypes, folderPattern } from '../../tree/fields/declareTypes.js';
-import { isList, type FieldValue } from '../../tree/fields/field.js';
+import type { FieldValue } from '../../tree/fields/field.js';
 import { parseYaml, yamlNodeValue } from '../../tree/fields/yaml.js';
 import { joinPath, whyUnsafePath } from '../../tree/paths/names.js';
 
@@ -21,15 +21,17 @@ type Config = (key: string) => FieldValue;
 
 /** Returns the folder of Backlog.md in the workspace at `root`, or null if there is none. */
 export function declareBacklog(dir: WorkDir, root: string): string | null {
-  const project = configIn(fileIn(dir, PROJECT_CONFIG));
+  const configAt = (path: string): Config | null => configIn(orNull(() => dir.read(path)));
+  const project = configAt(PROJECT_CONFIG);
   const named = project?.('backlog_directory');
   const own = typeof named === 'string' && whyUnsafePath(named) === null ? [named] : [];
+  const above = join(root, '..', PROJECT_CONFIG);
   for (const folder of [...own, '', 'backlog', '.backlog']) {
     if (dir.stat(joinPath(folder, 'tasks'))?.kind !== 'folder') continue;
     const config =
-      configIn(fileIn(dir, joinPath(folder, 'config.yml'))) ??
-      configIn(fileIn(dir, joinPath(folder, 'config.yaml'))) ??
-      (folder === '' ? configIn(fileAbove(root)) : project);
+      configAt(joinPath(folder, 'config.yml')) ??
+      configAt(joinPath(folder, 'config.yaml')) ??
+      (folder === '' ? configIn(tryOr(null, () => readFileSync(above))) : project);
     if (config === null) continue;
     // A broken `wn.yaml` must not stop `wn init`. `wn status` reports it.
     return orNull(() => (declareTypes(dir, typesOf(folder, config)), folder));
@@ -75,12 +77,4 @@ function configIn(bytes: Uint8Array | null): Config | null {
     return (parsed.ok ? yamlNodeValue(parsed.doc.get(key, true) ?? null) : null) ?? null;
   };
   return parts.some((part) => /^project_?name:/i.test(part)) ? config : null;
-}
-
-function fileIn(dir: WorkDir, path: string): Uint8Array | null {
-  return orNull(() => dir.read(path));
-}
-
-function fileAbove(root: string): Uint8Array | null {
-  return tryOr(null, () => readFileSync(join(root, '..', PROJECT_CONFIG)));
 }

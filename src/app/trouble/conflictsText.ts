@@ -138,12 +138,10 @@ function describe(conflict: ConflictResult): Description {
     case 'replace':
       return {
         paragraphs: [
-          ...lost
-            .slice(-1)
-            .map(
-              (side) =>
-                `${author(side)} edited it, while another device replaced it with what may be another document.`,
-            ),
+          ...each(
+            (side) =>
+              `${author(side)} edited it, while another device replaced it with what may be another document.`,
+          ).slice(-1),
           'The file has that edit. Check that it belongs there.',
         ],
         choices: { keep: 'Keep the edit', other: 'Undo the edit' },

@@ -84,7 +84,8 @@ export const purgeLedgerOf = (replica: Replica): PurgeLedgerPort => ({
   async erase() {
     const { ports, purges } = replica;
     const store = ledgerStoreOf(replica);
-    await removePendingRequests(replica);
+    for (const [file, request] of await pendingRequestsByFile(replica))
+      if (touchesPurged(request, Infinity, purges.scope)) await ports.storage.remove(file);
     await eraseLostEntries(ports.storage, purges.scope);
     // Other copies have these records, too.
     for (const folder of [SET_ASIDE_FOLDER, FORKS_FOLDER])
@@ -155,12 +156,6 @@ async function pendingRequestsByFile({ ports }: Replica): Promise<(readonly [str
     if (request) found.push([file, request]);
   }
   return found;
-}
-
-async function removePendingRequests(replica: Replica): Promise<void> {
-  for (const [file, request] of await pendingRequestsByFile(replica))
-    if (touchesPurged(request, Infinity, replica.purges.scope))
-      await replica.ports.storage.remove(file);
 }
 
 function receiptIn(bytes: Uint8Array): Receipt {

@@ -111,17 +111,14 @@ async function startHook(
   if (signal.aborted) throw interruptedError();
   if (ending === 0 && !isLate) return null;
   const output = tail.toString('utf8');
-  const how = isLate ? `it took more than ${seconds} s (hooks.timeout)` : endingText(ending);
+  const end = ending instanceof WnError ? 'it can’t be started' : `exit code ${ending}`;
+  const how = isLate ? `it took more than ${seconds} s (hooks.timeout)` : end;
   return { why: [how, lastLines(output) || []].flat().join(': '), output };
 }
 
 /** As `find -print0` writes them. A program would take a name with a leading dash for a flag. */
 function pathList(paths: readonly string[]): Buffer {
   return Buffer.from(paths.map((path) => `${path.startsWith('-') ? './' : ''}${path}\0`).join(''));
-}
-
-function endingText(ending: number | WnError): string {
-  return ending instanceof WnError ? 'it can’t be started' : `exit code ${ending}`;
 }
 
 function lastLines(output: string): string {

@@ -57,17 +57,13 @@ async function unlockByCommandOrFile(
 ): Promise<DeviceKeyPair | null> {
   const { WN_PASSPHRASE_FILE: file, WN_PASSPHRASE_COMMAND: variable } = context.env;
   const line = passphraseCommandOf(context.env);
-  let [passphrase, hint]: [string, UserText] = [
-    '',
-    'correct the file that WN_PASSPHRASE_FILE names',
-  ];
-  if (line !== '') {
-    hint = variable
-      ? 'correct WN_PASSPHRASE_COMMAND or unset it'
-      : say`check the key store, or ${SET_PASSPHRASE_COMMAND}`;
-    passphrase = await passphraseFromCommand(context, line, hint);
-  } else if (file) passphrase = readPassphraseFile(file);
-  else return null;
+  if (line === '' && !file) return null;
+  const ofCommand = variable
+    ? 'correct WN_PASSPHRASE_COMMAND or unset it'
+    : say`check the key store, or ${SET_PASSPHRASE_COMMAND}`;
+  const hint = line === '' ? 'correct the file that WN_PASSPHRASE_FILE names' : ofCommand;
+  const passphrase =
+    line === '' ? readPassphraseFile(file!) : await passphraseFromCommand(context, line, hint);
   const key = await locked.open(passphrase);
   if (key === null) throw wrongPassphrase(hint);
   return key;

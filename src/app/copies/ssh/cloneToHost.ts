@@ -108,11 +108,12 @@ export async function cloneToHost(
       ...(installed && { installed }),
     };
     const server = isKept ? null : request.device;
-    return fillCopy(context, repository, login, member, { notes, server }).catch(
-      (error: unknown) => {
-        throw withResumeHint(rethrowIfBug(error));
-      },
+    const filled = await fillCopy(context, repository, login, member, notes, server).catch(
+      rethrowIfBug,
     );
+    if (!(filled instanceof WnError)) return filled;
+    const resume = 'the copy there isn’t finished: repeat this command to go on';
+    throw withHint(filled, joinHints(filled.wording.hint, resume));
   });
 }
 
@@ -223,10 +224,8 @@ async function fillCopy(
   repository: Repository,
   login: SshLogin,
   member: Pick<HostCloneResult, 'device' | 'granted' | 'installed'>,
-  {
-    notes: hostNotes,
-    server,
-  }: { readonly notes: readonly UserText[]; readonly server: DeviceId | null },
+  hostNotes: readonly UserText[],
+  server: DeviceId | null,
 ): Promise<Outcome<HostCloneResult>> {
   const { replica, work } = repository;
   const { remote } = login;
@@ -299,9 +298,4 @@ async function admitToDecidingStorage(
       ? say`run ${elsewhere(wn('sync'))} there`
       : say`run ${wn('sync')} here, then there`;
   return [say`that copy gets claims and strong commits only from ${storage.url}: ${next}`];
-}
-
-function withResumeHint(error: WnError): WnError {
-  const resume = 'the copy there isn’t finished: repeat this command to go on';
-  return withHint(error, joinHints(error.wording.hint, resume));
 }
