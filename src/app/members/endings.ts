@@ -99,8 +99,8 @@ export async function endInRoster(
   const planOlder = (): RevocationPlan =>
     planOlderRights(replica, { ...ending, caps: [...caps, ...rights] }, leaves);
   const endsAll = combine(replica, plan, planOlder(), ending, []).ends;
-  const keepsServers = silence === null && !offline && options.withInvited !== true;
-  const servers = keepsServers ? serversToKeep(repository, endsAll) : [];
+  const servers =
+    silence === null && mayKeepServers(options) ? serversToKeep(repository, endsAll) : [];
   const combined = combine(replica, plan, planOlder(), ending, servers);
   const before = devicesWithRight(replica);
   const staying = devicesWithRight(replica, (signed) => !combined.ends(signed));
@@ -108,9 +108,8 @@ export async function endInRoster(
   const losing = await votersLosingRight(replica, before, staying);
   const previewed = await previewEnding(repository, combined, ending, fetch.before);
   await options.confirm?.(previewed, plan);
-  const hasRecoveryKey = replica.authority.roster.head?.recovery != null;
   const shown = {
-    ...(hasRecoveryKey && plan.after.head.recovery === null && { endsRecoveryKey: true as const }),
+    ...recoveryKeyEnding(replica, plan),
     ...lastingDecisions(replica, plan.after, keys, since),
     ...withKeptServers(replica, previewed, servers),
     ...(dryRun && (await previewRepairs(replica, combined.voided))),
@@ -149,7 +148,7 @@ export async function endInRoster(
   const result = {
     ...shown,
     ...(stillListed && { stillListed }),
-    ...nonEmpty({ voters }),
+    ...(voters.length > 0 && { voters }),
     ...(quarantined > 0 && { quarantined }),
     ...voidedEarlier(),
     ...repairs(),
@@ -161,6 +160,18 @@ export async function endInRoster(
 /** False for a change that ends no right, such as a renewal or a new name. */
 function mayVoidWork({ after }: RosterPreview, ending: readonly SignedCap[]): boolean {
   return after.needsCut || ending.length > 0;
+}
+
+function recoveryKeyEnding(
+  { authority }: Replica,
+  { after }: RosterPreview,
+): Pick<RosterEndingResult, 'endsRecoveryKey'> {
+  const ends = authority.roster.head?.recovery != null && after.head.recovery === null;
+  return ends ? { endsRecoveryKey: true } : {};
+}
+
+function mayKeepServers({ offline, withInvited }: RosterEndingOptions): boolean {
+  return offline !== true && withInvited !== true;
 }
 
 function withKeptServers(
