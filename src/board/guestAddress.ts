@@ -4,8 +4,10 @@ import { ownMember } from '../app/members/names.js';
 import { planDelegation, type DelegationOptions } from '../app/rights/delegation.js';
 import {
   commitTicketCap,
+  encodeTicket,
   makeUncommittedTicket,
   revokeTicketIfPrintFails,
+  ticketCapId,
 } from '../app/rights/tickets.js';
 import type { Context } from '../app/workspace/context.js';
 import type { Repository } from '../app/workspace/repository.js';
@@ -16,8 +18,6 @@ import type { BoardSignInUrls } from './serveBoard.js';
 import { wn } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 import { commandName } from '../core/hints/commandName.js';
-import { encodeTicket } from '../caps/ticket.js';
-import { leafOf } from '../caps/attenuate.js';
 
 const INVITATION_TIMEOUT_MS = 10_000;
 
@@ -42,7 +42,7 @@ export async function createAnchorSignInUrl(
   const path = options.path === null ? null : repository.path(options.path);
   const { end } = planDelegation(replica, { ...options, path, isKeptByAnchor: true });
   const ticket = await issueGuestTicket(repository, { ...options, path });
-  revokeTicketIfPrintFails(context, location, leafOf(ticket.caps).id);
+  revokeTicketIfPrintFails(context, location, ticketCapId(ticket));
   return { address: addressWith(encodeTicket(ticket)), end };
 }
 

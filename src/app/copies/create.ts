@@ -100,7 +100,7 @@ export async function makeWorkspace(
     const replica = await createWorkspace(ports, signerFromSeed(key.seed), {
       name,
       deviceName: key.name,
-      recovery: recovery?.publicKey ?? null,
+      recovery: recovery && signerFromSeed(recovery.seed).publicKey,
     });
     if (recovery !== null) {
       const text = encodeRecoveryKey({ ws: replica.ws, name, seed: recovery.seed });
@@ -264,12 +264,6 @@ async function makeDataInGitFolder(root: string, git: string): Promise<string> {
   return data;
 }
 
-interface NewRecovery {
-  readonly file: string;
-  readonly seed: Uint8Array;
-  readonly publicKey: string;
-}
-
 /**
  * On a terminal, a new workspace gets a recovery key unless the user declines. Elsewhere it gets
  * one only if the user names a file for it.
@@ -278,7 +272,7 @@ function prepareRecoveryKey(
   context: Context,
   root: string,
   options: InitOptions,
-): NewRecovery | null {
+): { readonly file: string; readonly seed: Uint8Array } | null {
   if (options.noRecoveryKey || (options.recoveryKey === undefined && !context.interactive))
     return null;
   const file =
@@ -299,8 +293,7 @@ function prepareRecoveryKey(
   }
   if (existsSync(file))
     throw new WnError('exists', `${file} exists already`, { hint: OTHER_KEY_FILE });
-  const seed = context.rng.bytes(32);
-  return { file, seed, publicKey: signerFromSeed(seed).publicKey };
+  return { file, seed: context.rng.bytes(32) };
 }
 
 /** Throws `exists` unless the folder is missing or empty. */

@@ -92,9 +92,10 @@ export function findingsIn(
   const { replica } = repository;
   const { conflicts, remotes } = stored;
   const all = [...problems, ...stored.problems];
-  const isRefusing = files === null ? all.some(isRefusalOfCheck) : !files.clean;
+  const isRefusing = files === null ? all.some(({ isByCheck }) => isByCheck) : !files.clean;
   const recorded = all
-    .filter((problem) => !isRefusalOfCheck(problem))
+    // The hook has its own record of a refusal, which is also right once the user has committed.
+    .filter(({ isByCheck }) => isByCheck !== true)
     .filter(({ kind }) => files === null || (kind !== 'held_back' && kind !== 'left_out'))
     .map(problemFinding);
   // A live workspace has its own record of a commit that failed.
@@ -126,11 +127,6 @@ export function findingsIn(
     ),
     ...backgroundFindings(stored, remotes.length > 0),
   ];
-}
-
-/** The hook has its own record of that, which is also right once the user has committed. */
-function isRefusalOfCheck({ isByCheck }: Pick<LiveProblem, 'isByCheck'>): boolean {
-  return isByCheck === true;
 }
 
 /** Lasts only while no command has said it, as after a commit of `wn up`. */

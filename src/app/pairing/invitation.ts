@@ -121,7 +121,8 @@ export class PairingInvitation<Result> {
     if (this.state !== 'open') return;
     if (this.triesLeft > 0)
       this.options.onFailedTry(key === null ? 'wrong_words' : 'left', this.triesLeft);
-    else if (this.triesRunning === 0) this.end(noTriesLeftError());
+    else if (this.triesRunning === 0)
+      this.end(endedError('denied', 'nobody joined in three tries, so the words no longer work'));
   }
 
   private async admit(channel: PairingChannel, key: Uint8Array): Promise<void> {
@@ -142,14 +143,11 @@ export class PairingInvitation<Result> {
 }
 
 function expiredError(): WnError {
-  return new WnError('expired', 'nobody joined within 10 minutes', {
-    safe: 'nothing was changed',
-    hint: say`for new words, run ${wn('pair')} again`,
-  });
+  return endedError('expired', 'nobody joined within 10 minutes');
 }
 
-function noTriesLeftError(): WnError {
-  return new WnError('denied', 'nobody joined in three tries, so the words no longer work', {
+function endedError(code: 'denied' | 'expired', message: string): WnError {
+  return new WnError(code, message, {
     safe: 'nothing was changed',
     hint: say`for new words, run ${wn('pair')} again`,
   });

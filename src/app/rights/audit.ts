@@ -183,7 +183,6 @@ function voidCommitEvent(replica: Replica, ref: CommitRef): VoidOrHeldCommitEven
 
 export function auditEventBaseOf(replica: Replica, ref: CommitRef): AuditEventBase {
   const record = replica.history.record(ref);
-
   return {
     commit: showId(record?.id ?? ''),
     time: showTime(record?.hlc ?? 0n),

@@ -10,6 +10,7 @@ import { capPermits } from '../../caps/verdict.js';
 import { groupBy } from '../../core/collections.js';
 import { hlcFromMs, hlcMs, showWallTime } from '../../core/model/hlc.js';
 import type { DeviceId } from '../../core/model/ids.js';
+import { Counts } from '../../core/counts.js';
 import { commitKey, type CommitRef } from '../../repo/history/api.js';
 import { liveOpLocationsOnNode } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -226,9 +227,7 @@ function countCommits(
     for (const { index, author } of strong.history.commits({ node, since: hlcFromMs(fromMs) - 1n }))
       if (hlcMs(strong.history.commit(index).hlc) <= toMs) authors.set(String(index), author);
   }
-  return new Map(
-    [...groupBy([...authors.values()], (dev) => dev)].map(([dev, all]) => [dev, all.length]),
-  );
+  return new Counts<DeviceId>().addAll(authors.values());
 }
 
 function timeMsOf({ history }: Replica, ref: CommitRef): number {

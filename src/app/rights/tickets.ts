@@ -23,6 +23,8 @@ import type { RepositoryLocation } from '../workspace/location.js';
 import { capByPrefix } from './chains.js';
 import { endRights } from './endRights.js';
 
+export { encodeTicket };
+
 /** The default lifetime of a ticket. */
 export const DEFAULT_TICKET_LIFETIME_MS = 7 * 86_400_000;
 
@@ -63,6 +65,11 @@ export async function commitTicketCap({ own }: Repository, ticket: Ticket): Prom
   await own.change(null, (draft) =>
     draft.add({ op: 'grant', ...encodeSignedCap(leafOf(ticket.caps)) }),
   );
+}
+
+/** The capability that `commitTicketCap` commits. */
+export function ticketCapId(ticket: Ticket): CapId {
+  return leafOf(ticket.caps).id;
 }
 
 /** Reads a ticket that a browser brought. Null for anything else, and for one that has expired. */

@@ -9,7 +9,7 @@ import { orNull, tryOr } from '../../core/errors.js';
 import type { WorkDir } from '../../core/ports.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
 import { declareTypes, folderPattern } from '../../tree/fields/declareTypes.js';
-import type { FieldValue } from '../../tree/fields/field.js';
+import { isList, type FieldValue } from '../../tree/fields/field.js';
 import { parseYaml, yamlNodeValue } from '../../tree/fields/yaml.js';
 import { joinPath, whyUnsafePath } from '../../tree/paths/names.js';
 

@@ -1,6 +1,7 @@
 /** Explains received changes that wait for a local file which no commit will take. */
 import { type Repository } from '../workspace/repository.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
+import { parentPath } from '../../tree/paths/names.js';
 import { LocalPaths } from '../../tree/private/localPaths.js';
 import type { TreeState } from '../../tree/snapshot/state.js';
 import { blockingPath } from '../../tree/write/onDisk.js';
@@ -9,7 +10,6 @@ import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { FILE_CHANGE_RIGHTS } from '../../repo/author.js';
 import { strongChangesAmong } from '../../tree/conflicts/strongChanges.js';
-import { foldersAbove } from '../../node/disk/paths.js';
 
 export interface BlockedPath {
   readonly path: string;
@@ -81,17 +81,19 @@ async function blockedByDenied(
   );
   const paths = new Set(denied.map(({ path }) => path));
   const firstBelow = new Map(
-    [...paths]
-      .reverse()
-      .flatMap((path) => [...foldersAbove(path), path].map((above) => [above, path])),
+    [...paths].reverse().flatMap((path) => pathsUpFrom(path).map((above) => [above, path])),
   );
   return [...new Set(waiting)].flatMap((path) => {
-    const at =
-      [...foldersAbove(path), path].find((each) => paths.has(each)) ?? firstBelow.get(path);
+    const at = pathsUpFrom(path).findLast((each) => paths.has(each)) ?? firstBelow.get(path);
     if (at === undefined) return [];
     const hint = edited.has(at)
       ? discardHint(at, false)
       : say`move ${workspacePath(at)} away, then run ${wn('pull')}`;
     return [{ path, hint }];
   });
+}
+
+/** A path and the folders above it. */
+function pathsUpFrom(path: string): readonly string[] {
+  return path === '' ? [] : [path, ...pathsUpFrom(parentPath(path))];
 }

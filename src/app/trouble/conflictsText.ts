@@ -138,10 +138,12 @@ function describe(conflict: ConflictResult): Description {
     case 'replace':
       return {
         paragraphs: [
-          ...each(
-            (side) =>
-              `${author(side)} edited it, while another device replaced it with what may be another document.`,
-          ).slice(-1),
+          ...lost
+            .slice(-1)
+            .map(
+              (side) =>
+                `${author(side)} edited it, while another device replaced it with what may be another document.`,
+            ),
           'The file has that edit. Check that it belongs there.',
         ],
         choices: { keep: 'Keep the edit', other: 'Undo the edit' },

@@ -23,6 +23,7 @@ import { withDataSetAside } from '../setDataAside.js';
 import { originRemote } from '../ticketSources.js';
 import { runOnHost, type SshLogin } from './runOnHost.js';
 import { resolveTyped } from '../../../node/disk/nativePaths.js';
+import type { Config } from '../../../repo/config/api.js';
 
 /** The values of `--act`, `--path` and `--for`. */
 export interface RightLimits {
@@ -59,13 +60,9 @@ export async function cloneAndGetRight(
     });
   }
   const former = isFresh ? repositoryLocationAt(resolveTyped(context.cwd, dir ?? '.')) : null;
-  if (former !== null) {
-    const fresh = await withDataSetAside(context, former, (kept) =>
-      cloneWithRight(context, source, { ...options, settings: { ...kept, ...options.settings } }),
-    );
-    return catchUpWithAnchors(context, fresh);
-  }
-  const cloned = await cloneWithRight(context, source, options);
+  const clone = (kept?: Config['settings']): Promise<CloneResult> =>
+    cloneWithRight(context, source, { ...options, settings: { ...kept, ...options.settings } });
+  const cloned = await (former === null ? clone() : withDataSetAside(context, former, clone));
   if (dir === undefined) await warnIfNested(context, cloned.path, { address: source, grant });
   return catchUpWithAnchors(context, cloned);
 }
