@@ -1,6 +1,7 @@
 /** Falls back on the plain merge by lines if a finer merge has put something into a wrong place. */
 import { MERGE_RULES } from '../../core/model/op.js';
 import { diffByLine } from '../diff/lines.js';
+import { hasGarbledAnswer } from './check/checkAnswers.js';
 import { checkMerge } from './check/checkMerge.js';
 import { isMisplaced } from './check/checkPlaces.js';
 import { MERGE_SIDES, type TextMergeResult } from './common/merged.js';
@@ -10,10 +11,11 @@ import { asOneConflict, type MergeReview } from './mergeByUnits.js';
 import { mergeUntouching } from './mergeUntouching.js';
 import { LineComparison } from './outline/comparison.js';
 
-/** A merge with a conflict needs no check, because somebody will look at it. */
+/** In a merge with a conflict, only the answers are checked, because somebody will look at it. */
 export const withPlacesChecked: MergeReview = (comparison, merged) => {
   const { path, texts, rules, regions, isContested } = comparison;
-  if (rules < MERGE_RULES.placed || merged.clashes.length > 0) return merged;
+  if (rules < MERGE_RULES.placed) return merged;
+  if (merged.clashes.length > 0) return withAnswersChecked(comparison, merged);
   const isPlain = !regions.some(isContested) && mergeRegions(comparison).text === merged.text;
   if (isPlain || !isMisplaced(comparison, merged.text)) return merged;
   const added = mergeIfOnlyAdded(comparison);
@@ -23,6 +25,14 @@ export const withPlacesChecked: MergeReview = (comparison, merged) => {
   const isSafe = plain.clashes.length > 0 || !isMisplaced(comparison, plain.text);
   return isSafe ? plain : asOneConflict(comparison);
 };
+
+function withAnswersChecked(comparison: LineComparison, merged: TextMergeResult): TextMergeResult {
+  const isChecked = comparison.rules >= MERGE_RULES.answers && isProse(comparison.path);
+  if (!isChecked || !hasGarbledAnswer(comparison, merged)) return merged;
+  const byLines = mergeRegions(comparison, comparison.isContested);
+  const isSafe = byLines.clashes.length > 0 && !hasGarbledAnswer(comparison, byLines);
+  return isSafe ? byLines : asOneConflict(comparison);
+}
 
 /** If both sides have only added lines, these can all stay in place, also where they touch. */
 function mergeIfOnlyAdded(comparison: LineComparison): TextMergeResult | null {
