@@ -27,6 +27,8 @@ export const REMOTE_STATE_EXTENSIONS = [
   'storage',
   'stored',
   'segments',
+  /** Present if a storage's folder was a mount point at the last exchange. */
+  'mounted',
   /** The time since which a storage has segments whose key this device lacks. */
   'locked',
   /** The damage that the last exchange couldn't heal: for a storage, the number of its files. */

@@ -53,6 +53,29 @@ describe('a disk', () => {
     assert.match(desk.read('a.md'), /k: 5/);
   });
 
+  it('that was a storage and is unmounted leaves a folder that no sync fills', async () => {
+    const { desk } = await workspaceOfOne({ 'a.md': NOTE });
+    const usb = `${fs.realpathSync(desk.root)}/usb`;
+    await desk.ok('remote', 'add', 'usb', `file:${usb}`);
+    const { statSync } = fs;
+    mock.method(fs, 'statSync', (path: string, options?: object) =>
+      path === usb ? Object.assign(statSync(path), { dev: -1 }) : statSync(path, options),
+    );
+    syncBuiltinESMExports();
+    await desk.ok('sync');
+    restore();
+    fs.renameSync(usb, `${usb}.disk`);
+    fs.mkdirSync(usb);
+    await desk.ok('set', 'a.md', 'k=5');
+    const { exit, failure } = await desk.run('sync');
+    assert.match(failure?.message ?? '', /disk isn’t mounted/);
+    assert.deepEqual([exit, fs.readdirSync(usb)], [15, []]);
+    await desk.ok('remote', 'remove', 'usb');
+    await desk.ok('remote', 'add', 'usb', `file:${usb}`);
+    await desk.ok('sync');
+    assert.notDeepEqual(fs.readdirSync(usb), []);
+  });
+
   it('that fails to sync a folder is named, and leaves no damage', async function () {
     if (!SYSTEM.files.syncsFolders) skip(this, 'this system doesn’t sync folders');
     const { desk } = await workspaceOfOne({ 'a.md': NOTE });

@@ -35,6 +35,7 @@ import { countWithNoun } from '../results/counted.js';
 import { damageText, storageDamage } from '../results/damage.js';
 import { deviceKey, type Repository } from '../workspace/repository.js';
 import { openLedger } from '../workspace/ledger.js';
+import { refuseAbsentDisk } from './absentDisk.js';
 import type { ExchangeContext } from './exchangeContext.js';
 import { openStorage } from './connect/openStorage.js';
 import { leadsToStorage, slotLogError, type StorageRemote } from './decidingStorage.js';
@@ -55,6 +56,8 @@ export async function exchangeOverStorage(
   const { context, here, settings } = exchange;
   const { replica } = here;
   const { slots, urgency } = settings;
+  if (address.kind === 'folder')
+    await refuseAbsentDisk(replica.ports.storage, remote, address.folder);
   // Renewals of a claim take the lock often, and for a moment.
   const lockMs = replica.strong.storage === null ? 0 : (slots?.requestMs ?? context.lockTimeoutMs);
   const turn = await takeStorageTurn(replica, remote.name, lockMs, urgency !== undefined);
