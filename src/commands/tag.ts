@@ -122,7 +122,6 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
   static override readonly examples = [
     'wn tag v1.2 -m "tested on staging"',
     'wn tag --force live v1.2',
-    'wn tag --force live v1.2',
     'wn tag live v1.3 --strong --expect v1.2',
     'wn tag --show live',
     'wn tag live --forget web2',

@@ -19,7 +19,7 @@ import { reportStoreOf } from '../../sync/reports/store.js';
 import { ownDelivery, tryAnnounce } from '../delivery/ownReport.js';
 
 function runnerIsNoServer({ location }: Repository): UserText {
-  const again = wn('join', ['TICKET', location.root], { fresh: true });
+  const again = wn('join', ['TICKET', location.root], { fresh: true, as: null });
   return say`warning: this copy joined with --as, like a CI job, so no release waits for it or hears of its failures; on a server, join again without --as: ${again}`;
 }
 

@@ -29,7 +29,8 @@ import type { Context } from '../workspace/context.js';
 import { announceFollowedTag, lastForgotten } from './followers.js';
 import { placeOf, placeOn } from './place.js';
 
-type Facts = Pick<ServerReport, 'tag' | 'move' | 'outcome'> & { readonly showsMove: boolean };
+/** Without `serves`, the server shows the same state as in its last report. */
+type Facts = Pick<ServerReport, 'tag' | 'move' | 'outcome'> & Partial<Pick<ServerReport, 'serves'>>;
 
 /** These end by themselves, or with the next commits. */
 const PASSING: readonly ErrorCode[] = ['busy', 'interrupted', 'not_found'];
@@ -140,13 +141,9 @@ function delivers(repository: Repository): boolean {
   return isServer(repository) || arrivals.isWanted || arrivals.offError !== null;
 }
 
-const NO_SERVER: Facts = { tag: null, move: null, outcome: 'taken', showsMove: false };
+const NO_SERVER: Facts = { tag: null, move: null, outcome: 'taken' };
 
-function nextReport(
-  repository: Repository,
-  { showsMove, ...facts }: Facts,
-  last: ServerReport | null,
-): ServerReport {
+function nextReport(repository: Repository, facts: Facts, last: ServerReport | null): ServerReport {
   const { device, ports } = repository.replica;
   const { tag, move } = facts;
   const before = last?.tag === tag ? last : null;
@@ -168,7 +165,7 @@ function nextReport(
   return {
     ...{ device, place: placeOf(repository), tag, move, outcome, tried },
     serial: Math.max(Math.floor(ports.clock.wallMs()), (last?.serial ?? -1) + 1),
-    serves: move !== null && showsMove ? move.state : (before?.serves ?? null),
+    serves: facts.serves === undefined ? (before?.serves ?? null) : facts.serves,
   };
 }
 
@@ -176,8 +173,7 @@ function factsOf(repository: Repository, files: FileTrouble | null): Facts {
   const { replica, own, arrivals } = repository;
   const { name: tag } = own.followed;
   const found = tag === null ? null : findTag(replica, tag);
-  if (tag !== null && found === null)
-    return { tag, move: null, outcome: 'pending', showsMove: false };
+  if (tag !== null && found === null) return { tag, move: null, outcome: 'pending' };
   const move = found && { commit: replica.history.record(found.ref)!.id, state: found.state.id };
   const key = found && own.followed.key;
   const written =
@@ -190,7 +186,10 @@ function factsOf(repository: Repository, files: FileTrouble | null): Facts {
     ? 'disk_full'
     : (unshown ?? outcomeOfHook(repository));
   const isOff = arrivals.offError !== null;
-  return { tag, move, outcome: isOff ? 'hook_off' : outcome, showsMove: unshown === null };
+  const facts: Facts = { tag, move, outcome: isOff ? 'hook_off' : outcome };
+  if (move !== null && unshown === null) return { ...facts, serves: move.state };
+  const lacksLink = arrivals.isPublishing && arrivals.publisher?.hasState() === false;
+  return lacksLink ? { ...facts, serves: null } : facts;
 }
 
 /** Files that are held for a conflict are no failure of the server. */

@@ -224,6 +224,7 @@ function rollbackState(
   replica: Replica,
   servers: readonly TagServer[],
   name: string,
+  except?: string,
 ): Pick<Rollout, 'rollback' | 'rolledBackTo'> {
   const votes = new Map<string, number>();
   for (const { state, wasTaken } of servers.flatMap(({ held }) => held?.report.tried ?? []))
@@ -233,7 +234,7 @@ function rollbackState(
   for (const id of new Set(places.toReversed())) {
     if (id === null) continue;
     if (id === places[0]) break;
-    if ((votes.get(statePrefix(id)) ?? -1) >= 0) taken.add(id);
+    if (id !== except && (votes.get(statePrefix(id)) ?? -1) >= 0) taken.add(id);
   }
   const [newest, lastNamed] = [[...taken].at(-1), places.find((id) => taken.has(id))];
   if (!newest || !lastNamed) return { rollback: null };
@@ -266,7 +267,7 @@ export function refusalOfState(
   const refusing = servers.filter(({ held }) => hasRefused(held));
   if (refusing.length === 0) return null;
   const refusedBy = refusing.map(({ device }) => deviceLabel(replica, device)).sort();
-  return { refusedBy, ...rollbackState(replica, servers, name) };
+  return { refusedBy, ...rollbackState(replica, servers, name, state) };
 }
 
 /**

@@ -98,8 +98,9 @@ export function endingOfWait<Result extends object>(
   return notMet(joinTexts(texts, '; '));
 }
 
+/** Without `--wait`, the move would stay on this device until its next sync. */
 export function rollbackCommand(name: string, state: string): UserText {
-  return wn('tag', { force: true }, [name, shortStateId(state)]);
+  return wn('tag', { force: true }, [name, shortStateId(state)], { wait: '5m' });
 }
 
 export function refusalWarning(

@@ -54,15 +54,20 @@ export async function carryOutTagOrder(
   // `--expect live` means the place that the user has seen.
   const seenState =
     expect !== null && startOfRevision(expect) === name ? await stateOf(expect) : null;
+  const [seen] = movesOfTag(replica, name);
+  const isRelative = rev !== null && dependsOnRemotes(replica, order, rev);
+  // Any other revision means the files that it names before a pull.
+  const named = rev === null || isRelative ? null : await stateOf(rev);
+  // A copy that has missed a release would take the rollback for done.
+  const seemsDone = order.force && named !== null && named.id === seen?.state?.id;
   let unchecked: readonly UserText[] = [];
-  if (rev !== null && dependsOnRemotes(replica, order, rev)) {
-    const [seen] = movesOfTag(replica, name);
+  if (rev !== null && (isRelative || seemsDone)) {
     unchecked = await catchUpOnTags(context, repository, order);
     if (expect === null) refuseUnseenMove(replica, order, rev, seen);
   }
   const expected = expect === null ? undefined : (seenState ?? (await stateOf(expect))).id;
   const shown = rev === null && !order.isDelete ? await shownState(repository, order) : null;
-  const state = shown?.state ?? (rev === null ? null : await stateOf(rev));
+  const state = shown?.state ?? named ?? (rev === null ? null : await stateOf(rev));
   const [request, leftOut] = [{ ...order, state, expected }, shown?.leftOut ?? []];
   if (leftOut.length > 0) await confirmLeftOut(context, repository, request, leftOut);
   const moved = await moveTag(context, repository, request);
@@ -111,7 +116,8 @@ export async function catchUpOnTags(
   const unchecked = await fetchingAllReports(repository, () =>
     catchUpFully(context, repository, timeout),
   );
-  const source = startOfRevision(rev ?? name);
+  const start = startOfRevision(rev ?? name);
+  const source = isTagName(start) ? start : name;
   if (strong || isDecidedByGroup(replica, name)) {
     const group = new ConsensusClient(context, repository);
     await group.refresh(timeout);

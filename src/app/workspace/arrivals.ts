@@ -39,6 +39,8 @@ export type PublishProblem = Pick<WnError, 'message' | 'hint'> & Partial<Pick<Wn
 export interface Publisher {
   isOn(): boolean;
   folder(): string;
+  /** False while that place has no state at all. */
+  hasState(): boolean;
   /** Also repairs damage. Calls `Arrivals.note` before each switch. Returns why it couldn't. */
   publish(exclusive: Exclusive, retries: boolean): Promise<WnError | null>;
   /** Why the newest state isn't shown. Null if it is. `wasTried` is false before any attempt. */

@@ -80,6 +80,10 @@ export class LinkPublisher implements Publisher {
     return settingOf(this.work.replica.config, 'publish.link');
   }
 
+  hasState(): boolean {
+    return this.link.current() !== null;
+  }
+
   get problem(): Publisher['problem'] {
     const key = this.isOn() ? this.stateKey() : null;
     if (key === null) return null;

@@ -1,7 +1,8 @@
 /** The field `rollback`, which older scripts pass to `wn tag --force`. */
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { inWorld } from '../load.js';
-import { startSite } from './site.js';
+import { CHECK, startSite } from './site.js';
 
 describe('the state to roll back to', () => {
   it('counts if half of the servers took it, and no hint names one that a rollback undid', () =>
@@ -28,5 +29,45 @@ describe('the state to roll back to', () => {
       assert.match(text, new RegExp(`To roll back: .* live ${good.slice(0, 8)}`));
       await job('--force', 'live', first);
       assert.equal(await rollback(), null);
+    }));
+
+  it('is never the refused state that a warning is about', () =>
+    inWorld(async (world) => {
+      const { desk, addServer, setBroken, release } = await startSite(world, 1);
+      const servers = [await addServer('web1'), await addServer('web2')];
+      const { state: good } = await desk.ok('tag', '--show', 'live');
+      setBroken(servers[1]!);
+      const bad: string[] = [];
+      for (const text of ['first', 'second']) {
+        bad.push(await release(text));
+        for (const server of servers) await server.run('sync');
+      }
+      const { result } = await desk.run('tag', '--show', 'live');
+      assert.equal(result.rollback, bad[0]);
+      assert.equal((await desk.ok('tag', '--force', 'live', bad[0]!)).refused.rollback, good);
+    }));
+
+  it('is released by a copy that has missed the harmful release', () =>
+    inWorld(async (world) => {
+      const { desk, commit, job } = await startSite(world, 1);
+      const { state: good } = await desk.ok('tag', '--show', 'live');
+      await commit('harmful');
+      assert.notEqual((await job('--force', 'live', '@')).result.state, good);
+      assert.equal((await desk.ok('tag', '--force', 'live', good)).changed, true);
+      await desk.ok('sync');
+      assert.equal((await job('--show', 'live')).result.state, good);
+    }));
+
+  it('isn’t served by a server whose link has never existed', () =>
+    inWorld(async (world) => {
+      const { desk, addServer, release } = await startSite(world, 1);
+      await release('typo');
+      const web = await addServer('web');
+      await web.ok('config', ...CHECK.split('='));
+      await web.run('config', 'publish.link', join(world.root, 'live'));
+      await web.run('sync');
+      await desk.run('sync');
+      const [{ outcome, serves }] = (await desk.run('tag', '--show', 'live')).result.servers;
+      assert.deepEqual([outcome, serves], ['check_refused', null]);
     }));
 });

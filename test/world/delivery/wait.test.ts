@@ -260,7 +260,7 @@ describe('a wait for the servers', () => {
       const web = world.machine('web');
       const joining = web.start('join', ticket, '.', '--as', 'web', ...follows);
       await joining.wait();
-      assert.match(joining.output, /no release waits for it.*: wn join TICKET \S+ --fresh/);
+      assert.match(joining.output, /no release waits for it.*: wn join TICKET \S+ --fresh$/m);
       await web.ok('join', ticket, web.folder, '--fresh');
       await web.ok('sync');
       await desk.ok('sync');
