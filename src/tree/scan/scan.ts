@@ -218,7 +218,9 @@ function listFolder(walk: Walk, folder: string, above: IgnoreRules, depth: numbe
   const dotted = entries.filter(({ name }) => name.startsWith('.'));
   const holds = (name: string): boolean => dotted.some((entry) => entry.name === name);
   if (folder !== '' && REPOSITORY_NAMES.some(holds)) {
-    if (!isSeparateWorkspace(walk, folder)) refuse(walk, folder, INNER_REPOSITORY);
+    // The user must also learn of it after naming only a path inside.
+    if (!isSeparateWorkspace(walk, folder))
+      walk.refused.push(skippedPath(folder, INNER_REPOSITORY));
     keepKnown(walk, folder);
     return 'open';
   }
