@@ -28,9 +28,11 @@ describe('a delete or a rename that did not stand', function () {
     assert.deepEqual((await by.ok('status')).overridden, [told]);
     assert.deepEqual((await other.ok('status')).overridden, []);
     assert.equal((await by.ok('conflicts')).total, 1);
-    const [program, ...argv] = splitWords(told.hint.replace('NEW-NAME', 'mine.txt'));
-    assert.equal(program, 'wn');
-    await by.ok(...argv);
+    for (const command of told.hint.replace('NEW-NAME', 'mine.txt').split(' && ')) {
+      const [program, ...argv] = splitWords(command);
+      assert.equal(program, 'wn');
+      await by.ok(...argv);
+    }
     assert.equal((await by.ok('conflicts')).total, 0);
     return told;
   }
@@ -42,6 +44,16 @@ describe('a delete or a rename that did not stand', function () {
     const told = await toldOnce(await lap.run('sync'), lap, desk);
     assert.deepEqual([told.path, told.kind, told.wanted], ['a.txt', 'delete', 'a.txt']);
     assert.equal(lap.has('a.txt'), false);
+  });
+
+  it('has a hint that works if two folders were moved into each other', async () => {
+    desk.write('other/d.txt', 'd\n');
+    await desk.ok('commit');
+    await lap.ok('sync');
+    await desk.ok('mv', 'other', 'my notes/');
+    await lap.ok('mv', 'my notes', 'other/');
+    await toldOnce(await lap.run('sync'), lap, desk);
+    assert.ok(lap.has('other/my notes/b.txt') && lap.has('other/d.txt'));
   });
 
   it('is told by the commit, where the edit arrived before it', async () => {

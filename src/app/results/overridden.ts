@@ -7,9 +7,10 @@ import { encodeRecord, readRecord } from '../../core/model/frame.js';
 import { TREE_RECORD_BYTES_MAX } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
 import { asTyped, wn, workspacePath } from '../../core/hints/commandLine.js';
-import type { UserText } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { overriddenOwnChanges, type OverriddenChange } from '../../tree/conflicts/overridden.js';
 import { whyDeleteIgnored } from '../../tree/fields/owned.js';
+import { baseName, joinPath, parentPath } from '../../tree/paths/names.js';
 import type { Repository } from '../workspace/repository.js';
 import { authorship, deviceNameOrShortKey } from './authorship.js';
 
@@ -90,7 +91,7 @@ function overriddenResult(
   const strong = whyDeleteIgnored(replica.view.record(node).strong) !== null;
   const hint = {
     delete: wn('rm', [file], { strong }),
-    move: wn('mv', [file, workspacePath(wanted)]),
+    move: moveCommand(path, wanted),
     name: wn('mv', [file, asTyped('NEW-NAME')]),
     waiting: wn('conflicts', [file]),
     lacking: wn('conflicts', [file]),
@@ -98,4 +99,13 @@ function overriddenResult(
   }[kind];
   const { by: device, byName } = authorship(replica, by, author);
   return { path, kind, wanted, by: device, byName, hint };
+}
+
+/** After two folders were moved into each other, the inner one must first come out again. */
+function moveCommand(path: string, wanted: string): UserText {
+  const move = (from: string, to: string) => wn('mv', [workspacePath(from), workspacePath(to)]);
+  if (!wanted.startsWith(`${path}/`)) return move(path, wanted);
+  const inner = parentPath(wanted);
+  const outside = joinPath(parentPath(path), baseName(inner));
+  return say`${move(inner, outside)} && ${move(path, joinPath(outside, baseName(wanted)))}`;
 }
