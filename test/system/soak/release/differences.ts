@@ -8,7 +8,7 @@ const ANY_VALUE =
   /\.(error\.message|hint|why|problem|description|ms|rttMs|bytes(\.\w+)?|token|next|commands\.\d+\.(result|summary|examples))$/;
 /** Repositories, and the lists of published folders, outside of `.wn`. `test/abi` checks stored data. */
 const STORED_DATA =
-  /^(old-wn|data|git\/\.git\/wn|(a1\/)?strong)\/|\/\.wn-former\/data\/|^\w+\.states\/[^/]+\.json$/;
+  /^(old-wn|data|git\/\.git\/wn|(a1\/)?strong)\/|^away\/(config-spare|index-writes|remotes\/|tree\/)|\/\.wn-former\/data\/|^\w+\.states\/[^/]+\.json$/;
 
 /** The text of `wn log` doesn't show the count of operations, so the command counts them only for JSON. */
 const UNCOUNTED_OPS = /^json\.result\.items\.\d+\.ops: \d+ → nothing$/;
