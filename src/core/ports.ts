@@ -3,6 +3,7 @@
  * `test/sim` implements them in memory with virtual time and faults. The conformance tests in
  * `test/conform` run against both.
  */
+import type { GitCheckout, GitSettings } from './gitPorts.js';
 import type { Advice } from './errors.js';
 import type { MountPoints } from './mounts.js';
 import type { UserText } from './phrase.js';
@@ -317,33 +318,6 @@ export interface OuterIgnoreFile {
   readonly text: string;
   /** The absolute path. Absent for a rule of wn's own. */
   readonly file?: string;
-}
-
-/** A file of Git's attributes outside the working directory. */
-export interface OuterAttributesFile extends Pick<OuterIgnoreFile, 'place' | 'text'> {
-  /** True if it is stronger than the files inside the working directory. */
-  readonly overrides: boolean;
-}
-
-/** What Git's files outside the working directory say about its filters. */
-export interface GitSettings {
-  /** The weakest first. Empty outside a work tree. */
-  attributes(): readonly OuterAttributesFile[];
-  /** The commands of each filter that Git's configuration defines, by the filter's name. */
-  filterCommands(): ReadonlyMap<string, string>;
-  /** Asks Git for the attribute `filter` of each path. Null outside a work tree, or without Git. */
-  filtersOf(paths: readonly Path[]): ReadonlyMap<Path, string> | null;
-}
-
-/** The Git work tree that the working directory may be in. */
-export interface GitCheckout {
-  /** Changes when Git switches branches, pulls or resets. '' outside a work tree. */
-  position(): string;
-  /**
-   * The version of a file that Git has checked out since that position; without `text` if that commit
-   * lacks the file. Null if Git has checked out nothing. `on disk` if Git may have written any text.
-   */
-  versionPutSince(position: string, file: string): { readonly text?: string } | 'on disk' | null;
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Finds the files that Git has put into a work tree, by the log of its HEAD. */
 import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import type { GitCheckout } from '../../core/ports.js';
+import type { GitCheckout } from '../../core/gitPorts.js';
 import { relativeWithSlashes } from '../disk/nativePaths.js';
 import { readText } from '../disk/readFile.js';
 import { gitFolder, gitOutputOrNull, gitWorkTreeRoot, isGitWriting } from './gitCheckout.js';

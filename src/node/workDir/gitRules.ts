@@ -7,7 +7,8 @@
 import { lstatSync, realpathSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { WORKDIR_READ_BYTES_MAX } from '../../core/limits.js';
-import type { Environment, GitSettings, OuterIgnoreFile } from '../../core/ports.js';
+import type { GitSettings } from '../../core/gitPorts.js';
+import type { Environment, OuterIgnoreFile } from '../../core/ports.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
 import { gitOutputOrNull, gitFolder, gitWorkTreeRoot, sharedGitFolder } from './gitCheckout.js';
 import { readRegularFile, readText } from '../disk/readFile.js';

@@ -9,14 +9,13 @@ import { assert, WnError, type Advice } from '../../core/errors.js';
 import { refuseInnerRepository } from '../../core/innerRepository.js';
 import { isFileUnchanged } from '../../core/fileStat.js';
 import { WORKDIR_FILE_BYTES_MAX, WORKDIR_READ_BYTES_MAX } from '../../core/limits.js';
+import type { GitCheckout, GitSettings } from '../../core/gitPorts.js';
 import type {
   DirEntry,
   FileRemoval,
   FileStat,
   FileWrite,
   FolderOptions,
-  GitCheckout,
-  GitSettings,
   LookAheadOptions,
   ParallelStatCheck,
   OuterIgnoreFile,

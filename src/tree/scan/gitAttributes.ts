@@ -5,7 +5,8 @@
 import { memoize } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import { IGNORE_PATTERNS_MAX } from '../../core/limits.js';
-import type { OuterAttributesFile, WorkDir } from '../../core/ports.js';
+import type { OuterAttributesFile } from '../../core/gitPorts.js';
+import type { WorkDir } from '../../core/ports.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
 import { SCHEMA_PATH } from '../fields/committedSchema.js';
 import { compilePatterns, isPatternWithinLimits } from '../fields/patterns.js';

@@ -218,7 +218,6 @@ function listFolder(walk: Walk, folder: string, above: IgnoreRules, depth: numbe
   const dotted = entries.filter(({ name }) => name.startsWith('.'));
   const holds = (name: string): boolean => dotted.some((entry) => entry.name === name);
   if (folder !== '' && REPOSITORY_NAMES.some(holds)) {
-    // The user must also learn of it after naming only a path inside.
     if (!isSeparateWorkspace(walk, folder))
       walk.refused.push(skippedPath(folder, INNER_REPOSITORY));
     keepKnown(walk, folder);
@@ -239,7 +238,7 @@ function listFolder(walk: Walk, folder: string, above: IgnoreRules, depth: numbe
 
 /**
  * A workspace inside this one is there on purpose, and has its own remotes. So it is left out without
- * a message, unless the user names it, or its files have synced with this workspace until now.
+ * a message, unless the user names it or a path in it, or its files have synced with this one until now.
  */
 function isSeparateWorkspace({ dir, state: { entries }, options }: Walk, folder: string): boolean {
   if (options.under?.some((path) => path !== '' && matchesPathFilter(path, [folder]))) return false;
