@@ -30,7 +30,8 @@ function garbledMerges(rules?: number): string[] {
         ] as const) {
           const merged = mergeFile('a.md', base, earlier, later, rules);
           const right = merged.clashes.length > 0 ? [later, earlier] : [edited, edited];
-          if (`${[merged.text, textIfLost(merged)].map(wordsIn)}` !== `${right.map(wordsIn)}`)
+          const answers = [merged.text, textIfLost(merged)];
+          if (answers.some((answer, at) => wordsIn(answer) !== wordsIn(right[at]!)))
             garbled.push(`${word}, from ${from} to ${to}: ${merged.text}`);
         }
       }
