@@ -66,14 +66,15 @@ describe('a disk', () => {
     restore();
     fs.renameSync(usb, `${usb}.disk`);
     fs.mkdirSync(usb);
+    fs.writeFileSync(`${usb}/NOT_MOUNTED`, '');
     await desk.ok('set', 'a.md', 'k=5');
     const { exit, failure } = await desk.run('sync');
-    assert.match(failure?.message ?? '', /disk isn’t mounted/);
-    assert.deepEqual([exit, fs.readdirSync(usb)], [15, []]);
+    assert.match(failure?.message ?? '', /usb isn’t mounted/);
+    assert.deepEqual([exit, fs.readdirSync(usb)], [15, ['NOT_MOUNTED']]);
     await desk.ok('remote', 'remove', 'usb');
     await desk.ok('remote', 'add', 'usb', `file:${usb}`);
     await desk.ok('sync');
-    assert.notDeepEqual(fs.readdirSync(usb), []);
+    assert.ok(fs.readdirSync(usb).length > 1);
   });
 
   it('that fails to sync a folder is named, and leaves no damage', async function () {
