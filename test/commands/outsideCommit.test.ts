@@ -141,6 +141,14 @@ describe('outside of a commit', () => {
       assert.deepEqual(await refusedOf(), []);
     });
 
+    it('is named if a committed file is moved under the rule', async () => {
+      desk.write('.gitattributes', 'vault/** filter=git-crypt\n');
+      desk.write('vault/.keep', '');
+      desk.rename('deny.conf', 'vault/deny.conf');
+      const { result } = await desk.run('commit');
+      assert.deepEqual(pathsOf(result.secrets), ['vault/deny.conf']);
+    });
+
     it('goes on syncing if it was committed before, with one warning', async () => {
       desk.write('.gitattributes', '*.conf filter=git-crypt\n');
       desk.write('deny.conf', 'deny 3;\n');

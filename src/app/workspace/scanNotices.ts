@@ -29,7 +29,10 @@ export async function storeScanNotices(
   if (secrets.length + found.added.length > 0)
     await rememberEncryptedFiles(replica.ports.storage, dir, secrets, taken);
   // A committed file goes on syncing if Git begins to encrypt it, so the user must learn that.
-  const edited = found.modified.filter(({ path, type }) => type === 'file' && !left.has(path));
+  const moved = found.added.filter(({ path }) => moves.moved.has(path));
+  const edited = [...found.modified, ...moved].filter(
+    ({ path, type }) => type === 'file' && !left.has(path),
+  );
   if (edited.length === 0) return;
   const filterOf = encryptingFilters(dir);
   const encrypted = edited.flatMap(({ path }) => {
