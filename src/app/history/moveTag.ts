@@ -52,6 +52,8 @@ export interface TagRequest {
   readonly expected: string | undefined;
   readonly token: number | undefined;
   readonly timeout: number;
+  /** True if a remote couldn't be asked for newer moves. */
+  readonly mayBeStale?: boolean;
 }
 
 export interface MovedTag extends TagMoveResult {
@@ -163,12 +165,14 @@ export function capForTags(replica: Replica, isStrong: boolean): CapId {
 
 /**
  * A move to the same files still counts if it gives the tag to the group. With `force`, it also does
- * if it has a message, settles rivals, or replaces a state that can't be computed as it is.
+ * if it has a message, settles rivals, replaces a state that can't be computed as it is, or must win
+ * over a move that this copy may have missed.
  */
 function isThereAlready(replica: Replica, before: TagMove, request: TagRequest): boolean {
   if (before.state === null || before.state.id !== request.state?.id) return false;
   if (request.strong && before.entry === null) return false;
   if (!request.force) return true;
+  if (request.mayBeStale === true) return false;
   const { name, state } = before;
   const moment = orNull(() => momentOfState(replica, state, name));
   const isIntact = moment !== null && moment.verdicts === undefined;

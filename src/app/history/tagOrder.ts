@@ -68,7 +68,8 @@ export async function carryOutTagOrder(
   const expected = expect === null ? undefined : (seenState ?? (await stateOf(expect))).id;
   const shown = rev === null && !order.isDelete ? await shownState(repository, order) : null;
   const state = shown?.state ?? named ?? (rev === null ? null : await stateOf(rev));
-  const [request, leftOut] = [{ ...order, state, expected }, shown?.leftOut ?? []];
+  const request = { ...order, state, expected, mayBeStale: unchecked.length > 0 };
+  const leftOut = shown?.leftOut ?? [];
   if (leftOut.length > 0) await confirmLeftOut(context, repository, request, leftOut);
   const moved = await moveTag(context, repository, request);
   return { ...moved, ...nonEmpty({ unchecked, leftOut }) };
@@ -117,7 +118,8 @@ export async function catchUpOnTags(
     catchUpFully(context, repository, timeout),
   );
   const start = startOfRevision(rev ?? name);
-  const source = isTagName(start) ? start : name;
+  const [known] = movesOfTag(replica, start);
+  const source = known === undefined ? name : start;
   if (strong || isDecidedByGroup(replica, name)) {
     const group = new ConsensusClient(context, repository);
     await group.refresh(timeout);

@@ -47,16 +47,19 @@ describe('the state to roll back to', () => {
       assert.equal((await desk.ok('tag', '--force', 'live', bad[0]!)).refused.rollback, good);
     }));
 
-  it('is released by a copy that has missed the harmful release', () =>
-    inWorld(async (world) => {
-      const { desk, commit, job } = await startSite(world, 1);
-      const { state: good } = await desk.ok('tag', '--show', 'live');
-      await commit('harmful');
-      assert.notEqual((await job('--force', 'live', '@')).result.state, good);
-      assert.equal((await desk.ok('tag', '--force', 'live', good)).changed, true);
-      await desk.ok('sync');
-      assert.equal((await job('--show', 'live')).result.state, good);
-    }));
+  for (const isAway of [false, true])
+    it(`is released by a copy that has missed the harmful release${isAway ? ', and is offline' : ''}`, () =>
+      inWorld(async (world) => {
+        const { desk, commit, job } = await startSite(world, 1);
+        const { state: good } = await desk.ok('tag', '--show', 'live');
+        await commit('harmful');
+        assert.notEqual((await job('--force', 'live', '@')).result.state, good);
+        if (isAway) world.network.cut('desk', 'a1');
+        assert.equal((await desk.ok('tag', '--force', 'live', good)).changed, true);
+        world.network.heal();
+        await desk.ok('sync');
+        assert.equal((await job('--show', 'live')).result.state, good);
+      }));
 
   it('isn’t served by a server whose link has never existed', () =>
     inWorld(async (world) => {
