@@ -98,9 +98,8 @@ export function endingOfWait<Result extends object>(
   return notMet(joinTexts(texts, '; '));
 }
 
-/** Without `--wait`, the move would stay on this device until its next sync. */
 export function rollbackCommand(name: string, state: string): UserText {
-  return wn('tag', { force: true }, [name, shortStateId(state)], { wait: '5m' });
+  return wn('tag', { force: true }, [name, shortStateId(state)]);
 }
 
 export function refusalWarning(
