@@ -63,7 +63,7 @@ import { onePerHeldDisk } from '../scan/heldDisks.js';
 import type { HeldFiles } from './held.js';
 import { moveInnerRepositories, spareInnerRepositories } from './innerRepositories.js';
 import { writeNewCopy, type WriteNodes } from './newCopy.js';
-import { putInPlace, withChainsOfRenames } from './putInPlace.js';
+import { pathsToRewrite, putInPlace, withChainsOfRenames } from './putInPlace.js';
 import { renameFolders } from './renameFolders.js';
 import type { WriteTargets } from './targets.js';
 import { addPass, emptyOutcome, type PassTotals } from './passTotals.js';
@@ -117,6 +117,7 @@ function begin(
     removed: 0,
     merged: [] as string[],
     renamed: new Set<WriteStep>(),
+    rewritten: pathsToRewrite(plan.blocked),
     /** Paths that another program changed during this pass. The next pass tries them again. */
     overtaken: [] as string[],
     withoutRoom: [] as string[],

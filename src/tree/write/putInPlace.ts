@@ -12,6 +12,8 @@ interface Placing extends WritePlanInput {
   readonly modes: PrivacyUpdate;
   /** Gets the steps whose files have left their old paths. */
   readonly renamed: Set<WriteStep>;
+  /** See `pathsToRewrite`. */
+  readonly rewritten: ReadonlySet<string>;
 }
 
 /**
@@ -28,7 +30,8 @@ export function putInPlace(placing: Placing, step: WriteStep): FileStat | 'file'
   if (shown.type === 'file' && from === null && over === null) return 'file';
   const there = type === 'folder' ? null : dir.stat(isOtherwise ? from.path : path);
   if (type !== 'folder' && !isFileUnchanged(over, there)) return null;
-  if (from !== null && isOnlyMove(step) && (over === null || isOtherwise)) {
+  const mayLeave = from !== null && (isOtherwise || !placing.rewritten.has(from.path));
+  if (mayLeave && isOnlyMove(step) && (over === null || isOtherwise)) {
     // If the system refuses, as between two disks, the file is copied.
     const renamed = orNull(() => renameFile(placing, step, from));
     if (renamed !== null) return renamed;
@@ -67,6 +70,15 @@ function isOnlyMove({ entry, from, mine, edited }: WriteStep): boolean {
   return (mine?.hash ?? entry.hash) === (edited ?? from.hash);
 }
 
+/**
+ * The paths at which `blocked` steps write content. A file that moves away from such a path is copied,
+ * so that the new one replaces it in one step. After a rename, the path would be missing meanwhile.
+ */
+export function pathsToRewrite(blocked: readonly WriteStep[]): ReadonlySet<string> {
+  const writes = blocked.filter((step) => step.entry.type === 'file' && !isOnlyMove(step));
+  return new Set(writes.map(({ entry }) => entry.path));
+}
+
 /** Null if the old path has lost the file, or the new one is taken. */
 function renameFile(placing: Placing, step: WriteStep, from: TreeEntry): FileStat | null {
   const { dir, state, renamed } = placing;
@@ -94,7 +106,7 @@ export function withChainsOfRenames(steps: readonly WriteStep[]): readonly Write
   const chained: WriteStep[] = [];
   for (const first of steps.filter((step) => step.over === null && isOnlyMove(step))) {
     let step = rest.get(first.entry.path);
-    while (step !== undefined) {
+    while (step !== undefined && (step.entry.type !== 'file' || isOnlyMove(step))) {
       rest.delete(step.entry.path);
       chained.push({ ...step, over: null });
       step = isOnlyMove(step) ? rest.get(step.from!.path) : undefined;

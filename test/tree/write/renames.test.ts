@@ -202,6 +202,44 @@ describe('a move on disk', () => {
     }
   });
 
+  const BACKUPS: Readonly<Record<string, readonly Move[]>> = {
+    'a backup': [['top', 'old']],
+    'a chain of backups': [
+      ['e/4', 'e/5'],
+      ['top', 'e/4'],
+    ],
+  };
+  for (const [what, moves] of Object.entries(BACKUPS))
+    it(`never leaves a path empty that gets new content, after ${what}`, async () => {
+      const [world, ann, bea] = await twoDevices();
+      await move(ann, moves);
+      ann.files.save('top', 'new text\n');
+      await commit(world, ann);
+      const seen = watch(bea);
+      await world.sync(bea, ann);
+      assert.deepEqual([seen.rename.includes('top'), seen.write.includes('top')], [false, true]);
+      await assertInStep(world, ann, bea);
+    });
+
+  it('never leaves a path empty that two devices have made', async () => {
+    const [world, ann, bea] = await twoDevices();
+    for (const [device, text] of [
+      [ann, 'Ann’s\n'],
+      [bea, 'Bea’s\n'],
+    ] as const) {
+      device.files.save('new', text);
+      await commit(world, device);
+    }
+    const seen = [watch(ann), watch(bea)];
+    await world.sync(bea, ann);
+    assert.deepEqual(
+      seen.flatMap(({ rename }) => rename),
+      [],
+    );
+    assert.ok(seen.some(({ write }) => write.includes('new')));
+    await assertInStep(world, ann, bea);
+  });
+
   it('writes only the file that has changed in a moved folder', async () => {
     const [world, ann, bea] = await twoDevices();
     await move(ann, [['d', 'x']]);
