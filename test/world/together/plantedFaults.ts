@@ -13,7 +13,7 @@ export interface UndoneRepair extends PlantedFault {
 
 const IGNORE_SAVES = {
   file: 'app/strong/strongCommit.ts',
-  pattern: /saves = await addSavesToDraft\(.*/,
+  pattern: /(?<!const )saves = await addSavesToDraft\(.*/,
   replacement: '',
   symptom: /no effect: .*strong commit/,
 };
