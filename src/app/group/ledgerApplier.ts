@@ -21,9 +21,11 @@ const PAUSE_FACTOR = 20;
 const PAUSE_MS_MIN = 10;
 const PAUSE_MS_MAX = 400;
 
-interface ApplierOptions {
+export interface ApplierOptions {
   readonly replica: Replica;
+  /** Runs the writes that apply new entries to the replica. */
   readonly write: ExclusiveWriteRunner;
+  /** Exchanges the commits that requests rest on with the other voters. */
   readonly commits: VoterCommits;
 }
 

@@ -50,8 +50,7 @@ import {
 } from '../../repo/strong/api.js';
 import { waitForLock } from '../../repo/lock.js';
 import type { Replica } from '../../repo/replica.js';
-import type { ExclusiveWriteRunner } from './ledgerCopy.js';
-import { LedgerApplier } from './ledgerApplier.js';
+import { LedgerApplier, type ApplierOptions } from './ledgerApplier.js';
 import { ledgerStoreOf, recordBatchAfter, LEDGER_LOCK_PATH } from '../workspace/ledger.js';
 import { forkedError, isForkedError } from '../workspace/ledgerForks.js';
 import {
@@ -70,12 +69,7 @@ import { VoterQueue } from './waiterQueues.js';
 
 export type RecallState = 'lost_records' | 'restored' | 'done';
 
-export interface VoterOptions {
-  readonly replica: Replica;
-  /** Runs the writes that apply new entries to the replica. */
-  readonly write: ExclusiveWriteRunner;
-  /** Exchanges the commits that requests rest on with the other voters. */
-  readonly commits: VoterCommits;
+export interface VoterOptions extends ApplierOptions {
   readonly signer: Signer;
   readonly lockTimeoutMs: number;
   /** Opens a channel to another member. Throws `WnError`. */

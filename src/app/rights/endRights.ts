@@ -49,7 +49,8 @@ export interface EndingOptions {
   readonly host?: LiveWorkspace;
 }
 
-export interface RevokeResult extends EndingPreview, VoidedEarlier, RepairedTexts {
+export interface RevokeResult
+  extends EndingPreview, VoidedEarlier, RepairedTexts, Partial<EndingDelivery> {
   /**
    * The last commit of the revocation. There are several if it needs several of this device's
    * capabilities. Absent in a dry run.
@@ -65,11 +66,6 @@ export interface RevokeResult extends EndingPreview, VoidedEarlier, RepairedText
   readonly needsRecovery?: true;
   /** Remotes from which this copy couldn't fetch. Work that only they have becomes void. */
   readonly unreached?: readonly UnreachedRemote[];
-  /** The remotes that have the revocation now, and those that still need it. */
-  readonly sentTo?: readonly string[];
-  readonly unsent?: readonly string[];
-  /** Copies on servers that have no right, and so never get the revocation. */
-  readonly cutOff?: EndingDelivery['cutOff'];
   /** False if there is no remote to tell. */
   readonly hasRemotes: boolean;
 }

@@ -40,8 +40,10 @@ export interface FetchOutcome {
 }
 
 export interface EndingDelivery {
+  /** The remotes that have the revocation now, and those that still need it. */
   readonly sentTo: readonly string[];
   readonly unsent: readonly string[];
+  /** Copies on servers that have no right, and so never get the revocation. */
   readonly cutOff: readonly Pick<Remote, 'name' | 'url'>[];
 }
 
