@@ -5,7 +5,7 @@
  */
 import type { ClaimWaiter, QueuePlace } from '../../consensus/driver/decider.js';
 import { toHex } from '../../core/bytes.js';
-import { hasCode, rethrowIfBug, WnError } from '../../core/errors.js';
+import { hasCode, rethrowIfBug, hasReason } from '../../core/errors.js';
 import { isRetryable, requestedPauseMs, sleep } from '../../core/retry.js';
 import { nodeAt } from '../../tree/commit/workCopy.js';
 import type { ConsensusClient } from '../group/client.js';
@@ -178,8 +178,7 @@ function rethrowIfGroupAway(error: unknown): void {
 }
 
 function isTaken(error: unknown): boolean {
-  if (!(error instanceof WnError)) return false;
-  return error.code === 'condition_not_met' || error.details['reason'] === 'claimed';
+  return hasCode(error, 'condition_not_met') || hasReason(error, 'claimed');
 }
 
 /** Leaves out `unknown_outcome`: that claim may have been granted, so a second one must not follow. */

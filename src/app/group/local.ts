@@ -148,14 +148,13 @@ export class LocalDecider extends DeciderWrapper {
     return (await ownMemberIfAlone(replica, ledger)) !== null && areLeasesCurrent(replica, ledger);
   }
 
-  /** Runs `work` under the ledger's lock. False if this repository isn't the only voter. */
-  async asLoneVoter(work: (ledger: Ledger, voter: LoneVoter) => Promise<void>): Promise<boolean> {
+  /** Runs `work` under the ledger's lock, if this repository is the only voter. */
+  async asLoneVoter(work: (ledger: Ledger, voter: LoneVoter) => Promise<void>): Promise<void> {
     // This lets Raft commit the entries that a killed voter has left.
     await this.refresh({ timeoutMs: STRONG_TIMEOUT_MS, hops: 0 });
     return this.copy.grow(async (ledger) => {
       const voter = await this.voterFor(ledger);
       if (voter !== null) await work(ledger, voter);
-      return voter !== null;
     });
   }
 

@@ -166,18 +166,16 @@ export class BatchingConsensusClient extends ConsensusClient {
     // steps of all jobs in one message from the engine.
     await sleep(this.context.clock, 0);
     const waiters = queue.splice(0);
-    let ledger: Ledger;
     try {
-      ledger = await this.ledger();
+      const ledger = await this.ledger();
       await this.sign(ledger, groupIntoRequests(waiters.filter(({ pending }) => !pending.signed)));
+      const ready = waiters.filter(({ pending }) => pending.signed !== undefined);
+      const byRequest = groupBy(ready, ({ pending }) => pending.signed!);
+      if (await this.settleDirectly(ledger, byRequest)) return;
+      await Promise.all([...byRequest].map(([signed, sharers]) => this.settleFor(sharers, signed)));
     } catch (error) {
       for (const { reject } of waiters) reject(error);
-      return;
     }
-    const ready = waiters.filter(({ pending }) => pending.signed !== undefined);
-    const byRequest = groupBy(ready, ({ pending }) => pending.signed!);
-    if (await this.settleDirectly(ledger, byRequest)) return;
-    await Promise.all([...byRequest].map(([signed, sharers]) => this.settleFor(sharers, signed)));
   }
 
   /** False if the requests have to take the usual route. */
@@ -189,16 +187,11 @@ export class BatchingConsensusClient extends ConsensusClient {
     if (direct === null || byRequest.size === 0) return false;
     const [requests, sharers] = [[...byRequest.keys()], [...byRequest.values()]];
     const { timeoutMs, isRecord } = termsOf(sharers.flat());
-    try {
-      const outcomes = await this.logged(requests, () =>
-        direct.settle(ledger, requests, timeoutMs, isRecord),
-      );
-      outcomes?.forEach((outcome, at) => sharers[at]?.forEach(({ resolve }) => resolve(outcome)));
-      return outcomes !== null;
-    } catch (error) {
-      for (const { reject } of sharers.flat()) reject(error);
-      return true;
-    }
+    const outcomes = await this.logged(requests, () =>
+      direct.settle(ledger, requests, timeoutMs, isRecord),
+    );
+    outcomes?.forEach((outcome, at) => sharers[at]?.forEach(({ resolve }) => resolve(outcome)));
+    return outcomes !== null;
   }
 
   private async settleFor(waiters: readonly Waiter[], signed: SignedRequest): Promise<void> {

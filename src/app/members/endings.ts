@@ -8,7 +8,6 @@ import type { SignedCap } from '../../caps/cap.js';
 import type { RosterChange } from '../../caps/roster/changes.js';
 import { hasCode, WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
-import { isUnanswered } from '../../core/retry.js';
 import { showTime } from '../../core/model/hlc.js';
 import { showDevice, type DeviceId } from '../../core/model/ids.js';
 import { say } from '../../core/phrase.js';
@@ -43,6 +42,7 @@ import {
 import { lastingDecisions, type LastingDecisions } from './lastingDecisions.js';
 import { byHolder } from './list.js';
 import { addServerCopy, serversToKeep } from './serverCopies.js';
+import { silenceOf } from '../group/roster/changeRoster.js';
 
 export interface RosterEndingOptions extends DecisionOptions {
   /** The value of `--since`. */
@@ -86,9 +86,7 @@ export async function endInRoster(
   const cutoffOf = rev === undefined ? null : await prepareCutoff(context, replica, rev);
   const fetch = await fetchBeforeEnding(context, repository, { offline });
   // A stolen device must lose its rights even while the group can't decide.
-  const silence = offline
-    ? null
-    : await refreshRoster(context, repository, options).then(() => null, rethrowIfAnswered);
+  const silence = offline ? null : await silenceOf(refreshRoster(context, repository, options));
   const { about, keys, rights = [], changesFor } = unlessBehind(silence, select);
   const caps = keys.flatMap((key) => allCapsOfDevice(replica, key));
   const since = (await cutoffOf?.(caps)) ?? null;
@@ -195,11 +193,6 @@ function withCutoff(voted: WithVote, since: Ending['since']): WithVote {
   if (vote === undefined || since === null) return voted;
   const command = say`${vote.command} --since ${showTime(since.time)}`;
   return { ...voted, vote: { ...vote, command } };
-}
-
-function rethrowIfAnswered(error: unknown): WnError {
-  if (error instanceof WnError && isUnanswered(error)) return error;
-  throw error;
 }
 
 /** Without the group's answer, this copy may just not know of the member, or of its own new role. */

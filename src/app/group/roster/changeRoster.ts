@@ -66,7 +66,7 @@ export async function changeRoster(
   const { repository } = group;
   const { replica } = repository;
   const signer = key ?? (await repository.signer());
-  const silence = offline ? notAsked() : await refreshOrSilence(group, timeoutMs);
+  const silence = offline ? notAsked() : await silenceOf(group.refresh(timeoutMs));
   let cut: RosterCut | null = null;
   let revoked: readonly SignedCap[] = [];
   let isUpgraded = false;
@@ -112,11 +112,9 @@ function notAsked(): WnError {
   });
 }
 
-async function refreshOrSilence(
-  group: ConsensusClient,
-  timeoutMs: number,
-): Promise<WnError | null> {
-  const fault = await group.refresh(timeoutMs).then(() => null, rethrowIfBug);
+/** Null if the call succeeds, and its error if the group gives no answer. Throws any other error. */
+export async function silenceOf(call: Promise<void>): Promise<WnError | null> {
+  const fault = await call.then(() => null, rethrowIfBug);
   if (fault === null || isUnanswered(fault)) return fault;
   throw fault;
 }
