@@ -70,10 +70,11 @@ export function decide(
   context: Context,
   repository: Repository,
   asked: readonly RosterChange[],
-  options: DecisionOptions & { readonly about: string; readonly cutoff?: Frontier | undefined },
+  about: string,
+  options: DecisionOptions & { readonly cutoff?: Frontier | undefined },
 ): Promise<RosterOutcome> {
   const { replica } = repository;
-  const { about, timeoutMs, offline, cutoff: since } = options;
+  const { timeoutMs, offline, cutoff: since } = options;
   const key = actingKey(context, replica, options);
   const changes = proposedAlready(replica, asked) ?? asked;
   const group = new ConsensusClient(context, repository);
@@ -163,6 +164,6 @@ export async function withdrawVote(
   }
   const { vote, command } = voteResult(replica, proposal);
   const change = { change: 'withdraw', proposal: proposal.id } as const;
-  await decide(context, repository, [change], { ...options, about: 'withdraw the vote' });
+  await decide(context, repository, [change], 'withdraw the vote', options);
   return { vote, command };
 }

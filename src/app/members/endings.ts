@@ -132,7 +132,7 @@ export async function endInRoster(
   }
   const outcome = dryRun
     ? plan
-    : await decide(context, repository, changes, { ...options, about, cutoff: since?.frontier });
+    : await decide(context, repository, changes, about, { ...options, cutoff: since?.frontier });
   if (!('state' in outcome) || outcome.state === 'voted') {
     const voted = withCutoff(voteOf(replica, outcome), since);
     return { plan, result: { ...shown, ...nonEmpty({ voters: losing }), ...voted } };

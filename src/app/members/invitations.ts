@@ -181,10 +181,7 @@ async function admitKey(
   const hasCopy = replica.authority.deviceOf(device).name !== null;
   const changes = changesFor(newKey('device', device));
   const { after } = preview(context, repository, changes, options);
-  const outcome = await decide(context, repository, changes, {
-    ...options,
-    about: `add to ${name}`,
-  });
+  const outcome = await decide(context, repository, changes, `add to ${name}`, options);
   return {
     member: memberResult(replica, after.memberNamed(name)!, after),
     ...{ invitation: null, file: null, expires: null, device: showDevice(device) },
@@ -223,10 +220,7 @@ async function invite(
     await writeSecretFile(file, '', OTHER_FILE);
     rmSync(file);
   }
-  const outcome = await decide(context, repository, changes, {
-    ...options,
-    about: `invite ${name}`,
-  });
+  const outcome = await decide(context, repository, changes, `invite ${name}`, options);
   // Another owner has come since the preview.
   if (outcome.state !== 'applied') throw needsVotes;
   const ticket = ticketOfIssuedKey(outcome.issued, secret);

@@ -121,13 +121,11 @@ export async function moveOver(
   if (options.dryRun === true) return { ...result, dryRun: true };
   if (changes.length === 0) return result;
   if (!(await options.confirm(result))) throw new WnError('interrupted', 'nothing was changed');
-  for (const [at, some] of [...slicesOf(changes, MEMBERS_PER_REQUEST)].entries()) {
-    await decide(context, repository, some, { ...options, about: 'add members' }).catch(
-      (error: unknown) => {
-        const done = `${at * MEMBERS_PER_REQUEST} members were added, and the same command adds the others`;
-        throw at === 0 ? error : afterPartialChange(rethrowIfBug(error), done);
-      },
-    );
+  for (const [at, some] of slicesOf(changes, MEMBERS_PER_REQUEST).entries()) {
+    await decide(context, repository, some, 'add members', options).catch((error: unknown) => {
+      const done = `${at * MEMBERS_PER_REQUEST} members were added, and the same command adds the others`;
+      throw at === 0 ? error : afterPartialChange(rethrowIfBug(error), done);
+    });
   }
   await sendEnding(context, repository, fetch);
   return result;

@@ -56,8 +56,8 @@ export async function addPairedDevice(
     const removal = own === null ? [] : removalOfRevokedDevices(replica, own);
     const keys = [newKey('device', device, { label })];
     const change: RosterChange = { change: 'addKeys', name: member, keys };
-    const options = { about: `add ${label} to ${member}`, timeoutMs: STRONG_TIMEOUT_MS };
-    await decide(context, repository, [...removal, change], options);
+    const options = { timeoutMs: STRONG_TIMEOUT_MS };
+    await decide(context, repository, [...removal, change], `add ${label} to ${member}`, options);
   }
   const given = widestCapOf(replica, device)!;
   const deviceName = replica.authority.deviceOf(device).name ?? label;

@@ -98,8 +98,7 @@ async function replaceBy(
     )
     .map((proposal) => voteResult(replica, proposal));
   const change = { change: 'replaceRecoveryKey', key } as const;
-  const about = 'replace the recovery key';
-  const outcome = await decide(context, repository, [change], { ...options, about });
+  const outcome = await decide(context, repository, [change], 'replace the recovery key', options);
   if (outcome.state === 'revoked') throw outcome.error;
   await sendEnding(context, repository, fetch);
   const isOpen = outcome.state === 'voted' && rivals.length > 0;

@@ -50,7 +50,7 @@ export async function addServerCopy(
 ): Promise<string | null> {
   const change = membershipOfServer(repository.replica, device);
   if (change === null) return null;
-  await decide(context, repository, [change], { about: `add ${change.name}`, timeoutMs });
+  await decide(context, repository, [change], `add ${change.name}`, { timeoutMs });
   return change.name;
 }
 
