@@ -118,52 +118,38 @@ function section(
   ];
 }
 
+/** What the other device did, for the kinds that have no versions. `path` is the path that it wanted. */
+export const OTHER_CHANGE: Partial<Record<ConflictResult['kind'], (path: string) => string>> = {
+  delete: () => 'deleted it, while another device worked on it',
+  edit: () => 'edited it, while another device deleted it',
+  replace: () => 'edited it, while another device replaced it with what may be another document',
+  name: (path) => `gave this name to another file, which shows as ${path}`,
+  move: (path) => `moved it to ${path}`,
+};
+
 function describe(conflict: ConflictResult): Description {
   const { kind, kept, lost } = conflict;
-  const each = (text: (side: LosingValue) => string): readonly string[] => lost.map(text);
   const valueOf = ({ value }: LosingValue): string => inline(String(value));
+  const change = OTHER_CHANGE[kind];
+  const paragraphs = change ? lost.map((side) => `${author(side)} ${change(valueOf(side))}.`) : [];
+  const offer = (keep: string, other: string) => ({ paragraphs, choices: { keep, other } });
   switch (kind) {
     case 'delete':
-      return {
-        paragraphs: each(
-          (side) => `${author(side)} deleted it, while another device worked on it.`,
-        ),
-        choices: { keep: 'Keep it', other: 'Delete it' },
-      };
+      return offer('Keep it', 'Delete it');
     case 'edit':
-      return {
-        paragraphs: each((side) => `${author(side)} edited it, while another device deleted it.`),
-        choices: { keep: 'Leave it deleted', other: 'Bring it back' },
-      };
+      return offer('Leave it deleted', 'Bring it back');
     case 'replace':
       return {
         paragraphs: [
-          ...lost
-            .slice(-1)
-            .map(
-              (side) =>
-                `${author(side)} edited it, while another device replaced it with what may be another document.`,
-            ),
+          ...paragraphs.slice(-1),
           'The file has that edit. Check that it belongs there.',
         ],
         choices: { keep: 'Keep the edit', other: 'Undo the edit' },
       };
     case 'name':
-      return {
-        paragraphs: each(
-          (side) =>
-            `${author(side)} gave this name to another file, which shows as ${valueOf(side)}.`,
-        ),
-        choices: {
-          keep: 'Keep the files under these names',
-          other: 'Give the name to the other file',
-        },
-      };
+      return offer('Keep the files under these names', 'Give the name to the other file');
     case 'move':
-      return {
-        paragraphs: each((side) => `${author(side)} moved it to ${valueOf(side)}.`),
-        choices: { keep: 'Leave it here', other: `Move it to ${lost.map(valueOf)[0]}` },
-      };
+      return offer('Leave it here', `Move it to ${lost.map(valueOf)[0]}`);
     case 'late':
       return {
         paragraphs: lost.flatMap((side) => [

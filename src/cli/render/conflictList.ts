@@ -7,7 +7,6 @@ import type {
   ConflictResult,
   LosingValue,
   TextConflictLocation,
-  WaitingChangeResult,
 } from '../../app/results/conflict.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import type { LateWorkResult } from '../../app/results/lateWork.js';
@@ -52,48 +51,43 @@ export function renderConflictList(
     if (style.isPlain && item.late === undefined) {
       renderConflictVersions(item, out);
       renderConflictChoices(item, items, out);
-      if (item.waiting !== undefined) renderWaiting(item.path, item.waiting, out);
-      continue;
-    }
-    if (isInText(item)) {
+      renderWaiting(item, out);
+    } else if (isInText(item)) {
       renderPlace(item, out);
-      if (item.waiting !== undefined) renderWaiting(item.path, item.waiting, out);
+      renderWaiting(item, out);
       const next = items[at + 1];
       if (item.isWaiting && !(next?.isWaiting && next.path === item.path)) {
         renderChoice('to take what waits', item.path, { resolve: 'lost' }, out);
         renderChoice('to drop it', item.path, { resolve: 'kept' }, out);
       }
-      continue;
-    }
-    if (item.late !== undefined) {
-      renderLateWork(item, item.late, out);
-      continue;
-    }
-    if (item.kind === 'replace') {
-      renderReplaced(item, out);
-      continue;
-    }
-    const { path, kind, field, kept, mine, lost } = item;
-    out.line`${style.bold(path)}  ${style.yellow(field ?? kind)}`;
-    renderReason(item.reason, out);
-    out.line`  kept ${valueText(kept)}`;
-    for (const { value, by, byName, time, commit } of lost) {
-      const isMine = isDeepStrictEqual(value, mine) ? '  mine' : '';
-      const author = `${deviceNameOrShortKey(by, byName)} ${out.style.time(time)}${isMine}`;
-      out.line`  lost ${valueText(value)}  ${style.dim(author)}`;
-      if (kind === 'body' && commit !== null && typeof value !== 'string') {
-        out.line`  ${style.dim(out.printed(say`read it: ${wn('show', [workspacePath(path)], { at: commit.slice(0, 10), raw: true })}`))}`;
-      }
-    }
-    if (item.hint !== undefined) out.line`  ${item.hint}`;
-    if (kind === 'edit') {
-      renderChoice('to get the file back', path, { resolve: 'theirs' }, out);
-    }
+    } else if (item.late !== undefined) renderLateWork(item, item.late, out);
+    else if (item.kind === 'replace') renderReplaced(item, out);
+    else renderValues(item, out);
   }
   if (items.length > 0) renderNextPageHint({ items, total, next }, out);
   if (typedOver.length > 0) renderTypedOver(typedOver, out);
   else if (items.length === 0) out.line(style.isPlain ? 'No conflicts.' : 'no conflicts');
   renderStaleSaveList(staleSaves, out);
+}
+
+function renderValues(item: ConflictResult, out: TextOutput): void {
+  const { style } = out;
+  const { path, kind, field, kept, mine, lost } = item;
+  out.line`${style.bold(path)}  ${style.yellow(field ?? kind)}`;
+  renderReason(item.reason, out);
+  out.line`  kept ${valueText(kept)}`;
+  for (const { value, by, byName, time, commit } of lost) {
+    const isMine = isDeepStrictEqual(value, mine) ? '  mine' : '';
+    const author = `${deviceNameOrShortKey(by, byName)} ${out.style.time(time)}${isMine}`;
+    out.line`  lost ${valueText(value)}  ${style.dim(author)}`;
+    if (kind === 'body' && commit !== null && typeof value !== 'string') {
+      out.line`  ${style.dim(out.printed(say`read it: ${wn('show', [workspacePath(path)], { at: commit.slice(0, 10), raw: true })}`))}`;
+    }
+  }
+  if (item.hint !== undefined) out.line`  ${item.hint}`;
+  if (kind === 'edit') {
+    renderChoice('to get the file back', path, { resolve: 'theirs' }, out);
+  }
 }
 
 function renderTypedOver(conflicts: readonly ConflictResult[], out: TextOutput): void {
@@ -171,15 +165,12 @@ function renderPlace(
   if (hint !== undefined) out.line`  ${hint}`;
 }
 
-function renderWaiting(
-  path: string,
-  changes: readonly WaitingChangeResult[],
-  out: TextOutput,
-): void {
+function renderWaiting({ path, waiting }: ConflictResult, out: TextOutput): void {
+  if (waiting === undefined) return;
   const { style } = out;
   const linesOf = (text: string): readonly string[] =>
     text === '' ? [] : text.replace(/\n$/, '').split('\n');
-  for (const { line, shown, value, by, byName, time } of changes) {
+  for (const { line, shown, value, by, byName, time } of waiting) {
     const who = `${deviceNameOrShortKey(by, byName)} ${style.when(time)}`;
     out.line`${style.bold(style.path(path))}  ${style.yellow(`line ${line}, waiting`)}  ${style.dim(who)}`;
     for (const each of linesOf(shown)) out.line`     ${style.red(`- ${each}`)}`;

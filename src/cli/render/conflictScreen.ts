@@ -3,7 +3,7 @@ import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { inItsLine, type ConflictResult, type LosingValue } from '../../app/results/conflict.js';
 import { sizeText } from '../../app/results/inWords.js';
 import { sideOf } from '../../app/trouble/conflictNotes.js';
-import { placeText } from '../../app/trouble/conflictsText.js';
+import { placeText, OTHER_CHANGE } from '../../app/trouble/conflictsText.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { isDataFile } from '../../crdt/merge/data/mergeData.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
@@ -11,39 +11,12 @@ import { lineOfFile, type Style, type TextOutput } from '../output.js';
 
 type Author = Omit<LosingValue, 'value'>;
 
-interface Wording {
-  /** What the other device did. `path` is the path that it wanted. */
-  readonly what: (path: string) => string;
-  readonly keep: string;
-  readonly other: string;
-}
-
-const WITHOUT_VERSIONS: Partial<Record<ConflictResult['kind'], Wording>> = {
-  delete: {
-    what: () => 'deleted it, while another device worked on it',
-    keep: 'To keep it',
-    other: 'To delete it',
-  },
-  edit: {
-    what: () => 'edited it, while another device deleted it',
-    keep: 'To leave it deleted',
-    other: 'To bring it back',
-  },
-  replace: {
-    what: () => 'edited it, while another device replaced it with what may be another document',
-    keep: 'To keep the edit',
-    other: 'To undo the edit',
-  },
-  name: {
-    what: (path) => `gave this name to another file, which shows as ${path}`,
-    keep: 'To keep both names',
-    other: 'To give the name to that file',
-  },
-  move: {
-    what: (path) => `moved it to ${path}`,
-    keep: 'To leave it here',
-    other: 'To move it there',
-  },
+const CHOICES: Partial<Record<ConflictResult['kind'], readonly [keep: string, other: string]>> = {
+  delete: ['To keep it', 'To delete it'],
+  edit: ['To leave it deleted', 'To bring it back'],
+  replace: ['To keep the edit', 'To undo the edit'],
+  name: ['To keep both names', 'To give the name to that file'],
+  move: ['To leave it here', 'To move it there'],
 };
 
 export function renderConflictVersions(conflict: ConflictResult, out: TextOutput): void {
@@ -52,10 +25,10 @@ export function renderConflictVersions(conflict: ConflictResult, out: TextOutput
   const path = style.path(conflict.path);
   out.line(style.bold(placeText({ ...conflict, path })));
   if (reason !== undefined) out.prose`  Why: ${reason}.`;
-  const wording = WITHOUT_VERSIONS[kind];
-  if (wording !== undefined) {
+  const change = OTHER_CHANGE[kind];
+  if (change !== undefined) {
     for (const side of kind === 'replace' ? lost.slice(-1) : lost)
-      out.prose`  ${authorText(side, style)} ${wording.what(style.path(String(side.value)))}.`;
+      out.prose`  ${authorText(side, style)} ${change(style.path(String(side.value)))}.`;
     return;
   }
   const around = (line: string | null | undefined): void => {
@@ -86,7 +59,7 @@ export function renderConflictChoices(
   const only = { line: place?.line, field: place === undefined && kind !== 'body' ? field : null };
   const command = (resolve: string) => wn('conflicts', [workspacePath(path)], { ...only, resolve });
   const first = place?.keptWaits ? 'To take the change that waits here' : 'To keep the first';
-  const { keep = first, other = 'To take the other' } = WITHOUT_VERSIONS[kind] ?? {};
+  const [keep, other] = CHOICES[kind] ?? [first, 'To take the other'];
   const isAlsoDecided = (each: ConflictResult): boolean =>
     each !== conflict && matchesPathFilter(each.path, [path]);
   if ((only.line ?? only.field) === null && listed.some(isAlsoDecided))
