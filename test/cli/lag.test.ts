@@ -15,7 +15,7 @@ function remote(ahead: number, behind: number, hoursAgo: number | null): RemoteS
 }
 
 const complain = (remoteStatus: RemoteStatus, maxLagMs?: number): string | null =>
-  printTextsIn(remoteFindings({ remotes: [] }, [remoteStatus], NOW_MS, maxLagMs)).find(
+  printTextsIn(remoteFindings({ remotes: [] }, [remoteStatus], NOW_MS, { maxLagMs })).find(
     ({ holdsWork }) => holdsWork,
   )?.message ?? null;
 

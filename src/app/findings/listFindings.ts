@@ -24,7 +24,7 @@ import { finding, type CopyFinding } from './finding.js';
 import { historyFindings, readHistoryStatus, type HistoryStatus } from './historyFindings.js';
 import { hookFindings } from './hookFindings.js';
 import { ownerFindings } from './ownerFindings.js';
-import { elsewhereFindings, remoteFindings } from './remoteFindings.js';
+import { elsewhereFindings, remoteFindings, type LagOptions } from './remoteFindings.js';
 import { withRoomAsCause } from './roomFindings.js';
 import { staleSaveFindings } from './staleSaveFindings.js';
 import { wn } from '../../core/hints/commandLine.js';
@@ -38,13 +38,9 @@ export interface StoredStatus extends HistoryStatus, BackgroundStatus, Partial<E
   readonly remotes: readonly RemoteStatus[];
 }
 
-export interface FindingOptions {
-  /** A remote is up to date if the last sync with it was this recent. */
-  readonly maxLagMs?: number | undefined;
+export interface FindingOptions extends LagOptions {
   /** Formats the times that people read. */
   readonly showTimeAs?: (iso: string) => string;
-  /** Says how many commits a remote and this copy lack of each other. */
-  readonly showDistance?: (remote: RemoteStatus) => string;
   /** The problems of the caller's own live workspace. */
   readonly problems?: readonly LiveProblem[];
 }
@@ -87,7 +83,7 @@ export function findingsIn(
   repository: Repository,
   files: FilesStatus | null,
   stored: StoredStatus,
-  { maxLagMs, showTimeAs, showDistance, problems = [] }: FindingOptions = {},
+  { showTimeAs, problems = [], ...lag }: FindingOptions = {},
 ): readonly CopyFinding[] {
   const { replica } = repository;
   const { conflicts, remotes } = stored;
@@ -115,14 +111,7 @@ export function findingsIn(
     ...privacyChanges(replica).map(privacyFinding),
     ...historyFindings(replica, stored, showTimeAs),
     ...withRecorded(
-      remoteFindings(
-        replica.config,
-        remotes,
-        replica.ports.clock.wallMs(),
-        maxLagMs,
-        showDistance,
-        full,
-      ),
+      remoteFindings(replica.config, remotes, replica.ports.clock.wallMs(), lag, full),
       recorded,
     ),
     ...backgroundFindings(stored, remotes.length > 0),

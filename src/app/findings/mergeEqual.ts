@@ -9,7 +9,7 @@ const SIMILAR_MAX = 5;
 /** The place of the subject in a message. No path or name contains this character. */
 const SLOT = '\0';
 
-interface Mergeable {
+export interface Mergeable {
   readonly check: string;
   readonly level: string;
   readonly subject?: string;

@@ -18,6 +18,13 @@ import { failedServerText } from '../delivery/failedServers.js';
 import { named, say, type UserText } from '../../core/phrase.js';
 import { coveredRemotes, workingRemote } from '../remotes/exchangeVerdict.js';
 
+export interface LagOptions {
+  /** A remote is up to date if the last sync with it was this recent. */
+  readonly maxLagMs?: number | undefined;
+  /** Says how many commits a remote and this copy lack of each other. */
+  readonly showDistance?: (remote: RemoteStatus) => string;
+}
+
 /**
  * With `maxLagMs`, a remote holds no work as long as the last successful sync is that recent. One
  * learned remote that is up to date makes up for those that lag or fail.
@@ -26,13 +33,12 @@ export function remoteFindings(
   config: Pick<Config, 'remotes' | 'knownAnchors'>,
   remotes: readonly RemoteStatus[],
   nowMs: number,
-  maxLagMs?: number,
-  showDistance = distanceText,
+  options: LagOptions,
   full: readonly FullRemote[] = [],
 ): readonly CopyFinding[] {
   const all = remotes.map((remote) => {
     const lack = full.find(({ name }) => name === remote.name);
-    return { remote, found: findingsOf(remote, nowMs, maxLagMs, showDistance, lack) };
+    return { remote, found: findingsOf(remote, nowMs, options, lack) };
   });
   const working = all
     .filter(({ found }) => !found.some(({ holdsWork }) => holdsWork))
@@ -94,11 +100,11 @@ export function elsewhereFindings(
 function findingsOf(
   remote: RemoteStatus,
   nowMs: number,
-  maxLagMs: number | undefined,
-  showDistance: typeof distanceText,
+  options: LagOptions,
   full: FullRemote | undefined,
 ): readonly CopyFinding[] {
   const { name: subject, refusedAt, lockedAt, failure } = remote;
+  const { maxLagMs } = options;
   const sync = wn('sync', [subject]);
   if (refusedAt !== undefined) {
     const message = say`${named(subject)} refuses this device`;
@@ -125,21 +131,15 @@ function findingsOf(
   }
   if (remote.lacks !== undefined)
     found.push(findingOfAdvice('incomplete_remote', { message: remote.lacks }, sync, subject));
-  const lag = found.some(({ holdsWork }) => holdsWork)
-    ? null
-    : lagText(remote, nowMs, maxLagMs, showDistance);
+  const lag = found.some(({ holdsWork }) => holdsWork) ? null : lagText(remote, nowMs, options);
   if (lag !== null)
     found.push(finding('unsynced', { subject, message: lag, repair: sync, line: null }));
   return found;
 }
 
-function lagText(
-  remote: RemoteStatus,
-  nowMs: number,
-  maxLagMs: number | undefined,
-  showDistance: typeof distanceText,
-): string | null {
+function lagText(remote: RemoteStatus, nowMs: number, options: LagOptions): string | null {
   const { name, ahead, behind, lastOkAt } = remote;
+  const { maxLagMs, showDistance = distanceText } = options;
   if (lastOkAt === null) return `${name} was never reached`;
   if (maxLagMs === undefined) return ahead + behind > 0 ? showDistance(remote) : null;
   const sinceMs = msSinceLastExchange(remote, nowMs);

@@ -1,6 +1,6 @@
 /** Shows the list of findings: in `wn status`, and as the table of `wn doctor`. */
 import type { CopyFinding, FindingKind } from '../../app/findings/finding.js';
-import { groupSimilar, NAMES_SHOWN } from '../../app/findings/mergeEqual.js';
+import { groupSimilar, NAMES_SHOWN, type Mergeable } from '../../app/findings/mergeEqual.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import { namesInProse } from '../../app/results/inWords.js';
 import { groupBy } from '../../core/collections.js';
@@ -95,12 +95,8 @@ function withEachCauseOnce(
   });
 }
 
-interface TableRow {
-  readonly check: string;
+interface TableRow extends Mergeable {
   readonly level: keyof typeof COLOURS;
-  readonly subject?: string;
-  readonly message: UserText;
-  readonly repair?: UserText;
 }
 
 const COLOURS = { ok: 'green', warning: 'yellow', problem: 'red' } as const;
