@@ -8,7 +8,6 @@ import { gitFlagsOfPull } from '../cli/options/gitExchangeHabits.js';
 
 export default class Pull extends ExchangeCommand {
   static override readonly summary = 'Fetch commits from remotes';
-  static override readonly purpose = 'sync';
   static override readonly description =
     'Fetches the commits that this copy lacks and updates your files. wn merges your uncommitted ' +
     'edits and never overwrites them. If an edit can’t be merged, its file stays as it is, and the ' +
@@ -22,7 +21,6 @@ export default class Pull extends ExchangeCommand {
         'Also fetch the old versions of large files that this copy has left out. Exit with 3 if some are still missing.',
     }),
   };
-  static override readonly idempotent = true;
   static override readonly examples = [
     'wn pull',
     'wn pull usb',

@@ -12,7 +12,6 @@ import { renderFollowReport } from '../cli/render/sync.js';
 
 export default class Sync extends ExchangeCommand<FollowReport> {
   static override readonly summary = 'Send your commits to remotes and fetch theirs';
-  static override readonly purpose = 'sync';
   static override readonly description =
     'Syncs with several remotes at a time, passes on what one of them lacks, and updates your ' +
     'files. If one remote fails, the others still sync. Merging never needs an answer from you. ' +
@@ -40,7 +39,6 @@ export default class Sync extends ExchangeCommand<FollowReport> {
     }),
   };
   static override readonly endless = 'follow';
-  static override readonly idempotent = true;
   static override readonly examples = [
     'wn sync -m "fix the intro"',
     'wn sync',

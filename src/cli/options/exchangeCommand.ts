@@ -75,6 +75,8 @@ export abstract class ExchangeCommand<More = never> extends WnCommand<
   { args: typeof exchangeArgs; flags: typeof exchangeFlags },
   ExchangeReport | More
 > {
+  static override readonly purpose = 'sync';
+  static override readonly idempotent = true;
   static override readonly args = exchangeArgs;
   static override readonly flags = exchangeFlags;
   static override readonly reports = true;

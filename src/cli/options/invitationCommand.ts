@@ -11,6 +11,7 @@ export abstract class InvitationCommand<Class extends DeclaredArgsAndFlags> exte
   Class,
   InvitationResult
 > {
+  static override readonly purpose = 'people';
   static override readonly result = INVITATION_SHAPE;
 
   protected readonly addsMember: boolean = false;

@@ -19,6 +19,7 @@ export abstract class JobControlCommand extends WnCommand<
   { args: typeof jobArgs; flags: typeof steerFlags },
   JobControlResult
 > {
+  static override readonly purpose = 'tasks';
   static override readonly args = jobArgs;
   static override readonly flags = steerFlags;
   static override readonly reports = true;

@@ -6,7 +6,6 @@ import type { RevokeResult } from '../../app/rights/endRights.js';
 
 export default class CapRevoke extends RevokeCommand<typeof CapRevoke> {
   static override readonly summary = 'End a single right or a ticket';
-  static override readonly purpose = 'people';
   static override readonly description =
     'If you end a ticket, nobody can join with it any more. Devices that joined with it stay, ' +
     'unless you add --with-invited. The command first fetches from the remotes; a device that ' +

@@ -5,7 +5,6 @@ import { retireOwnDevice, type RevokeResult } from '../../app/rights/endRights.j
 
 export default class DeviceRetire extends RevokeCommand<typeof DeviceRetire> {
   static override readonly summary = 'Give up this device’s rights';
-  static override readonly purpose = 'people';
   static override readonly description =
     'Use this before you give a machine away, or when a copy has done its work. This device gives ' +
     'up its claims and its vote, and can’t commit any more. Its commits stay, and so do the ' +

@@ -14,7 +14,6 @@ import { namesOfOwnersAndSelf } from '../../app/members/names.js';
 
 export default class DeviceRevoke extends RevokeCommand<typeof DeviceRevoke> {
   static override readonly summary = 'End the rights of a lost or untrusted device';
-  static override readonly purpose = 'people';
   static override readonly description =
     'Fetches what the remotes have, ends the rights, and tells the remotes. Members that hear of it ' +
     'stop syncing with the device. If a remote can’t be reached, the rights end anyway; run wn sync ' +

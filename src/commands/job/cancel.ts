@@ -4,7 +4,6 @@ import { cancelJob } from '../../jobs/client/cancel.js';
 
 export default class JobCancel extends JobControlCommand {
   static override readonly summary = 'Cancel a waiting or running job';
-  static override readonly purpose = 'tasks';
   static override readonly description =
     'A waiting job never starts. If the job runs, its worker hears of it within about two ' +
     'seconds. The command gets SIGTERM, and SIGKILL 10 s later. Until it ends, the job’s state is ' +

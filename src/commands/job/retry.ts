@@ -4,7 +4,6 @@ import { retryJob } from '../../jobs/client/control.js';
 
 export default class JobRetry extends JobControlCommand {
   static override readonly summary = 'Run an ended job again';
-  static override readonly purpose = 'tasks';
   static override readonly description =
     'Queues the job as it was submitted, with all its retries, however it ended. Earlier attempts ' +
     'keep their numbers and their output. This needs the right execute and the consensus group.\n\n' +

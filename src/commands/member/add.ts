@@ -13,7 +13,6 @@ import {
 
 export default class MemberAdd extends InvitationCommand<typeof MemberAdd> {
   static override readonly summary = 'Add a person or a CI system';
-  static override readonly purpose = 'people';
   static override readonly description =
     'Prints an invitation, which the person uses with wn join. It is a secret, and works for one ' +
     'device. The membership has no end unless you give --expires, and goes on after you have left. ' +

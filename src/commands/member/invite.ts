@@ -7,7 +7,6 @@ import { invitationFlags, invitationOptionsOf } from '../../cli/options/memberFl
 
 export default class MemberInvite extends InvitationCommand<typeof MemberInvite> {
   static override readonly summary = 'Add a device of yours, or make a new CI secret';
-  static override readonly purpose = 'people';
   static override readonly description =
     'Prints an invitation for one more device of yours, which uses it with wn join. The device gets ' +
     'your role. If both devices are online, wn pair does the same with four words.\n\n' +
