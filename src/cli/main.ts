@@ -6,7 +6,7 @@
 import { startEarlySshLogin } from '../app/remotes/connect/earlyLogin.js';
 import { startWarmProcess } from '../app/warm/keepWarm.js';
 import { Repository } from '../app/workspace/repository.js';
-import { WnError } from '../core/errors.js';
+import { WnError, tryOr } from '../core/errors.js';
 import { hasFlag } from '../core/text/shellWords.js';
 import { prepareExit, untilDiskAnswers } from '../node/beforeExit.js';
 import type { ColdStart, PagedText } from '../node/warm/protocol.js';
@@ -75,12 +75,8 @@ export async function page(
 
 /** Whether the line runs a command that may have to wait for an SSH login. */
 function isExchange(argv: readonly string[], table: CommandTable): boolean {
-  try {
-    return ['pull', 'push', 'sync'].includes(rerouteHelp(argv, table, '.').id);
-  } catch {
-    // `find` reports a line that names no command.
-    return false;
-  }
+  // `find` reports a line that names no command.
+  return tryOr(false, () => ['pull', 'push', 'sync'].includes(rerouteHelp(argv, table, '.').id));
 }
 
 /** Running the command again could commit twice, or repeat output. */

@@ -91,11 +91,9 @@ export default class Blame extends WnCommand<typeof Blame, BlameResult> {
     const [first = '', second, third] = [this.args.file].flat();
     if (second === undefined) return { file: first, at: this.flags.at };
     if (third === undefined && this.flags.at === undefined) {
-      for (const [at, file] of [
-        [first, second],
-        [second, first],
-      ] as const)
-        if ((await readRevisionWord(this.context, repository, at)) !== null) return { file, at };
+      const read = (word: string) => readRevisionWord(this.context, repository, word);
+      if ((await read(first)) !== null) return { file: second, at: first };
+      if ((await read(second)) !== null) return { file: first, at: second };
     }
     throw new WnError('usage', `${commandName('blame')} takes one file, and at most one revision`, {
       hint: 'run it once for each file',

@@ -9,7 +9,7 @@ import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { COMPLETION_SCRIPTS, offerLine, SHELLS, type Shell } from '../cli/help/completion.js';
 import { readCommandDescriptions } from '../cli/help/manifest.js';
 import { findOffers, readTypedLine, type NameKind } from '../cli/help/offers.js';
-import { WnError } from '../core/errors.js';
+import { WnError, rethrowIfBug } from '../core/errors.js';
 import { listTags } from '../repo/tags/api.js';
 
 interface CompletionResult {
@@ -41,13 +41,11 @@ export default class Completion extends WnCommand<typeof Completion, CompletionR
     if (this.flags.line === undefined) return { shell, script: COMPLETION_SCRIPTS[shell] };
     const typed = readTypedLine(this.flags.line);
     const all = await readCommandDescriptions(this.context.table);
-    const offers = await findOffers(typed, all, (kind, directory) =>
-      this.readNames(kind, directory).catch((error: unknown) => {
-        // Without a workspace, or without a list of members, there are no such names.
-        if (error instanceof WnError) return [];
-        throw error;
-      }),
-    );
+    const offers = await findOffers(typed, all, async (kind, directory) => {
+      const names = await this.readNames(kind, directory).catch(rethrowIfBug);
+      // Without a workspace, or without a list of members, there are no such names.
+      return names instanceof WnError ? [] : names;
+    });
     await this.context.stdout.write(
       offers.map((one) => `${offerLine(shell, typed, one)}\n`).join(''),
     );

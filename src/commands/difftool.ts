@@ -7,6 +7,7 @@ import { Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { compareSides, NO_STAGING_NOTICE, sideArgs, sideFlags } from '../cli/options/diffSides.js';
 import { isChangeSelected } from '../cli/options/historyWords.js';
 import { styleFor } from '../cli/output.js';
+import type { ComparedFile } from '../tree/history/compare.js';
 
 interface DiffToolResult {
   readonly shown: readonly string[];
@@ -66,16 +67,12 @@ export default class DiffTool extends WnCommand<typeof DiffTool, DiffToolResult>
     if (flags.cached) await this.notice(NO_STAGING_NOTICE);
     this.#isEqual = changes.length === 0;
     if (this.#isEqual) return { shown: [] };
-    const blobs = changes.flatMap((change) =>
-      (
-        [
-          [before, change.before],
-          [after, change.after],
-        ] as const
-      ).flatMap(([state, file]) => {
-        const node = file?.file?.missing === true ? state?.view.entry(file.path)?.node : undefined;
-        return (node && state?.view.blobOf(node)) || [];
-      }),
+    const missingIn = (state: typeof after, side: ComparedFile | null) => {
+      const node = side?.file?.missing === true ? state?.view.entry(side.path)?.node : undefined;
+      return (node && state?.view.blobOf(node)) || [];
+    };
+    const blobs = changes.flatMap((one) =>
+      [missingIn(before, one.before), missingIn(after, one.after)].flat(),
     );
     if (blobs.length > 0) await fetchBlobsOrThrow(context, repository, blobs);
     const asks =

@@ -189,12 +189,8 @@ function endTimeIn({ style }: TextOutput): (isoTime: string) => string {
  * Describes a right for the user. A right's folder limits only writing; members read everything.
  */
 function rightText({ act, below, expires }: RightSummary, out: TextOutput): string {
-  const until =
-    expires === null
-      ? ''
-      : out.style.isPlain
-        ? ` (ends ${out.style.when(expires)})`
-        : ` until ${out.style.exactTime(expires)}`;
+  const end = expires && endTimeIn(out)(expires);
+  const until = end === null ? '' : out.style.isPlain ? ` (ends ${end})` : ` until ${end}`;
   if (!below) return `${act}${until}`;
   if (act === 'read') return `read everything${until}`;
   const rest = act.replace(/^read,/, '');

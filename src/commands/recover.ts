@@ -57,11 +57,7 @@ export default class Recover extends WnCommand<typeof Recover, Recovered> {
     const { key, 'serve-command': serveCommand } = this.flags;
     if (address !== undefined) {
       checkIsFolder(dir);
-      const { finish } = newCopySetup(context, {
-        ...this.flags,
-        without: undefined,
-        config: undefined,
-      });
+      const { finish } = newCopySetup(context, {});
       return finish(await recoverFromAddress(context, key, { address, dir, serveCommand }));
     }
     return regainRights(context, key).catch((error: unknown) => {

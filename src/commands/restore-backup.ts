@@ -9,7 +9,6 @@ import { pointHintsAt } from '../app/workspace/invocation.js';
 import { warnEvenIfQuiet } from '../app/workspace/context.js';
 import { wn } from '../core/hints/commandLine.js';
 import { relativeWithSlashes } from '../node/disk/nativePaths.js';
-import { say } from '../core/phrase.js';
 
 export default class RestoreBackup extends WnCommand<typeof RestoreBackup, RestoreBackupResult> {
   static override readonly summary = 'Restore a workspace from a backup';
@@ -61,9 +60,7 @@ export default class RestoreBackup extends WnCommand<typeof RestoreBackup, Resto
     }
     out.line`${path}: ${countWithNoun(commits, 'commit')} restored`;
     renderNotices({ unwritten }, out);
-    out.line(
-      say`rights that were revoked since the backup are valid here until the next ${wn('sync')}: check ${wn('device list')}`,
-    );
+    out.line`rights that were revoked since the backup are valid here until the next ${wn('sync')}: check ${wn('device list')}`;
     if (sameDevice) return;
     out.line`${out.style.yellow('!')} another device made this backup, so this one can only read until a member invites it`;
   }

@@ -39,7 +39,7 @@ import { say, type UserText } from '../core/phrase.js';
 import { undoStrongEdits } from '../app/strong/undoEdits.js';
 import { wn } from '../core/hints/commandLine.js';
 import { commandName } from '../core/hints/commandName.js';
-import { ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
+import { resultOf, type Outcome } from '../app/workspace/outcome.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { renderNotices } from '../cli/render/notices.js';
 
@@ -187,7 +187,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     const work = await workCopyAfterClaimCheck(context, repository, flags);
     if (context.interactive && !dryRun && !flags.yes) {
       const plan = await undoAuthor(context, repository, work, { author, ...period, dryRun: true });
-      const { changes } = plan instanceof ResultWithExitCode ? plan.result : plan;
+      const { changes } = resultOf(plan);
       await confirmDeletion(context, repository.replica, {
         action: `Undoing the work of ${author}`,
         paths: changes.flatMap(({ path, change }) => (change === 'deleted' ? path : [])),

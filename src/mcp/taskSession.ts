@@ -1,6 +1,6 @@
 /** The work of one agent on the tasks: runs its calls one at a time, and keeps its claims alive. */
 import { semaphore } from '../core/pool.js';
-import { WnError } from '../core/errors.js';
+import { WnError, nullOn } from '../core/errors.js';
 import { releaseClaim, renewClaim, type LeaseOptions } from '../app/claims/claims.js';
 import { pushAndReleaseClaim, uncommittedWork } from '../app/claims/handIn.js';
 import { claimTask } from '../app/claims/wait.js';
@@ -25,6 +25,7 @@ import type { Warn } from '../app/claims/findCurrent.js';
 import { tokenFromFlagOrEnv } from '../app/claims/token.js';
 import { nodeOfToken } from '../app/group/requests/claimsHere.js';
 import { withHandIn } from '../app/strong/withHandIn.js';
+import { nonEmpty } from '../core/collections.js';
 
 const RENEWALS_PER_LEASE = 3;
 
@@ -83,25 +84,19 @@ export class TaskSession {
       if (isCancelled()) return null;
       const { repository } = group;
       const wanted = name === undefined ? { query: ['ready'] } : taskNamed(repository, name);
-      try {
-        const { claimed } = await claimTask(group, wanted, {
-          ...this.terms,
-          waitMs: 0,
-          warn,
-        });
-        if (isCancelled()) {
-          await releaseClaim(group, claimed.token, this.terms.timeoutMs);
-          return null;
-        }
-        const task =
-          repository.replica.view.entry(claimed.path) ?? taskNamed(repository, claimed.path);
-        this.tokens.set(task.node, claimed.token);
-        this.scheduleRenewal();
-        return taskDetails(repository, task);
-      } catch (error) {
-        if (toWnError(error).code === 'condition_not_met') return null;
-        throw error;
+      const options = { ...this.terms, waitMs: 0, warn };
+      const granted = await claimTask(group, wanted, options).catch(nullOn('condition_not_met'));
+      if (granted === null) return null;
+      const { claimed } = granted;
+      if (isCancelled()) {
+        await releaseClaim(group, claimed.token, this.terms.timeoutMs);
+        return null;
       }
+      const task =
+        repository.replica.view.entry(claimed.path) ?? taskNamed(repository, claimed.path);
+      this.tokens.set(task.node, claimed.token);
+      this.scheduleRenewal();
+      return taskDetails(repository, task);
     });
   }
 
@@ -127,11 +122,7 @@ export class TaskSession {
         skip: true,
       });
       const uncommitted = await uncommittedWork(repository, path);
-      return {
-        path,
-        ...(!isSent && { unsent: true }),
-        ...(uncommitted.length > 0 && { uncommitted }),
-      };
+      return { path, ...(!isSent && { unsent: true }), ...nonEmpty({ uncommitted }) };
     });
   }
 

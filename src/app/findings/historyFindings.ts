@@ -3,7 +3,7 @@
  * answer. Needs no files, so an anchor has these findings, too.
  */
 import { longMessageAdvice } from '../../repo/upkeep/api.js';
-import { adviceText } from '../../core/errors.js';
+import { adviceText, type Advice } from '../../core/errors.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import { hlcMs, showTime, showWallTime } from '../../core/model/hlc.js';
 import { elsewhere, shell, wn } from '../../core/hints/commandLine.js';
@@ -154,12 +154,10 @@ export function forkFinding(): CopyFinding {
 
 function quarantineFindings(replica: Replica): readonly CopyFinding[] {
   const takenOut = recentlyTakenOut(replica);
-  const count = takenOut === null ? countRecentQuarantine(replica) : 0;
-  if (takenOut === null && count === 0) return [];
-  const all = takenOut
-    ? takenOutTexts(takenOutResult(replica, takenOut))
-    : [quarantineAdvice(count)];
-  return all.map((advice) => findingOfAdvice('quarantined', advice));
+  const found = (advice: Advice): CopyFinding => findingOfAdvice('quarantined', advice);
+  if (takenOut !== null) return takenOutTexts(takenOutResult(replica, takenOut)).map(found);
+  const count = countRecentQuarantine(replica);
+  return count === 0 ? [] : [found(quarantineAdvice(count))];
 }
 
 function rightFindings(

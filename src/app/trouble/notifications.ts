@@ -150,9 +150,7 @@ export class OutageNotifier {
     this.isNotified = true;
     const why =
       code === 'no_repository'
-        ? printText(
-            say`${root} is gone; syncing goes on when it is back; if you have moved it, run ${elsewhere(wn('up'))} at its new place`,
-          )
+        ? say`${root} is gone; syncing goes on when it is back; if you have moved it, run ${elsewhere(wn('up'))} at its new place`
         : messageAndHint({ message, hint });
     void context.notify(
       `wn: ${basename(root)}`,

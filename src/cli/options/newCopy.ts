@@ -34,7 +34,7 @@ export const serveCommandFlag = Flags.string({
 });
 
 /** `settings` are for the copy's start. `finish` applies the rest, once the copy exists. */
-export function newCopySetup(context: Context, flags: InferredFlags<typeof newCopyFlags>) {
+export function newCopySetup(context: Context, flags: Partial<InferredFlags<typeof newCopyFlags>>) {
   const config = parseGivenSettings(context, flags.config);
   const settings = { ...settingsFromStart(config), ...settingsWithout(flags.without) };
   const finish = async <Copy extends CopyResult & { readonly path: string }>(

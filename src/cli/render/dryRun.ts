@@ -8,6 +8,7 @@ import type { TextOutput } from '../output.js';
 import { renderFileChange } from './changes.js';
 import { renderFileRows } from './fileRows.js';
 import { remoteText } from './sync.js';
+import { groupBy } from '../../core/collections.js';
 
 /** `withPatch` is the user's command with `-p`. */
 export function renderDryRun(result: DryRunResult, withPatch: UserText, out: TextOutput): void {
@@ -60,8 +61,7 @@ export function renderDryRun(result: DryRunResult, withPatch: UserText, out: Tex
 }
 
 function renderPurgeSteps(historyOnly: readonly HistoryOnlyFile[], out: TextOutput): void {
-  for (const deleted of new Set(historyOnly.map((file) => file.deleted))) {
-    const files = historyOnly.filter((file) => file.deleted === deleted);
+  for (const [deleted, files] of groupBy(historyOnly, (file) => file.deleted)) {
     const path = files.length > 1 ? asTyped('PATH') : workspacePath(files[0]!.path);
     const what = deleted ? 'a deleted file' : 'all earlier versions of a file';
     out.nextStep(`To erase ${what} first`, wn('purge', [path], { keep: !deleted }));

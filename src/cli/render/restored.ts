@@ -4,7 +4,6 @@ import { firstFew } from '../../app/results/counted.js';
 import { wn, asTyped, workspacePath } from '../../core/hints/commandLine.js';
 import { isBelowAnyFolder } from '../../tree/paths/names.js';
 import type { TextOutput } from '../output.js';
-import { say } from '../../core/phrase.js';
 
 export interface DiscardedChanges {
   /** The files whose edits were dropped. */
@@ -43,9 +42,7 @@ export function renderDiscarded(
     return;
   }
   if (!isTerminal)
-    return out.line(
-      say`discarded uncommitted edits; to get one back within 7 days: ${wn('restore', [asTyped('FILE')], { saved: true })}`,
-    );
+    return out.line`discarded uncommitted edits; to get one back within 7 days: ${wn('restore', [asTyped('FILE')], { saved: true })}`;
   const what = more.length === 0 ? shown(first) : `${more.length + 1} files`;
   const file = more.length === 0 ? workspacePath(first) : asTyped('FILE');
   out.line`Dropped your edits of ${what}.${mayStillCount ? '' : ' Nobody else gets them.'}`;

@@ -37,8 +37,7 @@ export function renderTagDetails(tag: TagDetails, out: TextOutput): void {
   if (revoked > 0)
     out.line`it keeps ${countWithNoun(revoked, 'commit')} that a revocation has voided since: ${wn('quarantine list')}`;
   if (tag.purged) out.line('a purge has removed or replaced files in it');
-  const [rivals = null] = rivalsAdvice(tag).map(adviceText);
-  if (rivals !== null) out.line`${rivals}`;
+  for (const advice of rivalsAdvice(tag)) out.line(adviceText(advice));
   const labelOf = (back: number): string => (back === 0 ? name : `${name}@{${back}}`);
   const shown = out.style.isPlain ? moves.slice(0, MOVE_ROWS_MAX) : moves;
   renderTagMoves(shown, labelOf, out);

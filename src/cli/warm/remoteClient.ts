@@ -26,11 +26,8 @@ export class RemoteClient {
 
   stream(kind: 'stdout' | 'stderr', columns: number | null): StandardStream {
     const write = async (bytes: Uint8Array): Promise<void> => {
-      const pieces = Array.from({ length: Math.ceil(bytes.length / FRAME_BYTES_MAX) }, (_, at) =>
-        bytes.subarray(at * FRAME_BYTES_MAX, (at + 1) * FRAME_BYTES_MAX),
-      );
-      for (const piece of pieces) {
-        const failure = await this.write(FRAME[kind], piece);
+      for (let at = 0; at < bytes.length; at += FRAME_BYTES_MAX) {
+        const failure = await this.write(FRAME[kind], bytes.subarray(at, at + FRAME_BYTES_MAX));
         if (failure !== null) throw Object.assign(new Error(failure.message), failure);
       }
     };

@@ -58,9 +58,7 @@ export default class AnchorRemove extends WnCommand<typeof AnchorRemove, ListedW
     out.line`removed ${describe(removed)}; members keep their copies, but old versions that only the anchor had are gone`;
     if (!removed.mayVote) return;
     out.line`if the anchor still voted there, members see what to do with: ${elsewhere(wn('anchors status'))}`;
-    out.line(
-      say`if it was the only voter, numbers that jobs drew last can go out twice; to leave a gap: ${elsewhere(wn('anchors recover', { skip: 100 }))}`,
-    );
+    out.line`if it was the only voter, numbers that jobs drew last can go out twice; to leave a gap: ${elsewhere(wn('anchors recover', { skip: 100 }))}`;
   }
 }
 

@@ -4,7 +4,6 @@ import { markAnchorRestored, type RestoredAnchor } from '../../app/servers/opera
 import { WnCommand, type TextOutput } from '../../cli/command.js';
 import { anchorRootFlag } from '../../cli/options/anchorFlags.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
-import { say } from '../../core/phrase.js';
 
 export default class AnchorRestored extends WnCommand<typeof AnchorRestored, RestoredAnchor> {
   static override readonly summary = 'Prepare an anchor that was put back from a snapshot';
@@ -35,8 +34,6 @@ export default class AnchorRestored extends WnCommand<typeof AnchorRestored, Res
     if (mustRejoin.length === 0)
       return out.line`start it now; then check on a device: ${elsewhere(wn('anchors status', { check: true }))}`;
     out.line`in ${countWithNoun(mustRejoin.length, 'workspace')}, this anchor has lost its vote, because the restore has made new files`;
-    out.line(
-      say`start it now, and add it to the group again; on a device, this shows how: ${elsewhere(wn('anchors status'))}`,
-    );
+    out.line`start it now, and add it to the group again; on a device, this shows how: ${elsewhere(wn('anchors status'))}`;
   }
 }
