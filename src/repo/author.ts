@@ -343,7 +343,7 @@ export class CommitAuthor {
    * yet.
    */
   private dependsOnStrongLog(draft: Draft): boolean {
-    const { authority, fold, tables, history, strong } = this.replica;
+    const { authority, fold, history, strong } = this.replica;
     if (strong.index === 0) return false;
     // A copy that had this revocation first would refuse the start of the roster.
     if (authority.roster.isStarted && draft.revokes(authority.roots[0]!.id)) return true;
@@ -352,7 +352,7 @@ export class CommitAuthor {
       if (node !== null) newest = Math.max(newest, newestStrongDependency(fold.node(node).strong));
     }
     const before = this.previous();
-    return newest > 0 && (before === null || strongIndexSeenAt(tables, history, before) < newest);
+    return newest > 0 && (before === null || strongIndexSeenAt(history, before) < newest);
   }
 
   /**

@@ -27,7 +27,7 @@ export function addToHistoryTables(
   const index = strongIndexDeclaredIn(groups);
   const ref = { log, seq: header.seq };
   const mark = entryMarkOf(commit, groups);
-  if (mark !== null) recordEntryMark(tables, history, ref, mark);
+  if (mark !== null) recordEntryMark(history, ref, mark);
   if (index > 0 && header.kind !== 'part' && history.record(ref)?.ops === 1)
     strong.history.noteMessage(index, header.dev, ref);
 }

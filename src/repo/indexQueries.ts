@@ -134,11 +134,11 @@ export class IndexQueries {
 
   /** The last entry of the strong log that a commit's author had seen; 0 if none. */
   strongIndexSeenAt(at: CommitRef): number {
-    return strongIndexSeenAt(this.tables, this.history, at);
+    return strongIndexSeenAt(this.history, at);
   }
 
   declarationsFrom(from: CommitRef): ReturnType<typeof declarationsFrom> {
-    return declarationsFrom(this.tables, this.history, from);
+    return declarationsFrom(this.history, from);
   }
 
   hasPendingCommits(): boolean {

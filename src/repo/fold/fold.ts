@@ -415,7 +415,7 @@ export class Fold {
 
   private withField(node: NodeRecord, op: FieldOp, at: Stamp, ref: CommitRef): NodeRecord {
     const { strong } = node;
-    const seen = (): number => strongIndexSeenAt(this.tables, this.history, ref);
+    const seen = (): number => strongIndexSeenAt(this.history, ref);
     if (strong !== null && !ordinaryWriteCounts(strong, op.path, seen)) {
       return copyNodeWith(withOpRecorded(node, ref, at), {
         strong: this.withIgnored(op.node, strong, op.path, at, ref),

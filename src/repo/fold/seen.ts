@@ -7,7 +7,7 @@ import type { OpGroup } from '../../core/model/commit.js';
 import { decodeEntryMark, entryMarkSalt, type EntryMark } from '../../core/model/entryMark.js';
 import type { CommitRef, History } from '../history/history.js';
 import { decodeSeq, encodeSeq, type LogNumber } from '../index/records.js';
-import { key, seqOfKey, type Key, type Tables } from '../index/tables.js';
+import { key, seqOfKey, type Key } from '../index/tables.js';
 
 /** The last entry that a commit declares as seen. 0 if it declares none. */
 export function strongIndexDeclaredIn(groups: readonly (OpGroup | null)[]): number {
@@ -18,24 +18,22 @@ export function strongIndexDeclaredIn(groups: readonly (OpGroup | null)[]): numb
   return index;
 }
 
-export function recordSeenStrongIndex(
-  tables: Tables,
-  history: History,
-  at: CommitRef,
-  index: number,
-): void {
+export function recordSeenStrongIndex(history: History, at: CommitRef, index: number): void {
   const number = history.log(at.log)?.number;
-  if (number !== undefined) tables.put(key.strongKnowledge(number, at.seq), encodeSeq(index));
+  if (number !== undefined)
+    history.tables.put(key.strongKnowledge(number, at.seq), encodeSeq(index));
 }
 
 /** The commits of a log from `from` on that declare an entry as seen, with that entry. */
 export function* declarationsFrom(
-  tables: Tables,
   history: History,
   from: CommitRef,
 ): Generator<{ readonly seq: number; readonly index: number }> {
   const number = history.log(from.log)?.number ?? 0;
-  const rows = tables.from(key.strongKnowledgeOf(number), key.strongKnowledge(number, from.seq));
+  const rows = history.tables.from(
+    key.strongKnowledgeOf(number),
+    key.strongKnowledge(number, from.seq),
+  );
   for (const [at, index] of rows) yield { seq: seqOfKey(at), index: decodeSeq(index) };
 }
 
@@ -43,28 +41,22 @@ export function* declarationsFrom(
  * The last strong log entry that the author had declared as seen up to the commit `at`; 0 if none.
  * Includes declarations in the log that this one continues.
  */
-export function strongIndexSeenAt(tables: Tables, history: History, at: CommitRef): number {
-  const found = lastRowUpTo(tables, history, at, key.strongKnowledgeOf, key.strongKnowledge);
+export function strongIndexSeenAt(history: History, at: CommitRef): number {
+  const found = lastRowUpTo(history, at, key.strongKnowledgeOf, key.strongKnowledge);
   return found === null ? 0 : decodeSeq(found);
 }
 
-export function recordEntryMark(
-  tables: Tables,
-  history: History,
-  at: CommitRef,
-  mark: EntryMark,
-): void {
-  tables.put(key.entryMark(history.log(at.log)!.number, at.seq), entryMarkSalt(mark));
+export function recordEntryMark(history: History, at: CommitRef, mark: EntryMark): void {
+  history.tables.put(key.entryMark(history.log(at.log)!.number, at.seq), entryMarkSalt(mark));
 }
 
 /** The author's last entry mark up to the commit `at`, also in the log that this one continues. */
-export function entryMarkAt(tables: Tables, history: History, at: CommitRef): EntryMark | null {
-  const found = lastRowUpTo(tables, history, at, key.entryMarksOf, key.entryMark);
+export function entryMarkAt(history: History, at: CommitRef): EntryMark | null {
+  const found = lastRowUpTo(history, at, key.entryMarksOf, key.entryMark);
   return found && decodeEntryMark(found);
 }
 
 function lastRowUpTo(
-  tables: Tables,
   history: History,
   at: CommitRef,
   prefixOf: (log: LogNumber) => Key,
@@ -74,7 +66,7 @@ function lastRowUpTo(
   while (place !== null) {
     const log = history.log(place.log);
     if (log === null) return null;
-    const found = tables.floor(prefixOf(log.number), keyOf(log.number, place.seq));
+    const found = history.tables.floor(prefixOf(log.number), keyOf(log.number, place.seq));
     if (found !== undefined) return found[1];
     place = log.link;
   }

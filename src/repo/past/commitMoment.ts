@@ -48,9 +48,9 @@ export function momentWithout(moment: CommitMoment, commit: CommitRef | EntryRef
 }
 
 /** The last entry that a commit's author had, as far as this copy has it. */
-function lastEntryOf({ strong, tables, history }: ReplicaState, commit: CommitRef): number {
+function lastEntryOf({ strong, history }: ReplicaState, commit: CommitRef): number {
   if (strong.index === 0) return 0;
-  const mark = entryMarkAt(tables, history, commit);
+  const mark = entryMarkAt(history, commit);
   if (mark !== null) {
     // The next recovery may have dropped entries, and used their indexes again.
     const recovery = strong.successions[mark.recoveries]?.index ?? Infinity;
@@ -59,7 +59,7 @@ function lastEntryOf({ strong, tables, history }: ReplicaState, commit: CommitRe
   const byTime = strong.history.indexAtTime(history.record(commit)?.hlc ?? 0n);
   let index = strong.history.lastCommitWithoutBasis(Math.min(byTime, strong.index));
   for (const [log, seq] of history.frontierOf(commit))
-    index = Math.max(index, strongIndexSeenAt(tables, history, { log, seq }));
+    index = Math.max(index, strongIndexSeenAt(history, { log, seq }));
   return Math.min(index, strong.index);
 }
 

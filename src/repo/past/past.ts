@@ -95,11 +95,11 @@ function setVerdicts(
 }
 
 /** The last entry of the strong log that a moment includes. */
-export function strongIndexAt({ strong, tables, history }: ReplicaState, moment: Moment): number {
+export function strongIndexAt({ strong, history }: ReplicaState, moment: Moment): number {
   if (moment.strongIndex !== undefined) return moment.strongIndex;
   let index = moment.strong?.index ?? strong.history.indexAtTime(moment.time);
   for (const [log, seq] of index < strong.index ? moment.frontier : []) {
-    index = Math.max(index, strongIndexSeenAt(tables, history, { log, seq }));
+    index = Math.max(index, strongIndexSeenAt(history, { log, seq }));
   }
   return Math.min(index, strong.index);
 }

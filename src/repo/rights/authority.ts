@@ -255,7 +255,7 @@ export class Authority implements AuthorizationLookup {
       } else if (op.op === 'device') {
         this.putDevice(commit.header.dev, { ...this.deviceOf(commit.header.dev), name: op.name });
       } else if (op.op === 'seen') {
-        recordSeenStrongIndex(this.tables, this.history, refOfCommit(commit), op.index);
+        recordSeenStrongIndex(this.history, refOfCommit(commit), op.index);
       }
     }
     return this.takeDecisions(commit, groups, hasPast);

@@ -52,7 +52,7 @@ export function replacementsIn(
   state: TagState,
   frontier: Frontier,
 ): readonly LaterNodes[] {
-  const { history, tables } = replica;
+  const { history } = replica;
   const replacements: LaterNodes[] = [];
   const added = new Set<NodeId>();
   const isTagged = (node: NodeId): boolean =>
@@ -65,7 +65,7 @@ export function replacementsIn(
     replacements.push({
       nodes: files,
       frontier: history.frontierOf(record.ref),
-      strongIndex: strongIndexSeenAt(tables, history, record.ref),
+      strongIndex: strongIndexSeenAt(history, record.ref),
     });
   }
   return replacements;
