@@ -5,7 +5,7 @@
  * return together ("equal jitter" in M. Brooker, "Exponential Backoff And Jitter", AWS Architecture
  * Blog, 2015). The other half is fixed, so that every failure slows the caller down.
  */
-import { WnError, type ErrorCode } from './errors.js';
+import { hasCode, WnError } from './errors.js';
 import { whenAborted } from './listeners.js';
 import type { Clock, Rng } from './ports.js';
 
@@ -139,19 +139,6 @@ export function requestedPauseMs(error: unknown): number {
   return error instanceof WnError ? Number(error.details['retry_after_ms'] ?? 0) : 0;
 }
 
-/** The category of a failure. Other modules test for it with the `is…` functions below. */
-type Obstacle = 'no_answer' | 'lock' | 'space' | 'refusal';
-
-const OBSTACLES: Partial<Record<ErrorCode, Obstacle>> = {
-  unreachable: 'no_answer',
-  no_quorum: 'no_answer',
-  unknown_outcome: 'no_answer',
-  busy: 'lock',
-  disk_full: 'space',
-  denied: 'refusal',
-  clock: 'refusal',
-};
-
 /** Values of `details.reason` for a connection that failed or broke. Relays send the last five. */
 const CONNECTION_FAULTS: ReadonlySet<unknown> = new Set([
   'no_connection',
@@ -166,18 +153,14 @@ const CONNECTION_FAULTS: ReadonlySet<unknown> = new Set([
   'draining',
 ]);
 
-function hasObstacle(error: unknown, ...obstacles: readonly Obstacle[]): boolean {
-  return error instanceof WnError && obstacles.some((each) => each === OBSTACLES[error.code]);
-}
-
 /** A remote or the group gave no usable answer. */
 export function isUnanswered(error: unknown): boolean {
-  return hasObstacle(error, 'no_answer');
+  return hasCode(error, 'unreachable', 'no_quorum', 'unknown_outcome');
 }
 
 /** The same request may succeed later: it got no answer, or another process held a lock. */
 export function isRetryable(error: unknown): boolean {
-  return hasObstacle(error, 'no_answer', 'lock');
+  return isUnanswered(error) || hasCode(error, 'busy');
 }
 
 /**
@@ -233,12 +216,12 @@ export function isLastingLoginFailure(error: WnError): boolean {
 
 /** This copy can't be written for now: another process holds its lock, or the disk is full. */
 export function isWriteBlocked(error: unknown): boolean {
-  return hasObstacle(error, 'lock', 'space');
+  return hasCode(error, 'busy', 'disk_full');
 }
 
 /** The other side refuses this device, for its rights or its clock. A retry can't help. */
 export function isDeviceRefused(
   error: unknown,
 ): error is WnError & { readonly code: 'denied' | 'clock' } {
-  return hasObstacle(error, 'refusal');
+  return hasCode(error, 'denied', 'clock');
 }
