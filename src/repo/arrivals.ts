@@ -12,8 +12,9 @@
 import { utf8 } from '../core/bytes.js';
 import type { CommitId, LogId } from '../core/model/ids.js';
 import type { Frontier } from './history/frontier.js';
-import type { History } from './history/history.js';
+import type { CommitRef, History } from './history/history.js';
 import type { ReplicaState } from './replicaState.js';
+import { slicesOf } from '../core/collections.js';
 
 const PATH = 'arrivals';
 export const ARRIVALS_FILE_BYTES_MAX = 256 * 1024;
@@ -53,7 +54,7 @@ export async function frontierArrivedBy(
   const arrived = new Map<LogId, number>();
   for (const one of await read(ports.storage)) {
     if (one.ms > ms) continue;
-    for (const [log, seq] of heldPositions(history, one)) {
+    for (const { log, seq } of heldPositions(history, one)) {
       arrived.set(log, Math.max(seq, arrived.get(log) ?? -1));
     }
   }
@@ -64,14 +65,8 @@ export async function frontierArrivedBy(
  * Positions of the line's commits that are stored here. After a power cut, a line may exist without
  * its commits.
  */
-function heldPositions(
-  history: History,
-  { heads }: Arrival,
-): readonly (readonly [LogId, number])[] {
-  return heads.flatMap((id) => {
-    const at = history.find(id);
-    return at === null ? [] : [[at.log, at.seq] as const];
-  });
+function heldPositions(history: History, { heads }: Arrival): readonly CommitRef[] {
+  return heads.flatMap((id) => history.find(id) ?? []);
 }
 
 const LINE = /^(\d{1,15})((?: [0-9a-f]{64})+)$/;
@@ -95,11 +90,9 @@ async function thinOut({ history, ports }: ReplicaState): Promise<void> {
   let bytes = utf8(all.map(lineOf).join(''));
   while (bytes.byteLength > ARRIVALS_FILE_BYTES_MAX / 2 && all.length > 1) {
     const older = all.slice(0, Math.max(2, Math.floor(all.length / 2)));
-    const merged = older.flatMap((one, at) => {
-      const next = older[at + 1];
-      if (at % 2 === 1) return [];
-      return next === undefined ? [one] : [mergeArrivals(history, one, next)];
-    });
+    const merged = slicesOf(older, 2).map((pair) =>
+      pair.reduce((a, b) => mergeArrivals(history, a, b)),
+    );
     all = [...merged, ...all.slice(older.length)];
     bytes = utf8(all.map(lineOf).join(''));
   }
@@ -108,7 +101,7 @@ async function thinOut({ history, ports }: ReplicaState): Promise<void> {
 
 /** Merges two lines. Everything in both had arrived by the later time. */
 function mergeArrivals(history: History, before: Arrival, after: Arrival): Arrival {
-  const moved = new Set(heldPositions(history, after).map(([log]) => log));
+  const moved = new Set(heldPositions(history, after).map(({ log }) => log));
   const left = before.heads.filter((id) => !moved.has(history.find(id)?.log ?? ''));
   return { ms: Math.max(before.ms, after.ms), heads: [...left, ...after.heads] };
 }

@@ -4,7 +4,7 @@
  * op's index and the parent.
  */
 import type { Canonical } from '../core/encoding/canonical.js';
-import { batches } from '../core/collections.js';
+import { slicesOf } from '../core/collections.js';
 import { claimMarkSalt, type ClaimMark } from '../core/model/claimMark.js';
 import { decodeGroup, encodeGroup, type OpGroup, type GroupForm } from '../core/model/commit.js';
 import { checkCommitMessage } from '../core/model/gate.js';
@@ -152,7 +152,7 @@ export class Draft implements OpSink {
   /** The groups with the claim marks, in one list for each commit that they need. */
   markGroups(): readonly (readonly EncodedOpGroup[])[] {
     const groups = this.marks.map((mark) => markGroup(claimMarkSalt(mark)));
-    return [...batches(groups, () => 1, MARKS_PER_COMMIT_MAX)];
+    return slicesOf(groups, MARKS_PER_COMMIT_MAX);
   }
 
   get isEmpty(): boolean {
@@ -250,7 +250,7 @@ export class Draft implements OpSink {
   endPart(): void {
     if (this.ops.length === 0) return;
     const ops = this.opsWithTimes();
-    const { bytes } = this.encode(this.salt, ops, 'plain', null);
+    const { bytes } = encodedGroup(this.salt, ops, 'plain');
     const allowedBy = this.rights?.capsAllowing(ops) ?? [];
     const outline = { allowedBy, lastTextOps: lastTextOpsIn(ops) };
     const group = { group: null, ops: ops.length, form: 'plain', outline } as const;
@@ -263,16 +263,6 @@ export class Draft implements OpSink {
     this.salt = this.rng.bytes(SALT_BYTES);
     this.ops = [];
     this.bytes = 0;
-  }
-
-  private encode(
-    salt: Uint8Array,
-    ops: readonly Op[],
-    form: GroupForm,
-    msg: string | null,
-  ): EncodedOpGroup {
-    const group: OpGroup = { salt, scope: null, msg, ops };
-    return { group, bytes: encodeGroup(group), ops: ops.length, form };
   }
 
   /** All ops so far that change worknodes. */
@@ -289,11 +279,11 @@ export class Draft implements OpSink {
     const plain = [...this.full];
     const controls = this.control.filter((ops) => ops.length > 0);
     if (this.ops.length > 0 || this.message !== null || controls.length === 0) {
-      plain.push(this.encode(this.salt, this.opsWithTimes(), 'plain', this.message));
+      plain.push(encodedGroup(this.salt, this.opsWithTimes(), 'plain', this.message));
     }
     if (controls.length === 0) return plain.map((group) => [group]);
     const encoded = controls.map((ops) => [
-      this.encode(this.rng.bytes(SALT_BYTES), ops, 'control', null),
+      encodedGroup(this.rng.bytes(SALT_BYTES), ops, 'control'),
     ]);
     encoded.at(-1)?.push(...plain.slice(0, 1));
     return [...encoded, ...plain.slice(1).map((group) => [group])];
@@ -324,8 +314,17 @@ export function lastTextOpsIn(ops: readonly Op[]): ReadonlyMap<NodeId, number> {
 
 /** A control group without ops, whose salt is a mark. */
 export function markGroup(salt: Uint8Array): EncodedOpGroup {
-  const group: OpGroup = { salt, scope: null, msg: null, ops: [] };
-  return { group, bytes: encodeGroup(group), ops: 0, form: 'control' };
+  return encodedGroup(salt, [], 'control');
+}
+
+function encodedGroup(
+  salt: Uint8Array,
+  ops: readonly Op[],
+  form: GroupForm,
+  msg: string | null = null,
+): EncodedOpGroup {
+  const group: OpGroup = { salt, scope: null, msg, ops };
+  return { group, bytes: encodeGroup(group), ops: ops.length, form };
 }
 
 const SMALL_OP_BYTES = 96;

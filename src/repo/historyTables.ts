@@ -2,7 +2,6 @@
 import { stampedOps, type Commit, type OpGroup } from '../core/model/commit.js';
 import { entryMarkOf } from '../core/model/entryMark.js';
 import { hlcMs } from '../core/model/hlc.js';
-import type { NodeId } from '../core/model/ids.js';
 import { nodeAffectedByOp } from './fold/ops.js';
 import { recordEntryMark, strongIndexDeclaredIn } from './fold/seen.js';
 import { AUTOSAVE_MESSAGE } from './history/autosave.js';
@@ -34,10 +33,8 @@ export function addToHistoryTables(
 
 export function autosaveOf(commit: Commit, groups: Groups): Autosave {
   const { seq, hlc, kind } = commit.header;
-  const nodes = new Set<NodeId>();
-  for (const stamped of stampedOps(commit, groups)) {
-    const node = nodeAffectedByOp(commit, stamped);
-    if (node !== null) nodes.add(node);
-  }
+  const nodes = new Set(
+    stampedOps(commit, groups).flatMap((op) => nodeAffectedByOp(commit, op) ?? []),
+  );
   return { seq, timeMs: hlcMs(hlc), part: kind === 'part', nodes: [...nodes] };
 }

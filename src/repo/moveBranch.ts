@@ -38,7 +38,7 @@ export async function continueMoves(replica: Replica): Promise<number> {
     if (original === null) continue;
     const move = declaredMove(original, first);
     // Nothing here rests on pending commits.
-    const isPending = original.seq > (history.log(original.log)?.folded ?? -1);
+    const isPending = !history.isFolded(original);
     const isDone = isPending
       ? await dropOriginals(replica, [move], [])
       : await moveBranch(replica, original);

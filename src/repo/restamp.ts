@@ -67,7 +67,7 @@ function commitsFrom(history: History, { log, seq: first }: CommitRef): readonly
 
 function hasItsBase(history: History, op: Extract<Op, { op: 'text' }>, first: CommitRef): boolean {
   return [...(op.base ?? []), ...(op.instead ?? [])].every(
-    ({ log, seq }) => log === null || log === first.log || seq <= (history.log(log)?.folded ?? -1),
+    ({ log, seq }) => log === null || log === first.log || history.isFolded({ log, seq }),
   );
 }
 
@@ -81,7 +81,7 @@ export async function dropRestampedOriginals(replica: Replica, made: LogRecord):
   if (shiftOfEpoch(made.epoch) !== 0) return;
   const into = history.logIdOf(made);
   for (const first of candidatesForOriginal(history, { log: into, seq: made.firstSeq })) {
-    if (first.seq <= (history.log(first.log)?.folded ?? -1)) continue;
+    if (history.isFolded(first)) continue;
     const originals = commitsFrom(history, first);
     const textOps = (commit: Commit): number =>
       fold.groups.of(commit).flatMap((group) => group?.ops.filter(({ op }) => op === 'text') ?? [])

@@ -27,6 +27,7 @@ import type { Tables } from './index/tables.js';
 import { liveOpsOnNode, type NodeOp } from './fold/nodeOps.js';
 import { formerTexts, hasFormerTexts } from './index/formerTexts.js';
 import { getOrInsert, lowerBound, RecentCache } from '../core/collections.js';
+import { frontierNow } from './history/frontier.js';
 
 /** A worknode as shown in its folder. */
 export interface ViewEntry {
@@ -310,12 +311,8 @@ export class View {
 
   /** Heads of the frontier, in byte order. */
   frontier(): readonly CommitId[] {
-    return this.history
-      .allLogs()
-      .flatMap((log) => {
-        if (log.folded < log.firstSeq) return [];
-        return this.history.record({ log: this.history.logIdOf(log), seq: log.folded })?.id ?? [];
-      })
+    return [...frontierNow(this.history)]
+      .flatMap(([log, seq]) => this.history.record({ log, seq })?.id ?? [])
       .sort();
   }
 

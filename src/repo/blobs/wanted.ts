@@ -249,10 +249,6 @@ export function* blobWritesInStrongChange({ effects }: StrongChange): Iterable<B
   }
 }
 
-export function* blobRefsInStrongChanges(changes: readonly StrongChange[]): Iterable<BlobRef> {
-  for (const change of changes) for (const { ref } of blobWritesInStrongChange(change)) yield ref;
-}
-
 /** The hashes of all chunks of these blobs, including the chunks that hold a blob's chunk list. */
 export function* chunkHashesOfBlobs(blobs: Blobs, contents: Iterable<BlobRef>): Iterable<string> {
   for (const ref of contents) {

@@ -8,7 +8,7 @@
  *
  * The time is when the file got its place, so that many new files fill new pages of the index.
  */
-import { bufferOf, fromHex, fromUtf8, toHex, utf8 } from '../../core/bytes.js';
+import { bufferOf, fromHex, fromUtf8, utf8, utf8Hex } from '../../core/bytes.js';
 import { unlessDamaged } from '../../core/errors.js';
 import { stampLog } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -194,7 +194,7 @@ function mayHaveRow({ shown, placed, created }: NodeRecord): boolean {
 }
 
 function keyOf(id: NodeId, { parent, at }: Placement, status: string): Key {
-  return `${key.summariesIn(parent)}${toHex(utf8(status))}00${at.slice(0, TIME_DIGITS)}${id}`;
+  return `${key.summariesIn(parent)}${utf8Hex(status)}00${at.slice(0, TIME_DIGITS)}${id}`;
 }
 
 /** The status as a key has it, if it is a short text without a conflict. Else null. */

@@ -31,10 +31,8 @@ export function capCitedAt(tables: Tables, at: LogPosition): CapId | null {
 
 /** The range that a log's newest commit is in. Null if the log cites no capability. */
 export function lastCitedCapRange(tables: Tables, log: LogId): CitedCapRange | null {
-  for (const [at, cap] of tables.prefix(key.meta(`cap/${log}/`), { reverse: true })) {
-    return { cap: toHex(cap), first: seqOf(at), last: Infinity };
-  }
-  return null;
+  const [row] = tables.prefix(key.meta(`cap/${log}/`), { reverse: true });
+  return row === undefined ? null : { cap: toHex(row[1]), first: seqOf(row[0]), last: Infinity };
 }
 
 function seqOf(at: Key): number {

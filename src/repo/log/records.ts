@@ -65,12 +65,7 @@ export class RecordReader {
    * cached memory. Throws `damage`.
    */
   payloads(log: LogKey, positions: readonly RecordPosition[]): readonly Uint8Array[] {
-    const payloads: Uint8Array[] = [];
-    while (payloads.length < positions.length) {
-      const stretch = stretchFrom(positions, payloads.length);
-      payloads.push(...this.stretch(log, stretch));
-    }
-    return payloads;
+    return stretchesOf(positions).flatMap((stretch) => this.stretch(log, stretch));
   }
 
   private stretch(log: LogKey, positions: readonly RecordPosition[]): readonly Uint8Array[] {
@@ -193,19 +188,16 @@ export class RecordReader {
   }
 }
 
-/** The adjacent records from index `from` on, within one segment. */
-function stretchFrom(
-  positions: readonly RecordPosition[],
-  from: number,
-): readonly RecordPosition[] {
-  let to = from + 1;
-  for (let before = positions[from]; before !== undefined; to++) {
-    const next = positions[to];
-    if (next === undefined || next.segment !== before.segment) break;
-    if (next.offset !== before.offset + before.length) break;
-    before = next;
+/** Groups the records that are adjacent within one segment. */
+function stretchesOf(positions: readonly RecordPosition[]): readonly RecordPosition[][] {
+  const stretches: RecordPosition[][] = [];
+  for (const next of positions) {
+    const last = stretches.at(-1)?.at(-1);
+    const follows = last?.segment === next.segment && last.offset + last.length === next.offset;
+    if (follows) stretches.at(-1)!.push(next);
+    else stretches.push([next]);
   }
-  return positions.slice(from, to);
+  return stretches;
 }
 
 /** For a reader that has met damage in a log or chunk. */

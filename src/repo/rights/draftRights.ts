@@ -8,6 +8,7 @@ import { CREATION_CHAIN_IDS_MAX } from '../../core/limits.js';
 import type { CapId, NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import { denied, type DeviceInWorkspace } from './denied.js';
+import { getOrInsert } from '../../core/collections.js';
 
 export class DraftRights {
   /** The parent of each worknode that the draft creates. */
@@ -50,12 +51,11 @@ export class DraftRights {
     const creationChainOf = (node: NodeId): readonly NodeId[] | null => {
       const parent = parents.get(node);
       if (parent === undefined) return authority.creationChainOf(node);
-      if (!known.has(node)) {
+      return getOrInsert(known, node, () => {
         const above = creationChainOf(parent);
         const isValid = above !== null && above.length < CREATION_CHAIN_IDS_MAX;
-        known.set(node, isValid ? [...above, node] : null);
-      }
-      return known.get(node) ?? null;
+        return isValid ? [...above, node] : null;
+      });
     };
     return { ws: authority.ws, creationChainOf };
   }

@@ -189,11 +189,8 @@ export class Revocations {
     const planned = ops
       .filter(({ cut }) => cut !== null)
       .map(({ cap, cut, spared }) => ({ at: FUTURE, by: [], cap, cut, spared }));
-    const voided: CommitRef[] = [];
-    for (const { at } of planned.length === 0 ? [] : this.concerned(planned)) {
-      if (this.history.record(at)?.state === 'live') voided.push(at);
-    }
-    return voided;
+    const commits = planned.length === 0 ? [] : Array.from(this.concerned(planned), ({ at }) => at);
+    return commits.filter((at) => this.history.record(at)?.state === 'live');
   }
 
   /** The capabilities whose revocation may concern a commit under this chain. */

@@ -4,7 +4,7 @@ import { getOrInsert } from '../../core/collections.js';
 import { LARGE_FILE_BYTES } from '../../core/limits.js';
 import type { Signer } from '../../core/model/crypto.js';
 import type { CapId } from '../../core/model/ids.js';
-import { chunkHashesOfBlobs, blobRefsInStrongChanges, WANTED_CHUNK } from '../blobs/wanted.js';
+import { chunkHashesOfBlobs, blobWritesInStrongChange, WANTED_CHUNK } from '../blobs/wanted.js';
 import { repositoryFormat } from '../config/configFiles.js';
 import { INDEX_VERSION, key, TABLE_NAMES } from '../index/tables.js';
 import { LOGS_FOLDER } from '../log/segment.js';
@@ -39,8 +39,7 @@ export function kindOfTrustingJobs(replica: Replica): 'joining' | 'ticket' | nul
   const nowMs = ports.clock.wallMs();
   if (!hasAllRights(replica, device)) return null;
   const namesByTicket = new Map<CapId | null, Set<string | null>>();
-  for (const [at] of tables.prefix(key.table('runner'))) {
-    const runner = at.slice(2);
+  for (const runner of tables.suffixes(key.table('runner'))) {
     const right = authority
       .capsInForce(runner, nowMs)
       .find(({ id }) =>
@@ -83,8 +82,8 @@ export async function makeStartingPoint(
     }
     // A starting point has no chunks. Those of large files are fetched only if a file shows them.
     const { changes } = await ports.strong(0, genesis);
-    const refs = [...writes, ...blobWritesSince(replica, heads)].map(({ ref }) => ref);
-    const all = [...refs, ...blobRefsInStrongChanges(changes)];
+    const strong = changes.flatMap((change) => [...blobWritesInStrongChange(change)]);
+    const all = [...writes, ...blobWritesSince(replica, heads), ...strong].map(({ ref }) => ref);
     const small = all.filter(({ size }) => size <= LARGE_FILE_BYTES);
     for (const hash of new Set(chunkHashesOfBlobs(replica.blobs, small)))
       await writer.add({ kind: 'row', name: key.blob(hash), content: WANTED_CHUNK });

@@ -4,8 +4,7 @@
  * record of which worknode replaces which.
  */
 import type { NodeId } from '../../core/model/ids.js';
-import { liveOpLocationsOnNode, liveOpsExceptText } from '../fold/nodeOps.js';
-import { readOp } from '../fold/ops.js';
+import { liveOpsOnNode, liveOpsExceptText } from '../fold/nodeOps.js';
 import { strongIndexSeenAt } from '../fold/seen.js';
 import { stampTime } from '../../core/model/hlc.js';
 import { includes, type Frontier } from '../history/frontier.js';
@@ -27,13 +26,13 @@ export function keepingOrders(
   replica: ReplicaState,
   known: number,
 ): ReadonlyMap<AcceptedOrder, KeptRecord | null> {
-  const { history, fold, root, purges } = replica;
+  const { history, root, purges } = replica;
   const orders = purges.all.slice(known).filter(({ targets }) => targets.keeps);
   const records = new Map<AcceptedOrder, KeptRecord | null>(orders.map((order) => [order, null]));
   const open = new Map(orders.map((order) => [order.targets.salt, order]));
   if (open.size === 0) return records;
-  for (const { ref, index, at } of liveOpLocationsOnNode(replica, root, 'newest first')) {
-    const kept = keptFilesInOp(readOp(history, fold.groups, ref, index));
+  for (const { op, ref, at } of liveOpsOnNode(replica, root, 'newest first')) {
+    const kept = keptFilesInOp(op);
     const order = kept && open.get(kept.order);
     if (!kept || !order || history.log(ref.log)?.dev !== order.author) continue;
     const { cap } = kept;

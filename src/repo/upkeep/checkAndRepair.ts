@@ -232,11 +232,10 @@ function whyCommitInvalid(replica: Replica, commit: Commit): string | null {
   if (forged !== null) return forged;
   const at = { log: commit.log, seq: commit.header.seq };
   const record = replica.history.record(at);
-  const folded = replica.history.log(commit.log)?.folded ?? -1;
   if (record === null) return replica.damage !== null ? null : 'the index does not know it';
   if (record.id !== commit.id)
     return `it is not the commit ${showId(record.id).slice(0, 10)} that was stored`;
-  if (at.seq > folded) return null;
+  if (!replica.history.isFolded(at)) return null;
   const { state } = replica.authority.judge(commit, replica.fold.groups.of(commit));
   return state === record.state || record.state === 'dead'
     ? null
