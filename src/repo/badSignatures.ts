@@ -8,28 +8,27 @@ import { equalBytes } from '../core/bytes.js';
 import { rethrowIfBug, unlessDamaged } from '../core/errors.js';
 import { signCommit, verifyCommit, type Commit } from '../core/model/commit.js';
 import { hashHex, type Signer } from '../core/model/crypto.js';
-import { encodePayload, type FramePosition } from '../core/model/frame.js';
+import { encodePayload } from '../core/model/frame.js';
 import type { LogId } from '../core/model/ids.js';
 import type { Path } from '../core/ports.js';
 import type { CommitRef } from './history/history.js';
 import { key } from './index/tables.js';
 import { encodeSegment, segmentPath } from './log/segment.js';
 import type { ReplicaState } from './replicaState.js';
+import type { PlacedPayload } from './log/rewrite.js';
 
 export const REFUSED_FOLDER: Path = 'damage/refused';
 export const REFUSED_FILES_MAX = 16;
 export const REFUSED_FILE_BYTES_MAX = 256 * 1024;
 
-interface Frame {
+interface PlacedCommit extends PlacedPayload {
   readonly commit: Commit;
-  readonly place: FramePosition;
-  readonly payload: Uint8Array;
 }
 
 /** Keeps consecutive frames, and drops the oldest file. Needs the writer lock. A full disk is no error. */
 export async function keepRefusedFrames(
   { ports: { storage, clock }, purges }: ReplicaState,
-  frames: readonly Frame[],
+  frames: readonly PlacedCommit[],
 ): Promise<void> {
   const [first] = frames;
   if (first === undefined) return;

@@ -1,14 +1,13 @@
 /** Data exchanged between two replicas, and the results. `sync` does the exchange. */
-import type { CapId, CommitId, DeviceId, Epoch } from '../../core/model/ids.js';
+import type { CapId, CommitId } from '../../core/model/ids.js';
+import type { LogKey } from '../log/segment.js';
 
 /**
  * Commits of one log with consecutive seqs. The last one has a signature. Payloads are frames
  * (`core/model/frame.ts`), unchanged from disk. Those of a received run are views of a larger array, so
  * copy a payload before keeping it for long.
  */
-export interface CommitRun {
-  readonly dev: DeviceId;
-  readonly epoch: Epoch;
+export interface CommitRun extends LogKey {
   readonly firstSeq: number;
   /** The commit before the first, and its capability. Null if the log begins here. */
   readonly prev: CommitId | null;
@@ -25,9 +24,7 @@ export interface RunWithEndTime extends CommitRun {
  * The newest commit that a replica has of one log, as reported to a peer. A forked log has one
  * entry for each branch.
  */
-export interface AdvertisedLogHead {
-  readonly dev: DeviceId;
-  readonly epoch: Epoch;
+export interface AdvertisedLogHead extends LogKey {
   readonly seq: number;
   /** The commit's id in hex. Peers only send its first 8 bytes. */
   readonly head: string;
@@ -40,9 +37,7 @@ export interface Chunk {
 }
 
 /** The commits `from` to `to` of one log, refused because of commit `seq`. */
-export interface RejectedRange {
-  readonly dev: DeviceId;
-  readonly epoch: Epoch;
+export interface RejectedRange extends LogKey {
   readonly from: number;
   readonly to: number;
   readonly seq: number;

@@ -13,24 +13,19 @@ import {
 import { bytes, hex, id, list, nullable, record, uint } from '../../core/encoding/codec.js';
 import { assert } from '../../core/errors.js';
 import { HLC_CODEC } from '../../core/model/commit.js';
-import { hlcFromMs, stamp, type Hlc, type Stamp } from '../../core/model/hlc.js';
+import { hlcFromMs, stamp, type Stamp } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import type { Frontier } from '../history/frontier.js';
 import type { CommitRef } from '../history/history.js';
 import { key, type Tables } from '../index/tables.js';
 import type { StrongCommit, StrongCommitRef } from './strongHistory.js';
+import type { StrongChange } from '../../core/model/strong.js';
 
 /** An entry that has changed the roster, or a recovery of the group that the recovery key has signed. */
-export interface DecidedEntry {
-  readonly index: number;
-  readonly request: string;
+export interface DecidedEntry extends Omit<StrongChange, 'author' | 'effects'> {
   /** Null for a recovery, which has no request. */
   readonly author: DeviceId | null;
-  readonly hlc: Hlc;
-  readonly timeMs: number;
   readonly records: readonly RosterRecord[];
-  /** As in `StrongChange`. */
-  readonly basis?: Frontier;
 }
 
 export interface RosterRecordChange {

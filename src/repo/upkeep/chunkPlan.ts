@@ -30,12 +30,6 @@ export interface DeclinedChunks {
   readonly quotaBytes: number | null;
 }
 
-export interface ChunkPlan {
-  /** Up to `limit` chunks to ask for now. */
-  accepted(limit: number): readonly string[];
-  readonly declined: DeclinedChunks;
-}
-
 interface MissingVersion {
   readonly node: NodeId;
   readonly ref: BlobRef;
@@ -55,7 +49,7 @@ class ChunkPlanner {
   /** An upper bound for the missing bytes, and `notedBytes` of that moment. */
   private bound: { readonly bytes: number; readonly notedBytes: number } | null = null;
   private indexState = '';
-  private last: PlanInUse | null = null;
+  private last: ChunkPlan | null = null;
 
   constructor(private readonly replica: Replica) {}
 
@@ -76,14 +70,14 @@ class ChunkPlanner {
     const bytesMax = bound === null ? Infinity : bound.bytes + notedBytes - bound.notedBytes;
     if (bytesMax * factor <= room.largeBytes) return (this.last = null);
     if (this.last?.holdsFor(room) !== true) {
-      this.last = new PlanInUse(this.replica, room, factor);
+      this.last = new ChunkPlan(this.replica, room, factor);
       this.bound = { bytes: this.last.missingBytes, notedBytes };
     }
     return this.last.declined.samples.length === 0 ? null : this.last;
   }
 }
 
-class PlanInUse implements ChunkPlan {
+class ChunkPlan {
   readonly declined: DeclinedChunks;
   readonly missingBytes: number;
   /** In the order in which to fetch them. Those before `next` have arrived. */
@@ -134,13 +128,12 @@ class PlanInUse implements ChunkPlan {
       nodes: [...nodes],
       quotaBytes,
     };
-    [this.chosen, this.missingBytes, this.usesLargeRoom] = [
-      [...chosen],
-      missingBytes,
-      usesLargeRoom,
-    ];
+    this.chosen = [...chosen];
+    this.missingBytes = missingBytes;
+    this.usesLargeRoom = usesLargeRoom;
   }
 
+  /** Up to `limit` chunks to ask for now. */
   accepted(limit: number): readonly string[] {
     const { wanted, blobs } = this.replica;
     // A command may ask for chunks that are here, to see that a remote has them.
