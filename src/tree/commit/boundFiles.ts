@@ -2,8 +2,6 @@
 import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { BODY_FIELD_PATH } from '../../core/model/op.js';
-import type { WorkDir } from '../../core/ports.js';
-import type { Replica } from '../../repo/replica.js';
 import {
   type StrongNeed,
   withStrongCommitHints,
@@ -12,11 +10,11 @@ import {
   whyDeleteIgnored,
   whyEditNeedsStrong,
 } from '../fields/owned.js';
-import type { Schema } from '../fields/schema.js';
 import type { SkippedPath } from '../paths/names.js';
 import type { UncommittedChange } from '../scan/uncommitted.js';
 import type { TreeState } from '../snapshot/state.js';
 import { editedFields } from '../text/editedFields.js';
+import type { WorkCopy } from './workCopy.js';
 
 /** Reading a worknode's record costs more than reading this many keys of the index. */
 const KEYS_PER_RECORD = 10;
@@ -28,11 +26,7 @@ export interface BoundFile {
   readonly fields: readonly string[];
 }
 
-interface Files {
-  readonly replica: Replica;
-  readonly dir: WorkDir;
-  schemaInForce(): Schema;
-}
+type Files = Pick<WorkCopy, 'replica' | 'dir' | 'schemaInForce'>;
 
 /** What the entry `index` has bound. Leaves out fields that `wn.yaml` reserves anyway. */
 export function filesBoundBy(

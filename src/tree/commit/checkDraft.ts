@@ -23,12 +23,10 @@ import { bodyText } from '../text/readFile.js';
 import { withCorrectedBase } from '../text/recordedBase.js';
 import { supportsFields } from '../text/renderFields.js';
 import { fileHash, matchesEntryHash, renderDocumentAtPath, textAt } from '../text/renderFile.js';
-import { type WritePlanInput } from '../write/plan.js';
+import type { TrackedFolder } from '../write/plan.js';
 import { fileHashOfBodyValue, isUpToDate, rendersToRecordedHash } from '../write/upToDate.js';
 import { contentOpsByFile, plannedFile, type ContentOp, type PlannedText } from './plannedFile.js';
 import type { ScanToDraftResult } from './record.js';
-
-type Places = Pick<WritePlanInput, 'replica' | 'dir' | 'state'>;
 
 export interface DraftFaults {
   /** Files that the draft would give other bytes than they have. */
@@ -39,7 +37,7 @@ export interface DraftFaults {
 
 /** Call it while the tree state and the view are still as before the commit. */
 export async function checkDraft(
-  places: Places,
+  places: TrackedFolder,
   draft: OpSink,
   recorded: ScanToDraftResult,
 ): Promise<DraftFaults> {
@@ -49,7 +47,7 @@ export async function checkDraft(
 }
 
 function findFaults(
-  places: Places,
+  places: TrackedFolder,
   draft: OpSink,
   { put, late, revived }: ScanToDraftResult,
 ): DraftFaults {
@@ -125,7 +123,7 @@ function isChangedByOthers(replica: Replica, before: TreeEntry): boolean {
 }
 
 function differsByDesign(
-  { dir }: Places,
+  { dir }: TrackedFolder,
   planned: PlannedText,
   { path }: TreeEntry,
   before: TreeEntry | undefined,

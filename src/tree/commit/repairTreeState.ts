@@ -21,15 +21,13 @@ import { readFileBytes } from '../text/fileBytes.js';
 import { nearestBase } from '../text/nearestBase.js';
 import { renderNode } from '../text/renderFile.js';
 import { statIfReadable, statOf, unlessPathFault } from '../write/onDisk.js';
-import type { WritePlanInput } from '../write/plan.js';
+import type { TrackedFolder } from '../write/plan.js';
 import { isUpToDate } from '../write/upToDate.js';
 import { isReconcilingFiles } from './adoptFiles.js';
 import { wasBody } from './uniteCopies.js';
 
 const LAST_RECORD = 'treeRecord';
 const REPAIRED = 'rebuilt the record of the working directory, which was damaged or out of date';
-
-type RepairInput = Pick<WritePlanInput, 'replica' | 'dir' | 'state'>;
 
 function checkedNote(replica: Replica): ReturnType<Replica['note']> {
   return replica.note('tree checked', { untilReboot: true });
@@ -75,7 +73,7 @@ export async function catchUpOutdatedIndex(replica: Replica, state: TreeState): 
 }
 
 /** Gives each file the entry of the version that it holds. Changes no file. Needs the lock. */
-export async function repairTreeState(input: RepairInput): Promise<void> {
+export async function repairTreeState(input: TrackedFolder): Promise<void> {
   const { replica, dir, state } = input;
   const entries = new Map<string, TreeEntry>();
   const find = entryFinder(input, true);
@@ -115,7 +113,7 @@ function filesAwaitingPurge(replica: Replica): readonly Pick<TreeEntry, 'node' |
 }
 
 /** Once for each new or restored index, corrects the entries that files are ahead of. Needs the lock. */
-export async function checkAfterNewIndex(input: RepairInput): Promise<void> {
+export async function checkAfterNewIndex(input: TrackedFolder): Promise<void> {
   const { replica, dir, state } = input;
   if (checkedNote(replica).get() !== null) return;
   const put: TreeEntry[] = [];
@@ -138,7 +136,7 @@ function isRecorded({ entries }: TreeState, { node, path, hash }: TreeEntry): bo
 
 /** Returns a function that gives the entry for the file at `path`; null if it isn't the worknode's. */
 function entryFinder(
-  input: RepairInput,
+  input: TrackedFolder,
   isOutdated: boolean,
 ): (node: NodeId, path: string) => TreeEntry | null {
   const { replica, dir, state } = input;
@@ -179,7 +177,7 @@ interface FileOnDisk {
 
 /** Null if the content doesn't show that the record is wrong. */
 function entryByContent(
-  { replica, dir }: RepairInput,
+  { replica, dir }: TrackedFolder,
   { node, path, stat, known, there }: FileOnDisk,
   isOutdated: boolean,
 ): TreeEntry | null {

@@ -13,7 +13,7 @@ import { deletedEntries } from '../scan/leftOut.js';
 import type { Findings } from '../scan/moves.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { statIfReadable } from '../write/onDisk.js';
-import type { WritePlanInput } from '../write/plan.js';
+import type { TrackedFolder } from '../write/plan.js';
 import type { ScanToDraftResult } from './record.js';
 
 export interface RevertedFile {
@@ -24,7 +24,7 @@ export interface RevertedFile {
 
 /** Call it before the findings are committed. */
 export function findRevertedPaths(
-  { replica, dir, state }: Pick<WritePlanInput, 'replica' | 'dir' | 'state'>,
+  { replica, dir, state }: TrackedFolder,
   findings: Findings,
   { refused, late, revived, put }: ScanToDraftResult,
 ): readonly string[] {

@@ -9,7 +9,7 @@ import { looksLikeNote } from '../../crdt/merge/cautious/programFiles.js';
 import type { CommitOptions } from './commitTypes.js';
 import type { Schema } from '../fields/schema.js';
 import { matchesPathFilter } from '../paths/names.js';
-import type { WritePlanInput } from '../write/plan.js';
+import type { TrackedFolder } from '../write/plan.js';
 import { readReplacedVersions, replacedBasesOfAnyAge } from '../text/staleSave.js';
 import { findOldBuffer, type OldBufferSave } from '../text/oldBuffer.js';
 
@@ -38,11 +38,9 @@ function isNoteForPeople(path: string, text: string): boolean {
   return !isTable && !isList && looksLikeNote(text);
 }
 
-type Places = Pick<WritePlanInput, 'replica' | 'dir' | 'state'>;
-
 /** The uncommitted saves at or below `under` that look like old buffers. Takes no lock. */
 export function findOldBufferSaves(
-  places: Places,
+  places: TrackedFolder,
   under?: readonly string[],
   isStrong = false,
 ): OldBufferSave[] {

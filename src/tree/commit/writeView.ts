@@ -1,32 +1,19 @@
 /** Brings the folder of a copy that follows no tag to the newest state. */
-import type { Signer } from '../../core/model/crypto.js';
 import { updateLostNotes } from './lostNotes.js';
-import type { TreeState } from '../snapshot/state.js';
 import { unmarkUnchangedFiles } from '../write/batches.js';
-import {
-  findEditsInTheWay,
-  putAside,
-  putsEditsAside,
-  type AsideListener,
-} from '../write/editsInTheWay.js';
-import type { HeldFiles } from '../write/held.js';
+import { findEditsInTheWay, putAside, putsEditsAside } from '../write/editsInTheWay.js';
 import { materialise, type MaterialiseResult } from '../write/materialise.js';
 import type { WritePlanInput } from '../write/plan.js';
 import { keepEditedFiles } from './keepEdited.js';
 import { commitFormMerges } from './mergeForms.js';
 import { findOvertakenEdits } from './overtakenEdits.js';
 import { uniteNewNotes } from './uniteNewNotes.js';
-
-interface ViewWriter {
-  readonly signer: () => Promise<Signer>;
-  readonly onAside: AsideListener;
-  readonly heldFiles: (state: TreeState) => HeldFiles;
-}
+import type { WorkCopy } from './workCopy.js';
 
 /** Call it under the writer lock. */
 export async function writeView(
   input: WritePlanInput,
-  { signer, onAside, heldFiles }: ViewWriter,
+  { signer, onAside, heldFiles }: Pick<WorkCopy, 'signer' | 'onAside' | 'heldFiles'>,
 ): Promise<MaterialiseResult> {
   const { replica, state } = input;
   await updateLostNotes(input);

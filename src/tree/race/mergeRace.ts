@@ -4,8 +4,7 @@
  * later decisions. The first step begins with `startOfRace`.
  */
 import { lineReplacements } from '../../crdt/merge/common/merged.js';
-import type { FieldOrUnset } from '../fields/field.js';
-import { equalFieldsOrUnset } from '../fields/field.js';
+import { equalFieldsOrUnset, type FieldOrUnset } from '../fields/field.js';
 import { parseFrontMatterFields } from '../fields/frontMatter.js';
 import type { Schema } from '../fields/schema.js';
 import { fieldsOfNewFile } from '../text/parseFile.js';

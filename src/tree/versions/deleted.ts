@@ -4,20 +4,20 @@ import { asTyped, wn } from '../../core/hints/commandLine.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { say } from '../../core/phrase.js';
-import { commitsOfChange, type CommitRef } from '../../repo/history/api.js';
+import { commitsOfChange } from '../../repo/history/api.js';
 import type { Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { isWriteEffect } from '../../repo/strong/api.js';
 import type { CommitOutcome, WorkCopy } from '../commit/workCopy.js';
 import { lastKnownPath } from '../paths/lastPath.js';
-import { Versions } from './versions.js';
+import { Versions, type AnyCommit } from './versions.js';
 
 export interface Deletion {
   readonly node: NodeId;
   readonly path: string;
   readonly hlc: Hlc;
   /** An ordinary commit, or an entry of the strong log. */
-  readonly commit: CommitRef | { readonly index: number; readonly hlc: Hlc };
+  readonly commit: AnyCommit;
 }
 
 /** The newest deletion comes first. */

@@ -12,10 +12,8 @@ import type { TreeEntry } from '../snapshot/entry.js';
 import { privacyAsFound, recordedPrivacy, type RecordedPrivacy } from '../snapshot/privacy.js';
 import { isPrivateNode } from '../text/renderFile.js';
 import { catchPathFault, statIfReadable, statOf } from './onDisk.js';
-import type { WritePlanInput, WriteStep } from './plan.js';
+import type { TrackedFolder, WriteStep } from './plan.js';
 import type { WriteTargets } from './targets.js';
-
-type Places = Pick<WritePlanInput, 'replica' | 'dir' | 'state'>;
 
 export function isPrivacyUpToDate({ view }: Replica, { node, type, privacy }: TreeEntry): boolean {
   return type === 'symlink' || isPrivateNode(view, node) === (privacy?.isPrivate === true);
@@ -33,7 +31,7 @@ export class PrivacyUpdate {
   /** Open worknodes that come to or from the path of a private one, whose mode they would get. */
   private readonly besidePrivate = new Set<NodeId>();
 
-  constructor(private readonly places: Places) {}
+  constructor(private readonly places: TrackedFolder) {}
 
   /** Closes the paths that have become private. Call it before the batch is planned. */
   async close(targets: WriteTargets): Promise<void> {
@@ -124,7 +122,7 @@ export class PrivacyUpdate {
  * Notes the modes of files that an earlier version has recorded, or that a repair has found. Until
  * then, a `chmod` can't be told from a mode that the file always had. Changes no file.
  */
-export async function noteUnrecordedModes({ replica, dir, state }: Places): Promise<void> {
+export async function noteUnrecordedModes({ replica, dir, state }: TrackedFolder): Promise<void> {
   const { entries } = state;
   const [first] = entries.numbers();
   if (first === undefined || entries.at(first).privacy !== undefined) return;

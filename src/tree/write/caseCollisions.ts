@@ -10,13 +10,11 @@ import { baseName, nameCollisionKey, joinPath, parentPath } from '../paths/names
 import { statOf } from './onDisk.js';
 import type { ScanResult } from '../scan/scan.js';
 import type { TreeState } from '../snapshot/state.js';
-import type { WritePlanInput } from './plan.js';
-
-type CollisionInput = Pick<WritePlanInput, 'replica' | 'dir' | 'state'>;
+import type { TrackedFolder } from './plan.js';
 
 /** Why a path can't be written while another name has its place; null if none has. */
 export function whyCaseCollision(
-  { dir, state }: Omit<CollisionInput, 'replica'>,
+  { dir, state }: Omit<TrackedFolder, 'replica'>,
   path: string,
 ): UserText | null {
   const rival = collidingPath(dir, state, path);
@@ -28,14 +26,14 @@ export function whyCaseCollision(
  * Removes folders from `vanished` that only seem gone because another spelling of their name is on
  * disk. The user didn't delete them.
  */
-export function withoutCaseCollisions(places: CollisionInput, found: ScanResult): ScanResult {
+export function withoutCaseCollisions(places: TrackedFolder, found: ScanResult): ScanResult {
   const { dir } = places;
   if (!dir.traits.caseInsensitive && !dir.traits.normalises) return found;
   return { ...found, vanished: found.vanished.filter((entry) => !hasCaseCollision(places, entry)) };
 }
 
 function hasCaseCollision(
-  { replica, dir, state }: CollisionInput,
+  { replica, dir, state }: TrackedFolder,
   { path, type }: TreeEntry,
 ): boolean {
   if (type !== 'folder' || statOf(dir, path)?.kind !== 'folder') return false;

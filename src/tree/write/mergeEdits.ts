@@ -35,13 +35,10 @@ import { baseOfEntry, earlierEditedBase } from '../text/editedBase.js';
 import type { ReplacedVersionsByNode } from '../text/staleSave.js';
 import { unseenTextValues } from '../text/unseenValues.js';
 import { parseSavedFile } from '../text/parseFile.js';
-import type { Schema } from '../fields/schema.js';
-import { acceptedStrongText, type StrongSentFiles } from '../text/strongSentFiles.js';
+import { acceptedStrongText } from '../text/strongSentFiles.js';
+import type { RaceInput } from './racedFile.js';
 
-interface MergeInput {
-  readonly replica: Replica;
-  readonly schema: Schema;
-  readonly sent: StrongSentFiles;
+interface MergeInput extends Omit<RaceInput, 'dir'> {
   /** Reads them at the first call. */
   readonly replaced?: () => ReplacedVersionsByNode;
 }

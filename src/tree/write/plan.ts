@@ -73,6 +73,9 @@ export interface WritePlanInput {
   readonly schema: Schema;
 }
 
+/** A working directory, with its record and its replica. */
+export type TrackedFolder = Pick<WritePlanInput, 'replica' | 'dir' | 'state'>;
+
 /** Puts a worknode at the path where it shows. */
 export interface WriteStep {
   /** The entry to record afterwards. If its stamp is null, the stamp is taken then. */

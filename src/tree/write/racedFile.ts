@@ -3,7 +3,6 @@
  * that the tree state names, the one on disk, and the group's. Only reads.
  */
 import { BODY_FIELD_PATH } from '../../core/model/op.js';
-import type { WorkDir } from '../../core/ports.js';
 import { utf8 } from '../../core/bytes.js';
 import {
   BYTES_AS_CHARACTERS,
@@ -15,7 +14,6 @@ import { decodeText, encodeText, mergeEolAndBom } from '../../core/text/textForm
 import { conflictUnitOf } from '../../crdt/merge/cautious/programFiles.js';
 import { pathKey } from '../../crdt/registry.js';
 import { sameHeads } from '../../crdt/text/op.js';
-import type { Replica } from '../../repo/replica.js';
 import { equalFieldsOrUnset } from '../fields/field.js';
 import type { Schema } from '../fields/schema.js';
 import { unpackBase, type TreeEntry } from '../snapshot/entry.js';
@@ -36,6 +34,7 @@ import {
 import { changeSamePlace } from '../text/samePlace.js';
 import { acceptedStrongText, type StrongSentFiles } from '../text/strongSentFiles.js';
 import { bytesBefore } from './mergeWholeContent.js';
+import type { WritePlanInput } from './plan.js';
 import { rendersToRecordedHash } from './upToDate.js';
 import {
   advanceRace,
@@ -48,10 +47,7 @@ import { readRaceNote, type RaceNote } from '../race/raceNotes.js';
 import { replacePlaces } from '../race/textPlaces.js';
 import { supportsFields } from '../text/renderFields.js';
 
-export interface RaceInput {
-  readonly replica: Replica;
-  readonly dir: WorkDir;
-  readonly schema: Schema;
+export interface RaceInput extends Pick<WritePlanInput, 'replica' | 'dir' | 'schema'> {
   readonly sent: StrongSentFiles;
 }
 
