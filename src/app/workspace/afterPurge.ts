@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { STRONG_STAMP_AGE_MAX_MS } from '../../consensus/limits.js';
-import { utf8 } from '../../core/bytes.js';
+import { startsWithBytes, utf8 } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { hlcMs } from '../../core/model/hlc.js';
@@ -187,8 +187,7 @@ export function erasureReportOf(
     for (const group of fold.groups.of(history.commit(ref))) {
       if (group?.msg === reportMessage(order, 'partly')) return 'partly';
       if (group?.msg !== reportMessage(order, 'erased')) continue;
-      const isChecked = CHECKED_REPORT_MARK.every((byte, at) => group.salt[at] === byte);
-      return isChecked ? 'erased' : 'unchecked';
+      return startsWithBytes(group.salt, CHECKED_REPORT_MARK) ? 'erased' : 'unchecked';
     }
   }
   return null;

@@ -2,7 +2,7 @@
  * Converts thrown values to `WnError`. Errors of the system get a code and a hint. Unknown errors
  * are bugs in wn: they become `internal`, with a hint on how to report them.
  */
-import { WnError, joinHints } from '../../core/errors.js';
+import { errorText, joinHints, WnError } from '../../core/errors.js';
 import { commandName } from '../../core/hints/commandName.js';
 import { sizeText } from '../../core/text/sizes.js';
 import { errnoOf, toFileError } from '../../node/disk/faults.js';
@@ -23,8 +23,7 @@ export function toWnError(error: unknown): WnError {
       return new WnError(known, error.message, { cause: error });
     }
   }
-  const message = error instanceof Error ? error.message : String(error);
-  return new WnError('internal', message, {
+  return new WnError('internal', errorText(error), {
     cause: error,
     hint: 'this is a bug in wn; run the command again with WN_LOG=debug and report what it prints',
   });

@@ -9,7 +9,7 @@ import type { WorkDir } from '../../core/ports.js';
 import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { unusedGlobalIgnoreFile } from '../../node/workDir/gitRules.js';
 import { filesNamedBy } from '../../tree/scan/namedByRules.js';
-import { notice, type Context } from './context.js';
+import { warnEvenIfQuiet, type Context } from './context.js';
 
 const SHOWN_MAX = 5;
 
@@ -36,5 +36,5 @@ export async function warnOfGloballyIgnored(
       ? []
       : [say`to erase a committed file from the history, see: ${wn('help', ['purge'])}`]),
   ];
-  for (const line of lines) await notice({ ...context, quiet: false }, line);
+  for (const line of lines) await warnEvenIfQuiet(context, line);
 }

@@ -8,7 +8,8 @@ import { genesisOf } from '../../consensus/strong/group.js';
 import { isWorknodeEffect } from '../../consensus/strong/outcome.js';
 import { rosterRecordsIn } from '../../consensus/strong/rosterRequest.js';
 import { toHex } from '../../core/bytes.js';
-import { nullIfThrows, WnError } from '../../core/errors.js';
+import { nonEmpty } from '../../core/collections.js';
+import { hasCode, nullIfThrows } from '../../core/errors.js';
 import { mappedStorage } from '../../core/mappedStorage.js';
 import type { Commit } from '../../core/model/commit.js';
 import { hlcFromMs } from '../../core/model/hlc.js';
@@ -28,7 +29,7 @@ export async function readStrongChangesAfter(
   try {
     return ledgerChangesAfter(await Ledger.open({ ...options, storage }), after);
   } catch (error) {
-    if (!(error instanceof WnError) || error.code !== 'damage') throw error;
+    if (!hasCode(error, 'damage')) throw error;
     const ledger = await Ledger.open({ ...options, storage: withoutCheckpoint(storage) });
     return ledgerChangesAfter(ledger, after);
   }
@@ -93,11 +94,7 @@ function changesOf(
       },
     });
   }
-  return {
-    changes,
-    ...(roster.length > 0 && { roster }),
-    ...(decisions.length > 0 && { decisions }),
-  };
+  return { changes, ...nonEmpty({ roster, decisions }) };
 }
 
 /** An entry whose record is damaged still has its outcome, and must not keep the index from being built. */

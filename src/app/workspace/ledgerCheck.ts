@@ -2,7 +2,7 @@
 import { Ledger } from '../../consensus/ledger/ledger.js';
 import { isLedgerDamage, LEDGER_LOG_PATH } from '../../consensus/ledger/records.js';
 import { genesisOf } from '../../consensus/strong/group.js';
-import { unlessBadSector, WnError, rethrowIfBug } from '../../core/errors.js';
+import { hasCode, rethrowIfBug, unlessBadSector, WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { readRecord } from '../../core/model/frame.js';
 import { say } from '../../core/phrase.js';
@@ -90,7 +90,7 @@ async function verifyLedger(replica: Replica, first?: number, last?: number): Pr
     await (await ledgerStoreOf(replica).open()).verify(first, last);
     return false;
   } catch (error) {
-    if (!(error instanceof WnError) || error.code !== 'damage') throw error;
+    if (!hasCode(error, 'damage')) throw error;
     return !isLedgerDamage(error);
   }
 }

@@ -18,7 +18,7 @@ import { genesisOf } from '../../consensus/strong/group.js';
 import type { StrongState } from '../../consensus/strong/state.js';
 import type { Configuration } from '../../consensus/strong/types.js';
 import { concat } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { hasReason, WnError } from '../../core/errors.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { STRONG_BRANCHES_MAX } from '../../core/limits.js';
 import { hashHex } from '../../core/model/crypto.js';
@@ -48,7 +48,7 @@ export function forkedError(code: 'damage' | 'no_quorum'): WnError {
 }
 
 export function isForkedError(error: unknown): boolean {
-  return error instanceof WnError && error.details['reason'] === 'forked_decisions';
+  return hasReason(error, 'forked_decisions');
 }
 
 /** Keeps the records if they prove a fork, and returns whether they do. Throws `invalid`. */

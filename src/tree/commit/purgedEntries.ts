@@ -6,7 +6,7 @@
  *     tree/purging   record(entry)…
  */
 import { bufferOf } from '../../core/bytes.js';
-import { encodeRecord, readRecord } from '../../core/model/frame.js';
+import { encodeRecord, payloadsIn } from '../../core/model/frame.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Storage } from '../../core/ports.js';
 import type { Replica } from '../../repo/replica.js';
@@ -47,13 +47,7 @@ export function forgetPurgedEntries(storage: Storage): Promise<void> {
 
 function lostEntries({ purges, ports }: Replica, state: TreeState): readonly TreeEntry[] {
   const bytes = purges.isDue('files') ? ports.storage.readSync(FILE) : null;
-  const entries: TreeEntry[] = [];
-  for (let at = 0; bytes !== null && at < bytes.byteLength;) {
-    const read = readRecord(bytes, at);
-    const entry = read.ok ? unpackEntry(bufferOf(read.payload), 0) : null;
-    if (!read.ok || entry === null) break;
-    entries.push(entry);
-    at = read.next;
-  }
-  return entries.filter(({ node }) => purges.scope.nodes.has(node) && state.pathOf(node) === null);
+  return payloadsIn(bytes)
+    .flatMap((payload) => unpackEntry(bufferOf(payload), 0) ?? [])
+    .filter(({ node }) => purges.scope.nodes.has(node) && state.pathOf(node) === null);
 }

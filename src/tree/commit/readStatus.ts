@@ -1,4 +1,5 @@
 /** Lists the differences from the last commit, without waiting for the lock. */
+import { nonEmpty } from '../../core/collections.js';
 import { ITEMS_PER_STEP } from '../../core/progress.js';
 import { keptBackIn } from '../private/keptBack.js';
 import { deletedEntries } from '../scan/leftOut.js';
@@ -74,9 +75,7 @@ export async function readStatus(
     ambiguous: moves.ambiguous,
     invalid: isLong ? await progress.interruptible(findInvalid) : findInvalid(),
     skippedPatterns: found.skippedPatterns,
-    ...(unsynced.length > 0 && { unsynced }),
-    ...(ignored.length > 0 && { ignored }),
-    ...(keptBack.length > 0 && { keptBack }),
+    ...nonEmpty({ unsynced, ignored, keptBack }),
     files: files.length,
     bytes: files.reduce((sum, { stat }) => sum + stat.size, 0),
   };

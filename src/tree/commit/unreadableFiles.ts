@@ -8,7 +8,7 @@ import { REGISTER_BYTES_MAX } from '../../core/limits.js';
 import { bufferOf } from '../../core/bytes.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
-import { parseSchemaFile, SCHEMA_PATH, schemaTextOnDisk } from '../fields/committedSchema.js';
+import { SCHEMA_PATH } from '../fields/committedSchema.js';
 import { checkFieldEdits } from '../fields/fieldLimits.js';
 import type { Schema } from '../fields/schema.js';
 import { type SkippedPath, skippedPath } from '../paths/names.js';
@@ -17,6 +17,7 @@ import type { ScannedItem } from '../scan/scan.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { readSavedEdit } from '../text/editedFields.js';
 import { textOnDisk } from '../text/fileBytes.js';
+import { invalidSchemaOnDisk } from '../text/invalid.js';
 import { parseSavedFile } from '../text/parseFile.js';
 import { supportsFields } from '../text/renderFields.js';
 import { renderDocumentAtPath } from '../text/renderFile.js';
@@ -61,15 +62,11 @@ export function withoutUnreadable(places: Places, findings: Findings): Findings 
 }
 
 function whySchemaRefused({ dir }: Places): Advice | null {
-  try {
-    parseSchemaFile(schemaTextOnDisk(dir));
-    return null;
-  } catch (error) {
-    const { code, message } = rethrowIfBug(error);
-    if (code !== 'invalid') return { message: 'can’t be read' };
-    const repair = say`correct the file, then run: ${wn('commit')}; until then, the rules from before stay in force`;
-    return { message: `invalid-schema: ${message}`, repair };
-  }
+  const invalid = orNull(() => invalidSchemaOnDisk(dir));
+  if (invalid === null) return { message: 'can’t be read' };
+  if (invalid[0] === undefined) return null;
+  const repair = say`correct the file, then run: ${wn('commit')}; until then, the rules from before stay in force`;
+  return { message: `invalid-schema: ${invalid[0].why}`, repair };
 }
 
 function whyNoteRefused(

@@ -2,6 +2,7 @@
  * Finds the revoked changes that were adopted already. The log itself records it: the message of an
  * adopting commit names the changes. An adoption that was undone doesn't count.
  */
+import { compareStrings } from '../../core/collections.js';
 import {
   commitsNewestFirst,
   commitsOfChange,
@@ -57,9 +58,7 @@ export function quarantineOf(replica: Replica): Quarantine {
  */
 export function adoptionMessage(changes: readonly RevokedChange[]): string {
   const runs: { readonly first: RevokedChange; last: RevokedChange }[] = [];
-  const inOrder = changes.toSorted((a, b) =>
-    a.log === b.log ? a.first - b.first : a.log < b.log ? -1 : 1,
-  );
+  const inOrder = changes.toSorted((a, b) => compareStrings(a.log, b.log) || a.first - b.first);
   for (const change of inOrder) {
     const run = runs.at(-1);
     if (run?.last.log === change.log && run.last.last + 1 === change.first) run.last = change;

@@ -4,7 +4,7 @@
  * top of void work. It records what leaves the files or may return, so that the user hears of it.
  */
 import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';
-import { WnError } from '../../core/errors.js';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
 import type { Signer } from '../../core/model/crypto.js';
 import type { LogId } from '../../core/model/ids.js';
 import { commitsInRange } from '../../repo/history/api.js';
@@ -157,8 +157,7 @@ export class VoidedWork {
       replica.author.commit(draft);
     } catch (error) {
       // A clock that is behind may be right later.
-      if (error instanceof WnError) return error.code !== 'clock';
-      throw error;
+      return rethrowIfBug(error).code !== 'clock';
     }
     await replica.flush(key);
     return true;

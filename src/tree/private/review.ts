@@ -4,6 +4,7 @@
  * scan finds other rules than the known ones, and around each write by `wn` that may change them.
  */
 import { utf8 } from '../../core/bytes.js';
+import { nonEmpty } from '../../core/collections.js';
 import { REPOSITORY_NAMES } from '../../core/innerRepository.js';
 import { orNull } from '../../core/errors.js';
 import { TREE_DEPTH_MAX } from '../../core/limits.js';
@@ -66,15 +67,10 @@ export function review(input: ReviewInput, record: PrivateRecord, pin?: Pin): Pr
   if (walk.versions.isUnsettled && pin === undefined) return review(input, record, 'save');
   const kept = [...walk.kept, ...record.kept.flatMap((each) => ifUnseen(walk, each))];
   const { now, summary } = walk.versions;
-  const stopped = [...(record.stoppedByUpgrade ?? []), ...walk.stopped].filter((path) =>
+  const stoppedByUpgrade = [...(record.stoppedByUpgrade ?? []), ...walk.stopped].filter((path) =>
     now.isUnsynced({ path, type: 'file' }),
   );
-  return {
-    rules: summary,
-    kept,
-    renamed: record.renamed,
-    ...(stopped.length > 0 && { stoppedByUpgrade: stopped }),
-  };
+  return { rules: summary, kept, renamed: record.renamed, ...nonEmpty({ stoppedByUpgrade }) };
 }
 
 type Pin = KeptPath['pin'];

@@ -6,7 +6,7 @@ import type { WorkDir } from '../../core/ports.js';
 import { asTyped, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { baseName, nameCollisionKey, joinPath, parentPath } from '../paths/names.js';
+import { baseName, joinPath, mayFoldNames, nameCollisionKey, parentPath } from '../paths/names.js';
 import { statOf } from './onDisk.js';
 import type { ScanResult } from '../scan/scan.js';
 import type { TreeState } from '../snapshot/state.js';
@@ -27,8 +27,7 @@ export function whyCaseCollision(
  * disk. The user didn't delete them.
  */
 export function withoutCaseCollisions(places: TrackedFolder, found: ScanResult): ScanResult {
-  const { dir } = places;
-  if (!dir.traits.caseInsensitive && !dir.traits.normalises) return found;
+  if (!mayFoldNames(places.dir.traits)) return found;
   return { ...found, vanished: found.vanished.filter((entry) => !hasCaseCollision(places, entry)) };
 }
 
@@ -43,7 +42,7 @@ function hasCaseCollision(
 
 /** The tracked path that has the place of `path`, or of a folder above it, on this disk. */
 function collidingPath(dir: WorkDir, state: TreeState, path: string): string | null {
-  if (!dir.traits.caseInsensitive && !dir.traits.normalises) return null;
+  if (!mayFoldNames(dir.traits)) return null;
   if (path === '' || statOf(dir, path) === null) return null;
   const [folder, name] = [parentPath(path), baseName(path)];
   const folded = nameCollisionKey(name, dir.traits);

@@ -27,8 +27,9 @@ import {
   fieldShown,
   fieldsShown,
   involvesStrongText,
-  renderDocumentAtPath,
   lastTextOnDisk,
+  renderDocumentAtPath,
+  textWithFields,
   withCurrentFieldTypes,
 } from '../text/renderFile.js';
 import { baseOfEntry, earlierEditedBase } from '../text/editedBase.js';
@@ -143,8 +144,7 @@ function hidesValue(
 ): boolean {
   if (supportsFields(path) === supportsFields(known.path))
     return supportsFields(path) && unseenTextValues(replica, node, opened, saved).size > 0;
-  const arrived = renderDocumentAtPath(replica.view.text(node), path, fieldsShown(replica, node));
-  return contestedValues(opened.text, arrived.text, saved).size > 0;
+  return contestedValues(opened.text, textWithFields(replica, node, path), saved).size > 0;
 }
 
 /** Whether the merged text settles a clash that arose after the version which the user edited. */

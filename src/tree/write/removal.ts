@@ -2,7 +2,7 @@
 import type { FileRemoval, WorkDir } from '../../core/ports.js';
 import { isText, type UserText } from '../../core/phrase.js';
 import type { TreeEntry } from '../snapshot/entry.js';
-import { nameCollisionKey } from '../paths/names.js';
+import { mayFoldNames, nameCollisionKey } from '../paths/names.js';
 import { catchPathFault, compareWithDisk, statOf } from './onDisk.js';
 import { keptNewPathTest, readPrivateRecord } from '../private/record.js';
 import { scan } from '../scan/scan.js';
@@ -43,7 +43,7 @@ function isSpelledElsewhere(
   { entries, leftovers }: TreeState,
   { path }: TreeEntry,
 ): boolean {
-  if (!traits.caseInsensitive && !traits.normalises) return false;
+  if (!mayFoldNames(traits)) return false;
   const folded = nameCollisionKey(path, traits);
   return [...entries.keys()].some(
     (other) =>
