@@ -73,11 +73,10 @@ export function adoptionMessage(changes: readonly RevokedChange[]): string {
 }
 
 function namedBy(changes: readonly RevokedChange[], run: string): readonly RevokedChange[] {
-  const [first, last] = run
+  const [first, end = first] = run
     .split('..')
     .map((name) => changes.find(({ id }) => shortCommitId(id) === name))
     .filter((change) => change !== undefined);
-  const end = last ?? first;
   if (first === undefined || end === undefined) return [];
   return changes.filter(
     ({ log, last: at }) => log === first.log && at >= first.last && at <= end.last,

@@ -149,8 +149,7 @@ export function replacedBasesOfAnyAge(
   storage: Storage,
 ): ReadonlyMap<NodeId, readonly Uint8Array[]> {
   const bases = new Map<NodeId, Uint8Array[]>();
-  const bytes = storage.readSync(REPLACED);
-  for (const [, texts] of bytes ? new ReplacedFile(bytes).records() : [])
+  for (const [, texts] of new ReplacedFile(storage.readSync(REPLACED)).records())
     for (const [id, base] of texts) pushTo(bases, toHex(id), base);
   return bases;
 }

@@ -372,12 +372,10 @@ async function writeRound(pass: Pass, steps: readonly WriteStep[]): Promise<read
   await state.store(replica, put, removed);
   await noteRaces(pass, done);
   if (failure !== null) throw failure;
-  const isDone = new Set(done);
-  pass.overtaken.push(
-    ...steps
-      .filter((step) => !isDone.has(step) && !pass.faults.has(step.entry.path))
-      .map((step) => step.entry.path),
-  );
+  for (const step of steps) {
+    const { path } = step.entry;
+    if (made.get(step) === null && !pass.faults.has(path)) pass.overtaken.push(path);
+  }
   return done;
 }
 
