@@ -72,7 +72,7 @@ export async function exportGit(
   const folder = resolveTyped(cwd, name);
   checkEmpty(folder);
   await fetchBlobsOrThrow(context, repository, await oldVersionsNotHere(replica));
-  await runGit({ env, args: ['init', '--quiet', folder] });
+  await runGit(['init', '--quiet', folder], env);
   // Git has no private files, so only the folder can keep others from reading them.
   const closeFolder = (): void => void ignoringSystemErrors(() => chmodSync(folder, FOLDER_MODE));
   if ([...replica.view.walk()].some(({ node }) => isPrivateNode(replica.view, node))) closeFolder();
@@ -82,8 +82,8 @@ export async function exportGit(
   const steps = listSteps(replica);
   const groupSize = keepsEach ? 1 : Math.ceil(steps.length / GIT_EXPORTED_COMMITS_MAX);
   const input = script.commands(squash(steps, groupSize), tags);
-  await runGit({ env, args: ['-C', folder, 'fast-import', '--quiet'], input });
-  if (script.commits > 0) await runGit({ env, args: ['-C', folder, 'checkout', '-q', BRANCH] });
+  await runGit(['-C', folder, 'fast-import', '--quiet'], env, input);
+  if (script.commits > 0) await runGit(['-C', folder, 'checkout', '-q', BRANCH], env);
   const names = new Set(tags.map(({ tag }) => tag.name));
   const tagsLeftOut = all.map((tag) => tag.name).filter((each) => !names.has(each));
   return {

@@ -39,8 +39,7 @@ export class GitAttributes {
     await this.endLookup();
     for (const name of fs.readdirSync(this.scratch))
       fs.rmSync(join(this.scratch, name), { recursive: true });
-    const init = ['init', '--template=', `--object-format=${format}`, this.scratch];
-    await runGit({ env: this.env, args: init });
+    await runGit(['init', '--template=', `--object-format=${format}`, this.scratch], this.env);
     const { gitFolder } = this.source;
     this.write('.git/objects/info/alternates', `${join(gitFolder, 'objects')}\n`);
     const local = join(gitFolder, 'info/attributes');

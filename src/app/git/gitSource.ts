@@ -32,8 +32,7 @@ export async function openRepositoryReaderViaGit(
   folder: string,
   env: Context['env'],
 ): Promise<GitRepositoryReader> {
-  const git = (...args: string[]): Promise<string> =>
-    runGit({ env, args: ['-C', folder, ...args] });
+  const git = (...args: string[]): Promise<string> => runGit(['-C', folder, ...args], env);
   const locate = async (flag: string): Promise<string> =>
     (await git('rev-parse', flag)).slice(0, -1);
   const commonFolder = await locate('--git-common-dir');

@@ -7,13 +7,6 @@ import { spawn } from '../../node/system/childProcess.js';
 
 const STDERR_CHARS_MAX = 500;
 
-export interface RunGitOptions {
-  readonly args: readonly string[];
-  readonly env: Environment;
-  /** Standard input. It is read only as fast as Git consumes it. */
-  readonly input?: AsyncIterable<string | Uint8Array>;
-}
-
 /** Variables that say where Git and its settings are, but not which repository it works on. */
 const PASSED_ON =
   /^GIT_(EXEC_PATH|CEILING_DIRECTORIES|DISCOVERY_ACROSS_FILESYSTEM|TEMPLATE_DIR|DEFAULT_\w+|CONFIG_\w+)$/i;
@@ -62,7 +55,12 @@ export function startGit(args: readonly string[], env: Environment): GitProcess 
 }
 
 /** Returns Git's output. Throws `not_found` without a `git`, and `failed` if Git fails. */
-export async function runGit({ args, env, input }: RunGitOptions): Promise<string> {
+export async function runGit(
+  args: readonly string[],
+  env: Environment,
+  /** Standard input. It is read only as fast as Git consumes it. */
+  input?: AsyncIterable<string | Uint8Array>,
+): Promise<string> {
   const { child, ended } = startGit(args, env);
   let output = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => (output += text));

@@ -10,7 +10,7 @@ import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
-import type { LostFile } from '../../tree/commit/lostRace.js';
+import type { LostSaveError } from '../../tree/commit/lostRace.js';
 import { StrongDraft } from '../../tree/commit/strongDraft.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import type { ConsensusClient } from '../group/client.js';
@@ -56,8 +56,7 @@ export function loweredNumbers(
 /** Throws `conflict` if the saves of a file have typed a number that its counter has given out by now. */
 export async function refuseTakenSave(
   group: ConsensusClient,
-  { path }: LostFile,
-  { message, details }: Pick<WnError, 'message' | 'details'>,
+  { file: { path }, message, details }: LostSaveError,
 ): Promise<void> {
   const { replica } = group.repository;
   const ledger = await group.route.copy.open();

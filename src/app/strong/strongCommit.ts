@@ -214,7 +214,7 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
       const { strong } = outcome;
       return { ...outcome, ...(strong && { strong: { ...strong, undecided: saves.older } }) };
     } catch (error) {
-      if (error instanceof LostSaveError) await refuseTakenSave(this.group, error.file, error);
+      if (error instanceof LostSaveError) await refuseTakenSave(this.group, error);
       throw error;
     } finally {
       endDeciding?.();

@@ -235,13 +235,7 @@ export async function recommitVoidDecision(
       else if (write.action === 'release') {
         if (written.has(keyOfField(write))) releases.push({ ...write, node });
       } else if (isContentWrite(write) && !remade.has(write.node)) {
-        const merged = mergeVoidContent(
-          { replica, schema: own.schemaInForce() },
-          decision,
-          earlier,
-          write,
-          node,
-        );
+        const merged = mergeVoidContent(own, decision, earlier, write, node);
         if ('to' in merged) edits.push(merged);
         else {
           written.add(keyOfField(write));

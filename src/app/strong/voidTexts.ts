@@ -14,10 +14,10 @@ import { stateAtFrontier } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import { pathKey } from '../../crdt/registry.js';
-import type { Schema } from '../../tree/fields/schema.js';
 import type { PastChange } from '../../tree/conflicts/decideDisputes.js';
 import { mergeAsCommit } from '../../tree/race/textPlaces.js';
 import { currentBase, renderDocumentAtPath } from '../../tree/text/renderFile.js';
+import type { WorkCopy } from '../../tree/commit/workCopy.js';
 
 type SetWrite = Extract<StrongWrite, { action: 'set' }>;
 
@@ -37,12 +37,13 @@ export function isContentWrite(write: SetWrite): boolean {
  * decisions, oldest first.
  */
 export function mergeVoidContent(
-  { replica, schema }: { readonly replica: Replica; readonly schema: Schema },
+  work: WorkCopy,
   decision: VoidRequest,
   earlier: readonly VoidRequest[],
   write: SetWrite,
   node: NodeId,
 ): { readonly value: SetWrite['value'] } | PastChange {
+  const [{ replica }, schema] = [work, work.schemaInForce()];
   const { view } = replica;
   const path = view.pathOf(node) ?? '';
   const base = contentBefore(replica, decision, earlier, write.node);

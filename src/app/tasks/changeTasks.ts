@@ -7,7 +7,6 @@ import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { createWorknode } from '../../tree/commit/edit.js';
 import { replaceTextOps, requireFieldSupport, setFields } from '../../tree/commit/setFields.js';
-import type { CommitOutcome } from '../../tree/commit/workCopy.js';
 import { parseAssignment } from '../../tree/fields/assignments.js';
 import { withQuotedHandles } from '../../tree/fields/handles.js';
 import { addOpsUnlessOwned, whyWriteIgnored } from '../../tree/fields/owned.js';
@@ -129,10 +128,10 @@ async function commitNote(
   repository: Repository,
   { node, path }: Task,
   note: string,
-): Promise<CommitOutcome> {
+): Promise<void> {
   const { replica, own } = repository;
   requireFieldSupport(path);
-  return await own.change(FILE_MESSAGES.note(path), (draft) => {
+  await own.change(FILE_MESSAGES.note(path), (draft) => {
     if (replica.view.content(node).kind !== 'text') {
       throw new WnError('invalid', `${path} isn’t text`, {
         safe: 'nothing was changed',
