@@ -20,7 +20,7 @@ import { nodeAt } from '../../tree/commit/workCopy.js';
 import type { Context } from '../workspace/context.js';
 import { toWnError } from '../workspace/failure.js';
 import { catchUpBeforeRefresh } from '../remotes/catchUp.js';
-import { deviceIdAndName } from '../results/authorship.js';
+import { ownerOf } from '../results/authorship.js';
 import { search } from '../results/findFiles.js';
 import type { Repository } from '../workspace/repository.js';
 import {
@@ -381,11 +381,9 @@ export function claimResult(
   { node, claim }: ActiveClaim,
   sinceMs: number,
 ): ClaimResult {
-  const { device, deviceName } = deviceIdAndName(replica, claim.owner);
   return {
     path: lastKnownPath(replica.view, node),
-    owner: device,
-    ownerName: deviceName,
+    ...ownerOf(replica, claim.owner),
     token: claim.token,
     until: showWallTime(sinceMs + claim.leaseMs),
   };

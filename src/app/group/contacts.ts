@@ -68,11 +68,7 @@ export async function dialersForGroup(
   const addressed = voterRemotes(here, configuration)
     .filter(({ url }) => !skipped.has(url))
     .map((remote) => endpointOf(remote, location.root));
-  const members = (await bestFirst(here, addressed)).map(
-    (endpoint): Dialer =>
-      (signal) =>
-        connect(options, endpoint, signal),
-  );
+  const members = (await bestFirst(here, addressed)).map((endpoint) => dialerOf(options, endpoint));
   const remotes: Dialer[] = [];
   const folders: Dialer[] = [];
   const logins: Dialer[] = [];
@@ -98,10 +94,9 @@ export async function dialersForGroup(
       );
     } else if (endpoint.ssh !== null && canDecide && members.length > 0 && context.canAsk) {
       // A voter's answer would cut off the question, and the user would type a secret into the shell.
-      const silent = { ...options, context: withoutQuestions(context) };
-      remotes.push((signal) => connect(silent, endpoint, signal));
-      logins.push((signal) => connect(options, endpoint, signal));
-    } else remotes.push((signal) => connect(options, endpoint, signal));
+      remotes.push(dialerOf({ ...options, context: withoutQuestions(context) }, endpoint));
+      logins.push(dialerOf(options, endpoint));
+    } else remotes.push(dialerOf(options, endpoint));
   }
   if (await searchesLanItself(replica)) {
     for (const { device, address } of voters) {
@@ -165,6 +160,10 @@ export function voterRemotes(
     remotes.set(url, known ?? { name: showDevice(device).replace('did:key:', ''), url });
   }
   return [...remotes.values()];
+}
+
+function dialerOf(options: ContactOptions, endpoint: Endpoint): Dialer {
+  return (signal) => connect(options, endpoint, signal);
 }
 
 async function connect(

@@ -14,6 +14,7 @@ import type { Context } from '../workspace/context.js';
 import { explainRemoteRevision } from '../workspace/remoteNotice.js';
 import { CapHolderLookup } from './holders.js';
 import { WITHOUT_SINCE_HINT, type RevocationCutoff } from './revoke.js';
+import { mergeBases } from '../../consensus/strong/basis.js';
 
 /**
  * Call this before the fetch, and the returned function after it. So `@` and a tag mean what the
@@ -78,13 +79,10 @@ function seenBy(
       ending.has(link.id) || (!arrived.has(log) && isNew(link));
     return dev === device || !links.some(isSuspect);
   };
-  const seen = new Map(arrived);
-  for (const [log, seq] of frontierAtTime(history, time)) {
-    if (!isBelieved(log)) continue;
-    for (const [other, last] of history.frontierOf({ log, seq })) {
-      seen.set(other, Math.max(last, seen.get(other) ?? 0));
-    }
-  }
+  const seenByOthers = [...frontierAtTime(history, time)]
+    .filter(([log]) => isBelieved(log))
+    .map(([log, seq]) => history.frontierOf({ log, seq }));
+  const seen = mergeBases([arrived, ...seenByOthers]);
   if (seen.size > 0) return seen;
   // Before the workspace began, there was no work to keep.
   const genesis = history.find(replica.ws);

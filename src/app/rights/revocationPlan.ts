@@ -56,10 +56,9 @@ export class RevocationPlan {
       const ended = caps.get(cap);
       return own.findIndex((by) => ended !== undefined && this.mayRevoke(ended, by));
     };
-    const able = this.made.map(ableFor);
-    for (const index of [...new Set(able)].sort((a, b) => b - a)) {
+    for (const [, ops] of [...groupBy(this.made, ableFor)].sort(([a], [b]) => b - a)) {
       draft.nextRight();
-      for (const op of this.made.filter((_, at) => able[at] === index)) draft.add(op);
+      for (const op of ops) draft.add(op);
     }
   }
 

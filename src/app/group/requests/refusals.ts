@@ -9,7 +9,7 @@ import { asTyped, elsewhere, wn } from '../../../core/hints/commandLine.js';
 import { isRunner } from '../../../repo/introduction.js';
 import type { Replica } from '../../../repo/replica.js';
 import { withMemberHint } from '../../../repo/rights/api.js';
-import { deviceNameOrShortKey, deviceIdAndName } from '../../results/authorship.js';
+import { deviceNameOrShortKey, ownerOf } from '../../results/authorship.js';
 import { tokenOfEntry } from './claimsHere.js';
 
 /**
@@ -32,15 +32,13 @@ interface Explanation {
   readonly hint: UserText;
 }
 
-const AGAIN = safeAndNext(
-  'nothing was changed',
-  say`look at it (${wn('show')}), then decide again`,
-);
+const nothingChanged = (next?: UserText): UserText => safeAndNext('nothing was changed', next);
+
+const AGAIN = nothingChanged(say`look at it (${wn('show')}), then decide again`);
 const MISSING_RIGHT: Explanation = {
   code: 'denied',
   text: 'this device lacks the right for that',
-  hint: safeAndNext(
-    'nothing was changed',
+  hint: nothingChanged(
     say`ask for a ticket with it: ${elsewhere(wn('invite', { act: 'write,strong' }))}`,
   ),
 };
@@ -51,10 +49,7 @@ const MISSING_RIGHT: Explanation = {
 export const GROUP_RECOVERED_REFUSAL: Explanation = {
   code: 'conflict',
   text: 'the group was recovered since this device last heard of it',
-  hint: safeAndNext(
-    'nothing was changed',
-    'this device is up to date now, so run the same command again',
-  ),
+  hint: nothingChanged('this device is up to date now, so run the same command again'),
 };
 /**
  * The explanation for a request whose stamp is too far from the group's time. Either clock may be
@@ -63,10 +58,7 @@ export const GROUP_RECOVERED_REFUSAL: Explanation = {
 export const CLOCK_SKEW_REFUSAL: Explanation = {
   code: 'clock',
   text: 'the clocks of this machine and of the group differ too much',
-  hint: safeAndNext(
-    'nothing was changed',
-    'set this clock if it is wrong, else run the same command again',
-  ),
+  hint: nothingChanged('set this clock if it is wrong, else run the same command again'),
 };
 
 /**
@@ -79,8 +71,7 @@ const claimedHere = (token: number): Explanation => ({
   hint: say`go on with --token ${token} if it was you who claimed it; else take another: ${wn('claim', { next: 'ready' })}`,
 });
 
-export const CLAIM_AGAIN = safeAndNext(
-  'nothing was changed',
+export const CLAIM_AGAIN = nothingChanged(
   say`claim it again if it is free: ${wn('claim', [asTyped('PATH')])}`,
 );
 
@@ -98,7 +89,7 @@ const EXPLANATIONS: Partial<Record<RejectionReason, Explanation>> = {
   owner: {
     code: 'conflict',
     text: 'the claim belongs to another device',
-    hint: safeAndNext('nothing was changed', 'an administrator of the folder can release it, too'),
+    hint: nothingChanged('an administrator of the folder can release it, too'),
   },
   index: { code: 'conflict', text: 'somebody changed it meanwhile', hint: AGAIN },
   value: { code: 'conflict', text: 'it has another value', hint: AGAIN },
@@ -108,20 +99,19 @@ const EXPLANATIONS: Partial<Record<RejectionReason, Explanation>> = {
   unowned: {
     code: 'conflict',
     text: 'ordinary commits can write that field already',
-    hint: safeAndNext(
-      'nothing was changed',
+    hint: nothingChanged(
       say`to see which fields need strong commits: ${wn('show', { strong: true }, ['PATH'])}`,
     ),
   },
   joint: {
     code: 'conflict',
     text: 'another change of the group is under way',
-    hint: safeAndNext('nothing was changed', 'try again in a moment'),
+    hint: nothingChanged('try again in a moment'),
   },
   member: {
     code: 'conflict',
     text: 'its members have changed meanwhile, or are too many',
-    hint: safeAndNext('nothing was changed', say`see who votes: ${wn('anchors status')}`),
+    hint: nothingChanged(say`see who votes: ${wn('anchors status')}`),
   },
   roster: {
     code: 'conflict',
@@ -144,7 +134,7 @@ export function refusalFor(reason: RejectionReason, here?: Replica): WnError {
 
 function explanationOf(reason: RejectionReason): Explanation {
   const text = `the group refused it (${reason})`;
-  return EXPLANATIONS[reason] ?? { code: 'failed', text, hint: safeAndNext('nothing was changed') };
+  return EXPLANATIONS[reason] ?? { code: 'failed', text, hint: nothingChanged() };
 }
 
 function refusal(
@@ -167,7 +157,6 @@ function refusal(
 }
 
 function winnerDetails(replica: Replica, { index, author, value, timeMs }: Winner) {
-  const { device, deviceName } = deviceIdAndName(replica, author);
   const time = showWallTime(timeMs);
-  return { owner: device, ownerName: deviceName, index, time, ...(value !== null && { value }) };
+  return { ...ownerOf(replica, author), index, time, ...(value !== null && { value }) };
 }

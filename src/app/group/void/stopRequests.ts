@@ -12,7 +12,7 @@ import {
 } from '../../../consensus/strong/draws.js';
 import { parseSignedRequest } from '../../../consensus/strong/request.js';
 import type { SignedRequest } from '../../../consensus/strong/types.js';
-import { WnError, safeAndNext } from '../../../core/errors.js';
+import { WnError } from '../../../core/errors.js';
 import { elsewhere, shell, wn } from '../../../core/hints/commandLine.js';
 import { say, type UserText } from '../../../core/phrase.js';
 import type { Replica } from '../../../repo/replica.js';
@@ -74,7 +74,6 @@ export function checkRequestsNotStopped(...asked: Parameters<typeof whyRequestsS
 }
 
 /** With `denied`, every version knows that the request hasn't counted, and doesn't repeat it. */
-function stoppedError(reason: VoidStopReason, message: string, repair: UserText): WnError {
-  const hint = safeAndNext('nothing was changed', repair);
-  return new WnError('denied', message, { hint, details: { reason } });
+function stoppedError(reason: VoidStopReason, message: string, hint: UserText): WnError {
+  return new WnError('denied', message, { safe: 'nothing was changed', hint, details: { reason } });
 }
