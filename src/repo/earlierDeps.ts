@@ -11,7 +11,6 @@ import type { Draft } from './draft.js';
 import type { NodeRecord } from './fold/node.js';
 import type { CommitRef, History } from './history/history.js';
 import type { ReplicaState } from './replicaState.js';
-import { frontierNow } from './history/frontier.js';
 
 export class DepsForEarlierPrograms {
   /** Logs whose newest folded commit the author's log hasn't named. Null if unknown. */
@@ -45,9 +44,10 @@ export class DepsForEarlierPrograms {
   private movedSince(previous: CommitRef | null): Set<LogId> {
     const { history } = this.replica;
     const moved = new Set<LogId>();
-    for (const [log, folded] of frontierNow(history)) {
+    for (const record of history.allLogs()) {
+      const log = history.logIdOf(record);
       const named = previous === null ? -1 : history.knows(previous, log);
-      if (named < folded) moved.add(log);
+      if (record.folded >= record.firstSeq && named < record.folded) moved.add(log);
     }
     return moved;
   }

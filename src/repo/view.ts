@@ -27,7 +27,6 @@ import type { Tables } from './index/tables.js';
 import { liveOpsOnNode, type NodeOp } from './fold/nodeOps.js';
 import { formerTexts, hasFormerTexts } from './index/formerTexts.js';
 import { getOrInsert, lowerBound, RecentCache } from '../core/collections.js';
-import { frontierNow } from './history/frontier.js';
 
 /** A worknode as shown in its folder. */
 export interface ViewEntry {
@@ -311,8 +310,12 @@ export class View {
 
   /** Heads of the frontier, in byte order. */
   frontier(): readonly CommitId[] {
-    return [...frontierNow(this.history)]
-      .flatMap(([log, seq]) => this.history.record({ log, seq })?.id ?? [])
+    return this.history
+      .allLogs()
+      .flatMap((log) => {
+        if (log.folded < log.firstSeq) return [];
+        return this.history.record({ log: this.history.logIdOf(log), seq: log.folded })?.id ?? [];
+      })
       .sort();
   }
 
