@@ -21,7 +21,7 @@ export const REFUSED_FOLDER: Path = 'damage/refused';
 export const REFUSED_FILES_MAX = 16;
 export const REFUSED_FILE_BYTES_MAX = 256 * 1024;
 
-interface PlacedCommit extends PlacedPayload {
+export interface PlacedCommit extends PlacedPayload {
   readonly commit: Commit;
 }
 

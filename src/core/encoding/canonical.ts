@@ -3,6 +3,7 @@
  * §4.2.1). This file has its value type, its size limit and readers for decoded structures.
  * `cbor.ts` rejects every encoding that isn't canonical.
  */
+import { uintAt } from '../bytes.js';
 import { readCanonical } from './cbor.js';
 import { assert, WnError } from '../errors.js';
 import { CBOR_BYTES_MAX } from '../limits.js';
@@ -105,8 +106,7 @@ export function checkCborItemCount(bytes: Uint8Array, most: number): void {
     const first = bytes[at] ?? 0;
     const [major, info] = [first >> 5, first & 31];
     const width = info >= 24 && info < 28 ? 1 << (info - 24) : 0;
-    let value = width === 0 ? info : 0;
-    for (let next = 1; next <= width; next++) value = value * 256 + (bytes[at + next] ?? 0);
+    const value = width === 0 ? info : uintAt(bytes, at + 1, width);
     at += 1 + width + (major === 2 || major === 3 ? value : 0);
   }
 }

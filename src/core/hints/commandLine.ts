@@ -21,18 +21,15 @@ class WorkspacePath extends Phrase {
   }
 
   argument({ pathFromHere = String }: Invocation): string {
-    return pathWord(pathFromHere(this.path) || '.');
+    return pathForShell(pathFromHere(this.path) || '.');
   }
 
   print({ directory, pathFromHere = String }: Invocation): string {
     const path = pathFromHere(this.path) || '.';
-    return pathWord(directory === undefined ? path : `${directory.replace(/\/+$/, '')}/${path}`);
+    return pathForShell(
+      directory === undefined ? path : `${directory.replace(/\/+$/, '')}/${path}`,
+    );
   }
-}
-
-/** `./` keeps the path from being taken for a flag, or for a home folder. */
-function pathWord(path: string): string {
-  return shellQuoteForScreen(/^[-~]/.test(path) ? `./${path}` : path);
 }
 
 export type PathArgument = WorkspacePath | { readonly asTyped: string };
@@ -50,7 +47,8 @@ export function asTyped(path: string): PathArgument {
 
 /** A path for another program that doesn't depend on the workspace, such as an absolute one. */
 export function pathForShell(path: string): string {
-  return pathWord(path);
+  // `./` keeps the path from being taken for a flag, or for a home folder.
+  return shellQuoteForScreen(/^[-~]/.test(path) ? `./${path}` : path);
 }
 
 export type CommandName = keyof Signatures;
@@ -164,7 +162,7 @@ function printWord(word: Word, invocation: Invocation): string {
   // CI keeps hints in its logs.
   if (/wn-ticket-\d+\.[\w-]{20}/.test(text)) return 'TICKET';
   if (/^[A-Z]+…$/.test(text)) return text;
-  return typeof word === 'object' ? pathWord(text) : shellQuoteForScreen(text);
+  return typeof word === 'object' ? pathForShell(text) : shellQuoteForScreen(text);
 }
 
 /** A text whose commands run on another machine or in another copy, without this user's folder and flags. */

@@ -23,7 +23,7 @@ import { parseSegmentPath } from '../log/segment.js';
 import { whyForged, withStandIns } from '../purge/standIns.js';
 import type { Replica } from '../replica.js';
 import type { ReplicaState } from '../replicaState.js';
-import { keepRefusedFrames, signedAgain } from '../badSignatures.js';
+import { keepRefusedFrames, signedAgain, type PlacedCommit } from '../badSignatures.js';
 import type { DamagedSegment } from '../damage/record.js';
 import {
   checkSegment,
@@ -61,13 +61,10 @@ export async function examineSegments(replica: Replica, suspects: Iterable<Path>
 }
 
 /** Needs no other copy, and none may have a commit that all have refused. */
-async function signOwnCommitsAgain(
-  replica: Replica,
-  { log, missing }: DamagedSegment,
-): Promise<void> {
+async function signOwnCommitsAgain(replica: Replica, segment: DamagedSegment): Promise<void> {
   const { history, knownDamage, ports } = replica;
-  if (history.log(log)?.dev !== replica.device) return;
-  for (const at of missing.flatMap(([first, last]) => commitsInRange({ log, first, last }))) {
+  if (history.log(segment.log)?.dev !== replica.device) return;
+  for (const at of missingCommitsOf(segment)) {
     const commit = orNull(() => history.commitOnce(at));
     if (commit === null) continue;
     const signer = await ports.signer?.().catch(rethrowIfBug);
@@ -106,6 +103,10 @@ function unreadableRanges(
     else ranges.push([seq, seq]);
   }
   return ranges;
+}
+
+function missingCommitsOf({ log, missing }: DamagedSegment): readonly CommitRef[] {
+  return missing.flatMap(([first, last]) => commitsInRange({ log, first, last }));
 }
 
 function isAmong(missing: DamagedSegment['missing'], seq: number): boolean {
@@ -175,10 +176,8 @@ async function rewriteCompleteSegments(replica: Replica): Promise<void> {
   const { history, knownDamage } = replica;
   const { replacements } = knownDamage;
   for (const segment of knownDamage.state.segments) {
-    const { log, first, missing } = segment;
-    const needed = missing.flatMap(([from, to]) =>
-      commitsInRange({ log, first: from, last: to }).map(commitKey),
-    );
+    const { log, first } = segment;
+    const needed = missingCommitsOf(segment).map(commitKey);
     const range = segmentAt(history, log, first);
     if (range === null || !needed.every((name) => replacements.has(name))) continue;
     await rewriteSegment(replica, range);
@@ -195,38 +194,33 @@ async function rewriteCompleteSegments(replica: Replica): Promise<void> {
  * By log: the first damaged segment up to its first commit that no peer has sent, if peers have sent
  * earlier ones. Those are only in memory, since a segment is written again only once it is whole.
  */
-export function partlyHealedSegments({
-  history,
-  knownDamage,
-}: Replica): ReadonlyMap<LogId, readonly Uint8Array[]> {
-  const { replacements, state } = knownDamage;
+export function partlyHealedSegments(replica: Replica): ReadonlyMap<LogId, readonly Uint8Array[]> {
+  const { replacements, state } = replica.knownDamage;
   const streams = new Map<LogId, readonly Uint8Array[]>();
   for (const [log, segments] of groupBy(state.segments, (segment) => segment.log)) {
-    const { first, missing } = segments.reduce((a, b) => (a.first < b.first ? a : b));
-    const gaps = missing.flatMap(([from, to]) => commitsInRange({ log, first: from, last: to }));
+    const earliest = segments.reduce((a, b) => (a.first < b.first ? a : b));
+    const gaps = missingCommitsOf(earliest);
     const lost = gaps.find((at) => !replacements.has(commitKey(at)));
     if (lost === undefined || lost === gaps[0]) continue;
-    const commits = commitsInRange({ log, first, last: lost.seq - 1 }).map((at) => {
-      const commit = replacements.get(commitKey(at)) ?? history.commitOnce(at);
-      const place = history.place(at);
-      return { place, payload: encodePayload(commit, place) };
-    });
+    const commits = healedCommits(replica, { log, first: earliest.first, last: lost.seq - 1 });
     streams.set(log, layOutSegment(commits).streams);
   }
   return streams;
 }
 
-/** Copies keep different signatures of a log, so the new records can differ in length from the old. */
-async function rewriteSegment(
-  replica: Replica,
-  { log, first, last }: IndexedSegment,
-): Promise<void> {
-  const { history, knownDamage, store, tables, ports } = replica;
-  const commits = commitsInRange({ log, first, last }).map((at) => {
+/** The commits of a range, with replacements for the damaged ones. */
+function healedCommits({ history, knownDamage }: Replica, range: IndexedSegment): PlacedCommit[] {
+  return commitsInRange(range).map((at) => {
     const commit = knownDamage.replacements.get(commitKey(at)) ?? history.commitOnce(at);
     const place = history.place(at);
     return { commit, place, payload: encodePayload(commit, place) };
   });
+}
+
+/** Copies keep different signatures of a log, so the new records can differ in length from the old. */
+async function rewriteSegment(replica: Replica, range: IndexedSegment): Promise<void> {
+  const { history, store, tables, ports } = replica;
+  const commits = healedCommits(replica, range);
   const { streams, positions } = layOutSegment(commits);
   markAsRebuilding(tables);
   await removeIndexCopies(ports.storage);
