@@ -85,13 +85,8 @@ export function enterJoint(
 
 export function leaveJoint(conf: ConfState): ChangedConf {
   if (!isJoint(conf)) throw invalid('there is no joint configuration to end');
-  const next: ConfState = {
-    voters: conf.voters,
-    votersOutgoing: [],
-    learners: ascending([...conf.learners, ...conf.learnersNext]),
-    learnersNext: [],
-    autoLeave: false,
-  };
+  const learners = ascending([...conf.learners, ...conf.learnersNext]);
+  const next: ConfState = { ...EMPTY_CONF, voters: conf.voters, learners };
   return { conf: next, kept: new Set(membersOf(next)) };
 }
 

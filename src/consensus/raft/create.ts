@@ -32,7 +32,7 @@ export function createRaft(config: RaftConfig): Raft {
     vote: NONE,
     role: 'follower',
     lead: NONE,
-    tracker: new ProgressTracker(settings.maxInflightMsgs, settings.maxInflightBytes),
+    tracker: new ProgressTracker(settings),
     messages: [],
     messagesAfterAppend: [],
     readStates: [],

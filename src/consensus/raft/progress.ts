@@ -8,15 +8,13 @@
  * `replicate.ts` does the sending.
  */
 import { assert } from '../../core/errors.js';
-import type { Index } from './types.js';
+import type { Index, RaftConfig } from './types.js';
 
 export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 
 export class Progress {
   /** The member has confirmed that it holds the leader's entries up to this index. */
   match: Index = 0;
-  /** Next entry to send; those after `match` and before it are in flight. */
-  next: Index;
   state: ProgressState = 'probe';
   /** Index of the snapshot in flight; 0 in other states. */
   pendingSnapshot: Index = 0;
@@ -28,14 +26,14 @@ export class Progress {
   /** True while a probe is out or the window is full. Appends then wait for an answer. */
   flowPaused = false;
   isLearner = false;
-  readonly inflights: Inflights;
   /** Highest commit index sent to the member. */
   #sentCommit: Index = 0;
 
-  constructor(next: Index, inflights: Inflights) {
-    this.next = next;
-    this.inflights = inflights;
-  }
+  constructor(
+    /** Next entry to send; those after `match` and before it are in flight. */
+    public next: Index,
+    readonly inflights: Inflights,
+  ) {}
 
   /** Resets everything, for a new term or after losing leadership. */
   restart(match: Index, next: Index): void {
@@ -133,24 +131,23 @@ export class Progress {
   }
 }
 
+export type InflightLimits = Required<Pick<RaftConfig, 'maxInflightMsgs' | 'maxInflightBytes'>>;
+
 /** Tracks the unanswered appends to one member, limited by count and payload size. */
 export class Inflights {
   /** Ascending by `last`, the index of a message's last entry. */
   #sent: { readonly last: Index; readonly bytes: number }[] = [];
   #bytes = 0;
 
-  constructor(
-    private readonly maxCount: number,
-    private readonly maxBytes: number,
-  ) {}
+  constructor(private readonly limits: InflightLimits) {}
 
   get count(): number {
     return this.#sent.length;
   }
 
-  /** The last message may exceed `maxBytes`, so that large messages can be sent at all. */
+  /** The last message may exceed `maxInflightBytes`, so that large messages can be sent at all. */
   get full(): boolean {
-    return this.#sent.length >= this.maxCount || this.#bytes >= this.maxBytes;
+    return this.count >= this.limits.maxInflightMsgs || this.#bytes >= this.limits.maxInflightBytes;
   }
 
   add(last: Index, bytes: number): void {

@@ -77,9 +77,7 @@ function hasCommittedInTerm({ log, term }: Raft): boolean {
 /** Call this whenever the commit index has moved. */
 export function startDeferredReads(r: Raft): void {
   if (r.earlyReads.length === 0 || !hasCommittedInTerm(r)) return;
-  const requests = r.earlyReads;
-  r.earlyReads = [];
-  for (const request of requests) begin(r, request);
+  for (const request of r.earlyReads.splice(0)) begin(r, request);
 }
 
 function begin(r: Raft, request: Message): void {

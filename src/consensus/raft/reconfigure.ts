@@ -36,8 +36,7 @@ export function restoreFromSnapshot(r: Raft, snapshot: Snapshot): boolean {
 
 /** Activates `conf` and resets the progress of all members. */
 export function resetToConf(r: Raft, conf: ConfState): void {
-  const { maxInflightMsgs, maxInflightBytes } = r.settings;
-  r.tracker = new ProgressTracker(maxInflightMsgs, maxInflightBytes);
+  r.tracker = new ProgressTracker(r.settings);
   switchTo(r, conf, new Set());
 }
 

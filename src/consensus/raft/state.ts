@@ -9,7 +9,6 @@ import type {
   RaftConfig,
   HardState,
   Index,
-  LogStorage,
   RaftId,
   Message,
   ReadState,
@@ -19,8 +18,8 @@ import type {
 } from './types.js';
 
 /** The configuration with defaults filled in. */
-export type Settings = Readonly<Required<Omit<RaftConfig, 'storage' | 'applied' | 'onStep'>>> &
-  Pick<RaftConfig, 'onStep'> & { readonly storage: LogStorage };
+export type Settings = Required<Omit<RaftConfig, 'applied' | 'onStep'>> &
+  Pick<RaftConfig, 'onStep'>;
 
 export interface Raft {
   readonly id: RaftId;

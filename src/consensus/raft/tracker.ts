@@ -3,7 +3,7 @@
  * configurations.
  */
 import { EMPTY_CONF, membersOf } from './confChange.js';
-import { Inflights, Progress } from './progress.js';
+import { Inflights, Progress, type InflightLimits } from './progress.js';
 import { quorumCommitted, quorumVote, type VoteResult } from './quorum.js';
 import type { ConfState, Index, RaftId } from './types.js';
 
@@ -13,10 +13,7 @@ export class ProgressTracker {
   progress: ReadonlyMap<RaftId, Progress> = new Map();
   readonly #votes = new Map<RaftId, boolean>();
 
-  constructor(
-    private readonly maxInflightMsgs: number,
-    private readonly maxInflightBytes: number,
-  ) {}
+  constructor(private readonly limits: InflightLimits) {}
 
   /** Activates `conf`. Members in `kept` keep their progress. */
   switchTo(conf: ConfState, kept: ReadonlySet<RaftId>, lastIndex: Index): void {
@@ -24,12 +21,7 @@ export class ProgressTracker {
     const progress = new Map<RaftId, Progress>();
     for (const id of membersOf(conf)) {
       const known = kept.has(id) ? this.progress.get(id) : undefined;
-      const member =
-        known ??
-        new Progress(
-          Math.max(lastIndex, 1),
-          new Inflights(this.maxInflightMsgs, this.maxInflightBytes),
-        );
+      const member = known ?? new Progress(Math.max(lastIndex, 1), new Inflights(this.limits));
       member.isLearner = learners.has(id);
       progress.set(id, member);
     }

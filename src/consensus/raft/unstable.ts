@@ -4,13 +4,10 @@ import type { RaftEntry, Index, Snapshot, Term } from './types.js';
 
 export class Unstable {
   snapshot: Snapshot | null = null;
-  /** Index of the first unstable entry, or of the next one if there are none. */
-  offset: Index;
   #entries: RaftEntry[] = [];
 
-  constructor(offset: Index) {
-    this.offset = offset;
-  }
+  /** `offset` is the index of the first unstable entry, or of the next one if there are none. */
+  constructor(public offset: Index) {}
 
   get hasEntries(): boolean {
     return this.#entries.length > 0;

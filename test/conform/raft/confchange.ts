@@ -39,7 +39,7 @@ export function parseChanges(text: string): readonly ConfChangeSingle[] {
 
 /** Returns a function that runs one file's directives on a shared state. */
 export function confChangeRunner(): (directive: Directive) => string {
-  const tracker = new ProgressTracker(10, Infinity);
+  const tracker = new ProgressTracker({ maxInflightMsgs: 10, maxInflightBytes: Infinity });
   let lastIndex = -1;
   return (directive) => {
     lastIndex++;

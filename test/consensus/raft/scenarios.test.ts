@@ -214,7 +214,7 @@ describe('raft: leaders and votes', () => {
   });
 
   it('only a probe with entries makes the leader wait for an answer', () => {
-    const progress = new Progress(2, new Inflights(8, 1024));
+    const progress = new Progress(2, new Inflights({ maxInflightMsgs: 8, maxInflightBytes: 1024 }));
     progress.sentEntries(0, 0);
     assert.equal(progress.flowPaused, false);
     progress.sentEntries(1, 10);
