@@ -21,12 +21,12 @@ import {
   membersOf,
   sameConfiguration,
 } from '../strong/configuration.js';
-import { decodeEntryData, encodeLeaf, entryHash } from '../strong/entry.js';
+import { decodeEntryData, entryHash, entryLeafHash } from '../strong/entry.js';
 import { whyInvalidFreshness, type FreshnessFault } from '../strong/fresh.js';
 import { provesRight, type DeviceProof } from '../strong/deviceProof.js';
 import { firstConfiguration, founderOf, groupFromGenesis, groupId } from '../strong/group.js';
 import { decodeMoveOrNull, isAuthorizedMove } from '../strong/move.js';
-import { isIncluded, leafHash } from '../strong/merkle.js';
+import { isIncluded } from '../strong/merkle.js';
 import { outcomeHash, effectsOf } from '../strong/outcome.js';
 import { decodeRecovery, isAuthorizedRecovery, recoverySignerOf } from '../strong/recovery.js';
 import { nullIfInvalid } from '../strong/request.js';
@@ -231,7 +231,7 @@ function proofFault(walk: Walk, proof: Proof, configuration: Configuration): Rec
   if (fault !== null) return fault;
   if (certificate.appended && !mayAppend(walk, certificate.appended.by, entry))
     return 'unknown_signer';
-  const hash = leafHash(encodeLeaf(leaf));
+  const hash = entryLeafHash(leaf);
   const { index, root } = certificate;
   if (!isIncluded(hash, entry.index - 1, index, proof.siblings, root)) return 'altered_path';
   const isOlder = recovered !== null && entry.index <= recovered.index;

@@ -80,7 +80,7 @@ const CHANGE = union('change of the configuration', 'change', {
 });
 export type MembershipChange = Decoded<typeof CHANGE>;
 
-const ACTION = union('action', 'action', {
+export const ACTION_CODEC = union('action', 'action', {
   set: { node: NODE_ID_CODEC, path: FIELD_PATH_CODEC, type: FIELD_TYPE, value: FIELD_VALUE_CODEC },
   create: { parent: NODE_ID_CODEC, name: NODE_NAME_CODEC, type: NODE_TYPE_CODEC },
   delete: { node: NODE_ID_CODEC },
@@ -100,10 +100,9 @@ const ACTION = union('action', 'action', {
     cut: nullable(ROSTER_CUT_CODEC),
   },
 });
-export type Action = Decoded<typeof ACTION>;
-export const { encode: encodeAction, decode: decodeAction } = ACTION;
+export type Action = Decoded<typeof ACTION_CODEC>;
 
-const EXPECTATION = union('expectation', 'expect', {
+export const EXPECTATION_CODEC = union('expectation', 'expect', {
   /** The field is owned, and entry `index` made its last accepted write. */
   index: { node: NODE_ID_CODEC, path: FIELD_PATH_CODEC, index: uint('index') },
   /** The field is owned and has this value. */
@@ -113,5 +112,4 @@ const EXPECTATION = union('expectation', 'expect', {
   /** The worknode's claim has this token. */
   token: { node: NODE_ID_CODEC, token: TOKEN },
 });
-export type Expectation = Decoded<typeof EXPECTATION>;
-export const { encode: encodeExpectation, decode: decodeExpectation } = EXPECTATION;
+export type Expectation = Decoded<typeof EXPECTATION_CODEC>;

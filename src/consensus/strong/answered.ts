@@ -128,7 +128,8 @@ export function rememberAnswer(
     const isOld = oldest.timeMs + REMEMBERED_MS < item.timeMs;
     if (!isOld && answered.size <= most) break;
     answered = answered.withoutOldest();
-    if (!isOld) floors = raised(floors, oldest.author, oldest.hlcMs);
+    const { author, hlcMs } = oldest;
+    if (!isOld && !mayBeEvicted({ floors }, author, hlcMs)) floors = floors.with(author, hlcMs);
   }
   return { answered, floors };
 }
@@ -151,10 +152,6 @@ export function mayBeEvictedOrExpired(
   hlcMs: number,
 ): boolean {
   return hlcMs < state.timeMs - STRONG_STAMP_AGE_MAX_MS || mayBeEvicted(state, author, hlcMs);
-}
-
-function raised(floors: Trie<number>, author: DeviceId, hlcMs: number): Trie<number> {
-  return hlcMs <= (floors.get(author) ?? -1) ? floors : floors.with(author, hlcMs);
 }
 
 function* inOrder({ front, back }: Queue): Generator<AnsweredRequest> {

@@ -56,9 +56,8 @@ export function ballotHash(
  */
 export function mayVoteFor(last: Ballot | null, next: Ballot): boolean {
   if (last === null || next.term > last.term) return true;
-  if (next.term < last.term || next.index < last.index) return false;
-  if (next.index > last.index) return true;
-  return next.configuration === last.configuration && equalBytes(next.root, last.root);
+  if (next.term < last.term) return false;
+  return next.index > last.index || isSameBallot(last, next);
 }
 
 /** Signs a vote. The caller must not send it until the entries that it covers are durable. */

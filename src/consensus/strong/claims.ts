@@ -11,7 +11,7 @@ import { hasRights, RIGHT_BITS } from '../../caps/acts.js';
 import { isAdminOf } from './authority.js';
 import { storageOf } from './configuration.js';
 import type { LedgerClaim } from './state.js';
-import type { Configuration, Effect, Winner } from './types.js';
+import type { Effect, Winner } from './types.js';
 import type { NodeStates } from './nodes.js';
 import {
   type ActionOf,
@@ -73,8 +73,7 @@ export function applyUnclaim(
 export function applyExpire(
   nodes: NodeStates,
   { node, token, renewal }: ActionOf<'expire'>,
-  { request, rights }: ActionContext,
-  configuration: Configuration,
+  { request, rights, configuration }: ActionContext,
 ): ActionResult {
   const current = nodeStateOf(nodes, node).claim;
   if (current?.token !== token || current.renewal !== renewal) {

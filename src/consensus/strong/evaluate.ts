@@ -270,17 +270,12 @@ function judgeSigned(
   if (request === null) return rejected(state, 'malformed');
   const fault = unfit(entry.type, request, isSigned);
   if (fault !== null) return rejected(state, fault);
-  const asked = {
-    request: id,
-    author: request.author,
-    hlc: request.hlc,
-    basis: basisOfRequest(request),
-  };
+  const { author, hlc } = request;
+  const asked = { request: id, author, hlc, basis: basisOfRequest(request) };
   const late = untimely(state, request);
   if (late !== null) return { ...rejected(state, late), asked };
   // From here on the answer is final and remembered for repeats.
   const { timeMs } = state;
-  const { author, hlc } = request;
   const item = { key: id, index: entry.index, timeMs, author, hlcMs: hlcMs(hlc) };
   const remembering = { ...state, ...rememberAnswer(state, item) };
   return { ...judgeRequest(remembering, entry.index, request), asked };
@@ -318,7 +313,8 @@ function rightsOf(
 function judgeRequest(state: StrongState, index: number, request: Request): Judged {
   const rights = rightsOf(state, request);
   if (typeof rights === 'string') return rejected(state, rights);
-  const acting = { index, timeMs: state.timeMs, request, rights };
+  const { timeMs, configuration } = state;
+  const acting = { index, timeMs, configuration, request, rights };
   if (request.transactions !== undefined) return several(state, acting, request.transactions);
   const failed = failedExpectation(state.nodes, request.expects);
   if (failed !== null) return rejected(state, failed.reason, failed.winner);
@@ -330,7 +326,7 @@ function judgeRequest(state: StrongState, index: number, request: Request): Judg
     const group = { ...state.group, roster: state.group.roster.with(records) };
     return accepted({ ...state, group }, [{ effect: 'roster', records }]);
   }
-  const step = act(state, acting, 0, request.actions.length);
+  const step = act(state.nodes, acting, 0, request.actions.length);
   if (!step.ok) return rejected(state, step.reason, step.winner);
   return accepted({ ...state, nodes: step.nodes }, step.effects);
 }
@@ -341,16 +337,13 @@ function several(
   acting: ActionContext,
   transactions: readonly TransactionSize[],
 ): Judged {
-  const { configuration } = state;
   let { nodes } = state;
   let [action, expect] = [0, 0];
   const effects: Effect[] = [];
   const refused: RefusedTransaction[] = [];
   for (const [place, { actions, expects }] of transactions.entries()) {
     const expected = acting.request.expects.slice(expect, expect + expects);
-    const step =
-      failedExpectation(nodes, expected) ??
-      act({ nodes, configuration }, acting, action, action + actions);
+    const step = failedExpectation(nodes, expected) ?? act(nodes, acting, action, action + actions);
     if (step.ok) {
       nodes = step.nodes;
       effects.push(...step.effects);
@@ -378,19 +371,12 @@ function configure(
   return configured({ ...state, nextMember: change.nextMember }, change.configuration);
 }
 
-type Acted = Pick<StrongState, 'nodes' | 'configuration'>;
-
 /** Applies the actions of [from, to), all or none. */
-function act(
-  { nodes: before, configuration }: Acted,
-  acting: ActionContext,
-  from: number,
-  to: number,
-): ActionResult {
+function act(before: NodeStates, acting: ActionContext, from: number, to: number): ActionResult {
   let nodes = before;
   const effects: Effect[] = [];
   for (let place = from; place < to; place++) {
-    const step = stepOf({ nodes, configuration }, place, acting);
+    const step = stepOf(nodes, place, acting);
     if (!step.ok) return step;
     nodes = step.nodes;
     effects.push(...step.effects);
@@ -398,11 +384,7 @@ function act(
   return { ok: true, nodes, effects };
 }
 
-function stepOf(
-  { nodes, configuration }: Acted,
-  place: number,
-  acting: ActionContext,
-): ActionResult {
+function stepOf(nodes: NodeStates, place: number, acting: ActionContext): ActionResult {
   const action = acting.request.actions[place];
   assert(action !== undefined, 'a transaction names an action that its request lacks');
   switch (action.action) {
@@ -421,7 +403,7 @@ function stepOf(
     case 'unclaim':
       return applyUnclaim(nodes, action, acting);
     case 'expire':
-      return applyExpire(nodes, action, acting, configuration);
+      return applyExpire(nodes, action, acting);
     case 'configure':
     case 'roster':
       return actionRejection('malformed'); // it stands alone, or its request couldn't be read

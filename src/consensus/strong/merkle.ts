@@ -58,11 +58,8 @@ export function appendLeaf(
 
 /** Returns the root; for an empty tree, the hash of no bytes. */
 export function rootOf({ peaks }: MerkleFrontier): Uint8Array {
-  const last = peaks[peaks.length - 1];
-  if (last === undefined) return sha256(new Uint8Array(0));
-  let root = last;
-  for (let at = peaks.length - 2; at >= 0; at--) root = nodeHash(peaks[at] ?? last, root);
-  return root;
+  if (peaks.length === 0) return sha256(new Uint8Array(0));
+  return peaks.reduceRight((right, left) => nodeHash(left, right));
 }
 
 /** Returns the number of stored hashes for a tree of `size` leaves. */

@@ -3,7 +3,7 @@
  * of a Merkle tree of their ids. A request carries its inclusion path. `evaluate.ts` computes
  * outcomes.
  */
-import { setBounded } from '../../core/collections.js';
+import { setBounded, getOrInsert } from '../../core/collections.js';
 import {
   asArray,
   asBytes,
@@ -27,14 +27,7 @@ import {
   STRONG_REQUEST_BYTES_MAX,
   STRONG_SIGNED_TOGETHER_MAX,
 } from '../limits.js';
-import {
-  decodeAction,
-  decodeCaps,
-  decodeExpectation,
-  encodeAction,
-  encodeCaps,
-  encodeExpectation,
-} from './actions.js';
+import { decodeCaps, encodeCaps, ACTION_CODEC, EXPECTATION_CODEC } from './actions.js';
 import { HASH_BYTES, leafHash, buildMerkleTree, hashesUpToRoot, type PathStep } from './merkle.js';
 import type {
   Action,
@@ -94,8 +87,8 @@ export function encodeRequest(request: Request): Uint8Array {
     fromUint64(request.hlc),
     request.nonce,
     request.creationSteps.map(STEPS.encode),
-    actions.map(encodeAction),
-    expects.map(encodeExpectation),
+    actions.map(ACTION_CODEC.encode),
+    expects.map(EXPECTATION_CODEC.encode),
     ...(transactions === undefined ? [] : [EXTENTS.encode(transactions)]),
   ]);
   if (bytes.byteLength > STRONG_REQUEST_BYTES_MAX) {
@@ -136,8 +129,8 @@ export function decodeRequest(bytes: Uint8Array): Request {
     hlc: decodeHlc(hlc),
     nonce: asBytes(nonce, 'nonce', 16),
     creationSteps: asArray(chains, 'creation chains').map(STEPS.decode),
-    actions: actionList.map(decodeAction),
-    expects: expectList.map(decodeExpectation),
+    actions: actionList.map(ACTION_CODEC.decode),
+    expects: expectList.map(EXPECTATION_CODEC.decode),
     ...(isSeveral && { transactions: decodeExtents(extents, actionList, expectList) }),
   };
   if ((request.actions.length > 1 || isSeveral) && request.actions.some(standsAlone)) {
@@ -192,14 +185,12 @@ export interface ParsedRequest {
 const opened = new WeakMap<SignedRequest, ParsedRequest>();
 
 export function parseSignedRequest(signed: SignedRequest): ParsedRequest {
-  const known = opened.get(signed);
-  if (known !== undefined) return known;
-  const id = requestIdBytes(signed.bytes);
-  const request = nullIfInvalid(() => decodeRequest(signed.bytes));
-  const isSigned = request !== null && isSignedBy(request.author, id, signed);
-  const read = { id: toHex(id), request, isSigned };
-  opened.set(signed, read);
-  return read;
+  return getOrInsert(opened, signed, () => {
+    const id = requestIdBytes(signed.bytes);
+    const request = nullIfInvalid(() => decodeRequest(signed.bytes));
+    const isSigned = request !== null && isSignedBy(request.author, id, signed);
+    return { id: toHex(id), request, isSigned };
+  });
 }
 
 /** Returns null if `read` throws `invalid`. */

@@ -23,8 +23,6 @@ export type {
   MembershipChange,
   Configuration,
   Effect,
-};
-export type {
   Expectation,
   FreshnessInquiry,
   Member,

@@ -14,12 +14,13 @@ import type { RequestCapAndChains } from './authority.js';
 import { createdNodeId } from './request.js';
 import type { NodeStates } from './nodes.js';
 import type { ValueOrHash, NodeState, OwnedField } from './state.js';
-import type { Action, Effect, RejectionReason, Request, Winner } from './types.js';
+import type { Action, Effect, RejectionReason, Request, Winner, Configuration } from './types.js';
 
 /** The request being evaluated, and its entry. */
 export interface ActionContext {
   readonly index: number;
   readonly timeMs: number;
+  readonly configuration: Configuration;
   readonly request: Request;
   readonly rights: RequestCapAndChains;
 }
