@@ -10,13 +10,15 @@ import { list, record, text, uint } from '../../core/encoding/codec.js';
 import { equalBytes } from '../../core/bytes.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { NODE_ID_CODEC } from '../strong/actions.js';
-import type { StrongState } from '../strong/state.js';
+import type { StrongState, LedgerClaim } from '../strong/state.js';
 import type { Effect, ClaimEntryIndex } from '../strong/types.js';
 
 interface Deadline extends Omit<ExpiredClaim, 'node'> {
   /** On this process's monotonic clock. */
   readonly endsMs: number;
 }
+
+type Lease = Pick<LedgerClaim, 'token' | 'renewal' | 'leaseMs'>;
 
 /** An expired claim, as named in an `expire` action. */
 export interface ExpiredClaim {
@@ -79,11 +81,7 @@ export class LeaseDeadlines {
     }
   }
 
-  private start(
-    node: NodeId,
-    { token, renewal, leaseMs }: { token: ClaimEntryIndex; renewal: number; leaseMs: number },
-    nowMs: number,
-  ): void {
+  private start(node: NodeId, { token, renewal, leaseMs }: Lease, nowMs: number): void {
     this.deadlines.set(node, { token, renewal, endsMs: Math.ceil(nowMs + leaseMs) });
   }
 

@@ -4,7 +4,7 @@
  * so requests share an fsync. The caller provides time, disk, network and keys. A failed write
  * stops the member.
  */
-import { WnError } from '../../core/errors.js';
+import { hasCode } from '../../core/errors.js';
 import { sleep } from '../../core/retry.js';
 import { RAFT_ELECTION_TICKS, RAFT_HEARTBEAT_TICKS, STRONG_OPEN_REQUESTS_MAX } from '../limits.js';
 import { mayPrecedePersistence, newMessage } from '../raft/messages.js';
@@ -96,16 +96,15 @@ export class RunningMember {
   }
 
   private newCertifier(): Certifier {
-    const { ledger, clock, settled } = this.options;
     const { overlay, voting, waiters, reads } = this;
     return new Certifier({
-      ...{ ledger, clock, overlay, voting, waiters, reads },
+      ...this.options,
+      ...{ overlay, voting, waiters, reads },
       send: (to, frame) => this.send(to, frame),
       sendDelayed: () => this.outbox.flushAll(),
       others: () => this.peers.others(),
       leader: () => (this.isLeader ? null : this.peers.find(this.leader)),
       observe: (effects) => this.leaseTimer.observe(effects),
-      settled,
       write: (work) => this.retryWhileDiskFull(work),
       failed: (error) => this.fail(error),
     });
@@ -314,8 +313,7 @@ export class RunningMember {
       try {
         return await write();
       } catch (error) {
-        const isFull = error instanceof WnError && error.code === 'disk_full';
-        if (!isFull || this.stopped) throw error;
+        if (!hasCode(error, 'disk_full') || this.stopped) throw error;
       }
       this.diskFullAtMs = clock.monotonicMs();
       await sleep(clock, tickMs);

@@ -1,5 +1,5 @@
 /** Decides which requests, and which entries of a leader, may enter the log. */
-import { WnError, safeAndNext } from '../../core/errors.js';
+import { WnError } from '../../core/errors.js';
 import { LEADER_CLOCK_AHEAD_MAX_MS } from '../limits.js';
 import type { RaftEntry, Message } from '../raft/types.js';
 import { decodeEntryData } from '../strong/entry.js';
@@ -57,9 +57,8 @@ export function checkAdmissible(state: StrongState, signed: SignedRequest, nowMs
   if (reason === null) return;
   const ofClock = reason === 'stale' || reason === 'ahead';
   throw new WnError(ofClock ? 'clock' : 'denied', `the group would refuse that (${reason})`, {
-    hint: ofClock
-      ? safeAndNext('nothing was changed', 'set the clock of this machine, then try again')
-      : safeAndNext('nothing was changed'),
+    safe: 'nothing was changed',
+    hint: ofClock ? 'set the clock of this machine, then try again' : undefined,
     details: { reason },
   });
 }

@@ -203,10 +203,7 @@ function refused(code: string, text: string): WnError {
   if (known === undefined) return new WnError('unreachable', text);
   const reason = STOP_REASONS.find((one) => STOP_TEXTS[one] === text);
   if (reason !== undefined)
-    return new NoEffect(known, text, {
-      hint: safeAndNext('nothing was changed'),
-      details: { reason },
-    });
+    return new NoEffect(known, text, { safe: 'nothing was changed', details: { reason } });
   const ofRight = { hint: MISSING_RIGHT_HINT, details: { reason: 'no_right' } };
   return new NoEffect(known, text, known === 'denied' ? ofRight : {});
 }

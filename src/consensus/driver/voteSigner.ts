@@ -141,9 +141,7 @@ export class VoteSigner {
     if (tally === undefined || !sameConfiguration(tally.configuration, configuration)) {
       tally = new Tally(this.group, configuration);
       this.tallies.set(configuration.index, tally);
-      for (const index of this.tallies.keys()) {
-        if (this.tallies.size > TALLIES_MAX) this.tallies.delete(index);
-      }
+      if (this.tallies.size > TALLIES_MAX) this.tallies.delete(this.tallies.keys().next().value!);
     }
     const taken = tally.take(vote, vote === this.last);
     if (taken.taken === 'certified') return (this.made = taken.certificate);

@@ -63,11 +63,9 @@ export class OutcomeWaiters {
 
   /** Rejects all callers with `unknown_outcome`. */
   abandon(): void {
-    for (const waiters of this.waiting.values()) {
-      for (const { reject, cancel } of waiters) {
-        cancel();
-        reject(unknownOutcomeError());
-      }
+    for (const { reject, cancel } of [...this.waiting.values()].flat()) {
+      cancel();
+      reject(unknownOutcomeError());
     }
     this.waiting.clear();
     this.count = 0;
@@ -84,7 +82,7 @@ export class OutcomeWaiters {
 export function unknownOutcomeError(cause?: unknown): WnError {
   return new WnError('unknown_outcome', 'no majority has answered in time', {
     hint: say`the request may still be accepted; to finish it, run: ${wn('commit', { resume: true })}`,
-    ...(cause !== undefined && { cause }),
+    cause,
   });
 }
 

@@ -82,14 +82,6 @@ const OTHERS = union(
     ballot: { index: uint('index') },
     ask: { after: uint('index') },
     records: { after: uint('index'), records: list('records', bytes('record')) },
-  },
-  RAFT + 1,
-);
-
-const RECALL = union(
-  'frame',
-  'frame',
-  {
     inquiry: { nonce: bytes('nonce', 16) },
     position: {
       nonce: bytes('nonce', 16),
@@ -98,13 +90,13 @@ const RECALL = union(
       certified: uint('index'),
     },
   },
-  SEVERAL + 1,
+  RAFT + 1,
+  { inquiry: SEVERAL + 1 },
 );
 
 export type MemberFrame =
   | { readonly frame: 'raft'; readonly message: Message }
-  | Decoded<typeof OTHERS>
-  | Decoded<typeof RECALL>;
+  | Decoded<typeof OTHERS>;
 
 /** Upper bound of the encoding overhead for each frame in a message. */
 const FRAME_HEAD_BYTES = 16;
@@ -119,8 +111,6 @@ export function encodeFrames(frames: readonly MemberFrame[]): readonly Uint8Arra
 }
 
 function encodeFrame(frame: MemberFrame): Uint8Array {
-  if (frame.frame === 'inquiry' || frame.frame === 'position')
-    return encodeCanonical(RECALL.encode(frame));
   return encodeCanonical(
     frame.frame === 'raft' ? [RAFT, ...RAFT_MESSAGE.encode(frame.message)] : OTHERS.encode(frame),
   );
@@ -136,7 +126,6 @@ export function decodeFrames(bytes: Uint8Array): readonly MemberFrame[] {
 }
 
 function frameOf(parts: readonly Canonical[]): MemberFrame {
-  if (typeof parts[0] === 'number' && parts[0] > SEVERAL) return RECALL.decode(parts);
   if (parts[0] !== RAFT) return OTHERS.decode(parts);
   const fields = RAFT_MESSAGE.decode(parts.slice(1));
   return { frame: 'raft', message: newMessage(fields.type, fields) };

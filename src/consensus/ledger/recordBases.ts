@@ -7,12 +7,7 @@ import { decodeLedgerRecord } from './records.js';
 
 /** All commits that the entries rest on. */
 export function basisOfRecords(records: readonly Uint8Array[]): Basis {
-  return mergeBases(
-    records.flatMap((payload) => {
-      const record = nullIfInvalid(() => decodeLedgerRecord(payload));
-      return record?.record === 'entry' ? [basisOfEntryData(record.data)] : [];
-    }),
-  );
+  return mergeBases(dataOfEntries(records).map(basisOfEntryData));
 }
 
 /** True if the entry asks the roster to end rights. Only such a request has a cut. */
@@ -22,10 +17,7 @@ export function entryEndsRights(data: Uint8Array): boolean {
 }
 
 export function recordsEndRights(records: readonly Uint8Array[]): boolean {
-  return records.some((payload) => {
-    const record = nullIfInvalid(() => decodeLedgerRecord(payload));
-    return record?.record === 'entry' && entryEndsRights(record.data);
-  });
+  return dataOfEntries(records).some(entryEndsRights);
 }
 
 /**
@@ -51,12 +43,16 @@ export function recordsBeforeWaitingEntry(
 export function standInsAmongRecords(
   records: readonly Uint8Array[],
 ): readonly { readonly original: string; readonly data: Uint8Array }[] {
+  return dataOfEntries(records.filter(mayHoldStandIn)).flatMap((data) => {
+    const original = readEntryStandIn(data)?.entryHash;
+    return original === undefined ? [] : [{ original, data }];
+  });
+}
+
+/** Leaves out certificates and malformed records. */
+function dataOfEntries(records: readonly Uint8Array[]): readonly Uint8Array[] {
   return records.flatMap((payload) => {
-    const record = mayHoldStandIn(payload)
-      ? nullIfInvalid(() => decodeLedgerRecord(payload))
-      : null;
-    if (record?.record !== 'entry') return [];
-    const original = readEntryStandIn(record.data)?.entryHash;
-    return original === undefined ? [] : [{ original, data: record.data }];
+    const record = nullIfInvalid(() => decodeLedgerRecord(payload));
+    return record?.record === 'entry' ? [record.data] : [];
   });
 }

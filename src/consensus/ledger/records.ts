@@ -22,7 +22,7 @@ import { isInterruptedAppend } from '../../core/model/tornTail.js';
 import { decodeCertificate, encodeCertificate } from '../strong/certificate.js';
 import { asEntryType, typeNumber } from '../strong/entry.js';
 import { WITNESS_CODEC, type MoveWitness } from '../strong/move.js';
-import type { Certificate, StrongEntryType, LedgerRecord } from '../strong/types.js';
+import type { Certificate, LedgerRecord, StrongEntry } from '../strong/types.js';
 
 /** Bytes read from the log at a time. Larger than any record. */
 const LEDGER_WINDOW_BYTES = 1024 * 1024;
@@ -31,12 +31,7 @@ export const LEDGER_LOG_PATH: Path = 'strong/log';
 
 /** A stored record. An entry's index follows from its position. */
 export type StoredLedgerRecord =
-  | {
-      readonly record: 'entry';
-      readonly term: number;
-      readonly type: StrongEntryType;
-      readonly data: Uint8Array;
-    }
+  | ({ readonly record: 'entry' } & Omit<StrongEntry, 'index'>)
   | {
       readonly record: 'certificate';
       readonly certificate: Certificate;

@@ -7,7 +7,7 @@
  * vouches for them.
  */
 import { concat, equalBytes } from '../../core/bytes.js';
-import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { rethrowIfBug, WnError, hasReason } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { encodeRecord } from '../../core/model/frame.js';
 import { say } from '../../core/phrase.js';
@@ -52,7 +52,6 @@ export class StagedLedgerAppend {
   private certificate: Certificate | null = null;
   /** True if one of the new entries is a move. */
   hasMove = false;
-  private offset: number;
   private next: number;
 
   /**
@@ -61,11 +60,10 @@ export class StagedLedgerAppend {
    */
   constructor(
     private readonly head: StrongState,
-    offset: number,
+    private offset: number,
     after: number,
     private readonly isSource: StorageSourceCheck = () => false,
   ) {
-    this.offset = offset;
     this.next = after + 1;
   }
 
@@ -238,7 +236,7 @@ function readPayload(payload: Uint8Array): StoredLedgerRecord {
 export const FORKED_LEDGER_HINT = say`if a voter was rolled back, the decisions have forked: run ${wn('sync')}, which names the repair if both sides have a current wn`;
 
 export function isRefusedRecordsError(error: unknown): boolean {
-  return error instanceof WnError && error.details['reason'] === 'strong_log';
+  return hasReason(error, 'strong_log');
 }
 
 /** The error for records that no honest peer sends, unless the log has forked. */

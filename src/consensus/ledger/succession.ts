@@ -3,7 +3,7 @@
  * other version is evaluated next to the ledger and replaces it only if it is valid. Entries lost
  * by this are kept in a file.
  */
-import { concat, toHex } from '../../core/bytes.js';
+import { concat, toHex, equalBytes } from '../../core/bytes.js';
 import { wn } from '../../core/hints/commandLine.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { assert, WnError } from '../../core/errors.js';
@@ -142,15 +142,15 @@ export async function prepareReplacementLedger(
 ): Promise<ReplacementLedger | null> {
   const next = nextStorage(storage);
   await clear(next);
-  const { ledger: ours, log, tail } = await splitLog(storage, genesis, after);
+  const { ledger: ours, log, between, replaced } = await splitLog(storage, genesis, after);
   if (log.byteLength > 0) await next.append(LEDGER_LOG_PATH, log);
   const other = await Ledger.open({ storage: next, genesis, writer: true });
-  await other.take(other.head().index, [...tail.between, ...records]);
+  await other.take(other.head().index, [...between, ...records]);
   const { successions, index } = other.state;
   const hasMove = other.lastMove() > 0;
   // A storage offers its log from the start, so the offer may repeat entries that are here.
   const shared = lastSharedEntry(ours, other, after);
-  const lost = concat(tail.replaced.filter((one) => one.index > shared).map((one) => one.record));
+  const lost = concat(replaced.filter((one) => one.index > shared).map((one) => one.record));
   const bytes = await next.read(LEDGER_LOG_PATH);
   const isUsurping = takesBackControl(ours, other, shared);
   await clear(next);
@@ -194,7 +194,7 @@ function usurpationError(): WnError {
 export function lastSharedEntry(ours: Ledger, other: Ledger, after: number): number {
   const last = Math.min(ours.head().index, other.head().index);
   let index = after;
-  while (index < last && toHex(ours.entryHash(index + 1)) === toHex(other.entryHash(index + 1)))
+  while (index < last && equalBytes(ours.entryHash(index + 1), other.entryHash(index + 1)))
     index += 1;
   return index;
 }
@@ -265,7 +265,7 @@ async function splitLog(storage: Storage, genesis: GenesisSettings, after: numbe
     }
   }
   const log = (end === 0 ? null : await storage.read(LEDGER_LOG_PATH, 0, end)) ?? new Uint8Array();
-  return { ledger, log, tail: { between, replaced } };
+  return { ledger, log, between, replaced };
 }
 
 /** The same storage, limited to the folder `strong/next/`. */
