@@ -10,7 +10,7 @@
  * DONE has counts and the digest of everything before it.
  */
 import { concat, equalBytes, utf8 } from '../core/bytes.js';
-import { isDamagedDataError, WnError } from '../core/errors.js';
+import { isDamagedDataError, WnError, hasCode } from '../core/errors.js';
 import { elsewhere, wn } from '../core/hints/commandLine.js';
 import { unfinished } from '../core/hints/commandName.js';
 import { encodeRecord, RECORD_HEAD_BYTES, readRecord } from '../core/model/frame.js';
@@ -274,7 +274,7 @@ function asDamage<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {
-    if (error instanceof WnError && error.code === 'invalid') throw damaged(error.message);
+    if (hasCode(error, 'invalid')) throw damaged(error.message);
     throw error;
   }
 }

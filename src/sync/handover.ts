@@ -2,7 +2,7 @@
  * Greetings outside of a sync session. Both sides greet and are admitted as in a session, in one
  * round trip. The dialler sends nothing else to a device that it hasn't admitted.
  */
-import { WnError, safeAndNext } from '../core/errors.js';
+import { WnError, safeAndNext, hasCode } from '../core/errors.js';
 import { wn } from '../core/hints/commandLine.js';
 import type { DeviceId, WorkspaceId } from '../core/model/ids.js';
 import { SYNC_UNPROVEN_FRAME_BYTES } from '../core/limits.js';
@@ -51,17 +51,15 @@ export async function greetForPurpose(
     expected = null,
   }: { readonly timeoutMs: number; readonly expected?: DeviceId | null },
 ): Promise<AdmittedChannel & { readonly protocol: number }> {
-  const config = greetingConfig(store, channel, rng.bytes(NONCE_BYTES), expected);
+  const config = greetingConfig(store, channel, rng, expected);
   try {
     const hello = encodeMessage(makeHello(config, purpose));
     const answer = await sendAndRead(channel, [hello], clock, timeoutMs);
-    const device = answererOf(answer.frame, config, purpose);
-    const { versions } = decodeMessage(answer.frame) as HelloMessage;
+    const { device, versions } = admittedAnswer(answer.frame, config, purpose);
     const protocol = Math.max(...versions);
     return { channel: channelWithReplay(channel, [], answer.rest), device, protocol };
   } catch (error) {
-    if (error instanceof WnError && error.code === 'invalid')
-      await sendErrorAndClose(channel, error);
+    if (hasCode(error, 'invalid')) await sendErrorAndClose(channel, error);
     else await channel.close();
     throw error;
   }
@@ -120,16 +118,16 @@ export function greetingFrame(
   store: GreetingStore,
   rng: Rng,
 ): Uint8Array {
-  const config = greetingConfig(store, { peer: null }, rng.bytes(NONCE_BYTES), null);
+  const config = greetingConfig(store, { peer: null }, rng);
   return encodeMessage(makeHello(config, purpose));
 }
 
-/** Returns the member that answered for the same purpose. Throws for anything else. */
-function answererOf(
+/** Returns the HELLO of a member that answered for the same purpose. Throws for anything else. */
+function admittedAnswer(
   frame: Uint8Array,
   config: GreetingConfig<GreetingStore>,
   purpose: HelloMessage['mode'],
-): DeviceId {
+): HelloMessage {
   const message = decodeMessage(frame, SYNC_UNPROVEN_FRAME_BYTES);
   // Older versions answer this if they don't know the purpose.
   if (message?.type === 'error' && message.code === 'protocol') {
@@ -143,7 +141,7 @@ function answererOf(
   admitAndPickVersion(config, hello);
   if (hello.mode !== purpose)
     throw new WnError('invalid', 'an answer that doesn’t match the question');
-  return hello.device;
+  return hello;
 }
 
 /** Admits a caller, or refuses it and throws the reason. */
@@ -152,7 +150,7 @@ export async function admitAndAnswerGreeting(
   { hello, rest }: Greeting,
   { rng }: Pick<SyncClockAndRng, 'rng'>,
 ): Promise<AdmittedChannel> {
-  const config = greetingConfig(store, rest, rng.bytes(NONCE_BYTES), null);
+  const config = greetingConfig(store, rest, rng);
   try {
     admitAndPickVersion(config, hello);
   } catch (error) {
@@ -167,9 +165,10 @@ export async function admitAndAnswerGreeting(
 function greetingConfig(
   store: GreetingStore,
   { peer }: Pick<SecureChannel, 'peer'>,
-  nonce: Uint8Array,
-  expected: DeviceId | null,
+  rng: Rng,
+  expected: DeviceId | null = null,
 ): GreetingConfig<GreetingStore> {
+  const nonce = rng.bytes(NONCE_BYTES);
   return { store, peer, expected, likely: null, nonce, versions: SYNC_VERSIONS };
 }
 

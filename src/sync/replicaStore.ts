@@ -289,10 +289,8 @@ export class ReplicaStore implements SyncStore, BundleSource {
     const holds = (chain: CapChain): boolean => isWithinValidityPeriod(leafOf(chain), nowMs);
     const newestOf = (chains: readonly CapChain[]): CapChain | undefined =>
       chains.findLast((chain) => holds(chain) && mayRead(leafOf(chain).cap)) ?? chains.at(-1);
-    const all = authority.deviceOf(device).caps.flatMap((id) => {
-      const chain = authority.chainOf(id);
-      return chain === null ? [] : [chain];
-    });
+    const { caps } = authority.deviceOf(device);
+    const all = caps.map((id) => authority.chainOf(id)).filter((chain) => chain !== null);
     const valid = all.filter((chain) => holds(chain) && !authority.isRevoked(chain, null));
     if (proof !== undefined && valid.length === 0) return [proof];
     // Without a valid chain, shows an ended one: a peer that doesn't know of the end still admits

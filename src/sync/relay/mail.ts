@@ -1,5 +1,5 @@
 /** Encoding of mailbox requests and their answers as records. */
-import { concat, fromHex, toHex } from '../../core/bytes.js';
+import { concat, fromHex, toHex, bufferOf } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
 import type { MailItemInfo, MailAnswer, MailRequest } from './boxes.js';
 import { encodeRecord, ITEM_ID_BYTES, RELAY_RECORD_KIND } from './wire.js';
@@ -46,12 +46,11 @@ export function decodeMailItemList(
   body: Uint8Array,
 ): readonly Pick<MailItemInfo, 'id' | 'bytes'>[] {
   if (body.byteLength % ITEM_INFO_BYTES !== 0) throw new WnError('invalid', 'a list cut short');
-  const view = Buffer.from(body.buffer, body.byteOffset, body.byteLength);
   return Array.from({ length: body.byteLength / ITEM_INFO_BYTES }, (_, index) => {
     const at = index * ITEM_INFO_BYTES;
     return {
-      id: toHex(view.subarray(at, at + ITEM_ID_BYTES)),
-      bytes: view.readUInt32BE(at + ITEM_ID_BYTES),
+      id: toHex(body.subarray(at, at + ITEM_ID_BYTES)),
+      bytes: bufferOf(body).readUInt32BE(at + ITEM_ID_BYTES),
     };
   });
 }

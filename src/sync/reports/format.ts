@@ -2,7 +2,7 @@
  * A server's signed report on what it has done with the commits that it got (docs/design/reports.md).
  * It has no free text and no path, so nothing of a hook's output or of a purged file can spread with it.
  */
-import { concat, fromHex } from '../../core/bytes.js';
+import { concat, fromHex, equalBytes } from '../../core/bytes.js';
 import {
   asArray,
   asUint,
@@ -98,8 +98,7 @@ export function serverKey({ device, place }: Pick<ServerReport, 'device' | 'plac
 
 /** True if the two differ at most in their serials. */
 export function saySame(a: Omit<ServerReport, 'serial'>, b: Omit<ServerReport, 'serial'>): boolean {
-  const [first, second] = [a, b].map((each) => Buffer.from(encodeBody({ ...each, serial: 0 })));
-  return first!.equals(second!);
+  return equalBytes(encodeBody({ ...a, serial: 0 }), encodeBody({ ...b, serial: 0 }));
 }
 
 export function signReport(ws: WorkspaceId, report: ServerReport, signer: Signer): SignedReport {

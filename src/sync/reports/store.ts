@@ -44,8 +44,7 @@ type StoredReport = readonly [base64: string, heardWallMs: number, isCollected: 
 const stores = new WeakMap<Replica, ReportStore>();
 
 export function reportStoreOf(replica: Replica): ReportStore {
-  if (!stores.has(replica)) stores.set(replica, new ReportStore(replica));
-  return stores.get(replica)!;
+  return getOrInsert(stores, replica, () => new ReportStore(replica));
 }
 
 export class ReportStore {

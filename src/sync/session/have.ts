@@ -17,7 +17,7 @@ import {
 } from './headsVector.js';
 import type { AdvertisedLogHead, CommitRun, SyncStoreQueries } from './store.js';
 import { hex, id, list, record, uint, validated, type Codec } from '../../core/encoding/codec.js';
-import { getOrInsert, groupBy } from '../../core/collections.js';
+import { getOrInsert, groupBy, compareStrings } from '../../core/collections.js';
 
 export const EPOCH_BYTES = 8;
 const HEAD_BYTES = 8;
@@ -28,7 +28,7 @@ export const EMPTY_VECTOR: HeadsVector = HeadsVector.of([]);
 
 /** Orders heads by descending seq, so that cutting to `SYNC_FORK_BRANCHES_MAX` keeps the newest. */
 export function compareNewestHeadFirst(a: BranchHead, b: BranchHead): number {
-  return b.seq - a.seq || (a.head < b.head ? -1 : a.head > b.head ? 1 : 0);
+  return b.seq - a.seq || compareStrings(a.head, b.head);
 }
 
 export function vectorOf(entries: readonly AdvertisedLogHead[]): HeadsVector {

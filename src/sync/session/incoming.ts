@@ -77,7 +77,6 @@ export class IncomingStream {
   private hasPostponed = false;
   private falseBlobs = 0;
   private digest: Uint8Array = INITIAL_DIGEST;
-  private commits = 0;
   private commitBytes = 0;
   /** True once the exchange is complete and commits arrive as they are made. */
   private live = false;
@@ -91,6 +90,7 @@ export class IncomingStream {
   end: EndMessage | null = null;
   /** True once everything is stored, nothing else is wanted, and DONE was sent. */
   done = false;
+  receivedCommits = 0;
   /** Commits that the store has handled, including refused ones. */
   storedCommits = 0;
   added = 0;
@@ -138,7 +138,7 @@ export class IncomingStream {
       this.owed += frame.byteLength;
       return [];
     }
-    this.commits += countCommitsInRuns(runs);
+    this.receivedCommits += countCommitsInRuns(runs);
     this.commitBytes += frame.byteLength;
     this.runs.push(...runs);
     this.runsWaiting += frame.byteLength;
@@ -163,7 +163,7 @@ export class IncomingStream {
     if (this.end !== null) throw new WnError('invalid', 'a second end');
     if (this.assembly.open) throw new WnError('invalid', 'an end amid parts');
     if (
-      end.commits !== this.commits ||
+      end.commits !== this.receivedCommits ||
       !equalBytes(end.digest, digestWithGreetings(greetings, this.digest))
     ) {
       throw new WnError('invalid', 'an end that doesn’t match the content before it');
@@ -230,7 +230,7 @@ export class IncomingStream {
 
   /** A large batch of small commits would take too long to store, and others may wait for a copy in use. */
   private get isLargeImport(): boolean {
-    const bytesMin = Math.max(SYNC_CREDIT_BYTES, this.commits * SYNC_RUN_BYTES_TARGET);
+    const bytesMin = Math.max(SYNC_CREDIT_BYTES, this.receivedCommits * SYNC_RUN_BYTES_TARGET);
     return this.fillsNewCopy && this.commitBytes > bytesMin;
   }
 
@@ -245,11 +245,7 @@ export class IncomingStream {
   }
 
   get hasStoredAllCommits(): boolean {
-    return this.storedCommits === this.commits;
-  }
-
-  get receivedCommits(): number {
-    return this.commits;
+    return this.storedCommits === this.receivedCommits;
   }
 
   /** True while commits wait for the store, or a large run has arrived in part. */
@@ -324,7 +320,7 @@ export class IncomingStream {
     if (this.runs.length > 0) {
       this.storing = this.runsWaiting;
       this.runsWaiting = 0;
-      this.batchEnd = this.commits;
+      this.batchEnd = this.receivedCommits;
       return [{ do: 'ingest', runs: this.runs.splice(0) }];
     }
     this.storing = this.chunksWaiting;
@@ -349,7 +345,7 @@ export class IncomingStream {
     if (nothingDue || isDryRun === true) return [];
     const done = sendMessage({
       type: 'done',
-      commits: this.commits,
+      commits: this.receivedCommits,
       blobs: this.blobs,
       heldBack: this.heldBack,
       digest: digestWithGreetings(greetings, this.digest),

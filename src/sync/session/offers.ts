@@ -92,7 +92,7 @@ interface OfferedLog {
 export class OfferedCommits {
   private readonly logs = new Map<string, OfferedLog>();
   private readonly wanted = new Set<string>();
-  private unsent: AdvertisedLogHead[] = [];
+  private readonly unsent: AdvertisedLogHead[] = [];
   /** The ticks that `unsent` may still wait. */
   private ticksLeft = GATHER_TICKS;
 
@@ -165,10 +165,8 @@ export class OfferedCommits {
 
   /** The OFFERs that are due. */
   frames(): readonly Uint8Array[] {
-    const { unsent } = this;
     if (this.ticksLeft > 0) return [];
-    this.unsent = [];
     this.ticksLeft = GATHER_TICKS;
-    return offerFrames(unsent);
+    return offerFrames(this.unsent.splice(0));
   }
 }

@@ -6,13 +6,13 @@ import type { DamageNotices } from './damageNotices.js';
 import type { ErasureNotices } from './erasureNotices.js';
 import type { SyncOutcome } from './effects.js';
 import type { DoneMessage } from './frames.js';
-import type { Handshake, VectorComparison } from './handshake.js';
+import type { Handshake } from './handshake.js';
 import { logKey, mergeVectors, vectorEntries, withoutLogs } from './have.js';
 import { programOfHello } from './hello.js';
 import type { IncomingStream } from './incoming.js';
 import type { FollowPhase } from './live.js';
 import type { OutgoingStream } from './outgoing.js';
-import type { AdvertisedLogHead, RejectedRun } from './store.js';
+import type { RejectedRun } from './store.js';
 import type { StrongLogTransfer } from './strong.js';
 import type { RoomNotices } from './roomNotices.js';
 import type { WaitNotices } from './waitNotices.js';
@@ -83,7 +83,7 @@ export function outcomeOf(facts: SessionFacts, error: WnError | null): SyncOutco
     ...(facts.room.isDeclining && { hasDeclinedChunks: true }),
     ...(facts.room.ofPeer !== null && { peerRoom: facts.room.ofPeer }),
     ...(facts.room.lackedByBoth.length > 0 && { peerDeclined: facts.room.lackedByBoth }),
-    peerHave: compared === null ? null : peerHave(facts, compared, error),
+    peerHave: peerHave(facts, error),
     peerStrongIndex: facts.strong.peerIndex,
     ...(facts.strong.peerHadVoidEntries && { peerHadVoidEntries: true }),
   };
@@ -94,11 +94,9 @@ export function disputedLogs(facts: SessionFacts): ReadonlySet<string> {
   return new Set([...refusedLogs(facts), ...forkedLogs(facts)]);
 }
 
-function peerHave(
-  facts: SessionFacts,
-  { ours, theirs }: VectorComparison,
-  error: WnError | null,
-): readonly AdvertisedLogHead[] {
+function peerHave(facts: SessionFacts, error: WnError | null): SyncOutcome['peerHave'] {
+  if (facts.opening.compared === null) return null;
+  const { ours, theirs } = facts.opening.compared;
   if (facts.live !== null) return facts.live.peerHave;
   const hasTakenOurs = error === null && facts.opening.peer?.sending === true;
   const held = hasTakenOurs ? mergeVectors(withoutLogs(ours, refusedLogs(facts)), theirs) : theirs;

@@ -42,10 +42,8 @@ export class OutgoingStream {
   frames(): readonly Uint8Array[] {
     const frames: Uint8Array[] = [];
     while (frames.length < this.framesPerCallMax && this.more) {
-      const next = this.peek();
-      if (next === null) break;
+      frames.push(this.charge(this.ready!));
       this.ready = null;
-      frames.push(this.charge(next));
     }
     return frames;
   }

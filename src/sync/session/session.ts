@@ -280,7 +280,7 @@ export class SyncSession {
     const flight = this.opening.greet(hello, frame);
     const { peer } = this.opening;
     assert(peer !== null, 'the peer must be known once its greeting is accepted');
-    const { store, wantsBlobs, about, mode, downloads, uploads } = this.config;
+    const { store, about, mode, downloads, uploads } = this.config;
     const { isPaced } = this;
     const follows = hello.mode === 'follow';
     // A caller that leaves after DONE relies on this side to have its chunks, unless it gets AWAITED.
@@ -296,16 +296,13 @@ export class SyncSession {
         sharesUploads ? uploads : undefined,
       ),
       incoming: new IncomingStream({
-        store,
+        ...this.config,
         share: isReliedOn && !isPaced ? undefined : downloads,
         isReliedOn,
         room: this.room,
         interleaves: follows && isPaced,
         receiving: peer.receiving,
-        wantsBlobs,
         creditMax: creditMax(peer.version),
-        isInProcess: this.config.isInProcess,
-        isDryRun: this.config.isDryRun,
         strong: this.strong,
       }),
     };
@@ -348,14 +345,12 @@ export class SyncSession {
     }
   }
 
-  private onExchangeMessage(
-    { peer, incoming, chunks }: Halves,
-    message: SyncMessage,
-  ): readonly SyncEffect[] {
+  private onExchangeMessage(halves: Halves, message: SyncMessage): readonly SyncEffect[] {
+    const { peer, incoming } = halves;
     const { said } = this;
     switch (message.type) {
       case 'have':
-        return this.onHave(peer, incoming, message);
+        return this.onHave(halves, message);
       case 'ask':
         return sends(this.opening.fullVectorFrames());
       case 'fetch': {
@@ -374,7 +369,7 @@ export class SyncSession {
         incoming.takeEnd(message, peer.greetings);
         return this.advance();
       case 'want':
-        return this.onWant(peer, chunks, message.hashes);
+        return this.onWant(halves, message.hashes);
       case 'awaited':
         said.awaitsChunks ||= message.hashes.some((hash) => this.config.store.holdsBlob(hash));
         return [];
@@ -392,17 +387,13 @@ export class SyncSession {
         said.program = message.program;
         return [];
       case 'done':
-        return this.onDone(peer, message);
+        return this.onDone(halves, message);
       default:
         throw new WnError('invalid', `a message out of place: ${message.type}`);
     }
   }
 
-  private onHave(
-    peer: AdmittedPeer,
-    incoming: IncomingStream,
-    page: HaveMessage,
-  ): readonly SyncEffect[] {
+  private onHave({ peer, incoming }: Halves, page: HaveMessage): readonly SyncEffect[] {
     const flight = sends(this.opening.have(peer, page));
     const { compared } = this.opening;
     if (compared === null) return flight;
@@ -423,11 +414,7 @@ export class SyncSession {
     return [...reports, ...flight, ...this.advance()];
   }
 
-  private onWant(
-    peer: AdmittedPeer,
-    chunks: ChunkQueue,
-    hashes: readonly string[],
-  ): readonly SyncEffect[] {
+  private onWant({ peer, chunks }: Halves, hashes: readonly string[]): readonly SyncEffect[] {
     const inTurn =
       this.endSent && peer.sending && chunks.length === 0 && this.said.receipt === null;
     if (!inTurn) throw new WnError('invalid', 'a WANT out of turn');
@@ -439,11 +426,11 @@ export class SyncSession {
     return [...(promises ? [sendMessage({ type: 'keeps' })] : []), ...noRoom, ...this.advance()];
   }
 
-  private onDone(peer: AdmittedPeer, done: DoneMessage): readonly SyncEffect[] {
+  private onDone({ peer, chunks }: Halves, done: DoneMessage): readonly SyncEffect[] {
     const { out } = this;
     const same =
       this.endSent &&
-      this.halves?.chunks.length === 0 &&
+      chunks.length === 0 &&
       done.commits === out.commits &&
       done.blobs === out.blobs &&
       equalBytes(done.digest, digestWithGreetings(peer.greetings, out.digest));

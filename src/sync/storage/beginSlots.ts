@@ -3,7 +3,7 @@
  * ignore the condition of a write and report success, so their documentation isn't enough.
  */
 import { equalBytes } from '../../core/bytes.js';
-import { WnError } from '../../core/errors.js';
+import { WnError, errorText, hasReason } from '../../core/errors.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
 import type { WorkspaceId } from '../../core/model/ids.js';
 import type { Clock, Deflate, FileStorage, Rng } from '../../core/ports.js';
@@ -59,8 +59,7 @@ export async function beginSlotLog(
     if (stored?.byteLength !== listed.size) throw incompleteDownload(remote);
     throw cannotDecide(remote, OVERWRITES);
   } catch (error) {
-    const isUnsupported = error instanceof WnError && error.details['reason'] === 'no_conditions';
-    throw isUnsupported ? cannotDecide(remote, error.message) : error;
+    throw hasReason(error, 'no_conditions') ? cannotDecide(remote, errorText(error)) : error;
   } finally {
     await Promise.all(connections.map((each) => each.close()));
   }

@@ -153,7 +153,7 @@ export class StorageHealer {
   async checkKnownFiles(files: readonly StoredFile[]): Promise<void> {
     const { session, keysBefore } = this;
     const { sample: limits, hostChecksFiles } = this.options;
-    const known = this.knownNames(session.memory.segments);
+    const known = this.knownNames();
     const isChangedKeys = ({ name }: StoredFile): boolean =>
       keysBefore.has(name) && !known.has(name);
     const reported = this.finder.newlyReported(files).filter(({ name }) => known.has(name));
@@ -174,7 +174,7 @@ export class StorageHealer {
   async checkUnopened(files: readonly StoredFile[], names: ReadonlySet<string>): Promise<void> {
     if (names.size === 0) return;
     const { session, options } = this;
-    const known = this.knownNames(session.memory.segments);
+    const known = this.knownNames();
     const reported = new Set(reportedFiles(files));
     const isNews = (file: StoredFile): boolean =>
       known.has(file.name) || !(reported.has(file) || session.isHopeless(file.name, file.tag));
@@ -332,11 +332,11 @@ export class StorageHealer {
     };
   }
 
-  private knownNames(segments: readonly KnownSegment[]): ReadonlySet<string> {
+  private knownNames(): ReadonlySet<string> {
     const { session } = this;
     const final = session.memory.keysFiles.filter(({ isFinal }) => isFinal);
     return new Set([
-      ...segments.map((each) => session.nameOf(each)),
+      ...session.memory.segments.map((each) => session.nameOf(each)),
       ...final.map(({ folder }) => keysFileName(session.folder, folder)),
     ]);
   }

@@ -7,7 +7,7 @@
  */
 import { toHex } from '../../core/bytes.js';
 import { groupBy } from '../../core/collections.js';
-import type { StoredFile } from '../../core/ports.js';
+import type { StoredFile, NamedBytes } from '../../core/ports.js';
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import { leafOf } from '../../caps/attenuate.js';
 import type { SignedCap } from '../../caps/cap.js';
@@ -100,10 +100,7 @@ export class Keyring {
    * Returns a `keys` file that shares `key` and all older keys with all current readers. Returns null
    * if the storage's files do that already, unless `always` is set.
    */
-  async fileFor(
-    { key }: StorageKey,
-    always = false,
-  ): Promise<readonly [name: string, bytes: Uint8Array] | null> {
+  async fileFor({ key }: StorageKey, always = false): Promise<NamedBytes | null> {
     const { session } = this;
     const { store, name, signer, rng } = session.given;
     const readers = session.given.readers();

@@ -10,17 +10,14 @@ import type { CheckedFiles } from './erase.js';
 import { withKeysFromFile, type OpenedKeys, type StorageKey } from './keys.js';
 import { keysFolderName, type SegmentRange } from './names.js';
 import type { SampleState } from './sample.js';
-import type { CommitSpan, ReplacedSegment, StrongSpan } from './segment.js';
+import type { SegmentHeader } from './segment.js';
 import { readJsonCache, writeJsonCache, remoteStatePath } from '../remoteFiles.js';
 import type { ChunkIds } from './storedChunks.js';
 
-export interface KnownSegment extends SegmentRange {
+export interface KnownSegment extends SegmentRange, Omit<SegmentHeader, 'absent'> {
   /** Null for a segment that was just written. */
   readonly tag: string | null;
   readonly size: number;
-  readonly spans: readonly CommitSpan[];
-  readonly strong: StrongSpan | null;
-  readonly replaces?: readonly ReplacedSegment[];
   /** The chunks in it. Missing if an earlier version has read it. */
   readonly chunks?: ChunkIds;
   /**

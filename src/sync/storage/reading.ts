@@ -145,8 +145,7 @@ interface Lane {
 }
 
 async function advance(lane: Lane): Promise<void> {
-  const step = await lane.frames.next();
-  lane.next = step.done === true ? null : step.value;
+  lane.next = (await lane.frames.next()).value ?? null;
 }
 
 async function* framesOf(

@@ -147,12 +147,10 @@ export function vectorHeldByStorage(
   known: readonly KnownSegment[],
   store: Pick<SyncStoreQueries, 'headsAt'>,
 ): readonly AdvertisedLogHead[] {
-  const seen = new Set<string>();
   const entries: AdvertisedLogHead[] = [];
-  for (const { dev, epoch, from, to } of joinSpans(known.flatMap((segment) => segment.spans))) {
-    const log = logKey({ dev, epoch });
-    if (seen.has(log)) continue;
-    seen.add(log);
+  const spans = joinSpans(known.flatMap((segment) => segment.spans));
+  for (const ofLog of groupBy(spans, logKey).values()) {
+    const { dev, epoch, from, to } = ofLog[0]!;
     // A continued log doesn't begin with number 0.
     if (from > 0 && store.headsAt(dev, epoch, from - 1).length > 0) continue;
     entries.push({ dev, epoch, seq: to, head: store.headsAt(dev, epoch, to)[0] ?? '' });

@@ -151,10 +151,7 @@ function* withListedChunks(store: StorageSyncReplica, hash: string): Generator<s
   yield hash;
 }
 
-interface Batch {
-  readonly frames: readonly TimedFrame[];
-  readonly spans: readonly CommitSpan[];
-}
+type Batch = Pick<Segment, 'frames' | 'spans'>;
 
 /** Packs runs into frames. A batch can't be divided between segments. */
 function* batches(runs: Iterable<RunWithEndTime>): Generator<Batch> {
