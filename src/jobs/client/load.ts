@@ -110,7 +110,7 @@ export function jobAt(replica: Replica, { node, name, path, type }: ViewEntry): 
   const readField: FieldReader = (key) => readJobField(replica, node, key);
   const run = readField(JOB_SPEC_FIELD);
   if (!isMap(run)) return null;
-  const spec = parseSpec((key) => run.get(key) ?? null);
+  const spec = parseSpec(run);
   const course = parseProgress(readField);
   const jobName = name.slice(0, -JOB_EXTENSION.length);
   const hasBegun = course.state !== 'queued' && !isFinished(course);
@@ -153,7 +153,7 @@ export function jobFromFields(
   readField: FieldReader,
 ): Job | null {
   const run = readField(JOB_SPEC_FIELD);
-  const spec = isMap(run) ? parseSpec((key) => run.get(key) ?? null) : null;
+  const spec = isMap(run) ? parseSpec(run) : null;
   if (spec === null) return null;
   const course = parseProgress(readField);
   const wake =
@@ -240,11 +240,10 @@ function isWoken(
   { dueMs, state }: JobRunState,
   { question, files, jobs }: WakeCondition,
 ): boolean {
-  if (state !== 'waiting')
-    return question !== null && answerToCurrentQuestion(replica, node) !== null;
+  if (question !== null && answerToCurrentQuestion(replica, node) !== null) return true;
+  if (state !== 'waiting') return false;
   const names = Object.keys(jobs);
   if (question === null && files.length === 0 && names.length === 0) return dueMs === null;
-  if (question !== null && answerToCurrentQuestion(replica, node) !== null) return true;
   return names.some((name) => {
     const child = replica.view.entry(jobPath(name))?.node;
     const isGone = child === undefined || (jobs[name] !== '' && jobs[name] !== showId(child));
@@ -259,7 +258,7 @@ function isWoken(
 export const ANSWERED_QUESTION_FIELD = 'answer_to';
 
 /** The answer to the question that a job asks now. Null as long as there is none. */
-export function answerToCurrentQuestion(replica: Replica, node: NodeId): AnswerWithAuthor | null {
+export function answerToCurrentQuestion(replica: Replica, node: NodeId): unknown {
   const { fields } = replica.view.record(node);
   const [question, answer] = ['question', 'answer'].map((key) => shownFieldAt(fields, [key]));
   if (question === undefined || answer === undefined || answer.at <= question.at) return null;
@@ -268,13 +267,7 @@ export function answerToCurrentQuestion(replica: Replica, node: NodeId): AnswerW
   if (seen?.value !== undefined && seen.at > answer.at && seen.value !== question.value)
     return null;
   const value = answer.value === undefined ? null : toJson(toFieldValue(answer.value));
-  if (value === null || value === '') return null;
-  return { value, by: writerOf(replica, node, answer) };
-}
-
-export interface AnswerWithAuthor {
-  readonly value: unknown;
-  readonly by: DeviceId | null;
+  return value === '' ? null : value;
 }
 
 const NO_SPEC: JobSpec = {
@@ -295,7 +288,8 @@ type FieldReader = (key: string) => FieldValue;
  * Parses the field `run`. Returns null for anything that `wn job submit` wouldn't write, since a
  * guess could run the wrong command.
  */
-function parseSpec(value: FieldReader): JobSpec | null {
+function parseSpec(run: ReadonlyMap<string, FieldValue>): JobSpec | null {
+  const value: FieldReader = (key) => run.get(key) ?? null;
   const script = parseScript(value);
   const [command, env, after] = [
     script === null ? value('command') : [script.name],

@@ -5,7 +5,7 @@ import { sleep } from '../../core/retry.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
-import { rethrowIfBug } from '../../core/errors.js';
+import { nullOn } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { FILE_BESIDE_JOB } from '../model/job.js';
@@ -57,10 +57,8 @@ export async function stopJobs(
   const isClaimed = (node: NodeId): boolean => claimOn(replica, node) !== null;
   const running = open.filter(isClaimed);
   for (const name of running.flatMap((node) => jobNameOfNode(replica, node) ?? [])) {
-    await cancelJob(group, name, timeoutMs).catch((error: unknown) => {
-      // In a conflict, the job has ended by itself.
-      if (rethrowIfBug(error).code !== 'conflict') throw error;
-    });
+    // In a conflict, the job has ended by itself.
+    await cancelJob(group, name, timeoutMs).catch(nullOn('conflict'));
   }
   const untilMs = clock.monotonicMs() + CLAIM_COMMAND_STOP_GRACE_MS + timeoutMs;
   while (running.some(isClaimed) && clock.monotonicMs() < untilMs) {

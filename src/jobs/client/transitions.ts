@@ -5,6 +5,7 @@
  */
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
+import type { FieldPath } from '../../core/model/op.js';
 import type { StrongWrite } from '../../core/model/strong.js';
 import type { Action, Expectation } from '../../consensus/strong/types.js';
 import { register } from '../../crdt/register.js';
@@ -122,7 +123,11 @@ export function toStrongWrites(node: NodeId, changes: JobFieldUpdates): readonly
  * transition writes `state`, so the index of the last such write serves as the job's version.
  */
 export function expectUnchanged({ node, decidedAt }: LoadedJob): Expectation {
-  const path = ['state'];
-  if (decidedAt === null) return { expect: 'unowned', node, path };
-  return { expect: 'index', node, path, index: decidedAt };
+  return expectLastWrite(node, ['state'], decidedAt);
+}
+
+/** The condition that the entry `index` last wrote a field. Null: the group doesn't own the field. */
+export function expectLastWrite(node: NodeId, path: FieldPath, index: number | null): Expectation {
+  if (index === null) return { expect: 'unowned', node, path };
+  return { expect: 'index', node, path, index };
 }

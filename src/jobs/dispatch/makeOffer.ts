@@ -74,12 +74,10 @@ export class OfferMaker {
     const { node, job, decidedAt } = found;
     const resumes = shouldResumeLastAttempt(job);
     const offer = {
-      ...{
-        name: job.name,
-        node,
-        decidedAt,
-        isSelfContained: isSelfContained(job) && !isEdited(this.replica, node),
-      },
+      name: job.name,
+      node,
+      decidedAt,
+      isSelfContained: isSelfContained(job) && !isEdited(this.replica, node),
       outputChars: outputCharsAtStart(this.replica, job),
       entries: null,
     };

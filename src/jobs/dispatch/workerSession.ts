@@ -100,12 +100,9 @@ export class WorkerSession {
     const { channel, dispatcher } = this;
     const { shared, onError } = this.workspace;
     const reply = await work.catch((error: unknown): ToWorker => {
-      if (!(error instanceof WnError)) onError(error);
-      return {
-        say: 'failed',
-        call,
-        code: error instanceof WnError ? error.code : 'unknown_outcome',
-      };
+      if (error instanceof WnError) return { say: 'failed', call, code: error.code };
+      onError(error);
+      return { say: 'failed', call, code: 'unknown_outcome' };
     });
     const send = (): void => {
       channel.send(reply);

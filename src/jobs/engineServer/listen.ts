@@ -73,8 +73,8 @@ async function serveMetrics(
   engine: MeasuredEngine,
   place: HostPort,
 ): Promise<StatusServer> {
-  const { workers, scripts } = { workers: () => engine.workers, scripts: () => engine.scripts };
-  const metrics = await createEngineMetrics({ workers, scripts });
+  const gauges = { workers: () => engine.workers, scripts: () => engine.scripts };
+  const metrics = await createEngineMetrics(gauges);
   engine.turnEnded = metrics.turnEnded;
   return context.network.serveStatus(place, {
     '/healthz': () => ({ status: 200, type: 'text/plain; charset=utf-8', body: 'ok\n' }),

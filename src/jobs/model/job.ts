@@ -220,31 +220,30 @@ export type ScriptRunOutcome =
 /** The changes that the worker writes when a script has ended or waits. */
 export function changesForScriptEnd(
   job: Job,
-  end: ScriptRunOutcome,
+  outcome: ScriptRunOutcome,
   { stop, printed }: Pick<CommandOutcome, 'stop' | 'printed'>,
   nowMs: number,
 ): JobFieldUpdates {
+  // A stop replaces the script's own outcome. Unless handled below, it counts as a time-out.
+  const end = stop === null ? outcome : TIMED_OUT;
   const common = {
-    ...wakeChanges(job, end.end === 'waits' && stop === null ? end.wake : null),
+    ...wakeChanges(job, end.end === 'waits' ? end.wake : null),
     ...(printed > 0 && { printed }),
   };
   if (stop === 'cancelled') return { ...common, ...cancelledChanges(job, nowMs) };
   // The state `waiting` without a wake condition lets another worker resume the script at once.
   if (stop === 'drained') return { ...common, state: 'waiting', reason: 'its worker was stopped' };
-  if (end.end === 'waits' && stop === null) {
+  if (end.end === 'waits') {
     return { ...common, state: 'waiting', ...(end.dueMs !== null && { due: timeText(end.dueMs) }) };
   }
   const finished = timeText(nowMs);
-  if (end.end === 'done' && stop === null) {
+  if (end.end === 'done') {
     return { ...common, state: 'succeeded', finished, exit: 0, result: end.result };
   }
   const failures = job.failures + 1;
-  const reason = end.end === 'failed' && stop === null ? end.reason : TIMEOUT_REASON;
-  const exit = end.end === 'failed' && stop === null ? end.exit : undefined;
+  const { reason, exit, final } = end;
   const failure = { ...common, finished, reason, failures, ...(exit !== undefined && { exit }) };
-  if (failures > job.retries || (end.end === 'failed' && end.final && stop === null)) {
-    return { state: 'failed', ...failure };
-  }
+  if (failures > job.retries || final) return { state: 'failed', ...failure };
   return { state: 'queued', ...failure, due: timeText(nowMs + retryDelayMs(failures)) };
 }
 
@@ -277,6 +276,7 @@ function untilField(wake: WakeCondition | null): Value {
 }
 
 const TIMEOUT_REASON = 'it took too long';
+const TIMED_OUT: ScriptRunOutcome = { end: 'failed', reason: TIMEOUT_REASON, final: false };
 
 function failureReason({ exit, stop }: Pick<CommandOutcome, 'exit' | 'stop'>): string {
   if (stop === 'timeout') return TIMEOUT_REASON;

@@ -11,6 +11,7 @@
  * `whole` false needs the next one. If its worker died in between, no later link leads to it.
  */
 import { asArray, asText, asUint, type Canonical } from '../../core/encoding/canonical.js';
+import { parseJson } from '../../core/encoding/json.js';
 import { WnError } from '../../core/errors.js';
 import { STEP_HISTORY_CHUNK_CHARS_MAX } from './limits.js';
 import { safeCutPosition } from './output.js';
@@ -105,12 +106,8 @@ export function parseStepHistory(text: string): StepHistory {
 }
 
 function parseLine(text: string): StepHistoryEvent {
-  let line: unknown;
-  try {
-    line = JSON.parse(text);
-  } catch {
-    throw damaged('a line isn’t JSON');
-  }
+  const line = parseJson(text);
+  if (line === undefined) throw damaged('a line isn’t JSON');
   if (typeof line === 'object' && line !== null) {
     if ('beginMs' in line && typeof line.beginMs === 'number') return line as StepHistoryEvent;
     if ('begun' in line && isStepRequest(line.begun)) return line as StepHistoryEvent;

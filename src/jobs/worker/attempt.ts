@@ -79,6 +79,8 @@ export interface JobEnvAndOutput {
 export class Attempt {
   /** True once the command or script has ended, also before the result is written. */
   hasEnded = false;
+  readonly found: JobToStart;
+  readonly claim: ActiveClaim['claim'];
   private stopReason: StopReason | null = null;
   private readonly jobRun: JobRunner;
   private readonly output = new BoundedOutput();
@@ -92,6 +94,8 @@ export class Attempt {
     private readonly options: LeaseOptions,
     createRun: (environment: JobEnvAndOutput) => JobRunner,
   ) {
+    this.found = claimedJob.found;
+    this.claim = claimedJob.claim.claim;
     // A resumed script appends to the output of its earlier workers.
     const { replica } = worker.repository;
     this.storedText = readOutput(replica, this.job.name, this.job.attempt);
@@ -109,7 +113,7 @@ export class Attempt {
   }
 
   get job(): Job {
-    return this.claimedJob.found.job;
+    return this.found.job;
   }
 
   /** Returns the result that it wrote. Throws `fenced` if the claim was lost. */
@@ -147,8 +151,7 @@ export class Attempt {
 
   private async writeResult(): Promise<JobFieldUpdates> {
     const { context, group } = this.worker;
-    const { found, claim } = this.claimedJob;
-    const { token } = claim.claim;
+    const { token } = this.claim;
     const { timeoutMs } = this.options;
     const { changes, more } = await this.jobRun.changes(this.stopReason, this.storedText.length);
     const write = async (result: JobFieldUpdates): Promise<JobFieldUpdates> => {
@@ -159,7 +162,7 @@ export class Attempt {
         await this.worker.catchUp().catch(rethrowIfBug);
         await cancelDescendants(group, this.job, reason, timeoutMs).catch(rethrowIfBug);
       }
-      await writeResultAndRelease(group, { ...found, token, timeoutMs }, result, more);
+      await writeResultAndRelease(group, { ...this.found, token, timeoutMs }, result, more);
       return result;
     };
     return write(changes).catch((error: unknown) => {
@@ -195,10 +198,9 @@ export class Attempt {
   }
 
   private jobVariables(): Readonly<Record<string, string>> {
-    const { found, claim } = this.claimedJob;
     return {
-      ...variablesOfClaim(this.worker.repository.replica.ws, claim.claim.token),
-      WN_TASK: found.path,
+      ...variablesOfClaim(this.worker.repository.replica.ws, this.claim.token),
+      WN_TASK: this.found.path,
       WN_JOB: this.job.name,
       WN_ATTEMPT: String(this.job.attempt),
     };
@@ -222,19 +224,14 @@ export class Attempt {
    */
   private async storeNewOutput(): Promise<void> {
     const text = this.output.text();
-    const { worker, claimedJob } = this;
+    const { live, repository } = this.worker;
+    const { found } = this;
     // No purge would cover a new file with the output of a purged job.
-    const isPurged = worker.repository.replica.purges.scope.nodes.has(claimedJob.found.node);
+    const isPurged = repository.replica.purges.scope.nodes.has(found.node);
     if (text === this.storedText || isPurged) return;
-    const outputNode = await worker.live
+    const outputNode = await live
       .commit(() =>
-        storeOutput(
-          worker.repository.own,
-          claimedJob.found,
-          claimedJob.found.offered?.parent,
-          this.outputNode,
-          text,
-        ),
+        storeOutput(repository.own, found, found.offered?.parent, this.outputNode, text),
       )
       .catch(rethrowIfBug);
     if (outputNode instanceof WnError) return;

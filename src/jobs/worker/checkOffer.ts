@@ -40,6 +40,7 @@ import {
 } from '../client/load.js';
 import { unpackScript } from '../client/program.js';
 import { readStepHistory, type StoredStepHistory } from '../client/recorder.js';
+import { expectLastWrite } from '../client/transitions.js';
 import type { Submission } from '../dispatch/messages.js';
 import type { Program } from '../engine/engine.js';
 import { JOBS_FOLDER, shouldResumeLastAttempt } from '../model/job.js';
@@ -138,12 +139,7 @@ export class OfferChecker {
       : null;
     const guarded =
       lastWrites.size === 0 ? [] : [...PROGRESS_FIELDS, ...(resumes ? [ATTRIBUTE.record] : [])];
-    const expects = guarded.map((key): Expectation => {
-      const index = lastWrites.get(key);
-      return index === undefined
-        ? { expect: 'unowned', node, path: [key] }
-        : { expect: 'index', node, path: [key], index };
-    });
+    const expects = guarded.map((key) => expectLastWrite(node, [key], lastWrites.get(key) ?? null));
     const program = job.script && unpackScript(creation.fields.get(ATTRIBUTE.program), job.script);
     const { parent, step, basis } = creation;
     return {

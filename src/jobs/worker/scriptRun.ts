@@ -259,9 +259,9 @@ export class ScriptRun implements JobRunner {
 
   private async begin(steps: readonly Step[], record: StepHistory): Promise<void> {
     const fromMs = this.nowMs();
-    const asked = steps.map((step): StepRequest => ({
-      ...{ step: step.step, call: step.call, args: step.args },
-      fromMs: record.begun.get(step.step)?.fromMs ?? fromMs,
+    const asked = steps.map(({ step, call, args }): StepRequest => ({
+      ...{ step, call, args },
+      fromMs: record.begun.get(step)?.fromMs ?? fromMs,
     }));
     for (const { step, args } of asked) {
       if (step > JOB_STEPS_MAX) throw new WnError('invalid', `more than ${JOB_STEPS_MAX} steps`);
@@ -291,7 +291,7 @@ export class ScriptRun implements JobRunner {
         if (call === 'run') await this.options.writeJobFile();
         // The claim may have ended during the fetch, and another worker may run this step by now.
         if (this.stopping.signal.aborted) return null;
-        return action(this.stepContext(), args, step);
+        return action(this.stepContext(step), args);
       };
       const done = perform().then(
         (result) => this.settle(asked, { result: result ?? null }),
@@ -316,12 +316,12 @@ export class ScriptRun implements JobRunner {
     }
   }
 
-  private stepContext(): StepContext {
+  private stepContext(step: number): StepContext {
     const { id, attempt } = this.job;
     return {
       worker: this.worker,
       env: this.options.env,
-      stepKey: (step) => `${id}-${attempt}-${step}`,
+      stepKey: `${id}-${attempt}-${step}`,
       print: this.options.print,
       signal: this.stopping.signal,
     };

@@ -11,6 +11,7 @@ import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
 import type { StepRequest, StepError } from '../model/record.js';
 import { JOB_STEP_OUTPUT_CHARS_MAX } from '../model/limits.js';
 import { errnoOf } from '../../node/disk/faults.js';
+import type { Replica } from '../../repo/replica.js';
 import { createWorknode } from '../../tree/commit/edit.js';
 import { setFields } from '../../tree/commit/setFields.js';
 import { toJson, type FieldValue } from '../../tree/fields/field.js';
@@ -40,24 +41,21 @@ export interface StepContext {
   readonly worker: WorkerContext;
   /** Environment variables of the job, for its commands. */
   readonly env: Readonly<Record<string, string>>;
-  /** Returns a step's idempotency key, which stays the same if the step is repeated. */
-  readonly stepKey: (step: number) => string;
+  /** The step's idempotency key, which stays the same if the step is repeated. */
+  readonly stepKey: string;
   readonly print: (bytes: Uint8Array) => void;
   /** Aborted when the job has to stop. The reason is the milliseconds that its commands have left. */
   readonly signal: AbortSignal;
 }
 
-type StepAction = (scope: StepContext, args: readonly unknown[], step: number) => Promise<unknown>;
+type StepAction = (scope: StepContext, args: readonly unknown[]) => Promise<unknown>;
 
 const STEPS: Readonly<Record<string, StepAction>> = {
   run: runCommand,
-  http: (scope, args, step) =>
-    runHttpStep(args, scope.stepKey(step), scope.worker.context, scope.signal),
+  http: (scope, args) => runHttpStep(args, scope.stepKey, scope.worker.context, scope.signal),
   read: (scope, [path]) => Promise.resolve(readSaved(scope.worker, expectPath(scope, path))),
-  list: (scope, [query]) =>
-    scope.worker.live.read(() =>
-      queryCommittedFiles(scope.worker, expectText(query ?? '', 'a query')),
-    ),
+  list: ({ worker: { live, repository } }, [query]) =>
+    live.read(() => queryCommittedFiles(repository.replica, expectText(query ?? '', 'a query'))),
   set: setFile,
   write: writeFile,
   log: (scope, words) => {
@@ -201,11 +199,8 @@ function readSaved({ repository }: WorkerContext, path: string): unknown {
 }
 
 /** The committed files that match a query. */
-export function queryCommittedFiles(
-  { repository }: WorkerContext,
-  query: string,
-): readonly unknown[] {
-  const { candidates, matching } = prepareScriptQuery(repository.replica, query);
+export function queryCommittedFiles(replica: Replica, query: string): readonly unknown[] {
+  const { candidates, matching } = prepareScriptQuery(replica, query);
   return matching(candidates).map((item) => listItemResult(item, undefined));
 }
 

@@ -2,7 +2,7 @@
  * The steps of a script that only wait: for a time, an answer, a file or another job. Each has a
  * check that tells whether the wait is over. A script in which all open steps wait needs no worker.
  */
-import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { nullOn, WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { shownFieldAt } from '../../crdt/registry.js';
 import { isWasmPath, moduleArguments } from '../engine/engine.js';
@@ -102,10 +102,10 @@ export function waitOutcomeIfOver(
       return wait.dueMs <= worker.context.clock.wallMs() ? { result: null } : null;
     case 'answer': {
       const answer = wait.question === question ? answerToCurrentQuestion(replica, node) : null;
-      return answer === null ? null : { result: parseAnswer(answer.value) };
+      return answer === null ? null : { result: parseAnswer(answer) };
     }
     case 'files': {
-      const found = queryCommittedFiles(worker, wait.query);
+      const found = queryCommittedFiles(replica, wait.query);
       return found.length === 0 ? null : { result: found };
     }
     case 'job':
@@ -178,11 +178,9 @@ async function submitChildJob(
       timeoutMs: STRONG_TIMEOUT_MS,
       parent: job,
     };
-    try {
-      await worker.live.commit(() => submitJobFile(context, repository, submission));
-    } catch (error) {
-      if (rethrowIfBug(error).code !== 'exists') throw error;
-    }
+    await worker.live
+      .commit(() => submitJobFile(context, repository, submission))
+      .catch(nullOn('exists'));
   }
   const child = findJob(replica, name)?.job;
   // A deleted job of the script's name may have left this one. Its result isn't this step's.

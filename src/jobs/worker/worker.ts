@@ -9,10 +9,10 @@ import type { BackgroundTask } from '../../core/backgroundTask.js';
 import { onAbort } from '../../core/listeners.js';
 import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
+import { mapConcurrent } from '../../core/pool.js';
 import { isRetryable } from '../../core/retry.js';
 import { JOB_DRAIN_MS_MAX } from '../model/limits.js';
 import { changesForStart, type Job, type JobState } from '../model/job.js';
-import type { NodeId } from '../../core/model/ids.js';
 import type { Engine } from '../engine/engine.js';
 import type { StatusResponse } from '../../node/net/statusServer.js';
 import type { HostPort } from '../../node/net/tcp.js';
@@ -96,10 +96,7 @@ const SLEEP_MS_MAX = 1_000;
 export class Worker {
   private readonly live: LiveWorkspace;
   private readonly forJobs: WorkerContext;
-  private readonly attempts = new Map<
-    string,
-    { attempt: Attempt; node: NodeId; entry: number; end: Promise<void> }
-  >();
+  private readonly attempts = new Map<string, { attempt: Attempt; end: Promise<void> }>();
   private readonly queue: JobQueue;
   private readonly link: LeaderLink;
   private readonly copy: LaggingCopy;
@@ -320,8 +317,8 @@ export class Worker {
   private stopCancelled(): void {
     const cancelled = this.link.connection?.cancelled;
     if (cancelled === undefined || cancelled.size === 0) return;
-    for (const { attempt, entry } of this.attempts.values()) {
-      if (cancelled.delete(entry)) attempt.stop('cancelled');
+    for (const { attempt } of this.attempts.values()) {
+      if (cancelled.delete(attempt.claim.entry)) attempt.stop('cancelled');
     }
   }
 
@@ -337,19 +334,8 @@ export class Worker {
     const jobs = await offered.take(connection, options.slots - this.attempts.size);
     for (const { name, attempt, reason } of connection.refusals.splice(0))
       await this.reportRefusal(name, attempt, reason);
-    await this.startAll(jobs, (found) => this.startJob(found));
+    await mapConcurrent(Infinity, jobs, (found) => this.startJob(found));
     return jobs.length > 0;
-  }
-
-  /** True if one of the jobs started. */
-  private async startAll(
-    jobs: readonly JobToStart[],
-    start: (found: JobToStart) => Promise<boolean>,
-  ): Promise<boolean> {
-    const begun = await Promise.allSettled(jobs.map(start));
-    const failed = begun.find((result) => result.status === 'rejected');
-    if (failed !== undefined) throw failed.reason as Error;
-    return begun.some((result) => result.status === 'fulfilled' && result.value);
   }
 
   /** Reads what has changed, and stops the jobs that were cancelled. */
@@ -359,7 +345,8 @@ export class Worker {
     if (changed === null) return;
     this.shouldFreeMemory ||= changed === 'all';
     await this.live.read(() => {
-      for (const { attempt, node } of this.attempts.values()) {
+      for (const { attempt } of this.attempts.values()) {
+        const { node } = attempt.found;
         if (changed !== 'all' && !changed.has(node)) continue;
         if (readJobField(replica, node, 'state') === 'cancelling') attempt.stop('cancelled');
       }
@@ -387,7 +374,8 @@ export class Worker {
     // Several claims in one request cost little more than one. If other workers win a whole batch,
     // the next batch is tried.
     for (const some of this.queue.batches(due, free)) {
-      if (await this.startAll(some, (found) => this.startChosenJob(found))) return true;
+      const started = await mapConcurrent(Infinity, some, (found) => this.startChosenJob(found));
+      if (started.includes(true)) return true;
     }
     for (const [{ name, attempt }, reason] of this.queue.refusedChanges())
       await this.reportRefusal(name, attempt, reason);
@@ -434,8 +422,8 @@ export class Worker {
           : new CommandRun(this.forJobs, job, environment),
       );
       leases.add(claim.claim.token, node, found.path);
-      const end = this.runAttempt(begun, running, claim.claim);
-      this.attempts.set(job.name, { attempt: running, node, entry: claim.claim.entry, end });
+      const end = this.runAttempt(running);
+      this.attempts.set(job.name, { attempt: running, end });
       this.stopCancelled();
       return true;
     } catch (error) {
@@ -453,7 +441,8 @@ export class Worker {
     return new ScriptRun(this.forJobs, claimed, { engine, timeoutMs, onStepEnd, ...environment });
   }
 
-  private async runAttempt(found: LoadedJob, attempt: Attempt, claim: WorkerClaim): Promise<void> {
+  private async runAttempt(attempt: Attempt): Promise<void> {
+    const { found, claim } = attempt;
     const { clock } = this.context;
     const sinceMs = clock.monotonicMs();
     let state: unknown = 'lost';

@@ -36,13 +36,10 @@ export class SnapshotCache {
    */
   withSnapshot(start: ExecutionInput): ExecutionInput {
     const { seed, records } = start;
-    const snapshots = this.snapshots.get(seed);
-    if (
-      snapshots === undefined ||
-      hashOf(records.slice(0, snapshots.count)) !== snapshots.recordsHash
-    )
-      return start;
-    return { ...start, records: records.slice(snapshots.count), snapshot: snapshots.bytes };
+    const cached = this.snapshots.get(seed);
+    if (cached === undefined) return start;
+    if (hashOf(records.slice(0, cached.count)) !== cached.recordsHash) return start;
+    return { ...start, records: records.slice(cached.count), snapshot: cached.bytes };
   }
 
   forget(seed: string): void {

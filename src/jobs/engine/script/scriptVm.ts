@@ -28,10 +28,8 @@ import { QuickJsInstance, type ScriptHooks, type QuickJsPool } from './machine.j
 const SCRIPT_REJECTIONS_WATCHED = 1_000;
 
 type Failure = (ExecutionState & { readonly state: 'failed' })['error'];
-type Message =
-  | readonly [call: string, args: readonly unknown[]]
-  | { readonly result: unknown }
-  | { readonly error: Failure };
+type ScriptEnd = { readonly result: unknown } | { readonly error: Failure };
+type Message = readonly [call: string, args: readonly unknown[]] | ScriptEnd;
 
 /**
  * Steps that only wait. When a script ends, the engine drops these, but waits for all other steps.
@@ -57,7 +55,7 @@ interface SnapshotHeader {
   readonly timeMs: number;
   readonly count: number;
   readonly open: readonly Step[];
-  readonly end: ScriptVm['end'];
+  readonly end: ScriptEnd | null;
 }
 
 export class ScriptVm implements ScriptHooks {
@@ -68,13 +66,13 @@ export class ScriptVm implements ScriptHooks {
   private count = 0;
   /** Steps without an outcome. */
   private readonly open = new Map<number, Step>();
-  end: { readonly result: unknown } | { readonly error: Failure } | null = null;
+  private end: ScriptEnd | null = null;
   /** Rejections that nothing in the script handles, by the identity of their promise. */
   private readonly rejections = new Map<
     number,
     readonly [promise: JSValueHandle, reason: JSValueHandle]
   >();
-  private crash: (ExecutionState & { readonly state: 'failed' }) | null = null;
+  private crash: ExecutionState | null = null;
   /** The last step that a turn has reported. */
   private lastReportedStep = 0;
   readonly program: Program;
