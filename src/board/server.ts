@@ -91,10 +91,7 @@ export class BoardServer {
    * Adds a listener on the first free one of `ports`, and returns its origin, such as
    * `http://127.0.0.1:9688`. Throws `usage`, with `advice` as the hint, if it can't listen.
    */
-  async listen(
-    { host, ports, advice }: BoardListenOptions,
-    tls: TlsCertAndKey | null = null,
-  ): Promise<string> {
+  async listen(place: BoardListenOptions, tls: TlsCertAndKey | null = null): Promise<string> {
     const handle = (request: IncomingMessage, response: ServerResponse): void => {
       this.handle(request, response).catch((error: unknown) => fail(response, error));
     };
@@ -104,9 +101,9 @@ export class BoardServer {
       this.upgrade(request, socket, head).catch(() => socket.destroy());
     });
     server.on('connection', (socket: Socket) => this.accept(socket));
-    const port = await listenAtFirst(server, { host, ports, advice });
+    const port = await listenAtFirst(server, place);
     this.servers.push(server);
-    const name = isIPv6(host) ? `[${host}]` : host;
+    const name = isIPv6(place.host) ? `[${place.host}]` : place.host;
     // Browsers send the host as `URL` writes it: in lower case, and without the usual port.
     const { origin } = new URL(`${tls === null ? 'http' : 'https'}://${name}:${port}`);
     this.origins.push(origin);

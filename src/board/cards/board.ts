@@ -118,11 +118,9 @@ export class CardReader {
     return this.conflicts.get(node) ?? [];
   }
 
-  filterable(file: FileSummary): FilterableCard & { readonly file: FileSummary } {
+  filterable(file: FileSummary): FilterableCard {
     return {
       file,
-      path: file.entry.path,
-      words: file.words,
       otherWords: foldText(this.owners.get(file.entry.node)?.name ?? ''),
       queryable: () => this.queryable(file),
     };

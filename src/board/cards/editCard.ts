@@ -25,7 +25,7 @@ import { cardFileById } from './card.js';
 import { baseOfEdit, toAssignments } from './editBase.js';
 import { readBody, type FileSummary } from './fileSummary.js';
 import { decideOnce, strongCommitter } from './strongEdits.js';
-import type { CardEdit, DeleteCardResult, NewCard } from './types.js';
+import type { CardEdit, DeleteCardResult, NewCard, UndoableResult } from './types.js';
 import type { Schema } from '../../tree/fields/schema.js';
 
 /** Null for a decision of the consensus group, and if nothing has changed. */
@@ -123,9 +123,8 @@ async function change(
 
 const NAME_CHARS_MAX = 60;
 
-export interface CreatedCard {
+export interface CreatedCard extends UndoableResult {
   readonly id: string;
-  readonly commit: string | null;
 }
 
 /** Makes a file with the title as its first heading, unless `wn.yaml` has a rule for names. */

@@ -8,46 +8,44 @@ import {
   type QueryItem,
 } from '../../tree/query/query.js';
 import { typedWords } from '../common/search.js';
-import { allWordsMatcher, type PackedWords } from './searchWords.js';
+import type { FileSummary } from './fileSummary.js';
+import { allWordsMatcher } from './searchWords.js';
+import type { Board } from './types.js';
 
 export interface FilterableCard {
-  readonly path: string;
-  readonly words: PackedWords;
+  readonly file: FileSummary;
   /** What the card shows from outside its file, such as the name of a claim's owner. */
   readonly otherWords: string;
   queryable(): QueryItem;
 }
 
-export interface FilteredCards<T> {
-  readonly found: readonly T[];
-  /** Why the filter is no query. Only if it looks like one, and finds nothing as words either. */
-  readonly queryError?: string;
-  /** Names the first card with a value that the query can't put in order. */
-  readonly queryWarning?: string;
+export interface FilteredCards extends Pick<Board, 'queryError' | 'queryWarning'> {
+  readonly found: readonly FilterableCard[];
 }
 
 const OPERATOR = /[=<>~]/;
 /** A folder with its slash, and then the rest of the filter. */
 const FOLDER = /^([^=<>!~"()]*\/)(?: (.*))?$/s;
 
-export function filterCards<T extends FilterableCard>(
-  cards: readonly T[],
+export function filterCards(
+  cards: readonly FilterableCard[],
   filter: string,
   nowMs: number,
-): FilteredCards<T> {
+): FilteredCards {
   const text = filter.trim();
   if (text === '') return { found: cards };
   const [, folder, rest = ''] = FOLDER.exec(text) ?? [];
-  const inside = folder === undefined ? [] : cards.filter(({ path }) => path.startsWith(folder));
+  const inside =
+    folder === undefined ? [] : cards.filter(({ file }) => file.entry.path.startsWith(folder));
   if (inside.length > 0) return filterCards(inside, rest, nowMs);
 
-  const byWords = (typed: string): ((card: T) => boolean) => {
+  const byWords = (typed: string): ((card: FilterableCard) => boolean) => {
     const hasAllWords = allWordsMatcher(typedWords(typed));
-    return (card) => hasAllWords(card.words, card.otherWords);
+    return (card) => hasAllWords(card.file.words, card.otherWords);
   };
   const hasWords = byWords(text);
   const query = queryOrError(text);
-  const matches = (card: T): boolean =>
+  const matches = (card: FilterableCard): boolean =>
     !(query instanceof WnError) && matchesQuery(query, card.queryable(), nowMs);
   // `blocked` is a query, and also a word that a title may have.
   if (!OPERATOR.test(text))
@@ -56,7 +54,7 @@ export function filterCards<T extends FilterableCard>(
   const parts = text.match(/(?:"[^"]*"|\S)+/g) ?? [];
   const terms = parts.map((part) => (OPERATOR.test(part) ? orNull(() => parseQuery(part)) : null));
   const hasOthers = byWords(parts.filter((_, at) => terms[at] === null).join(' '));
-  const matchesMixed = (card: T): boolean =>
+  const matchesMixed = (card: FilterableCard): boolean =>
     hasOthers(card) &&
     terms.every((term) => term === null || matchesQuery(term, card.queryable(), nowMs));
   const byQuery = cards.filter(query instanceof WnError ? matchesMixed : matches);

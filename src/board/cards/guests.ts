@@ -1,7 +1,6 @@
 /** The guests of a live workspace: phones and other browsers that have rights of their own. */
 import { toHex, utf8 } from '../../core/bytes.js';
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
-import type { Cap } from '../../caps/cap.js';
 import { isInvitation, type Ticket } from '../../caps/ticket.js';
 import type { Decider } from '../../consensus/driver/decider.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
@@ -82,8 +81,8 @@ export class GuestSessions {
     );
     const { replica } = repository;
     const isAdmitted = (): boolean => {
-      const acting = replica.authority.actingCap(replica.device, context.clock.wallMs(), mayRead);
-      return acting !== null && mayRead(acting.cap);
+      const caps = replica.authority.actingCaps(replica.device, context.clock.wallMs());
+      return [...caps].some(({ cap }) => hasRights(cap.act, RIGHT_BITS.read));
     };
     // The host's workspace notices the guest's commits like those of another process.
     const guest = new BoardSession(
@@ -118,8 +117,4 @@ export class GuestSessions {
       if (!taken.has(free)) return free;
     }
   }
-}
-
-function mayRead({ act }: Cap): boolean {
-  return hasRights(act, RIGHT_BITS.read);
 }

@@ -126,10 +126,9 @@ export class EventFeed {
   /** Publishes the changes of the workspace until `signal` is aborted. */
   async run(signal: AbortSignal): Promise<void> {
     const { problems, repository } = this.live;
-    const stopListening = problems.listen(() => this.publish({ trouble: true }));
-    const stopWatching = onFailedServersChange(repository.replica, () =>
-      this.publish({ trouble: true }),
-    );
+    const publishTrouble = (): void => this.publish({ trouble: true });
+    const stopListening = problems.listen(publishTrouble);
+    const stopWatching = onFailedServersChange(repository.replica, publishTrouble);
     try {
       for await (const all of this.live.changes((since) => this.newsSince(since), { signal })) {
         for (const news of all) this.publish(news);

@@ -17,7 +17,8 @@ import type { BoardSession } from './session.js';
 
 const ITEMS_MAX = 50;
 
-export async function trouble({ live, isGuest }: BoardSession): Promise<Trouble> {
+export async function trouble(session: BoardSession): Promise<Trouble> {
+  const { live, isGuest } = session;
   const { replica } = live.repository;
   const stored = await live.read(() => readStoredStatus(live.repository));
   const diagnosis = await live.read(() => diagnose(live.repository, stored));
@@ -28,9 +29,7 @@ export async function trouble({ live, isGuest }: BoardSession): Promise<Trouble>
   const others = findings.filter((each) => !explains(diagnosis, each));
   // An anchor that is away while others make up for it needs no bar.
   const isShown = diagnosis?.cause !== 'away' || others.length < findings.length;
-  const { shared, races } = await live.read(() =>
-    conflictsFor({ repository: live.repository, isGuest }),
-  );
+  const { shared, races } = await live.read(() => conflictsFor(session));
   const conflicts = await live.read(() =>
     [...shared, ...races].map(({ node, path }): TroubleItem => {
       const isCard = replica.view.entryOf(node)?.type === 'file';

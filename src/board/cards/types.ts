@@ -96,9 +96,7 @@ export interface Column {
   readonly cards: readonly CardSummary[];
 }
 
-export interface CardSummary {
-  readonly id: string;
-  readonly path: string;
+export interface CardSummary extends LinkedFile {
   /** The field `title`, else the first heading, else the file's name. */
   readonly title: string;
   /** The front matter. In a column's cards, `title` is left out. */
@@ -273,10 +271,7 @@ export interface EarlierVersion {
 }
 
 /** Neighbouring lines of one author. `commit` last changed the first of them. */
-export interface AuthoredPassage {
-  readonly commit: string;
-  readonly by: Author;
-  readonly time: string;
+export interface AuthoredPassage extends Pick<HistoryEntry, 'commit' | 'by' | 'time'> {
   readonly lines: readonly string[];
 }
 
@@ -352,10 +347,7 @@ export interface ClaimsAndJobs {
   readonly jobs: readonly JobSummary[];
 }
 
-export interface CardClaim {
-  readonly id: string;
-  readonly path: string;
-  readonly title: string;
+export interface CardClaim extends Pick<CardSummary, 'id' | 'path' | 'title'> {
   readonly by: Author;
   /** True if this browser's device holds the claim, and so can release it. */
   readonly yours: boolean;
@@ -525,10 +517,6 @@ export type BoardEvent =
 
 /** The most recently deleted files, and the number of all. */
 export interface DeletedFileList {
-  readonly files: readonly {
-    readonly id: string;
-    readonly path: string;
-    readonly deletedAt: string;
-  }[];
+  readonly files: readonly (LinkedFile & { readonly deletedAt: string })[];
   readonly total: number;
 }
