@@ -39,20 +39,16 @@ export function sortableFields(
     ({ name, kind, values }) =>
       name !== board?.by && kind !== 'set' && (values !== null || NUMBERS.includes(kind)),
   );
-  const isMissing = (name: string): boolean =>
+  const isMissing = ({ name }: FieldInfo): boolean =>
     !fields.some((field) => field.name === name) &&
     board?.columns.some(({ cards }) => cards.some((card) => name in card.fields)) === true;
-  const others = ['priority', ...DUE_FIELDS].filter(isMissing);
-  return [
-    ...fields,
-    ...others.map((name): FieldInfo => ({
-      name,
-      kind: name === 'priority' ? 'number' : 'date',
-      values: null,
-    })),
-  ];
+  return [...fields, ...UNDECLARED_SORTABLE.filter(isMissing)];
 }
 
+const UNDECLARED_SORTABLE: readonly FieldInfo[] = [
+  { name: 'priority', kind: 'number', values: null },
+  ...DUE_FIELDS.map((name): FieldInfo => ({ name, kind: 'date', values: null })),
+];
 const URGENCIES = ['urgent', 'high', 'medium', 'low', undefined];
 const NUMBERS: readonly FieldInfo['kind'][] = ['date', 'number', 'counter'];
 

@@ -61,14 +61,7 @@ function withTitle(card: Card, next: string, version: string): CardEdit {
   const lines = body?.split('\n') ?? [];
   const heading = headingLine(card);
   if (hasField || heading < 0) return { version, set: { title: next } };
+  lines[heading] = lines[heading]!.replace(title, () => next);
   // The text is that of now, which may be newer than the one in which the typing began.
-  return {
-    version: card.version,
-    body: lines
-      .with(
-        heading,
-        lines[heading]!.replace(title, () => next),
-      )
-      .join('\n'),
-  };
+  return { version: card.version, body: lines.join('\n') };
 }

@@ -9,8 +9,8 @@ import { notifyUndoable, refuseOffline } from './actions.js';
 import { navigateTo, pageState } from './address.js';
 import { connectionStateStore, fetchApi, ServerResponseError } from './connection.js';
 import { moveDrafts, storedDraft, storeDraft } from './drafts.js';
-import { asSentence, fieldLabel, pluralWithCount } from './format.js';
-import { notify } from './notices.js';
+import { fieldLabel, pluralWithCount } from './format.js';
+import { failureText, notify } from './notices.js';
 import { keepSavedCard, offlineCopy, protectFromEviction } from './offlineCopy.js';
 import * as pending from './pending.js';
 import type { CardMove, PendingEdit, PendingFile } from './pending.js';
@@ -142,17 +142,13 @@ async function send(edit: PendingEdit): Promise<SavedCard | null> {
     return await fetchApi<SavedCard>(path, commit === null ? body : new Blob());
   } catch (error) {
     if (!(error instanceof ServerResponseError)) throw error;
-    const { status, code, message, hint } = error;
+    const { status, code, message } = error;
     if (status === 401) throw error;
     if (PASSING_ERRORS.includes(code)) {
       notify({ text: `Your changes wait, because the server can’t save now: ${message}.` });
       throw error;
     }
-    return setAside(
-      edit,
-      [message, hint ?? []].flat().map(asSentence).join(' '),
-      code !== 'not_found',
-    );
+    return setAside(edit, failureText(error), code !== 'not_found');
   }
 }
 

@@ -27,6 +27,9 @@ export function dismissNotice(notice: Notice): void {
 
 /** Shows why something failed. */
 export function notifyError(error: unknown): void {
-  const { message, hint } = error as Error & { hint?: string };
-  notify({ text: [message, hint ?? []].flat().map(asSentence).join(' '), isError: true });
+  notify({ text: failureText(error as Error), isError: true });
+}
+
+export function failureText({ message, hint }: Error & { hint?: string | undefined }): string {
+  return [message, hint ?? []].flat().map(asSentence).join(' ');
 }

@@ -2,7 +2,6 @@
 import type { Card } from '../../api.js';
 import { CopyAnswers, type CopyAnswer } from '../offline/copyAnswers.js';
 import { copyDatabase } from '../offline/copyDatabase.js';
-import { isStorageFull } from '../offline/database.js';
 import { prunePictures } from '../offline/pictures.js';
 import { BOARD_PATH } from '../offline/scope.js';
 import { WorkspaceCopy, type CopyState } from '../offline/workspaceCopy.js';
@@ -16,7 +15,7 @@ import { cardWithPendingEdits, pendingCards } from './pending.js';
 import { pendingEdits } from './queue.js';
 import { installState, uninstallPage } from './install.js';
 import { Store } from './store.js';
-import { isStorageFullStore } from './typedStorage.js';
+import { isStorageFullStore, noteIfFull } from './typedStorage.js';
 
 /** The pause after an event, so that a burst of changes causes one refresh. */
 const AFTER_EVENT_MS = 1_000;
@@ -137,10 +136,6 @@ async function refresh(): Promise<void> {
   } finally {
     copyState.set(offlineCopy.state);
   }
-}
-
-function noteIfFull(error: unknown): void {
-  if (isStorageFull(error)) isStorageFullStore.set(true);
 }
 
 let hasAskedToPersist = false;

@@ -7,7 +7,7 @@
  */
 import type { DBSchema } from 'idb';
 
-import { isStorageFull, ReopeningDatabase } from '../offline/database.js';
+import { ReopeningDatabase } from '../offline/database.js';
 import { deletePictures } from '../offline/pictures.js';
 import { BOARD_PATH } from '../offline/scope.js';
 import { EDIT_KEY_PREFIX } from './pending.js';
@@ -102,9 +102,14 @@ async function writeDatabase(name: string, value: unknown): Promise<boolean> {
     });
     return true;
   } catch (error) {
-    if (isStorageFull(error)) isStorageFullStore.set(true);
+    noteIfFull(error);
     return false;
   }
+}
+
+export function noteIfFull(error: unknown): void {
+  if (error instanceof DOMException && error.name === 'QuotaExceededError')
+    isStorageFullStore.set(true);
 }
 
 function noteStored(name: string, isStored: boolean): void {

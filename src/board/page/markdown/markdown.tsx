@@ -4,7 +4,6 @@ import { useLayoutEffect } from 'preact/hooks';
 import type { Card } from '../../api.js';
 import { Store, useStore } from '../data/store.js';
 import { isMarkdown } from '../data/files.js';
-import type { CheckboxTick } from '../data/ticks.js';
 import type { MarkdownProps } from './renderMarkdown.js';
 
 type Renderer = typeof import('./renderMarkdown.js');
@@ -31,10 +30,8 @@ export function Markdown(props: MarkdownProps) {
   );
 }
 
-interface RenderedProps {
+interface RenderedProps extends Pick<MarkdownProps, 'text' | 'onTick'> {
   readonly card: Card;
-  readonly text: string;
-  readonly onTick?: ((tick: CheckboxTick) => void) | undefined;
 }
 
 /** A text of a file, as Markdown or as plain text. */

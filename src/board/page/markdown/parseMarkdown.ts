@@ -16,7 +16,7 @@ export interface ParsedMarkdown {
   /** The files that its links and pictures name. */
   readonly targets: readonly string[];
   /** The items with a checkbox, in the order of the text. */
-  readonly tasks: readonly Token[];
+  readonly tasks: readonly Tokens.ListItem[];
 }
 
 type Fill = (match: RegExpExecArray, lex: (text: string) => Token[]) => object;
@@ -81,11 +81,11 @@ const marked = new Marked({
 export function parseMarkdown(text: string): ParsedMarkdown {
   const tokens = marked.lexer(text);
   const targets = new Set<string>();
-  const tasks: Token[] = [];
+  const tasks: Tokens.ListItem[] = [];
   void marked.walkTokens(tokens, (token) => {
     const file = localTargetOf(token)?.file;
     if (file) targets.add(file);
-    if (token.type === 'list_item' && (token as Tokens.ListItem).task) tasks.push(token);
+    if (token.type === 'list_item' && token.task) tasks.push(token as Tokens.ListItem);
   });
   return { tokens, targets: [...targets], tasks };
 }
@@ -149,9 +149,7 @@ export function findTick(text: string, task: number, isChecked: boolean): Checkb
   });
   for (const { at, column } of candidates.slice(task)) {
     const tick = tickAt(lines, at, column, isChecked);
-    const item = parseMarkdown(withTick(text, tick) ?? text).tasks[task] as
-      | Tokens.ListItem
-      | undefined;
+    const item = parseMarkdown(withTick(text, tick) ?? text).tasks[task];
     if (item?.checked === isChecked) return tick;
   }
   return null;

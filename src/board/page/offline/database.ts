@@ -48,7 +48,3 @@ export class ReopeningDatabase<Schema extends DBSchema> {
     this.opening = null;
   }
 }
-
-export function isStorageFull(error: unknown): boolean {
-  return error instanceof DOMException && error.name === 'QuotaExceededError';
-}
