@@ -11,12 +11,11 @@ import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
 import { chooseRemotes } from './chooseRemotes.js';
 import { askAboutSaves } from './askAboutSaves.js';
 import { confirmCommittedDeletion } from '../workspace/confirmDeletion.js';
-import type { Context } from '../workspace/context.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { newestSentSeq } from '../remotes/remotes.js';
 import { type Repository } from '../workspace/repository.js';
 import { committerOf } from '../strong/commitLevel.js';
-import type { SynchroniseOptions } from './types.js';
+import { type SynchroniseOptions, type SyncRun } from './types.js';
 import { justSavedFiles, recordLateMessage } from './lateMessage.js';
 import { isDamaged, isHealable } from './healStep.js';
 
@@ -41,19 +40,16 @@ export interface SyncCommit {
 }
 
 /** A commit that has to wait is no error here, because the exchange can still run. */
-export async function commitBeforeExchange(
-  context: Context,
-  repository: Repository,
-  options: SynchroniseOptions,
-): Promise<SyncCommit> {
+export async function commitBeforeExchange(run: SyncRun): Promise<SyncCommit> {
+  const { context, repository, options } = run;
   const { replica } = repository;
   const sentSeq = (await newestSentSeq(replica)) ?? newestOwnSeq(replica);
   let waits: string | null = null;
   let heldBack: WnError | null = null;
   let damage: WnError | null = null;
   // The commit or the exchange meets the same error, and reports it.
-  await pullIfRestored(context, repository, options).catch(rethrowIfBug);
-  const committing = options.commit && commitAll(context, repository, options.commit, options);
+  await pullIfRestored(run).catch(rethrowIfBug);
+  const committing = options.commit && commitAll(run, options.commit);
   const committed = await committing?.catch((error: unknown) => {
     if (error instanceof WnError && HOLDS_BACK.has(error.code)) heldBack = error;
     else if (isHealable(repository, error)) damage = error;
@@ -80,21 +76,17 @@ export function isCommitDue(repository: Repository, last: SyncCommit): boolean {
 }
 
 /** Later rounds commit what `first` has left out, and throw if damage still prevents that. */
-export async function commitIfDue(
-  context: Context,
-  repository: Repository,
-  options: SynchroniseOptions,
-  first: SyncCommit | null,
-): Promise<SyncCommit> {
-  if (first === null) return commitBeforeExchange(context, repository, options);
+export async function commitIfDue(run: SyncRun, first: SyncCommit | null): Promise<SyncCommit> {
+  const { repository, options } = run;
+  if (first === null) return commitBeforeExchange(run);
   if (!isCommitDue(repository, first)) return first;
   const { commit } = options;
   if (first.damage !== null || commit === null) {
-    const again = await commitBeforeExchange(context, repository, options);
+    const again = await commitBeforeExchange(run);
     if (again.damage !== null) throw again.damage;
     return { ...again, sentSeq: first.sentSeq };
   }
-  const again = noticesOfCommit(await commitAll(context, repository, commit, options));
+  const again = noticesOfCommit(await commitAll(run, commit));
   return {
     ...first,
     notices: mergeNotices({ ...first.notices, refused: [] }, again),
@@ -104,11 +96,7 @@ export async function commitIfDue(
 }
 
 /** The files of a restored folder may hold commits that its history lacks. Those are no edits. */
-async function pullIfRestored(
-  context: Context,
-  repository: Repository,
-  options: SynchroniseOptions,
-): Promise<void> {
+async function pullIfRestored({ context, repository, options }: SyncRun): Promise<void> {
   const { work, replica } = repository;
   // Also without a commit, because the exchange writes in `.wn`, which can erase the signs.
   if (isPlaceNew(work)) await work.updateFiles();
@@ -132,10 +120,8 @@ function waitingFor(error: unknown): string {
 }
 
 async function commitAll(
-  context: Context,
-  repository: Repository,
+  { context, repository, options: { isScheduled = false } }: SyncRun,
   { message, token, allowsMassChange = false }: NonNullable<SynchroniseOptions['commit']>,
-  { isScheduled = false }: SynchroniseOptions,
 ): Promise<CommitOutcome> {
   if (context.interactive && !allowsMassChange) {
     const { changes } = await repository.own.status();

@@ -12,7 +12,6 @@ import { withoutToldClaims } from '../results/claimedTold.js';
 import { skippedPathsMessage } from '../results/committed.js';
 import { mergeNotices, type Notices } from '../results/notices.js';
 import { adoptedFilesResult } from '../results/adoptedFiles.js';
-import type { Context } from '../workspace/context.js';
 import { countWithNoun } from '../results/counted.js';
 import { namesInProse } from '../results/inWords.js';
 import { untoldSeedingProblem } from '../remotes/seedingState.js';
@@ -41,7 +40,13 @@ import {
 import { blockedAmong } from '../trouble/blockedPaths.js';
 import { NO_REMOTE } from './chooseRemotes.js';
 import type { SyncExchange } from './syncLoop.js';
-import type { RemoteResult, SynchroniseOptions, SyncResult, SyncSummary } from './types.js';
+import {
+  type RemoteResult,
+  type SynchroniseOptions,
+  type SyncResult,
+  type SyncSummary,
+  type SyncRun,
+} from './types.js';
 import { LOST_A_RACE, toDecideAt } from '../../tree/commit/lostRace.js';
 import { leftOutAfterExchange } from '../../tree/conflicts/strongChanges.js';
 import { countDisputes, listDisputes } from '../../tree/conflicts/disputes.js';
@@ -50,17 +55,16 @@ import type { ExchangeVerdict } from '../remotes/exchangeVerdict.js';
 
 /** Throws if no remote could be used. */
 export async function reportSync(
-  context: Context,
-  repository: Repository,
-  options: SynchroniseOptions,
+  run: SyncRun,
   exchange: SyncExchange,
 ): Promise<Outcome<SyncResult>> {
+  const { context, repository, options } = run;
   const { remotes, lan, exchanged, committed, received } = exchange;
   const { ends, verdict, asked: _asked, notes: exchangeNotes, takenIn, ...rest } = exchanged;
   await askAboutSilentServers(context, repository, verdict.answered);
   const disputes = await listDisputes(repository.work);
   const disputed = new Set(disputes.map(({ path }) => path));
-  const found = await noticesOfSync(context, repository, options, exchange);
+  const found = await noticesOfSync(run, exchange);
   // The commit came before the exchange, so its hint may be out of date.
   const refused = found.refused?.length
     ? await withWaitingCommit(
@@ -72,7 +76,7 @@ export async function reportSync(
   const results = ends.map((end) => remoteResultOf(end, verdict));
   const blocked = await blockedAmong(repository, rest.waiting);
   const { gaps = [] } = rest;
-  const isTolerated = await areGapsTolerated(repository, options, exchange);
+  const isTolerated = await areGapsTolerated(run, exchange);
   const all = [committed.waits, ...exchangeNotes].filter((note) => note !== null);
   // A gap is said once: as a note while it is tolerated, and then as the failure.
   const notes = [
@@ -100,7 +104,7 @@ export async function reportSync(
     refused: [],
     ...notices,
     ...(options.namesFiles === true && {
-      changed: summaryOf(repository, options, exchange, changed),
+      changed: summaryOf(run, exchange, changed),
       commit: committed.commit,
     }),
     ...nonEmpty({ blocked, combined }),
@@ -109,14 +113,12 @@ export async function reportSync(
   };
   const hasNotices = noticesIn(notices, ({ quiet }) => !isQuiet || quiet).length > 0;
   const said = { notes, gaps: isTolerated ? [] : gaps, hasNotices };
-  return judgeResult(context, repository, result, options, exchange, said);
+  return judgeResult(run, result, exchange, said);
 }
 
 /** Those of the commit, of the exchange, and all that no earlier command has written. */
 async function noticesOfSync(
-  context: Context,
-  repository: Repository,
-  { reportsConflicts }: SynchroniseOptions,
+  { context, repository, options: { reportsConflicts } }: SyncRun,
   { committed, exchanged: { ends, verdict, unwritten } }: SyncExchange,
 ): Promise<Notices> {
   // The exchange may have brought claims that this copy didn't know when it committed.
@@ -137,8 +139,7 @@ async function noticesOfSync(
 }
 
 function summaryOf(
-  { replica }: Repository,
-  { mode }: SynchroniseOptions,
+  { repository: { replica }, options: { mode } }: SyncRun,
   { received, held, committed, exchanged: { ends, verdict } }: SyncExchange,
   changed: NodesWithAuthors,
 ): SyncSummary {
@@ -164,8 +165,7 @@ function leftBehindText({ waiting }: SyncResult, { mode }: SynchroniseOptions): 
 
 /** True while all gaps may close by themselves, and have lasted for less than `tolerateMs`. */
 async function areGapsTolerated(
-  { replica }: Repository,
-  { mode, tolerateMs = 0 }: SynchroniseOptions,
+  { repository: { replica }, options: { mode, tolerateMs = 0 } }: SyncRun,
   { exchanged: { gaps = [], verdict } }: SyncExchange,
 ): Promise<boolean> {
   const { ports } = replica;
@@ -188,10 +188,8 @@ export function heldBackError(heldBack: WnError, ending: Outcome<SyncResult> | W
 
 /** Gives the result its exit code, or throws if no remote could be used. */
 async function judgeResult(
-  context: Context,
-  repository: Repository,
+  { context, repository, options }: SyncRun,
   result: SyncResult,
-  options: SynchroniseOptions,
   { committed: { waits }, exchanged: { ends, verdict }, arrivalFailure }: SyncExchange,
   {
     notes,

@@ -38,7 +38,7 @@ export async function stayInSync(
   await checkBeforeSync(context, repository);
   const { remotes } = await chooseRemotes(repository, options);
   await pullLostCommits(context, repository, { remotes, lan: null });
-  const { waits, heldBack, damage } = await commitBeforeExchange(context, repository, options);
+  const { waits, heldBack, damage } = await commitBeforeExchange({ context, repository, options });
   const commitsSaves = options.commit !== null && repository.replica.author.tokens.length === 0;
   if (heldBack !== null && !commitsSaves) throw heldBack;
   if (damage !== null && !commitsSaves) await explainDamage(repository, damage);

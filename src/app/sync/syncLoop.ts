@@ -91,7 +91,7 @@ export class SyncLoop {
     let mode: SyncMode | null = options.mode;
     let done: Exchanges | null = null;
     for (let round = 1; ; round++) {
-      this.committed = await commitIfDue(context, repository, options, this.committed);
+      this.committed = await commitIfDue({ context, repository, options }, this.committed);
       done = await this.exchange(done, mode);
       mode = await this.updateFiles(done, mode, round);
       if (mode === null || round === ROUNDS_MAX) return this.result(done, this.committed);

@@ -25,7 +25,7 @@ export async function synchronise(
   const loop = new SyncLoop(context, repository, options, budget);
   const ending = loop
     .run()
-    .then((exchange) => reportSync(context, repository, options, exchange))
+    .then((exchange) => reportSync({ context, repository, options }, exchange))
     .finally(async () => {
       if (loop.committed && options.isScheduled !== true) await refreshConflictsFile(repository);
     })

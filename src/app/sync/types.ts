@@ -11,6 +11,15 @@ import { type WithRefusedCommits } from '../results/refusedCommits.js';
 import type { ReceivedFiles } from './changedFiles.js';
 import type { BlockedPath } from '../trouble/blockedPaths.js';
 import type { UserText } from '../../core/phrase.js';
+import type { Context } from '../workspace/context.js';
+import type { Repository } from '../workspace/repository.js';
+
+/** What each step of a sync works with. */
+export interface SyncRun {
+  readonly context: Context;
+  readonly repository: Repository;
+  readonly options: SynchroniseOptions;
+}
 
 export interface SynchroniseOptions extends Pick<ExchangeSettings, 'retryMs'> {
   readonly mode: SyncMode;
