@@ -14,16 +14,11 @@ export interface ArgDescription {
   readonly options?: readonly string[] | undefined;
 }
 
-export interface FlagDescription {
-  readonly name: string;
+export interface FlagDescription extends ArgDescription {
   readonly type: 'boolean' | 'option';
   readonly char?: string | undefined;
-  readonly description?: string | undefined;
   readonly helpGroup?: 'GLOBAL' | undefined;
   readonly helpValue?: string | undefined;
-  readonly options?: readonly string[] | undefined;
-  readonly multiple?: boolean | undefined;
-  readonly required?: boolean | undefined;
   readonly allowNo?: boolean | undefined;
 }
 
