@@ -32,10 +32,10 @@ export function parseSchema(text: string): Schema {
   const parts = entriesOf(top, 'wn.yaml', ['types', 'jobs']);
   const [types, jobs] = [parts.get('types'), parts.get('jobs')];
   const declared = types === undefined ? [] : [...entriesOf(types, 'types')];
-  const keep = jobs === undefined ? undefined : entriesOf(jobs, 'jobs', ['keep']).get('keep');
+  const keep = jobs && entriesOf(jobs, 'jobs', ['keep']).get('keep');
   return new Schema(
     declared.map(([name, node]) => readType(name, node)),
-    keep === undefined ? undefined : readKeepTimes(keep),
+    keep && readKeepTimes(keep),
   );
 }
 
@@ -73,10 +73,7 @@ function readType(name: string, node: Node): WorknodeTypeSpec {
     patterns: compilePatterns(patterns),
     fields: specs,
     task: task === undefined ? defaults : readTaskRules(`task of ${name}`, task, defaults),
-    merge:
-      merge === undefined
-        ? undefined
-        : oneOf(merge, 'merge', ['text', 'whole', 'log', 'lines'] as const),
+    merge: merge && oneOf(merge, 'merge', ['text', 'whole', 'log', 'lines'] as const),
   };
 }
 
@@ -87,7 +84,7 @@ function readTaskRules(what: string, node: Node, defaults: TaskRules): TaskRules
   const parts = entriesOf(node, what, TASK_KEYS);
   const read = <T>(key: string, reader: (node: Node, what: string) => T): T | undefined => {
     const part = parts.get(key);
-    return part === undefined ? undefined : reader(part, key);
+    return part && reader(part, key);
   };
   const statusesOf = (part: Node, key: string): Statuses =>
     valueOf(part, key) === 'any' ? 'any' : listOf(part, key);

@@ -4,7 +4,7 @@
  */
 import { orNull, WnError } from '../../core/errors.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
-import { hasher, hashHex } from '../../core/model/crypto.js';
+import { hasher, hashHex, hashOfPieces } from '../../core/model/crypto.js';
 import type { WorkDir } from '../../core/ports.js';
 import { hasSqliteHeader, SQLITE_HEAD_BYTES } from '../../core/sqliteFiles.js';
 import { decodeText, type DecodedText } from '../../core/text/textForm.js';
@@ -38,11 +38,7 @@ export function readFileBytes(dir: WorkDir, path: string, size: number): FileByt
 
 /** Null if there is no regular file. */
 export function hashOfFile(dir: WorkDir, path: string): string | null {
-  return orNull(() => {
-    const state = hasher('wn/file/1');
-    for (const piece of dir.readPieces(path)) state.update(piece);
-    return state.hex();
-  }, 'not_found');
+  return orNull(() => hashOfPieces('wn/file/1', dir.readPieces(path)), 'not_found');
 }
 
 /**
