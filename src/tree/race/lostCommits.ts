@@ -3,17 +3,19 @@
  * three-way merge needs. Only reads.
  */
 import { groupBy } from '../../core/collections.js';
-import type { NodeId } from '../../core/model/ids.js';
+import type { LogId, NodeId } from '../../core/model/ids.js';
 import type { CommitRef, Frontier } from '../../repo/history/api.js';
 import { stateAtFrontier, type FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { overruledWrites } from '../fields/overruled.js';
-import type { CommitRange } from '../history/autosaveRuns.js';
 import { mergeAsCommit, replacePlaces, withMineAtClashes, type MergeRules } from './textPlaces.js';
 
 /** The commits of one log that have lost at one file, from the seq `first` to `last`. */
-export interface LostCommits extends CommitRange {
+export interface LostCommits {
   readonly node: NodeId;
+  readonly log: LogId;
+  readonly first: number;
+  readonly last: number;
 }
 
 export function lostCommitsAmong(node: NodeId, refs: readonly CommitRef[]): readonly LostCommits[] {
