@@ -370,8 +370,7 @@ async function identifyRemoteSource(
 ): Promise<{ readonly workspace: WorkspaceId; readonly opened: OpenedConnection }> {
   const connection = await endpoint.open(context, null);
   try {
-    const ports = { clock: context.clock, rng: context.rng };
-    const response = await discoverWorkspace(connection.channel, device, ports, SSH_LOGIN_MS);
+    const response = await discoverWorkspace(connection.channel, device, context, SSH_LOGIN_MS);
     const { workspace, hello, channel } = response;
     const [fault, gone] = [() => connection.fault(), () => connection.gone()];
     return { workspace, opened: { hello, channel, fault, gone } };

@@ -3,8 +3,9 @@
  * after their exchange, which shows whether they lack any: a remote that has everything must not fill
  * this disk.
  */
+import { joinHints } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
-import { joinTexts, printTextsIn, say, type UserText } from '../../core/phrase.js';
+import { printTextsIn, say, type UserText } from '../../core/phrase.js';
 import { missingChunkHashes, type BlobRef } from '../../repo/blobs/api.js';
 import type { Remote } from '../../repo/config/api.js';
 import { oldVersionsNotHere, omittedContents } from '../../repo/upkeep/api.js';
@@ -65,14 +66,9 @@ async function seed(
   const lacksOmitted = (await shared.read(() => omittedContents(replica))).some(isMissed);
   const omitted = lacksOmitted ? await shared.read(() => omittedContentsText(replica)) : null;
   const problemWith = (next: UserText): UserText =>
-    joinTexts(
-      [
-        ...(length === 0 ? [] : [say`${name} lacks ${oldVersionsText(length)}${next}`]),
-        ...(omitted === null
-          ? []
-          : [`${name} lacks ${omitted}; sync it with a copy that has them`]),
-      ],
-      '; ',
+    joinHints(
+      length === 0 ? null : say`${name} lacks ${oldVersionsText(length)}${next}`,
+      omitted && `${name} lacks ${omitted}; sync it with a copy that has them`,
     );
   const problemWithout = problemWith(
     say`, which no other remote has; add one that does, then run ${FETCH_OLD_VERSIONS} and ${wn('sync')}`,

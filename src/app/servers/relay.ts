@@ -8,7 +8,7 @@ import { say } from '../../core/phrase.js';
 import { every } from '../../core/retry.js';
 import type { PrivateDhtOptions } from '../../node/dht/privateDht.js';
 import { ensureFolderDurably } from '../../node/disk/durable.js';
-import { toFileError } from '../../node/disk/faults.js';
+import { withFileErrors } from '../../node/disk/faults.js';
 import { lastingHomeFolder } from '../../node/home.js';
 import { openDiskStorage } from '../../node/disk/storage.js';
 import { loadTlsContext } from '../../node/net/tls.js';
@@ -100,11 +100,7 @@ export async function runRelay(
 
 async function openBoxes(context: Context, root: string | undefined): Promise<MailboxStore> {
   const folder = resolveTyped(context.cwd, root ?? join(lastingHomeFolder(context.env), 'relay'));
-  try {
-    ensureFolderDurably(folder);
-  } catch (error) {
-    throw toFileError(error, folder);
-  }
+  withFileErrors(folder, () => ensureFolderDurably(folder));
   const storage = openDiskStorage(folder);
   // Two relays in one folder would each count only their own mailboxes.
   const unlock = await storage.lock('lock');
