@@ -38,9 +38,7 @@ const PROGRAMS: readonly NotesProgram[] = [
   },
 ];
 
-export interface FoundNotesProgram {
-  readonly name: string;
-  readonly what: string;
+export interface FoundNotesProgram extends Pick<NotesProgram, 'name' | 'what'> {
   /** The lines for it in `.wnignore`. */
   readonly patterns: readonly string[];
 }

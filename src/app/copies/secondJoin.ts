@@ -180,10 +180,7 @@ function withNamedRemote(remotes: readonly Remote[], added: Remote): readonly Re
 }
 
 function gapsOfFailure(error: WnError): readonly Gap[] {
-  const refusal = gapsOfRefusal('the remote', error).map(({ kind, message }) => ({
-    kind,
-    message,
-  }));
+  const refusal = gapsOfRefusal('the remote', error).map(({ remote: _, ...gap }) => gap);
   const message = say`the files may be out of date, because nothing was fetched: ${error.message}; later, run in the workspace: ${wn('sync')}`;
   return refusal.length > 0 ? refusal : gapsOfKind('commits', [message]);
 }

@@ -30,11 +30,7 @@ import type { ReplicaStatePorts } from '../../repo/replicaState.js';
 import { whyOutOfReach, type OutOfReach } from './outOfReach.js';
 import { loadRemoteLack, saveSeedingState } from './seedingState.js';
 
-export interface RemoteStatus {
-  readonly name: string;
-  readonly url: string;
-  /** Present for an anchor or a ticket's address that wn has added. */
-  readonly learned?: true;
+export interface RemoteStatus extends Pick<Remote, 'name' | 'url' | 'learned'> {
   /** Commits here that the remote lacked at the last exchange or dry run. */
   readonly ahead: number;
   /** Those commits by kind. Only plain screens have it, from `withUnsentWork`. */

@@ -48,10 +48,8 @@ export interface SshAddress extends SshLocation {
   readonly kind: 'ssh';
 }
 
-export interface WnAddress {
+export interface WnAddress extends HostPort {
   readonly kind: 'wn';
-  readonly host: string;
-  readonly port: number;
   /** The device that answers there. */
   readonly device: DeviceId;
   readonly workspace: WorkspaceId;

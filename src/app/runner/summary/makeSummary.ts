@@ -192,14 +192,8 @@ function summariseFolder(
   if (!mayUse || history.find(prev.id) === null || String(nodesAt(replica, path)) !== String(nodes))
     return null;
   const children = [...view.walk(path)].filter((entry) => parentPath(entry.path) === path);
-  return {
-    path,
-    nodes,
-    epoch,
-    isLogBegun,
-    prev,
-    names: concat(children.map(({ name }) => nameHash(name))),
-  };
+  const names = concat(children.map(({ name }) => nameHash(name)));
+  return { ...folder, isLogBegun, prev, names };
 }
 
 function watched(

@@ -37,8 +37,7 @@ import { SecondAddress } from '../../remotes/secondAddress.js';
 import { leadsToStorage } from '../../remotes/decidingStorage.js';
 import { storageOf } from '../../../consensus/strong/configuration.js';
 import type { Context } from '../../workspace/context.js';
-import type { Ticket } from '../../../caps/ticket.js';
-import type { Signer } from '../../../core/model/crypto.js';
+import type { Runner } from '../identity.js';
 import { FollowedSummary } from './followSummary.js';
 import { SummaryMiss, openSummary, signSummary, summaryId, type RunnerSummary } from './summary.js';
 
@@ -69,7 +68,7 @@ export class SummarisedStorage {
 
   constructor(
     private readonly context: Context,
-    private readonly runner: { readonly ticket: Ticket; readonly signer: Signer },
+    private readonly runner: Pick<Runner, 'ticket' | 'signer'>,
     readonly address: StorageAddress,
     private readonly requestMs: number,
   ) {
