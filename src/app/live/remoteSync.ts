@@ -3,7 +3,7 @@
  * that wait for a job. `follow.ts` supervises the remotes; this file lists them, and turns their
  * failures into warnings and problems.
  */
-import { printText, printTextsIn, say, type UserText } from '../../core/phrase.js';
+import { printText, say, type UserText } from '../../core/phrase.js';
 import { isLastingLoginFailure } from '../../core/retry.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { UpkeepBudget } from '../../repo/upkeep/api.js';
@@ -31,11 +31,9 @@ const THIS_COPY = 'here';
 export class BackgroundRemoteSync {
   private readonly problems = new ProblemDeduplicator();
   /** The outcome of the last contact with each remote: an error, or null. */
-  private readonly errors = new Map<string, UserText | null>();
+  private readonly errors = new Map<string, WnError | null>();
   /** The remotes whose error is a refusal, for which no other remote makes up. */
   private readonly refusing = new Set<string>();
-  /** The advice of a refused login. A sync by hand can ask for a passphrase, so it would show nothing. */
-  private readonly loginHints = new Map<string, UserText | undefined>();
   private hasPolled = false;
 
   constructor(
@@ -143,31 +141,25 @@ export class BackgroundRemoteSync {
     }
     const { config, ports } = live.repository.replica;
     const states = remotes.flatMap(({ name }): RemoteStanding | [] => {
-      const text = errors.get(name);
-      if (text === undefined) return [];
-      if (text === null) return workingRemote(name);
+      const failure = errors.get(name);
+      if (failure === undefined) return [];
+      if (failure === null) return workingRemote(name);
       const is = this.refusing.has(name) ? 'refused' : 'away';
       const wasEverReached = lastDeviceAtRemote(ports.storage, name) !== null;
-      return { name, state: { is, error: new WnError('failed', text) }, wasEverReached };
+      return { name, state: { is, error: failure }, wasEverReached };
     });
     const covered = coveredRemotes(states, { ...config, remotes });
-    for (const [name, error] of errors) {
-      const isFine = error === null || covered.has(name);
-      live.problems.set(
-        'remote',
-        name,
-        isFine ? null : new WnError('failed', error, { hint: this.loginHints.get(name) }),
-      );
-    }
+    for (const [name, error] of errors)
+      live.problems.set('remote', name, covered.has(name) ? null : error);
   }
 
   private async report(remote: string, error: UserText | null, cause?: WnError): Promise<void> {
-    const isChange = printTextsIn(this.errors.get(remote)) !== printTextsIn(error);
-    this.errors.set(remote, error);
-    this.loginHints.set(
-      remote,
-      cause && isLastingLoginFailure(cause) ? cause.wording.hint : undefined,
-    );
+    // A sync by hand can ask for a passphrase, so it wouldn't show the advice for a refused login.
+    const hint = cause && isLastingLoginFailure(cause) ? cause.wording.hint : undefined;
+    const failure = error === null ? null : new WnError('failed', error, { hint });
+    const isChange =
+      !this.errors.has(remote) || this.errors.get(remote)?.message !== failure?.message;
+    this.errors.set(remote, failure);
     const { repository } = this.live;
     const known = repository.replica.config.remotes.find(({ name }) => name === remote);
     const failed =

@@ -185,10 +185,8 @@ class RunnerSession implements Handlers {
     this.turn = null;
   }
 
-  show: Handlers['show'] = (question, limits) => this.showPath({ ...question, at: null }, limits);
-  showAt: Handlers['showAt'] = (question, limits) => this.showPath(question, limits);
-  read: Handlers['read'] = (question, limits) => this.readPiece({ ...question, at: null }, limits);
-  readAt: Handlers['readAt'] = (question, limits) => this.readPiece(question, limits);
+  show: Handlers['show'] = (question, limits) => this.showAt({ ...question, at: null }, limits);
+  read: Handlers['read'] = (question, limits) => this.readAt({ ...question, at: null }, limits);
 
   listTags: Handlers['listTags'] = async ({ name, strong }, limits) => {
     await this.beforeReading(strong, true, limits);
@@ -363,7 +361,7 @@ class RunnerSession implements Handlers {
     return host.ingest([run]).finally(() => host.adding.delete(key));
   }
 
-  private async showPath(read: PathRead, limits: CallOptions): Promise<RunnerAnswer<'show'>> {
+  async showAt(read: PathRead, limits: CallOptions): Promise<RunnerAnswer<'show'>> {
     const { host, replica } = this;
     await this.beforeReading(read.strong, read.at !== null, limits);
     return host.shared.read(async () =>
@@ -371,7 +369,7 @@ class RunnerSession implements Handlers {
     );
   }
 
-  private async readPiece(
+  async readAt(
     read: PathRead & { readonly offset: number },
     limits: CallOptions,
   ): Promise<RunnerAnswer<'read'>> {

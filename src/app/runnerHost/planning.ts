@@ -241,22 +241,14 @@ export class RunnerPlanner {
     const node = nodeOfToken(this.replica, token);
     const claim = node === null ? null : claimOn(this.replica, node);
     if (node !== null && claim?.owner === this.device) return { node, claim };
-    const [message, next, reason] =
-      claim === null
-        ? [
-            'is over',
-            say`claim it again if it is free: ${wn('claim', [asTyped('PATH')])}`,
-            'fenced',
-          ]
-        : [
-            'belongs to another device',
-            `give the same --ticket and --as as to ${commandName('claim')}`,
-            'owner',
-          ];
-    throw new WnError('fenced', `the claim with token ${token} ${message}`, {
+    const isOver = claim === null;
+    const why = isOver ? 'is over' : 'belongs to another device';
+    throw new WnError('fenced', `the claim with token ${token} ${why}`, {
       safe: 'nothing was changed',
-      hint: next,
-      details: { token, reason },
+      hint: isOver
+        ? say`claim it again if it is free: ${wn('claim', [asTyped('PATH')])}`
+        : `give the same --ticket and --as as to ${commandName('claim')}`,
+      details: { token, reason: isOver ? 'fenced' : 'owner' },
     });
   }
 

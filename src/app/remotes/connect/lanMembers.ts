@@ -32,19 +32,15 @@ const LAN_REACH_MS = 12_000;
 export class LanDiscovery {
   /** The address at which each device has answered. */
   readonly reachedAt = new Map<DeviceId, LanEndpoint>();
+  /** Messages about members or announcements that the search skipped. */
+  readonly notes = new Set<string>();
   private readonly endpoints = new Map<DeviceId, readonly LanEndpoint[]>();
-  private readonly warnings = new Set<string>();
   private readonly dialling = semaphore(LAN_DIALS_AT_ONCE_MAX);
 
   constructor(
     private readonly context: Context,
     private readonly replica: Replica,
   ) {}
-
-  /** Messages about members or announcements that the search skipped. */
-  get notes(): readonly string[] {
-    return [...this.warnings];
-  }
 
   /** A member's name for people, or the end of its key. */
   nameOf(device: DeviceId): string {
@@ -107,19 +103,19 @@ export class LanDiscovery {
   private warnAbout({ left, used, unknown, flooded }: LanSearchResult): void {
     if (left > 0) {
       const more = countWithNoun(left, 'more announcement');
-      this.warnings.add(
+      this.notes.add(
         `${used} announcements in the local network were used, which is the bound (${LAN_PEERS_MAX}); ` +
           `${more} of this workspace ${left === 1 ? 'was' : 'were'} not`,
       );
     }
     if (unknown > 0) {
-      this.warnings.add(
+      this.notes.add(
         `${countWithNoun(unknown, 'device')} in the local network ${unknown === 1 ? 'is' : 'are'} of this ` +
           'workspace, but not known here yet; let it sync with this one, or fetch from another',
       );
     }
     if (flooded) {
-      this.warnings.add('the local network has too many announcements, so wn skips some');
+      this.notes.add('the local network has too many announcements, so wn skips some');
     }
   }
 
