@@ -9,6 +9,7 @@ import { linesOf, sequenceEdits } from '../diff/lines.js';
 import { keptPositions, slideEditsToEnd, type DiffEdit } from '../diff/myers.js';
 import type { ConflictWidth } from './cautious/conflictingRegions.js';
 import {
+  asConflict,
   mapVersions,
   shiftClashes,
   trivialMerge,
@@ -26,10 +27,6 @@ export function mergeLikeGit(
     const narrow = width === 'narrow' ? mergeByEdits(place, possibleEdits, asConflict) : null;
     return narrow !== null && narrow.clashes.length > 0 ? narrow : asConflict(place);
   });
-}
-
-function asConflict({ earlier, later }: ThreeWay<string>): TextMergeResult {
-  return { text: later, clashes: [{ range: [0, later.length], lost: earlier }] };
 }
 
 function mergeByEdits(

@@ -7,6 +7,8 @@ import { diffByLine, linesOf, withFinalNewline } from '../diff/lines.js';
 import { checkMerge } from './check/checkMerge.js';
 import {
   applyTextReplacements,
+  asConflict,
+  byRange,
   mapVersions,
   MERGE_SIDES,
   withMergedEnding,
@@ -51,7 +53,7 @@ export function mergeLog(
   // A line that both sides moved would pass for two new entries.
   const hasCopies = lines.some((line) => line !== '' && gain(found, line) > added(line));
   if (!hasCopies && passesCheck(merged)) return merged;
-  return { text: saved.later, clashes: [{ range: [0, saved.later.length], lost: saved.earlier }] };
+  return asConflict(saved);
 }
 
 /** Ignores a comma at the end, which the last element of a JSON array gets with the next one. */
@@ -104,7 +106,7 @@ function overlappingChanges(texts: ThreeWay<string>): readonly ChangeGroup[] {
     }));
   });
   const groups: ChangeGroup[] = [];
-  for (const change of changes.sort((a, b) => a.range[0] - b.range[0] || a.range[1] - b.range[1])) {
+  for (const change of changes.sort(byRange)) {
     const [start, end] = change.range;
     const last = groups.at(-1);
     if (last !== undefined && start < last.end) {

@@ -12,7 +12,7 @@ import {
   type ThreeWay,
 } from './common/merged.js';
 import { mergeText } from './lines/mergeText.js';
-import type { Region } from './common/regions.js';
+import type { LineSpan, Region } from './common/regions.js';
 import { withoutRepeats } from './lines/repeats.js';
 import {
   collapseWhitespace,
@@ -99,15 +99,12 @@ function isRearranged(comparison: LineComparison): boolean {
 
 /** Checks for changes of the two sides with at most blank lines between them. */
 function haveNeighbouringChanges({ changes, versions: { base } }: LineComparison): boolean {
-  const reach = (edit: DiffEdit): DiffEdit => {
-    let { aEnd } = edit;
+  const reach = ({ aStart, aEnd }: DiffEdit): LineSpan => {
     while (aEnd < base.lines.length && isBlank(base.lines[aEnd])) aEnd += 1;
-    return { ...edit, aEnd };
+    return [aStart, aEnd];
   };
   return MERGE_SIDES.some((side) =>
-    changes[side].edits
-      .map(reach)
-      .some(({ aStart, aEnd }) => changes[otherSide(side)].editsIn([aStart, aEnd]).length > 0),
+    changes[side].edits.some((edit) => changes[otherSide(side)].editsIn(reach(edit)).length > 0),
   );
 }
 

@@ -5,13 +5,8 @@
  */
 import { editsBetween } from '../diff/diff.js';
 import { lineReplacements } from '../merge/common/merged.js';
-import {
-  clashName,
-  movedByEdits,
-  rangesOverlap,
-  type OpenClash,
-  type TextWithClashes,
-} from './clashes.js';
+import { movedByEdits, rangesOverlap, type OpenClash, type TextWithClashes } from './clashes.js';
+import { clashesNotIn } from './reverts.js';
 
 const REASON = 'an older wn merged this place differently; upgrade all devices';
 
@@ -38,8 +33,7 @@ export function clashesOfOlderEdit(
   authors: ClashAuthors,
 ): readonly OpenClash[] {
   if (newer.text === older) return [];
-  const open = new Set(saved.clashes.map(clashName));
-  const closed = newer.clashes.filter((clash) => !open.has(clashName(clash)));
+  const closed = clashesNotIn(newer.clashes, saved.clashes);
   const edits = editsBetween(older, saved.text);
   return differences({ text: newer.text, clashes: closed }, older, authors)
     .map((clash) => movedByEdits(clash, edits))

@@ -1,21 +1,15 @@
 /** What the merge of versions knows about each op, and the questions that need no merge. */
-import type { ResolvedConflicts } from '../../core/model/op.js';
 import type { EventGraph, Version } from './graph.js';
-import type { TextOpId, TextRun } from './op.js';
+import type { TextOp, TextRun } from './op.js';
 
 /** The parts of a `TextOp` that say how it merges. Ops that merge by characters have no runs here. */
-export interface MergeMark {
-  readonly runs: readonly TextRun[];
+export interface MergeMark extends Pick<
+  TextOp,
+  'runs' | 'isLog' | 'byLines' | 'resolves' | 'isUnion' | 'isRestore' | 'undoes' | 'isSettling'
+> {
   readonly rules: number;
   readonly ending: string | undefined;
-  readonly isLog?: boolean | undefined;
-  readonly byLines?: boolean | undefined;
-  readonly resolves?: ResolvedConflicts | undefined;
-  readonly isUnion?: boolean | undefined;
-  readonly isRestore?: boolean | undefined;
-  readonly undoes?: readonly TextOpId[] | undefined;
   readonly tombstones?: boolean | undefined;
-  readonly isSettling?: boolean;
 }
 
 /** Information about each op, by its number. */

@@ -16,7 +16,9 @@ import { lowerBound } from '../../core/collections.js';
 import { diffStringLists, type DiffEdit } from '../diff/myers.js';
 import {
   applyTextReplacements,
+  byRange,
   lineReplacements,
+  shiftClashes,
   type Clash,
   type TextMergeResult,
   type TextReplacement,
@@ -289,10 +291,6 @@ function asReplacements(clashes: readonly Clash[]): readonly TextReplacement[] {
   return clashes.map(({ range, lost }) => ({ range, by: lost })).sort(byRange);
 }
 
-function byRange(a: Pick<Clash, 'range'>, b: Pick<Clash, 'range'>): number {
-  return a.range[0] - b.range[0] || a.range[1] - b.range[1];
-}
-
 /** Clashes and edits that overlap, with their range before and after all edits. */
 interface Place {
   readonly before: TextRange;
@@ -344,12 +342,7 @@ function joinedWhereEmpty(places: readonly Place[]): readonly Place[] {
 
 /** A clash in a changed place grows to the whole place. Those of one author become one there. */
 function movedTo({ before, after, clashes, isChanged }: Place, text: string): OpenClash[] {
-  const shift = after[0] - before[0];
-  if (!isChanged)
-    return clashes.map((each) => ({
-      ...each,
-      range: [each.range[0] + shift, each.range[1] + shift],
-    }));
+  if (!isChanged) return shiftClashes(clashes, after[0] - before[0]);
   const layers: OpenClash[][] = [];
   for (const clash of clashes) {
     const fits = (other: OpenClash): boolean =>

@@ -6,13 +6,13 @@
 import { groupBy, internKey } from '../../../core/collections.js';
 import { Counts } from '../../../core/counts.js';
 import { withFinalNewline } from '../../diff/lines.js';
-import { MERGE_SIDES, type TextMergeResult } from '../common/merged.js';
 import {
   isDeletedByOneSide,
   latestVersionOf,
-  type BlockTree,
-  type MergedBlock,
-} from './mergeBlocks.js';
+  MERGE_SIDES,
+  type TextMergeResult,
+} from '../common/merged.js';
+import type { BlockTree, MergedBlock } from './mergeBlocks.js';
 import { readBlocks, type Block, type Blocks } from './readBlocks.js';
 
 /** A line that isn't blank. */

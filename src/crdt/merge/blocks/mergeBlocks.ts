@@ -3,7 +3,14 @@
  * which order. `writeBlocks.ts` merges their texts.
  */
 import { groupBy, internKey } from '../../../core/collections.js';
-import { mapVersions, otherSide, winningSide, type ThreeWay } from '../common/merged.js';
+import {
+  isDeletedByOneSide,
+  latestVersionOf,
+  mapVersions,
+  otherSide,
+  winningSide,
+  type ThreeWay,
+} from '../common/merged.js';
 import { mergeOrder } from '../common/mergeOrder.js';
 import type { Pairing } from '../common/pairing.js';
 import { pairReplacedBlocks } from './matchBlocks.js';
@@ -106,14 +113,6 @@ export function mergeBlocks(aligned: AlignedBlocks): BlockTree | null {
     for (const child of parent.children) queue.push(child);
   }
   return queue.length > parents.size ? { ...aligned, root } : null;
-}
-
-export function latestVersionOf({ earlier, later }: MergedBlock): Block {
-  return (later ?? earlier)!;
-}
-
-export function isDeletedByOneSide({ base, earlier, later }: MergedBlock): boolean {
-  return base !== undefined && (earlier === undefined || later === undefined);
 }
 
 export function parentsOf(

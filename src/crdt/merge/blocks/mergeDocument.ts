@@ -5,6 +5,8 @@
  */
 import {
   applyTextReplacements,
+  asConflict,
+  byRange,
   mapVersions,
   shiftClashes,
   type TextMerge,
@@ -49,8 +51,7 @@ export function mergeDocument(
     ),
   );
   const merged = withEmbeddedClashes(mergeAndCheck(path, rest, align(rest), rules), embedded);
-  const { earlier, later } = texts;
-  return merged ?? { text: later, clashes: [{ range: [0, later.length], lost: earlier }] };
+  return merged ?? asConflict(texts);
 }
 
 function mergeAndCheck(
@@ -83,5 +84,5 @@ function withEmbeddedClashes(
     if (start < 0 || all.some(({ range }) => range[0] < end && start < range[1])) return null;
     all.push(...shiftClashes(merged.clashes, start));
   }
-  return { text, clashes: all.sort((a, b) => a.range[0] - b.range[0] || a.range[1] - b.range[1]) };
+  return { text, clashes: all.sort(byRange) };
 }

@@ -4,6 +4,8 @@
  */
 import { linesOf } from '../../diff/lines.js';
 import {
+  isDeletedByOneSide,
+  latestVersionOf,
   mapVersions,
   MERGE_SIDES,
   shiftClashes,
@@ -13,13 +15,7 @@ import {
   type TextMerge,
   type TextMergeResult,
 } from '../common/merged.js';
-import {
-  isDeletedByOneSide,
-  latestVersionOf,
-  parentsOf,
-  type BlockTree,
-  type MergedBlock,
-} from './mergeBlocks.js';
+import { parentsOf, type BlockTree, type MergedBlock } from './mergeBlocks.js';
 import { blocksAbove, columnOf, contentOf, readBlocks, type Block } from './readBlocks.js';
 
 /** A block as it was written. */

@@ -4,15 +4,16 @@
  * addition beside items that got a new parent, and two additions at one place of an ordered list.
  */
 import {
+  latestVersionOf,
+  mapVersions,
   MERGE_SIDES,
   otherSide,
   type MergeSide,
   type ThreeWay,
-  mapVersions,
 } from '../common/merged.js';
 import { IDENTIFIER } from '../common/records.js';
 import { alignCollection, ARGUMENTS_KEY, isFlag, STEPS_KEY } from '../data/alignCollection.js';
-import { latestVersionOfItem, type AlignedItem, type ItemAligner } from '../data/alignItems.js';
+import type { AlignedItem, ItemAligner } from '../data/alignItems.js';
 import {
   type CollectionNode,
   type DataItem,
@@ -182,7 +183,7 @@ function isRefusal(node: DataNode): boolean {
 function withRivalStepsDisputed(units: Units, key: string): Units {
   const isArguments = ARGUMENTS_KEY.test(key);
   const isNewRefusal = (unit: AlignedItem): boolean =>
-    unit.base === undefined && isRefusal(latestVersionOfItem(unit).value);
+    unit.base === undefined && isRefusal(latestVersionOf(unit).value);
   const isOrdered = isArguments || STEPS_KEY.test(key) || RULES_KEY.test(key);
   if (!isOrdered && !units.some(isNewRefusal)) return units;
   const runs: AlignedItem[][] = [[]];
@@ -192,7 +193,7 @@ function withRivalStepsDisputed(units: Units, key: string): Units {
   }
   return runs.flatMap((run) => {
     const firsts = MERGE_SIDES.flatMap((side) => run.find((one) => onlySideOf(one) === side) ?? []);
-    const areFlags = isArguments && firsts.every((one) => isFlag(latestVersionOfItem(one).value));
+    const areFlags = isArguments && firsts.every((one) => isFlag(latestVersionOf(one).value));
     if (firsts.length < 2 || areFlags) return run;
     return run.map((unit): AlignedItem =>
       onlySideOf(unit) === undefined ? unit : { ...unit, isDisputed: true },

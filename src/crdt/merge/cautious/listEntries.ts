@@ -3,6 +3,7 @@ import { lowerBound } from '../../../core/collections.js';
 import { linesOf, withFinalNewline } from '../../diff/lines.js';
 import {
   applyTextReplacements,
+  byRange,
   lineReplacements,
   mapVersions,
   withMergedEnding,
@@ -96,12 +97,7 @@ export function withNamesakesListed(
       reason: SAME_NAME,
     };
   });
-  return {
-    text,
-    clashes: [...merged.clashes, ...listed].sort(
-      (a, b) => a.range[0] - b.range[0] || a.range[1] - b.range[1],
-    ),
-  };
+  return { text, clashes: [...merged.clashes, ...listed].sort(byRange) };
 }
 
 type EntryReader = (text: string) => readonly ListEntry[];
@@ -152,14 +148,12 @@ function without(entries: ListEntry[], { text, clashes }: TextMergeResult): Text
   let [next, removed] = [0, 0];
   return {
     text: ends.map((end, at) => text.slice(end, entries[at]?.start)).join(''),
-    clashes: clashes
-      .toSorted((a, b) => a.range[0] - b.range[0] || a.range[1] - b.range[1])
-      .map((clash) => {
-        const [start, end] = clash.range;
-        while (next < entries.length && entries[next]!.start < start)
-          removed += entries[next++]!.text.length;
-        return { ...clash, range: [start - removed, end - removed] };
-      }),
+    clashes: clashes.toSorted(byRange).map((clash) => {
+      const [start, end] = clash.range;
+      while (next < entries.length && entries[next]!.start < start)
+        removed += entries[next++]!.text.length;
+      return { ...clash, range: [start - removed, end - removed] };
+    }),
   };
 }
 

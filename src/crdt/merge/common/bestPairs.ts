@@ -1,5 +1,6 @@
 /** Pairs the items of two lists by their similarity. */
 import { sequenceEdits } from '../../diff/lines.js';
+import { keptPositions } from '../../diff/myers.js';
 
 export type IndexPair = readonly [before: number, after: number];
 
@@ -73,14 +74,8 @@ export function commonSubsequencePairs(
   after: Int32Array,
 ): readonly IndexPair[] {
   const pairs: IndexPair[] = [];
-  let [from, to] = [0, 0];
-  const keepUpTo = (end: number): void => {
-    for (; from < end; from += 1, to += 1) pairs.push([from, to]);
-  };
-  for (const { aStart, aEnd, bEnd } of sequenceEdits(before, after)) {
-    keepUpTo(aStart);
-    [from, to] = [aEnd, bEnd];
-  }
-  keepUpTo(before.length);
+  keptPositions(sequenceEdits(before, after), before.length).forEach((to, from) => {
+    if (to >= 0) pairs.push([from, to]);
+  });
   return pairs;
 }

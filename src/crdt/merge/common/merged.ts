@@ -89,7 +89,7 @@ export function winningSide<Value>({
   return earlier !== undefined && later === base ? 'earlier' : 'later';
 }
 
-export function shiftClashes(clashes: readonly Clash[], by: number): readonly Clash[] {
+export function shiftClashes<Kind extends Clash>(clashes: readonly Kind[], by: number): Kind[] {
   return clashes.map((clash) => ({ ...clash, range: [clash.range[0] + by, clash.range[1] + by] }));
 }
 
@@ -123,4 +123,21 @@ export function withMergedEnding(
 export function trivialMerge({ base, earlier, later }: ThreeWay<string>): TextMergeResult | null {
   if (earlier === later || earlier === base) return { text: later, clashes: [] };
   return later === base ? { text: earlier, clashes: [] } : null;
+}
+
+/** Keeps the later text, and lists the whole earlier one as lost. */
+export function asConflict({ earlier, later }: ThreeWay<string>): TextMergeResult {
+  return { text: later, clashes: [{ range: [0, later.length], lost: earlier }] };
+}
+
+export function byRange(a: Pick<Clash, 'range'>, b: Pick<Clash, 'range'>): number {
+  return a.range[0] - b.range[0] || a.range[1] - b.range[1];
+}
+
+export function latestVersionOf<Piece>({ earlier, later }: ThreeWay<Piece | undefined>): Piece {
+  return (later ?? earlier)!;
+}
+
+export function isDeletedByOneSide({ base, earlier, later }: ThreeWay<unknown>): boolean {
+  return base !== undefined && (earlier === undefined || later === undefined);
 }

@@ -1,12 +1,9 @@
 /** Groups the edits of two sides into the regions of a three-way merge. */
 import type { DiffEdit } from '../../diff/myers.js';
+import type { ThreeWay } from './merged.js';
 
 /** Lines of the common version that at least one side changed, with both new versions. */
-export interface Region {
-  readonly base: LineSpan;
-  readonly earlier: LineSpan;
-  readonly later: LineSpan;
-}
+export type Region = ThreeWay<LineSpan>;
 
 export type LineSpan = readonly [start: number, end: number];
 

@@ -8,7 +8,7 @@ import { commonSubsequencePairs } from '../common/bestPairs.js';
 import type { CollectionNode, DataItem } from './dataTree.js';
 import type { ItemIdentities } from './labelItems.js';
 import { ItemMatching } from './matchItems.js';
-import type { Clash, MergeSide, ThreeWay } from '../common/merged.js';
+import { latestVersionOf, type Clash, type MergeSide, type ThreeWay } from '../common/merged.js';
 
 /** One item in its three versions. Undefined in a version that lacks it. */
 export interface AlignedItem extends ThreeWay<DataItem | undefined> {
@@ -72,14 +72,8 @@ export function alignItems(
   const units = order.wonBy('later');
   if (versions.base.kind === 'map' || !order.isContested) return { units, earlierOrder: undefined };
   const others = order.wonBy('earlier');
-  const isSame = others.every(
-    (unit, at) => latestVersionOfItem(unit) === latestVersionOfItem(units[at]!),
-  );
+  const isSame = others.every((unit, at) => latestVersionOf(unit) === latestVersionOf(units[at]!));
   return { units, earlierOrder: isSame ? undefined : others };
-}
-
-export function latestVersionOfItem({ earlier, later }: AlignedItem): DataItem {
-  return (later ?? earlier)!;
 }
 
 /** In TOML, a key in one version may be a table in another. */
@@ -98,9 +92,8 @@ function inOneForm(unit: AlignedItem): AlignedItem | undefined {
   if (isTable(earlier) === isTable(later)) return unit;
   const isKept = (side: DataItem): boolean => base?.value.id === side.value.id;
   const isSame = (side: DataItem): boolean => isKept(side) && isTable(base!) === isTable(side);
-  if (isSame(earlier) || (isKept(earlier) && !isKept(later)))
-    return { base: undefined, earlier: undefined, later };
-  return isKept(later) ? { base: undefined, earlier, later: undefined } : undefined;
+  if (isSame(earlier) || (isKept(earlier) && !isKept(later))) return newUnit('later', later);
+  return isKept(later) ? newUnit('earlier', earlier) : undefined;
 }
 
 class Order {
@@ -163,7 +156,7 @@ class Order {
     }
     this.join(earlier[slot]!, later[slot]!, order);
     // TOML requires keys before tables.
-    const isLast = (unit: AlignedItem): boolean => isTable(latestVersionOfItem(unit));
+    const isLast = (unit: AlignedItem): boolean => isTable(latestVersionOf(unit));
     return order.some(isLast)
       ? [...order.filter((unit) => !isLast(unit)), ...order.filter(isLast)]
       : order;
@@ -217,7 +210,7 @@ class Order {
   }
 
   private newLabel(unit: AlignedItem): number | undefined {
-    return unit.base === undefined ? this.labels.of(latestVersionOfItem(unit)) : undefined;
+    return unit.base === undefined ? this.labels.of(latestVersionOf(unit)) : undefined;
   }
 
   /** For an item that both sides added, the later side's position counts. */
@@ -239,9 +232,7 @@ class Order {
     const units = [...later, ...earlier];
     if (earlier.length === 0 || later.length === 0) return units;
     const compare = (this.sorting ??= sortingOf(Object.values(this.versions), this.labels.nameOf));
-    return units.sort((one, other) =>
-      compare(latestVersionOfItem(one), latestVersionOfItem(other)),
-    );
+    return units.sort((one, other) => compare(latestVersionOf(one), latestVersionOf(other)));
   }
 }
 

@@ -5,6 +5,7 @@
  */
 
 import { internKey, getOrInsert } from '../../../core/collections.js';
+import { nullIfThrows } from '../../../core/errors.js';
 
 export type DataNode = ScalarNode | CollectionNode;
 
@@ -94,12 +95,7 @@ export class UnsupportedDataError extends MalformedDataError {}
 
 /** The document that `read` returns. Null if the text can't be read. */
 export function readOrNull(read: () => DataDocument): DataDocument | null {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof MalformedDataError) return null;
-    throw error;
-  }
+  return nullIfThrows((error) => error instanceof MalformedDataError, read);
 }
 
 /** The parts of an item that determine a value's id. */

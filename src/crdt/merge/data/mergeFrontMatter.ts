@@ -12,6 +12,7 @@ import { withFinalNewline } from '../../diff/lines.js';
 import { ValueInterner, readOrNull, type CollectionNode, type DataNode } from './dataTree.js';
 import {
   applyTextReplacements,
+  asConflict,
   mapVersions,
   shiftClashes,
   trivialMerge,
@@ -85,11 +86,7 @@ function mergeMatterByLines(
   mergeBody: TextMerge,
 ): TextMergeResult {
   const { base, earlier, later } = mapVersions(fronts, split);
-  if (!base || !earlier || !later || earlier.isToml !== later.isToml)
-    return {
-      text: fronts.later,
-      clashes: [{ range: [0, fronts.later.length], lost: fronts.earlier }],
-    };
+  if (!base || !earlier || !later || earlier.isToml !== later.isToml) return asConflict(fronts);
   const { text, clashes } = mergeBody(
     path,
     mapVersions({ base, earlier, later }, ({ matter }) => matter),

@@ -2,8 +2,8 @@
  * Merges two versions of structured data with a common base. Builds the result from pieces of their
  * texts.
  */
+import { isInAllVersions } from '../common/records.js';
 import {
-  latestVersionOfItem,
   sideKeepingItem,
   type AlignedItem,
   type ItemAligner,
@@ -12,10 +12,12 @@ import {
 import type { CollectionNode, DataNode, KeyedValue, ValueInterner } from './dataTree.js';
 import { CollectionLayout } from './layout.js';
 import {
+  latestVersionOf,
+  mapVersions,
   winningSide,
   type Clash,
-  type TextMergeResult,
   type MergeSide,
+  type TextMergeResult,
   type ThreeWay,
 } from '../common/merged.js';
 
@@ -61,14 +63,10 @@ class TreeWriter {
 
   /** Returns the id of the merged value. Writes nothing if the items are unaligned. */
   writeRoot(versions: ThreeWay<CollectionNode>): number | Unaligned {
-    const [base, earlier, later] = [versions.base, versions.earlier, versions.later].map(
-      ({ items }) => (items.length === 1 ? items[0] : undefined),
-    );
-    if (base === undefined || earlier === undefined || later === undefined) {
-      return this.writeCollection(versions);
-    }
+    const only = mapVersions(versions, ({ items }) => (items.length === 1 ? items[0] : undefined));
+    if (!isInAllVersions(only)) return this.writeCollection(versions);
     // Always merged as the file's single value, however different the versions are.
-    return this.writeUnits([{ base, earlier, later }], versions, undefined);
+    return this.writeUnits([only], versions, undefined);
   }
 
   private writeCollection(
@@ -114,7 +112,7 @@ class TreeWriter {
       this.writeBetween(layout, previous, disputed, unit);
       if (unit !== undefined) {
         entries.push({
-          key: latestVersionOfItem(unit).key,
+          key: latestVersionOf(unit).key,
           value: { id: this.writeItem(unit, layout) },
         });
       }
@@ -166,7 +164,7 @@ class TreeWriter {
       if (unit.isDisputed) return this.writeRivals(values, layout);
       return this.writeValue({ base: base?.value, ...values }, layout, later.key);
     }
-    const { value } = latestVersionOfItem(unit);
+    const { value } = latestVersionOf(unit);
     this.write(layout.place(value.text, earlier === undefined ? 'later' : 'earlier'));
     return value.id;
   }

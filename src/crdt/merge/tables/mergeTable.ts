@@ -6,6 +6,7 @@
 import { groupBy } from '../../../core/collections.js';
 import { withFinalNewline } from '../../diff/lines.js';
 import {
+  isDeletedByOneSide,
   mapVersions,
   MERGE_SIDES,
   winningSide,
@@ -120,7 +121,7 @@ function mergeRows(tables: ThreeWay<Table>, pairKeylessRows?: RowMatcher): Merge
     const isKept = isKeptBy(winner);
     return keptRows.map((row) => (isKept(row) ? writer.write(row) : ''));
   };
-  return { write, hasContestedColumn: !keptColumns.every(isUncontested) };
+  return { write, hasContestedColumn: keptColumns.some(isDeletedByOneSide) };
 }
 
 type Versions<Item> = ThreeWay<Item | undefined>;
@@ -211,14 +212,9 @@ function mergeKept<Item>(
   isEdited: (item: Versions<Item>, side: MergeSide) => boolean,
 ): readonly Versions<Item>[] {
   const isDeleted = (item: Versions<Item>): boolean =>
-    !isUncontested(item) && !MERGE_SIDES.some((side) => item[side] && isEdited(item, side));
+    isDeletedByOneSide(item) && !MERGE_SIDES.some((side) => item[side] && isEdited(item, side));
   const deleted = new Set(items.base.filter(isDeleted));
   return mergeOrder(mapVersions(items, (all) => all.filter((item) => !deleted.has(item))));
-}
-
-/** False if a side has deleted the item. */
-function isUncontested({ base, earlier, later }: Versions<unknown>): boolean {
-  return base === undefined || (earlier !== undefined && later !== undefined);
 }
 
 function isKeptBy(winner: MergeSide): (item: Versions<unknown>) => boolean {
@@ -230,11 +226,7 @@ function isCellEdited(row: RowVersions, column: ColumnVersions, side: MergeSide)
   return valueAt(row[side]!, column[side]!.at) !== before;
 }
 
-function isColumnEdited(
-  column: Versions<TableColumn>,
-  side: MergeSide,
-  rows: Aligned<Row>,
-): boolean {
+function isColumnEdited(column: ColumnVersions, side: MergeSide, rows: Aligned<Row>): boolean {
   return rows[side].some((row) => isCellEdited(row, column, side));
 }
 
