@@ -53,7 +53,7 @@ export class IndexFolder {
 
   /** Null if the file is missing or unreadable. Without the lock, call this before reading a header. */
   readWriteCount(): WriteCount | null {
-    const text = ignoringSystemErrors(() => readText(this.#countFile));
+    const text = readText(this.#countFile);
     const [, id, writes] = /^(\S+) (\d+)\n$/.exec(text ?? '') ?? [];
     return id === undefined ? null : { id, writes: Number(writes) };
   }

@@ -6,6 +6,7 @@
  * - The library prints to standard output, and throws within its sockets.
  * - Its browser's time grows with the square of a packet's content, so packets are read here.
  */
+import type { RemoteInfo } from 'node:dgram';
 import { BlockList, isIPv4 } from 'node:net';
 import type Bonjour from 'bonjour-service';
 import { WnError } from '../../core/errors.js';
@@ -31,14 +32,10 @@ const ASK_AGAIN_MS = [1_000, 3_000];
 
 /** The used part of `multicast-dns`, on which `bonjour-service` runs. */
 interface Mdns {
-  on(event: 'response', listener: (packet: MdnsPacket, from: Sender) => void): void;
+  on(event: 'response', listener: (packet: MdnsPacket, from: RemoteInfo) => void): void;
   on(event: 'error' | 'warning', listener: (error: Error) => void): void;
   query(name: string, type: string, sent?: (error?: Error | null) => void): void;
   respond(response: unknown, then?: (error?: Error | null) => void): void;
-}
-
-interface Sender {
-  readonly address: string;
 }
 
 export interface MdnsPacket {

@@ -115,7 +115,7 @@ function noTls(host: string, cause: NodeJS.ErrnoException, authorityHint?: UserT
   const other =
     authorityHint !== undefined && UNKNOWN_ISSUER.test(code) ? say`; or ${authorityHint}` : '';
   const hint = remedy === undefined ? '' : say`; ${remedy}${other}`;
-  return new WnError('unreachable', `no TLS with ${host}: ${why ?? message}`, {
+  return new WnError('unreachable', `no TLS with ${host}: ${why}`, {
     hint: say`nothing was exchanged${hint}`,
     details: { reason: 'no_tls' },
     cause,

@@ -55,10 +55,9 @@ export async function collectOutput(
   streams: Record<keyof RemoteOutput, Readable>,
   ended: Promise<unknown>,
 ): Promise<RemoteOutput> {
-  const stderr = new StderrTail();
+  const stderr = new StderrTail(streams.stderr);
   const stdout: Buffer[] = [];
   let stdoutBytes = 0;
-  streams.stderr.on('data', (bytes: Buffer) => stderr.append(bytes));
   streams.stdout.on('data', (bytes: Buffer) => {
     stdoutBytes += bytes.byteLength;
     if (stdoutBytes <= REMOTE_STDOUT_BYTES_MAX) stdout.push(bytes);
@@ -71,8 +70,10 @@ export async function collectOutput(
 export class StderrTail {
   private bytes = Buffer.alloc(0);
 
-  append(bytes: Buffer): void {
-    this.bytes = Buffer.concat([this.bytes, bytes]).subarray(-REMOTE_STDERR_BYTES_MAX);
+  constructor(stream: Readable) {
+    stream.on('data', (bytes: Buffer) => {
+      this.bytes = Buffer.concat([this.bytes, bytes]).subarray(-REMOTE_STDERR_BYTES_MAX);
+    });
   }
 
   get text(): string {

@@ -77,8 +77,7 @@ export async function openSsh2(
   options: Ssh2Options,
 ): Promise<Connection> {
   const { client, stream, socket } = await startCommand(target, serveCommandLine(remote), options);
-  const stderr = new StderrTail();
-  stream.stderr.on('data', (bytes: Buffer) => stderr.append(bytes));
+  const stderr = new StderrTail(stream.stderr);
   const ended = endOf(stream, socket);
   // Hangs up when the program over there has ended, or after a while.
   const dispose = async (broken: boolean): Promise<void> => {

@@ -40,7 +40,7 @@ export class SshProcess {
   readonly ended: Promise<void>;
   /** Resolves at the first output of the program over there, or else like `ended`. */
   readonly answered: Promise<void>;
-  readonly stderr = new StderrTail();
+  readonly stderr: StderrTail;
   /** Why wn has ended the process, if it has. */
   endedFor: WnError | null = null;
   private readonly isGroup: boolean;
@@ -66,7 +66,7 @@ export class SshProcess {
       void this.ended.then(resolve);
     });
     child.stdin.on('error', () => undefined);
-    child.stderr.on('data', (bytes: Buffer) => this.stderr.append(bytes));
+    this.stderr = new StderrTail(child.stderr);
     // A login that hangs wouldn't notice that wn has gone.
     const forget = beforeExit(async () => (this.end(), endLog?.(hasProxiesToEnd())));
     void this.answered.then(forget).then(() => endLog?.(false));

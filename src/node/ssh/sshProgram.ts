@@ -40,8 +40,7 @@ async function startBuiltIn(
     socket.once('close', () => resolve(exitCode));
   });
   stream.once('close', () => client.end());
-  const stderr = new StderrTail();
-  stream.stderr.on('data', (bytes: Buffer) => stderr.append(bytes));
+  const stderr = new StderrTail(stream.stderr);
   const failure = (): WnError | null =>
     exitCode === SSH_FAILURE_EXIT_CODE ? sshFailedError(target, stderr.text) : null;
   return { stdin: stream, stdout: stream, stderr, exited, failure };

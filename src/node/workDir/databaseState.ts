@@ -14,7 +14,7 @@ import {
 } from '../../core/sqliteFiles.js';
 import { loadedNativeCalls } from '../disk/nativeCalls.js';
 import { readBytes, withOpenFile } from '../disk/readFile.js';
-import { lstatIfExists, openRegularFile } from './workFile.js';
+import { lstatIfExists, withRegularFile } from './workFile.js';
 
 const LOG = { headerBytes: 32, pageSizeAt: 8, saltAt: 16 };
 const FRAME = { headerBytes: 24, saltAt: 8 };
@@ -23,13 +23,7 @@ const SALT_BYTES = 8;
 const JOURNAL_FIRST_BYTE = 0xd9;
 
 function readPart(path: string, offset: number, length: number): Buffer | null {
-  const file = openRegularFile(path);
-  if (file === null) return null;
-  try {
-    return bufferOf(readBytes(file.fd, offset, length));
-  } finally {
-    fs.closeSync(file.fd);
-  }
+  return withRegularFile(path, (fd) => bufferOf(readBytes(fd, offset, length)));
 }
 
 const readHead: HeadReader = (path) => readPart(path, 0, SQLITE_HEAD_BYTES);

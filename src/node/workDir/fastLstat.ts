@@ -35,15 +35,13 @@ function publicLstat(path: Uint8Array): FileStat | undefined {
 export function fastestLstat(probe: Buffer): Lstat {
   const binding = internalBinding<FileBinding>('fs');
   if (binding === null) return publicLstat;
-  try {
+  return tryOr(publicLstat, () => {
     const lstat = internalLstat(binding, toFileStat(lstatSync(probe)));
     const [fast, known] = [lstat(probe), publicLstat(probe)];
     const fields = Object.keys(fast ?? {}) as (keyof FileStat)[];
     const agrees = fields.length > 0 && fields.every((name) => fast?.[name] === known?.[name]);
     return agrees ? lstat : publicLstat;
-  } catch {
-    return publicLstat;
-  }
+  });
 }
 
 /** Writes each result into `stat`. */

@@ -5,6 +5,7 @@
  */
 import { realpathSync, watch, type FSWatcher } from 'node:fs';
 import { join, sep } from 'node:path';
+import { tryOr } from '../../core/errors.js';
 import type { Path } from '../../core/ports.js';
 import { errnoOf } from '../disk/faults.js';
 import { parentOf } from '../disk/paths.js';
@@ -156,7 +157,7 @@ export class TreeWatch implements FolderWatch {
   }
 
   private start(): FSWatcher | null {
-    try {
+    return tryOr(null, () => {
       const options = { persistent: false, recursive: true };
       // Some versions of libuv abort the process if the path has a short name, such as RUNNER~1.
       const root = realpathSync.native(this.root);
@@ -164,9 +165,7 @@ export class TreeWatch implements FolderWatch {
         this.close();
         this.changed('');
       });
-    } catch {
-      return null;
-    }
+    });
   }
 
   private take(event: string, name: string | null): void {

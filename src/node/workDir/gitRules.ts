@@ -5,11 +5,12 @@
  * three places.
  */
 import { lstatSync, realpathSync } from 'node:fs';
-import { dirname, join, relative, resolve, sep } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { WORKDIR_READ_BYTES_MAX } from '../../core/limits.js';
 import type { GitSettings } from '../../core/gitPorts.js';
 import type { Environment, OuterIgnoreFile } from '../../core/ports.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
+import { relativeWithSlashes } from '../disk/nativePaths.js';
 import { gitOutputOrNull, gitFolder, gitWorkTreeRoot, sharedGitFolder } from './gitCheckout.js';
 import { readRegularFile, readText } from '../disk/readFile.js';
 
@@ -83,12 +84,15 @@ function outerFiles(
     [top, join(sharedGitFolder(git), 'info', names.inInfo)],
     ...foldersBetween(top, folder).map((above) => [above, fileIn(above, names.inFolder)] as const),
   ] as const;
-  return files.flatMap(([from, file]) => {
-    const bytes = file === null ? null : readRegularFile(file, WORKDIR_READ_BYTES_MAX);
-    if (file === null || bytes === null) return [];
-    const place = relative(from, folder).split(sep).join('/');
-    return [{ folder: dirname(file), place, text: decodeSettingsFile(bytes), file }];
-  });
+  return files.flatMap(
+    ([from, file]) => readRuleFile(file, relativeWithSlashes(from, folder)) ?? [],
+  );
+}
+
+function readRuleFile(file: string | null, place: string): Required<OuterIgnoreFile> | null {
+  if (file === null) return null;
+  const bytes = readRegularFile(file, WORKDIR_READ_BYTES_MAX);
+  return bytes && { folder: dirname(file), place, text: decodeSettingsFile(bytes), file };
 }
 
 /** The user's file of `core.excludesFile`. Null if there is none, or if it applies because `root` is in a checkout. */
@@ -96,11 +100,8 @@ export function unusedGlobalIgnoreFile(
   root: string,
   env: Environment,
 ): Required<OuterIgnoreFile> | null {
-  const file =
-    gitWorkTreeRoot(realpathSync(root)) === null ? userFile(root, null, env, IGNORE_FILES) : null;
-  const bytes = file === null ? null : readRegularFile(file, WORKDIR_READ_BYTES_MAX);
-  if (file === null || bytes === null) return null;
-  return { folder: dirname(file), place: '', text: decodeSettingsFile(bytes), file };
+  if (gitWorkTreeRoot(realpathSync(root)) !== null) return null;
+  return readRuleFile(userFile(root, null, env, IGNORE_FILES), '');
 }
 
 /** Git's `core.ignoreCase`. If it isn't set, or `root` is in no checkout, the disk decides. */

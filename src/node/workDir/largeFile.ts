@@ -10,7 +10,7 @@ import { awaitedLater } from '../disk/durable.js';
 import { ignoringSystemErrors } from '../disk/faults.js';
 import { readBytes } from '../disk/readFile.js';
 import { SYSTEM } from '../system/current.js';
-import { noteAppended, openRegularFile, type OpenTempFile } from './workFile.js';
+import { noteAppended, withRegularFile, type OpenTempFile } from './workFile.js';
 
 /** Fills the empty `temp`. `former` is the path of the earlier version, if there is one. */
 export async function writeLargeContent(
@@ -60,16 +60,12 @@ async function appendInBackground(temp: OpenTempFile, bytes: Uint8Array): Promis
 
 function cloneInto(temp: OpenTempFile, former: string): boolean {
   let isClone = false;
-  ignoringSystemErrors(() => {
-    const fd = openRegularFile(former)?.fd;
-    if (fd === undefined) return;
-    try {
+  ignoringSystemErrors(() =>
+    withRegularFile(former, (fd) => {
       // The clone gets the mode of its source, which would open a file that has become private.
       const hasSameMode = fs.fstatSync(fd).mode === fs.fstatSync(temp.fd).mode;
       isClone = hasSameMode && SYSTEM.files.shareBlocks(fd, temp.fd);
-    } finally {
-      fs.closeSync(fd);
-    }
-  });
+    }),
+  );
   return isClone;
 }

@@ -150,18 +150,13 @@ class DiskWorkDir implements WorkDir {
   }
 
   read(path: Path, bytesMax = Infinity, start = 0): Uint8Array | null {
-    return this.#inspect(path, (absolute) => {
-      const opened = workfile.openRegularFile(absolute);
-      if (opened === null) return null;
-      const { fd, size } = opened;
-      try {
+    return this.#inspect(path, (absolute) =>
+      workfile.withRegularFile(absolute, (fd, size) => {
         const length = Math.max(0, Math.min(size - start, bytesMax));
         if (length <= WORKDIR_READ_BYTES_MAX) return readBytes(fd, start, length);
         throw fileTooLargeError(path, size, WORKDIR_READ_BYTES_MAX);
-      } finally {
-        fs.closeSync(fd);
-      }
-    });
+      }),
+    );
   }
 
   *readPieces(path: Path): Generator<Uint8Array> {

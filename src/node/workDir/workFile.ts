@@ -14,7 +14,7 @@ import {
 } from '../disk/durable.js';
 import { GROUP_AND_OTHERS } from '../disk/entries.js';
 import { retryWhileHeldSync } from '../disk/heldFiles.js';
-import { errnoOf, isMissingFileError } from '../disk/faults.js';
+import { errnoOf, ignoringSystemErrors, isMissingFileError } from '../disk/faults.js';
 import { withOpenFile } from '../disk/readFile.js';
 import { SYSTEM } from '../system/current.js';
 import { copyLocalAttributes } from './localAttributes.js';
@@ -59,6 +59,17 @@ export function openRegularFile(path: string): { fd: number; size: number } | nu
   if (stat.isFile()) return { fd, size: stat.size };
   fs.closeSync(fd);
   return null;
+}
+
+/** Calls `use` with the open file, and closes it. Null if there is no regular file at `path`. */
+export function withRegularFile<T>(path: string, use: (fd: number, size: number) => T): T | null {
+  const file = openRegularFile(path);
+  if (file === null) return null;
+  try {
+    return use(file.fd, file.size);
+  } finally {
+    fs.closeSync(file.fd);
+  }
 }
 
 /** The target as the file system stores it; null if `path` is no symlink. */
@@ -150,7 +161,8 @@ export function setModifiedTime(
   old: fs.Stats | null,
 ): void {
   const secondOf = (timeMs: number): number => Math.floor(timeMs / 1_000);
-  try {
+  // Some network drives let nobody set times. The file then has the time of the sync.
+  ignoringSystemErrors(() => {
     for (const laterMs of [0, 1_000, 2_000]) {
       const seconds = (ms + laterMs) / 1_000 + HALF_MICROSECOND;
       fs.futimesSync(fd, seconds, seconds);
@@ -159,10 +171,7 @@ export function setModifiedTime(
       if (secondOf(mtimeMs) !== secondOf(old.mtimeMs)) return;
       if (bytes !== old.size && mtimeMs >= old.mtimeMs + 1) return;
     }
-  } catch (error) {
-    // Some network drives let nobody set times. The file then has the time of the sync.
-    if (errnoOf(error) === undefined) throw error;
-  }
+  });
 }
 
 /** Puts content and rights on disk, and closes the file. Returns the error, if there was one. */
@@ -236,16 +245,13 @@ export function removeLeftoverTempFiles(folder: string): null {
 
 /** False if there is no such regular file. */
 export function setExecutable(path: string, executable: boolean): boolean {
-  const fd = openRegularFile(path)?.fd;
-  if (fd === undefined) return false;
-  try {
+  const isSet = withRegularFile(path, (fd) => {
     if (!SYSTEM.files.hasModes) return true;
     fs.fchmodSync(fd, withRunBits(fs.fstatSync(fd).mode, executable));
     fs.fsyncSync(fd);
     return true;
-  } finally {
-    fs.closeSync(fd);
-  }
+  });
+  return isSet ?? false;
 }
 
 /** False if there is no such file or folder. */

@@ -20,13 +20,10 @@ const HEAD_BYTES = 12;
 const OBJECT_HEAD_BYTES_MAX = 7 + ID_BYTES;
 const PIECE_BYTES = 1 << 20;
 
-interface GitObject {
+export interface GitObjectWithId {
+  readonly id: ObjectId;
   readonly kind: Kind;
   readonly bytes: Buffer;
-}
-
-export interface GitObjectWithId extends GitObject {
-  readonly id: ObjectId;
 }
 
 export function makeGitObject(kind: Kind, content: Uint8Array): GitObjectWithId {
