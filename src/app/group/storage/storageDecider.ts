@@ -76,8 +76,6 @@ import {
   hasChunksToHandIn,
   refersToChunks,
 } from '../requests/basisHere.js';
-import type { CommitCarrier } from '../commitCarrier.js';
-import type { LedgerCopy } from '../ledgerCopy.js';
 
 const DAY_MS = 86_400_000;
 /**
@@ -103,14 +101,32 @@ const LOOK_AT_DEVICES_SHARE = 0.2;
 type RunMaker = (ledger: Ledger, now: () => Promise<Clocked>) => Promise<CertifiedRun | null>;
 type Clocked = Pick<Appender, 'timeMs' | 'isStorageTime'>;
 
+/** What this decider needs of `LedgerCopy`. */
+interface LedgerAccess {
+  readonly repository: Repository;
+  open(): Promise<Ledger>;
+  write<T>(work: () => Promise<T>): Promise<T>;
+}
+
+/** What it needs of `CommitCarrier`. */
+interface SlotCarrier {
+  sources(): Promise<readonly Remote[]>;
+  exchangeSlots(
+    remote: Remote,
+    next: SlotOptions['next'],
+    requestMs: number,
+    urgency?: Urgency,
+  ): Promise<SlotOutcome | null>;
+}
+
 export class StorageDecider extends DeciderWrapper {
   private readonly pace: StoragePace;
   private lookedMs = -Infinity;
 
   constructor(
     private readonly context: Context,
-    private readonly copy: Pick<LedgerCopy, 'repository' | 'open' | 'write'>,
-    private readonly carrier: Pick<CommitCarrier, 'sources' | 'exchangeSlots'>,
+    private readonly copy: LedgerAccess,
+    private readonly carrier: SlotCarrier,
     next: Decider,
   ) {
     super(next);

@@ -32,14 +32,23 @@ import { firstTextOp } from '../../../tree/text/textOps.js';
 import type { ClaimResult } from '../../claims/claims.js';
 import { restsOnCommits } from '../../group/requests/basisHere.js';
 import type { Context } from '../../workspace/context.js';
-import type { RunnerChange, RunnerNewFile } from '../access.js';
 import type { PlannedSlot, SlotTime } from './appendSlot.js';
 import type { FollowedSummary } from './followSummary.js';
 import { mayHaveName, nextPosition, SummaryMiss, type FileInSummary } from './summary.js';
 import { usualSpellings } from '../../../core/text/nameKey.js';
 
-type Count = Pick<RunnerChange, 'path' | 'assignments' | 'token'>;
-type NewTextFile = Pick<RunnerNewFile, 'path' | 'body' | 'message'>;
+interface Count {
+  readonly path: string;
+  readonly assignments: readonly string[];
+  /** The token of a claim that must be in force. */
+  readonly token: number | undefined;
+}
+
+interface NewTextFile {
+  readonly path: string;
+  readonly body: string;
+  readonly message: string | null;
+}
 
 export class SlotPlanner {
   constructor(

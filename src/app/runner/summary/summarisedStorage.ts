@@ -37,7 +37,8 @@ import { SecondAddress } from '../../remotes/secondAddress.js';
 import { leadsToStorage } from '../../remotes/decidingStorage.js';
 import { storageOf } from '../../../consensus/strong/configuration.js';
 import type { Context } from '../../workspace/context.js';
-import type { Runner } from '../identity.js';
+import type { Ticket } from '../../../caps/ticket.js';
+import type { Signer } from '../../../core/model/crypto.js';
 import { FollowedSummary } from './followSummary.js';
 import { SummaryMiss, openSummary, signSummary, summaryId, type RunnerSummary } from './summary.js';
 
@@ -68,7 +69,7 @@ export class SummarisedStorage {
 
   constructor(
     private readonly context: Context,
-    private readonly runner: Pick<Runner, 'ticket' | 'signer'>,
+    private readonly runner: { readonly ticket: Ticket; readonly signer: Signer },
     readonly address: StorageAddress,
     private readonly requestMs: number,
   ) {
