@@ -32,7 +32,10 @@ export class MemberDirectory {
 
   /** Returns null for an unknown member. */
   find(id: MemberId): Member | null {
-    const members = this.overlay.configurations.flatMap(membersOf);
-    return members.find((one) => one.id === id) ?? this.callers.get(id) ?? null;
+    for (const configuration of this.overlay.configurations) {
+      const member = membersOf(configuration).find((one) => one.id === id);
+      if (member !== undefined) return member;
+    }
+    return this.callers.get(id) ?? null;
   }
 }

@@ -7,7 +7,7 @@
  *   row  = height of the root × 2 + `isTeamFormat`, the root's slots…     u32 each, in this machine's byte order
  *   node = slots…     at height 0 a seq + 1, above it the id of a node; 0 for none. Zeros at the end are left out
  */
-import { getOrInsert, RecentCache } from '../../core/collections.js';
+import { RecentCache } from '../../core/collections.js';
 import { assert } from '../../core/errors.js';
 import type { CommitRefByLogNumber } from './ids.js';
 import type { LogNumber } from './records.js';
@@ -49,7 +49,9 @@ export class PastIndex {
 
   /** Only for folded commits. */
   of(at: CommitRefByLogNumber): CommitPast {
-    return getOrInsert(this.pasts, cacheKey(at), () => this.read(at));
+    let past = this.pasts.get(cacheKey(at));
+    if (past === undefined) this.pasts.set(cacheKey(at), (past = this.read(at)));
+    return past;
   }
 
   /** The newest seq of a log in a past; -1 if none. It says nothing about the commit's own log. */
@@ -172,11 +174,13 @@ export class PastIndex {
   }
 
   private node(id: number, height: number): VectorNode {
-    return getOrInsert(this.nodes, id, () => {
-      const bytes = this.tables.get(key.pastNode(id));
-      assert(bytes !== undefined, () => `node ${id} of a commit’s past isn’t in the index`);
-      return { id, height, slots: wordsOf(bytes) };
-    });
+    const known = this.nodes.get(id);
+    if (known !== undefined) return known;
+    const bytes = this.tables.get(key.pastNode(id));
+    assert(bytes !== undefined, () => `node ${id} of a commit’s past isn’t in the index`);
+    const node = { id, height, slots: wordsOf(bytes) };
+    this.nodes.set(id, node);
+    return node;
   }
 
   private read({ log, seq }: CommitRefByLogNumber): CommitPast {

@@ -17,7 +17,10 @@ export function cardTitleByPath(path: string): string {
 /** Cards whose title or path contains `text`. */
 export function suggestCards(text: string, countMax: number): CardSummary[] {
   const sought = text.toLowerCase();
-  return [...knownCards.get().values()]
-    .filter(({ title, path }) => `${title} ${path}`.toLowerCase().includes(sought))
-    .slice(0, countMax);
+  const found: CardSummary[] = [];
+  for (const card of knownCards.get().values()) {
+    if (found.length === countMax) break;
+    if (`${card.title} ${card.path}`.toLowerCase().includes(sought)) found.push(card);
+  }
+  return found;
 }
