@@ -3,11 +3,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { PARALLEL_STAT_FILES_MIN, PARALLEL_STAT_THREADS_MAX } from '../../src/core/limits.js';
 import type { PackedFileStats, ParallelStatCheck } from '../../src/core/ports.js';
-import {
-  startStatThreads,
-  statThreadCount,
-  type ThreadedStatChecker,
-} from '../../src/node/workDir/lookAhead.js';
+import { startStatThreads, statThreadCount } from '../../src/node/workDir/lookAhead.js';
 import { openWorkDir } from '../../src/node/workDir/workDir.js';
 import { removeFolder, tempFolder } from '../conform/tempdir.js';
 import { pack } from '../conform/workdir.js';
@@ -15,10 +11,6 @@ import { needs } from '../support/needs.js';
 
 const isUntouched = (ahead: ParallelStatCheck, number: number): boolean =>
   ahead.nextTouched(number, number + 1) > number;
-
-/** Resolves when all threads have ended. Call it in the turn that started them. */
-const threadsEnded = ({ threads }: ThreadedStatChecker): Promise<unknown> =>
-  Promise.all(threads.map((thread) => new Promise((resolve) => thread.on('exit', resolve))));
 
 describe('node/lookahead', () => {
   let folder: string;
@@ -48,7 +40,7 @@ describe('node/lookahead', () => {
     fs.rmSync(join(folder, 'replaced'));
     fs.mkdirSync(join(folder, 'replaced'));
     const ahead = startStatThreads(folder, files, 1);
-    await threadsEnded(ahead);
+    await ahead.ended();
     const untouched = [true, false, false, true, false, false, true, false, false];
     assert.deepEqual(
       untouched.map((_, number) => isUntouched(ahead, number)),
@@ -63,7 +55,7 @@ describe('node/lookahead', () => {
     const files = packed('db', 'linked', 'plain');
     for (const reportsUnwatched of [false, true]) {
       const ahead = startStatThreads(folder, files, 1, undefined, { reportsUnwatched });
-      await threadsEnded(ahead);
+      await ahead.ended();
       const untouched = [0, 1, 2].map((number) => isUntouched(ahead, number));
       assert.deepEqual(untouched, [!reportsUnwatched, !reportsUnwatched, true]);
     }
@@ -73,7 +65,7 @@ describe('node/lookahead', () => {
     const paths = Array.from({ length: 500 }, (_, at) => `${at}`).sort();
     for (const path of paths) save(path);
     const ahead = startStatThreads(folder, packed(...paths), 3);
-    await threadsEnded(ahead);
+    await ahead.ended();
     fs.rmSync(folder, { recursive: true }); // so that nobody can look himself
     assert.equal(ahead.nextTouched(0, paths.length + 1), paths.length);
   });
@@ -82,7 +74,7 @@ describe('node/lookahead', () => {
     save('a');
     const ahead = startStatThreads(folder, packed('a'), 1);
     assert(isUntouched(ahead, 0)); // no thread has run yet
-    await threadsEnded(ahead);
+    await ahead.ended();
   });
 
   it('sees nothing ahead once it is stopped, or where its thread died', async () => {
@@ -90,7 +82,7 @@ describe('node/lookahead', () => {
       save('a');
       const ahead = startStatThreads(folder, packed('a'), 1, program);
       if (program === undefined) ahead.stop();
-      await threadsEnded(ahead);
+      await ahead.ended();
       fs.rmSync(join(folder, 'a'));
       assert(!isUntouched(ahead, 0));
     }

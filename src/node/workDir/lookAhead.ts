@@ -83,15 +83,23 @@ function startThread(program: string): Worker {
 }
 
 export class ThreadedStatChecker extends UnchangedFileChecker implements ParallelStatCheck {
+  private readonly exits: readonly Promise<unknown>[];
+
   constructor(
     private readonly shared: SharedScanBuffers,
-    readonly threads: readonly Worker[],
+    threads: readonly Worker[],
   ) {
     super(shared);
+    this.exits = threads.map((thread) => new Promise((resolve) => thread.on('exit', resolve)));
   }
 
   /** Makes the threads end soon; there is no need to wait for that. */
   stop(): void {
     Atomics.store(this.shared.rest, 0, 0);
+  }
+
+  /** Resolves when all threads have ended. */
+  async ended(): Promise<void> {
+    await Promise.all(this.exits);
   }
 }
