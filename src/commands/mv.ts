@@ -6,6 +6,10 @@ import { moveWorknode } from '../tree/commit/edit.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 import { joinPath, parentPath, baseName } from '../tree/paths/names.js';
 import { safeAndNext } from '../core/errors.js';
+import type { NodeId } from '../core/model/ids.js';
+import type { Replica } from '../repo/replica.js';
+import type { ViewEntry } from '../repo/view.js';
+import { encryptedAmong } from '../tree/scan/secrets.js';
 
 export default class Mv extends CommitCommand<typeof Mv> {
   static override readonly summary = 'Move or rename a file or folder';
@@ -27,6 +31,7 @@ export default class Mv extends CommitCommand<typeof Mv> {
     strong: Flags.boolean({ hidden: true }),
   };
   static override readonly examples = ['wn mv notes.md archive/'];
+  static override readonly result = '{commit, hlc, ops, level, secrets?}';
 
   protected async execute(): Promise<Outcome<CommitCommandResult>> {
     const repository = await this.repository();
@@ -44,6 +49,17 @@ export default class Mv extends CommitCommand<typeof Mv> {
     }
     const move = { from, to, message: this.flags.message ?? null };
     const by = committerOf(this.context, repository, this.flags);
-    return commitCommandResult(await moveWorknode(repository.work, move, by));
+    const { work, replica } = repository;
+    const nodes = from.flatMap((path) => replica.view.entry(path)?.node ?? []);
+    const committed = await moveWorknode(work, move, by);
+    const files = nodes.flatMap((node) => filesOf(replica, node));
+    return commitCommandResult(committed, { secrets: encryptedAmong(work.dir, files) });
   }
+}
+
+/** The file itself, or all files below a folder. */
+function filesOf({ view }: Replica, node: NodeId): readonly ViewEntry[] {
+  const path = view.pathOf(node);
+  const top = path === null ? null : view.entry(path);
+  return top === null ? [] : [top, ...view.walk(top.path)].filter(({ type }) => type === 'file');
 }

@@ -10,6 +10,7 @@ import { isTitleAmongTasks } from '../app/tasks/findTasks.js';
 import { asTyped, elsewhere, wn } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 import { baseName, parentPath } from '../tree/paths/names.js';
+import { secretTest } from '../tree/scan/secrets.js';
 import { newTaskFile } from '../tree/tasks/newTask.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
@@ -54,7 +55,7 @@ export default class New extends CommitCommand<typeof New> {
     'wn new tasks/7.md --set status=todo --set due=2026-12-01 --body "Rotate the keys"',
     'wn new --task "Fix the login bug" --set priority=high',
   ];
-  static override readonly result = '{commit, hlc, ops, level, path?}';
+  static override readonly result = '{commit, hlc, ops, level, path?, secrets?}';
 
   protected async execute(): Promise<Outcome<Created>> {
     if (this.flags.ticket !== undefined) return this.createWithoutCopy();
@@ -79,7 +80,10 @@ export default class New extends CommitCommand<typeof New> {
         say`${path} is a plain file, not a task; to make a task instead: ${wn('rm', [asTyped(word)])} && ${wn('new', { task: true }, [asTyped(isInNewFolder ? word : baseName(path))])}`,
       );
     }
-    const result = commitCommandResult(committed);
+    const describe = secretTest(repository.work.dir, repository.replica.ports.storage);
+    const looksLike = folder ? null : describe(path, Buffer.from([body, ...set].join('\n')));
+    const secrets = looksLike === null ? [] : [{ path, looksLike }];
+    const result = commitCommandResult(committed, { secrets });
     return task && !(result instanceof ResultWithExitCode) ? { ...result, path } : result;
   }
 

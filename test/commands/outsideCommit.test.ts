@@ -149,6 +149,26 @@ describe('outside of a commit', () => {
       assert.deepEqual(pathsOf(result.secrets), ['vault/deny.conf']);
     });
 
+    it('is named if wn mv puts it or its folder under the rule', async () => {
+      desk.write('.gitattributes', 'vault/**/*.conf filter=git-crypt\n');
+      for (const name of ['a.conf', 'b.txt']) desk.write(`etc/${name}`, `${name}\n`);
+      await desk.ok('commit');
+      const named = async (from, to) => pathsOf((await desk.ok('mv', from, to)).secrets ?? []);
+      assert.deepEqual(await named('etc', 'conf'), []);
+      assert.deepEqual(await named('deny.conf', 'vault/deny.conf'), ['vault/deny.conf']);
+      assert.deepEqual(await named('conf', 'vault'), ['vault/conf/a.conf']);
+    });
+
+    it('is named if wn new makes it, like other secrets', async () => {
+      desk.write('.gitattributes', 'vault/** filter=git-crypt\n');
+      const named = async (...argv) => pathsOf((await desk.ok('new', ...argv)).secrets ?? []);
+      assert.deepEqual(await named('vault/db.yml', '--body', 'password: rose'), ['vault/db.yml']);
+      assert.deepEqual(await named('.env'), ['.env']);
+      assert.deepEqual(await named('ci.md', '--set', `token=ghp_${'a'.repeat(36)}`), ['ci.md']);
+      assert.deepEqual(await named('vault/more/'), []);
+      assert.deepEqual(await named('plain.yml', '--body', 'port: 80'), []);
+    });
+
     it('goes on syncing if it was committed before, with one warning', async () => {
       desk.write('.gitattributes', '*.conf filter=git-crypt\n');
       desk.write('deny.conf', 'deny 3;\n');

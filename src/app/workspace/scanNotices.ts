@@ -4,8 +4,7 @@ import type { Replica } from '../../repo/replica.js';
 import { closedPathsAmong } from '../../tree/commit/closedModes.js';
 import type { RecordedScan } from '../../tree/commit/commitTypes.js';
 import { rememberEncryptedFiles } from '../../tree/scan/encryptedFiles.js';
-import { encryptingFilters } from '../../tree/scan/gitAttributes.js';
-import { describeEncrypted } from '../../tree/scan/secrets.js';
+import { encryptedAmong } from '../../tree/scan/secrets.js';
 import { explainLookalike } from '../../tree/scan/temporaryNames.js';
 import { storeUntold, withoutTold } from './untoldFile.js';
 
@@ -33,11 +32,6 @@ export async function storeScanNotices(
   const edited = [...found.modified, ...moved].filter(
     ({ path, type }) => type === 'file' && !left.has(path),
   );
-  if (edited.length === 0) return;
-  const filterOf = encryptingFilters(dir);
-  const encrypted = edited.flatMap(({ path }) => {
-    const filter = filterOf(path);
-    return filter === null ? [] : { path, looksLike: describeEncrypted(filter) };
-  });
+  const encrypted = encryptedAmong(dir, edited);
   await storeUntold(replica, 'secrets', withoutTold(replica, 'secrets', encrypted));
 }

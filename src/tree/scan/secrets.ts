@@ -7,7 +7,9 @@ import { bufferOf } from '../../core/bytes.js';
 import { groupBy } from '../../core/collections.js';
 import { SECRET_SCAN_BYTES } from '../../core/limits.js';
 import type { Storage, WorkDir } from '../../core/ports.js';
+import type { CommittedSecret } from './accidents.js';
 import { encryptionTest, readEncryptedFiles } from './encryptedFiles.js';
+import { encryptingFilters } from './gitAttributes.js';
 
 type SecretPattern = readonly [pattern: RegExp, what: string];
 
@@ -102,6 +104,19 @@ export function secretTest(
   };
 }
 
-export function describeEncrypted(filter: string): string {
+/** Those of these committed files that Git encrypts, and that `wn` syncs as plain text. */
+export function encryptedAmong(
+  dir: WorkDir,
+  files: readonly { readonly path: string }[],
+): readonly CommittedSecret[] {
+  if (files.length === 0) return [];
+  const filterOf = encryptingFilters(dir);
+  return files.flatMap(({ path }) => {
+    const filter = filterOf(path);
+    return filter === null ? [] : { path, looksLike: describeEncrypted(filter) };
+  });
+}
+
+function describeEncrypted(filter: string): string {
   return `a secret that Git encrypts (filter=${filter})`;
 }
