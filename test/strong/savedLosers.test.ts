@@ -137,4 +137,23 @@ describe('a loser whose edit cron has committed', () => {
         assert.doesNotMatch(notices, /hasn’t shown you.*mon: ann/);
       }));
   }
+
+  for (const [answer, effect, friday] of [
+    ['theirs', 'drops your edit for', 'ann'],
+    ['kept', 'drops your edit for', 'ann'],
+    ['lost', 'replaces', 'ben'],
+  ]) {
+    it(`hears what the answer ${answer} does to a place that he hasn’t seen`, () =>
+      afterRace(false, async (ann, ben) => {
+        await ben.run('sync');
+        await ben.ok('conflicts');
+        book(ann, 'ann', 'fri');
+        await ann.ok('commit', '--strong', ROTA);
+        await ben.run('schedule', 'run', '--commit');
+        const { notices } = await ben.run('conflicts', ROTA, '--resolve', answer);
+        assert.match(notices, new RegExp(`your choice ${effect} a version .*fri: ann`));
+        assert.doesNotMatch(notices, /mon: ann/);
+        assert.match(ben.read(ROTA), new RegExp(`fri: ${friday}`));
+      }));
+  }
 });

@@ -4,6 +4,7 @@ import { nextStepOf, safeAndNext, withHint, WnError } from '../../core/errors.js
 import { say } from '../../core/phrase.js';
 import type { CommitOutcome } from '../../tree/commit/commitTypes.js';
 import { listConflicts } from '../../tree/conflicts/conflicts.js';
+import { withNamedSide } from '../../tree/conflicts/decideDisputes.js';
 import {
   listDisputes,
   winnerOf,
@@ -70,7 +71,7 @@ export const LOST_RACES: ConflictSource<ListedDispute> = {
     const disputes = conflictsForChoice(choice, meant);
     const lost = await readRememberedCommits(repository);
     await resolveDisputes(repository, disputes, choice);
-    await warnOfUnseen(context, repository, disputes, choice);
+    await warnOfUnseen(context, repository, disputes, withNamedSide(choice, disputes));
     return afterDisputes(request, disputes, lost);
   },
 };
@@ -115,15 +116,17 @@ async function warnOfUnseen(
   disputes: readonly RaceDispute[],
   choice: ConflictChoice,
 ): Promise<void> {
-  if (['theirs', 'lost', 'both'].includes(choice.take)) return;
+  if (choice.take === 'both') return;
   // A sync in the background may have brought further decisions since the user has looked.
   const unseen = disputes.filter(isUnseen);
   for (const dispute of unseen.slice(0, UNSEEN_NAMED_MAX)) {
     const winner = authorText(deviceAndMember(replica, winnerOf(replica, dispute).author));
-    await warnEvenIfQuiet(
-      context,
-      `your choice replaces a version by ${winner} that wn hasn’t shown you: ${placeOf(dispute)}`,
-    );
+    const version = `a version by ${winner} that wn hasn’t shown you: ${placeOf(dispute)}`;
+    const text =
+      choice.take === 'theirs'
+        ? `your choice drops your edit for ${version}`
+        : `your choice replaces ${version}`;
+    await warnEvenIfQuiet(context, text);
   }
   if (unseen.length > UNSEEN_NAMED_MAX)
     await warnEvenIfQuiet(context, `and ${unseen.length - UNSEEN_NAMED_MAX} more such places`);

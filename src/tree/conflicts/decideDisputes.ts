@@ -114,7 +114,7 @@ export async function decideDisputes(
   listed: readonly RaceDispute[],
   answer: ConflictChoice,
 ): Promise<void> {
-  const choice = listed.every(({ commits }) => commits) ? forCommitted(answer) : answer;
+  const choice = withNamedSide(answer, listed);
   if (choice.take === 'value' && listed.length > 1) {
     throw new WnError('usage', `${listed.length} places are disputed, and one value was given`, {
       safe: 'nothing was changed',
@@ -122,7 +122,6 @@ export async function decideDisputes(
     });
   }
   const uncommitted = await asUncommitted(work, listed);
-  const takesTheirs = choice.take === 'theirs' || choice.take === 'lost';
   await work.transact(async (state) => {
     const decisions = [...groupBy(uncommitted, ({ node }) => node).values()].map((disputes) => {
       const first = disputes[0]!;
@@ -133,17 +132,24 @@ export async function decideDisputes(
       }
       if (choice.take === 'value' || choice.take === 'both') throw onlySidesError(first.path);
       const keep = first.kind === 'edit' ? keepDelete : keepChange;
-      return () => (takesTheirs ? dropChange : keep)(work, state, first);
+      return () => (choice.take === 'theirs' ? dropChange : keep)(work, state, first);
     });
     for (const decide of decisions) await decide();
   });
   await work.updateFiles();
 }
 
-/** For a committed edit, the version in the file is the winner's. */
-function forCommitted(choice: ConflictChoice): ConflictChoice {
-  if (choice.take === 'kept') return { take: 'theirs' };
-  return choice.take === 'lost' ? { take: 'mine' } : choice;
+/**
+ * Turns `kept` and `lost` into `mine` or `theirs`. The file has the user's version of an uncommitted
+ * edit, and the winner's version of a committed one.
+ */
+export function withNamedSide(
+  choice: ConflictChoice,
+  listed: readonly RaceDispute[],
+): ConflictChoice {
+  if (choice.take !== 'kept' && choice.take !== 'lost') return choice;
+  const winnersSide = listed.every(({ commits }) => commits) ? 'kept' : 'lost';
+  return { take: choice.take === winnersSide ? 'theirs' : 'mine' };
 }
 
 /** Brings committed edits back into their files, and finds their listed places there. Throws `exists`. */
@@ -205,7 +211,7 @@ function withChoice(
   const { text, places: before } = note.race as TextRace;
   const texts = new Map<unknown, string>();
   const values = new Map<string, FieldOrUnset>();
-  for (const dispute of choice.take === 'mine' || choice.take === 'kept' ? [] : disputes) {
+  for (const dispute of choice.take === 'mine' ? [] : disputes) {
     if (dispute.kind === 'text') texts.set(dispute.place, chosenText(text, dispute, choice));
     if (dispute.kind === 'field') values.set(dispute.name, chosenValue(work, dispute, choice));
   }
