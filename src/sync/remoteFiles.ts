@@ -27,7 +27,7 @@ export const REMOTE_STATE_EXTENSIONS = [
   'storage',
   'stored',
   'segments',
-  /** Present if a storage's folder was a mount point at the last exchange. */
+  /** The mount point of a storage's disk, unless that disk also holds the workspace. */
   'mounted',
   /** The time since which a storage has segments whose key this device lacks. */
   'locked',

@@ -53,29 +53,34 @@ describe('a disk', () => {
     assert.match(desk.read('a.md'), /k: 5/);
   });
 
-  it('that was a storage and is unmounted leaves a folder that no sync fills', async () => {
-    const { desk } = await workspaceOfOne({ 'a.md': NOTE });
-    const usb = `${fs.realpathSync(desk.root)}/usb`;
-    await desk.ok('remote', 'add', 'usb', `file:${usb}`);
-    const { statSync } = fs;
-    mock.method(fs, 'statSync', (path: string, options?: object) =>
-      path === usb ? Object.assign(statSync(path), { dev: -1 }) : statSync(path, options),
-    );
-    syncBuiltinESMExports();
-    await desk.ok('sync');
-    restore();
-    fs.renameSync(usb, `${usb}.disk`);
-    fs.mkdirSync(usb);
-    fs.writeFileSync(`${usb}/NOT_MOUNTED`, '');
-    await desk.ok('set', 'a.md', 'k=5');
-    const { exit, failure } = await desk.run('sync');
-    assert.match(failure?.message ?? '', /usb isn’t mounted/);
-    assert.deepEqual([exit, fs.readdirSync(usb)], [15, ['NOT_MOUNTED']]);
-    await desk.ok('remote', 'remove', 'usb');
-    await desk.ok('remote', 'add', 'usb', `file:${usb}`);
-    await desk.ok('sync');
-    assert.ok(fs.readdirSync(usb).length > 1);
-  });
+  for (const below of ['', '/wn/notes'])
+    it(`that had a storage at usb${below} and is unmounted leaves a folder that no sync fills`, async () => {
+      const { desk } = await workspaceOfOne({ 'a.md': NOTE });
+      const disk = `${fs.realpathSync(desk.root)}/usb`;
+      const usb = disk + below;
+      fs.mkdirSync(usb, { recursive: true });
+      await desk.ok('remote', 'add', 'usb', `file:${usb}`);
+      const { statSync } = fs;
+      mock.method(fs, 'statSync', (path: string, options?: object) =>
+        `${path}/`.startsWith(`${disk}/`) && `${usb}/`.startsWith(`${path}/`)
+          ? Object.assign(statSync(path), { dev: -1 })
+          : statSync(path, options),
+      );
+      syncBuiltinESMExports();
+      await desk.ok('sync');
+      restore();
+      fs.renameSync(usb, `${usb}.disk`);
+      fs.mkdirSync(usb);
+      fs.writeFileSync(`${usb}/NOT_MOUNTED`, '');
+      await desk.ok('set', 'a.md', 'k=5');
+      const { exit, failure } = await desk.run('sync');
+      assert.match(failure?.message ?? '', new RegExp(`usb${below} isn’t mounted`));
+      assert.deepEqual([exit, fs.readdirSync(usb)], [15, ['NOT_MOUNTED']]);
+      await desk.ok('remote', 'remove', 'usb');
+      await desk.ok('remote', 'add', 'usb', `file:${usb}`);
+      await desk.ok('sync');
+      assert.ok(fs.readdirSync(usb).length > 1);
+    });
 
   it('that fails to sync a folder is named, and leaves no damage', async function () {
     if (!SYSTEM.files.syncsFolders) skip(this, 'this system doesn’t sync folders');

@@ -56,8 +56,7 @@ export async function exchangeOverStorage(
   const { context, here, settings } = exchange;
   const { replica } = here;
   const { slots, urgency } = settings;
-  if (address.kind === 'folder')
-    await refuseAbsentDisk(replica.ports.storage, remote, address.folder);
+  if (address.kind === 'folder') await refuseAbsentDisk(here, remote, address.folder);
   // Renewals of a claim take the lock often, and for a moment.
   const lockMs = replica.strong.storage === null ? 0 : (slots?.requestMs ?? context.lockTimeoutMs);
   const turn = await takeStorageTurn(replica, remote.name, lockMs, urgency !== undefined);
