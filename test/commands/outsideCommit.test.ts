@@ -180,6 +180,19 @@ describe('outside of a commit', () => {
     });
   });
 
+  it('an edit that waits is named by the path to which a pull has moved it', async () => {
+    desk.write('logo.bin', '\0first');
+    await desk.ok('sync', '-m', 'logo');
+    await lap.ok('sync');
+    await desk.ok('mv', 'logo.bin', 'former.bin');
+    desk.write('former.bin', '\0second');
+    desk.write('logo.bin', '\0other');
+    await desk.ok('sync', '-m', 'new logo');
+    lap.write('logo.bin', '\0mine');
+    assert.deepEqual((await lap.run('pull')).result.waiting, ['former.bin']);
+    assert.deepEqual([lap.read('former.bin'), lap.read('logo.bin')], ['\0mine', '\0other']);
+  });
+
   describe('a file that a program is writing', () => {
     before(function () {
       needs(this, 'Linux');

@@ -279,6 +279,7 @@ async function writeNodes(
 /** Returns the worknodes whose files are right now. */
 async function carryOut(pass: Pass): Promise<readonly NodeId[]> {
   const { state } = pass;
+  const unmerged = new Map(pass.unmerged.map((path) => [path, state.entries.get(path)?.node]));
   await forget(pass);
   const localFiles = planLocalFileMoves(pass);
   await writeAll(pass, pass.free);
@@ -291,6 +292,12 @@ async function carryOut(pass: Pass): Promise<readonly NodeId[]> {
   await writeAll(pass, withChainsOfRenames(unblocked));
   moveLocalFiles(pass, localFiles);
   await clear(pass, leftoversOf(state));
+  // An unmerged edit has moved with its file, and another file may have taken the old path.
+  pass.waiting = pass.waiting.map((path) => {
+    const node = unmerged.get(path);
+    unmerged.delete(path);
+    return (node && state.pathOf(node)) ?? path;
+  });
   pass.removed += [...pass.renamed].filter((step) => hasEmptiedOldPath(pass, step)).length;
   const gone = pass.hidden.filter(({ node }) => state.pathOf(node) === null);
   const done = await pass.modes.finish(pass.settled);
