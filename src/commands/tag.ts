@@ -131,6 +131,9 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
   static override readonly result =
     '{name, state, previous, changed, commit, device, deviceName, time, msg, level, index?, unchecked?, leftOut?: [{path, kind, why}], refused?: {refusedBy, rollback}}; a list is {items: [{name, state, commit, …, rivals}]}; --show adds {files, problem?, missing, revoked, purged, moves} to such an item; --show and --wait add {servers: [{device, deviceName, place?, status: delivered|failed|waiting|silent, outcome, serves, heardAgoMs, endedAgoMs?}], unreported, rollback, rolledBackTo?}; --forget gives {name, forgotten, sentTo, unsent}';
 
+  /** True after a move that reaches no server before the next sync. */
+  private isUnsent = false;
+
   protected async execute(): Promise<Outcome<TagCommandResult>> {
     const { name, rev } = this.args;
     const { list, show, force, message, expect, wait, forget } = this.flags;
@@ -225,6 +228,8 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     const moved = await carryOutTagOrder(context, repository, order, async (text) =>
       stateOfRevision(replica, await revisionArgument(context, replica, text)),
     );
+    const isLocal = moved.changed && moved.level !== 'strong' && flags.wait === undefined;
+    this.isUnsent = isLocal && replica.config.remotes.length > 0;
     return this.afterMove(moved, (wait) => waitInCopy(context, repository, wait));
   }
 
@@ -255,6 +260,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     else {
       out.line`${movedText(result)}`;
       renderServers(result, out);
+      if (out.style.isPlain && this.isUnsent) out.nextStep('To send the change', wn('push'));
     }
   }
 

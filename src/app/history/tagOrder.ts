@@ -58,10 +58,10 @@ export async function carryOutTagOrder(
   const isRelative = rev !== null && dependsOnRemotes(replica, order, rev);
   // Any other revision means the files that it names before a pull.
   const named = rev === null || isRelative ? null : await stateOf(rev);
-  // A copy that has missed a release would take the rollback for done.
-  const seemsDone = order.force && named !== null && named.id === seen?.state?.id;
+  // A copy that has missed a release would take its rollback for done, or lose against a strong move.
+  const isRollback = order.force && named !== null && hasEverNamed(replica, name, named);
   let unchecked: readonly UserText[] = [];
-  if (rev !== null && (isRelative || seemsDone)) {
+  if (rev !== null && (isRelative || isRollback)) {
     unchecked = await catchUpOnTags(context, repository, order);
     if (expect === null) refuseUnseenMove(replica, order, rev, seen);
   }
@@ -73,6 +73,11 @@ export async function carryOutTagOrder(
   if (leftOut.length > 0) await confirmLeftOut(context, repository, request, leftOut);
   const moved = await moveTag(context, repository, request);
   return { ...moved, ...nonEmpty({ unchecked, leftOut }) };
+}
+
+function hasEverNamed(replica: Replica, name: string, { id }: TagState): boolean {
+  for (const { state } of movesOfTag(replica, name)) if (state?.id === id) return true;
+  return false;
 }
 
 const LEFT_OUT_SHOWN_MAX = 10;

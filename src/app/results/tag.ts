@@ -54,5 +54,7 @@ export function rivalsAdvice({ name, state, rivals }: TagResult): readonly Advic
   });
   const kept = shortStateId(state ?? '');
   const message = `the tag ${name} is at ${kept}, but ${lost.join(' and ')} at the same time`;
-  return [{ message, repair: say`to keep it there: ${wn('tag', { force: true }, [name, kept])}` }];
+  return [
+    { message, repair: say`to keep it at ${kept}: ${wn('tag', { force: true }, [name, kept])}` },
+  ];
 }

@@ -61,6 +61,18 @@ describe('the state to roll back to', () => {
         assert.equal((await job('--show', 'live')).result.state, good);
       }));
 
+  it('isn’t reported as released by a copy that has missed a strong move', () =>
+    inWorld(async (world) => {
+      const { desk, commit, job, release } = await startSite(world, 1);
+      const { state: good } = await desk.ok('tag', '--show', 'live');
+      await release('doubtful');
+      await commit('harmful');
+      assert.equal((await job('--force', '--strong', 'live', '@')).exit, 0);
+      assert.equal((await desk.run('tag', '--force', 'live', good)).exit, 14);
+      assert.equal((await desk.ok('tag', '--force', 'live', good)).level, 'strong');
+      assert.equal((await job('--show', 'live')).result.state, good);
+    }));
+
   it('isn’t served by a server whose link has never existed', () =>
     inWorld(async (world) => {
       const { desk, addServer, release } = await startSite(world, 1);
