@@ -112,10 +112,12 @@ function Output({ path, name, isLive }: { path: string; name: string; isLive: bo
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined;
     let isEnded = false;
+    const fetchFrom = (at: number) => fetchApi<JobOutputPart>(`${path}/log?from=${at}`);
     const read = async (): Promise<void> => {
       try {
-        const more = await fetchApi<JobOutputPart>(`${path}/log?from=${log.current.next}`);
+        let more = await fetchFrom(log.current.next);
         const isNewAttempt = more.attempt !== log.current.attempt;
+        if (isNewAttempt && log.current.next > 0) more = await fetchFrom(0);
         log.current = { ...more, text: (isNewAttempt ? '' : log.current.text) + more.text };
         setText(log.current.text);
       } catch {
