@@ -21,9 +21,8 @@ const CHOICES: Partial<Record<ConflictResult['kind'], readonly [keep: string, ot
 
 export function renderConflictVersions(conflict: ConflictResult, out: TextOutput): void {
   const { style } = out;
-  const { kind, kept, lost, place, reason } = conflict;
-  const path = style.path(conflict.path);
-  out.line(style.bold(placeText({ ...conflict, path })));
+  const { path, kind, kept, lost, place, reason } = conflict;
+  out.line(style.bold(placeText({ ...conflict, path: style.path(path) })));
   if (reason !== undefined) out.prose`  Why: ${reason}.`;
   const change = OTHER_CHANGE[kind];
   if (change !== undefined) {
