@@ -19,7 +19,7 @@ export async function refuseAbsentDisk(
   folder: string,
 ): Promise<void> {
   const { storage } = replica.ports;
-  const folders = tryOr([], () => lineage(realpathSync(folder)));
+  const folders: readonly string[] = tryOr([], () => lineage(realpathSync(folder)));
   const disk = folders.findLast(isMountPoint);
   const notePath = remoteStatePath(remote.name, 'mounted');
   const note = await storage.read(notePath);

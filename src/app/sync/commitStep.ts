@@ -15,7 +15,7 @@ import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { newestSentSeq } from '../remotes/remotes.js';
 import { type Repository } from '../workspace/repository.js';
 import { committerOf } from '../strong/commitLevel.js';
-import { type SynchroniseOptions, type SyncRun } from './types.js';
+import type { SynchroniseOptions, SyncRun } from './types.js';
 import { justSavedFiles, recordLateMessage } from './lateMessage.js';
 import { isDamaged, isHealable } from './healStep.js';
 

@@ -40,12 +40,12 @@ import {
 import { blockedAmong } from '../trouble/blockedPaths.js';
 import { NO_REMOTE } from './chooseRemotes.js';
 import type { SyncExchange } from './syncLoop.js';
-import {
-  type RemoteResult,
-  type SynchroniseOptions,
-  type SyncResult,
-  type SyncSummary,
-  type SyncRun,
+import type {
+  RemoteResult,
+  SynchroniseOptions,
+  SyncResult,
+  SyncRun,
+  SyncSummary,
 } from './types.js';
 import { LOST_A_RACE, toDecideAt } from '../../tree/commit/lostRace.js';
 import { leftOutAfterExchange } from '../../tree/conflicts/strongChanges.js';

@@ -7,7 +7,6 @@ import type { Context } from './context.js';
 import { hasHook, hookLogPath, runHook, type CopyWithHooks } from './runHook.js';
 
 const REFUSAL_PATH = 'hooks/refused';
-/** The start of each refusal's message. */
 export const COMMIT_UNCHECKED = 'WN_SKIP_CHECK=1';
 
 export interface CheckRequest {
