@@ -154,6 +154,11 @@ describe('a loser whose edit cron has committed', () => {
         assert.match(notices, new RegExp(`your choice ${effect} a version .*fri: ann`));
         assert.doesNotMatch(notices, /mon: ann/);
         assert.match(ben.read(ROTA), new RegExp(`fri: ${friday}`));
+        if (friday === 'ben') return;
+        assert.match(notices, /: wn restore rota\.txt --saved/);
+        // The edit returns to the file, but only a strong commit can take it.
+        assert.equal((await ben.run('restore', ROTA, '--saved')).exit, 3);
+        assert.match(ben.read(ROTA), /fri: ben/);
       }));
   }
 });

@@ -1,7 +1,8 @@
 /** The disputed places of lost races, which only this copy lists. A choice changes only the file. */
 import { nonEmpty } from '../../core/collections.js';
 import { nextStepOf, safeAndNext, withHint, WnError } from '../../core/errors.js';
-import { say } from '../../core/phrase.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { CommitOutcome } from '../../tree/commit/commitTypes.js';
 import { listConflicts } from '../../tree/conflicts/conflicts.js';
 import { withNamedSide } from '../../tree/conflicts/decideDisputes.js';
@@ -110,6 +111,12 @@ export async function afterDisputes(
   };
 }
 
+function toGetBack({ kind, path }: RaceDispute): UserText {
+  // A dropped delete leaves no saved file.
+  if (kind === 'edit') return '';
+  return say`; to get your file back within 7 days: ${wn('restore', [workspacePath(path)], { saved: true })}`;
+}
+
 async function warnOfUnseen(
   context: Context,
   { replica }: Repository,
@@ -124,7 +131,7 @@ async function warnOfUnseen(
     const version = `a version by ${winner} that wn hasn’t shown you: ${placeOf(dispute)}`;
     const text =
       choice.take === 'theirs'
-        ? `your choice drops your edit for ${version}`
+        ? say`your choice drops your edit for ${version}${toGetBack(dispute)}`
         : `your choice replaces ${version}`;
     await warnEvenIfQuiet(context, text);
   }

@@ -2,7 +2,7 @@
 import type { Advice } from '../../core/errors.js';
 import { showId } from '../../core/model/ids.js';
 import { wn } from '../../core/hints/commandLine.js';
-import { say } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Tag, TagMove } from '../../repo/tags/api.js';
 import { deviceNameOrShortKey, type DeviceIdAndName } from './authorship.js';
@@ -54,7 +54,8 @@ export function rivalsAdvice({ name, state, rivals }: TagResult): readonly Advic
   });
   const kept = shortStateId(state ?? '');
   const message = `the tag ${name} is at ${kept}, but ${lost.join(' and ')} at the same time`;
-  return [
-    { message, repair: say`to keep it at ${kept}: ${wn('tag', { force: true }, [name, kept])}` },
-  ];
+  const moveTo = (id: string): UserText => wn('tag', { force: true }, [name, id]);
+  const other = rivals.find((rival) => rival.state !== null)?.state;
+  const orOther = other ? say`; to take the other: ${moveTo(shortStateId(other))}` : '';
+  return [{ message, repair: say`to keep it at ${kept}: ${moveTo(kept)}${orOther}` }];
 }
