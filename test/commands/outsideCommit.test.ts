@@ -169,6 +169,26 @@ describe('outside of a commit', () => {
       assert.deepEqual(await named('plain.yml', '--body', 'port: 80'), []);
     });
 
+    for (const mover of ['mv', 'wn mv', 'another device'])
+      it(`stays out if ${mover} takes its folder away from the rule`, async () => {
+        desk.write('.gitattributes', 'vault/**/*.yml filter=git-crypt\n');
+        desk.write('vault/about.txt', 'Our passwords\n');
+        await desk.ok('sync', '-m', 'vault');
+        await lap.ok('sync');
+        desk.write('vault/db.yml', 'password: rose\n');
+        desk.write('vault/more/db.yml', 'password: lily\n');
+        if (mover === 'mv') desk.rename('vault', 'open');
+        else await (mover === 'wn mv' ? desk : lap).ok('mv', 'vault', 'open');
+        await lap.ok('sync');
+        await desk.run('pull');
+        await desk.run('sync', '-m', 'later');
+        await lap.ok('sync');
+        const names = fs.readdirSync(lap.folder, { recursive: true }).join('\n');
+        assert.match(names, /open.about\.txt/);
+        assert.doesNotMatch(names, /db\.yml/);
+        assert.equal(desk.read(`${mover === 'mv' ? 'open' : 'vault'}/db.yml`), 'password: rose\n');
+      });
+
     it('goes on syncing if it was committed before, with one warning', async () => {
       desk.write('.gitattributes', '*.conf filter=git-crypt\n');
       desk.write('deny.conf', 'deny 3;\n');
@@ -191,6 +211,17 @@ describe('outside of a commit', () => {
     lap.write('logo.bin', '\0mine');
     assert.deepEqual((await lap.run('pull')).result.waiting, ['former.bin']);
     assert.deepEqual([lap.read('former.bin'), lap.read('logo.bin')], ['\0mine', '\0other']);
+  });
+
+  it('an edit that a pull has moved doesn’t count as an older file that was copied in', async () => {
+    await lap.ok('sync');
+    lap.write('deny.conf', 'deny 7;\n');
+    fs.utimesSync(join(lap.folder, 'deny.conf'), new Date(2020, 0), new Date(2020, 0));
+    await desk.ok('mv', 'deny.conf', 'rules.conf');
+    await desk.ok('sync');
+    await lap.ok('pull');
+    assert.equal((await lap.ok('commit')).reverted, undefined);
+    assert.equal(lap.read('rules.conf'), 'deny 7;\n');
   });
 
   describe('a file that a program is writing', () => {

@@ -32,6 +32,7 @@ export function findRevertedPaths(
   const reverts = ({ node, stamp }: TreeEntry, stat: FileStat | null): boolean =>
     stat !== null &&
     stat.mtimeMs < stat.ctimeMs &&
+    !isEditWrittenByUpdate(stamp, stat) &&
     isDatedBefore(stat, stamp?.ctimeMs ?? Infinity) &&
     lacksOthersChange(replica, node, stat.mtimeMs);
   const replaced = findings.found.modified.filter(({ path, type, hash, stat }) => {
@@ -54,6 +55,11 @@ export function findRevertedPaths(
   return [...replaced, ...removed, ...returned]
     .flatMap(({ path }) => (spared.has(path) ? [] : path))
     .sort();
+}
+
+/** An update that moves an uncommitted edit keeps the file's time, and records the file as changed. */
+function isEditWrittenByUpdate(stamp: TreeEntry['stamp'], { ctimeMs, size }: FileStat): boolean {
+  return stamp?.mtimeMs === -1 && stamp.ctimeMs === ctimeMs && stamp.size === size;
 }
 
 /** Whether another device has changed a worknode in a way that a file of that time can't have. */

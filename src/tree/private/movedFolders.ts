@@ -1,9 +1,11 @@
 /**
- * Finds the ignored paths that the user's move of a folder has taken away from their rule. A rule
- * such as `/site/keys` stops matching when `site` gets another name, and nobody meant to sync them.
+ * Finds the ignored or encrypted paths that the user's move of a folder has taken away from their
+ * rule. A rule such as `/site/keys` stops matching when `site` gets another name, and nobody meant to
+ * sync them.
  */
 import { orNull } from '../../core/errors.js';
 import { baseName, joinPath, parentPath } from '../paths/names.js';
+import { lostEncryptionTest } from '../scan/gitAttributes.js';
 import { inodeAt } from '../scan/inodeAt.js';
 import { IgnoreRules } from '../scan/ignore.js';
 import type { DetectedMoves } from '../scan/moves.js';
@@ -25,6 +27,7 @@ export function exposedByMoves(
   const origins = formerFolderPaths(input, added, moves);
   if (origins.size === 0) return [];
   const rules = rulesBeforeMoves(input, origins);
+  const losesEncryption = lostEncryptionTest(dir);
   const exposed: KeptPath[] = [];
   // A scan lists a folder before its content.
   for (const item of added) {
@@ -35,7 +38,9 @@ export function exposedByMoves(
     const entry = state.entries.get(former);
     const wasPrivate =
       entry === undefined
-        ? !moves.moved.has(path) && rules.ignores(former, type === 'folder')
+        ? !moves.moved.has(path) &&
+          (rules.ignores(former, type === 'folder') ||
+            (type === 'file' && losesEncryption(former, path)))
         : type !== 'folder' && item.hash !== entry.hash && rules.isUnsynced(entry);
     if (wasPrivate) exposed.push({ path, ...inodeAt(dir, path) });
     else if (type === 'folder' && !origins.has(path)) origins.set(path, former);

@@ -85,6 +85,15 @@ export function encryptingFilters(
   };
 }
 
+/** The result tells whether a move takes a file away from the rule that has Git encrypt it. */
+export function lostEncryptionTest(dir: WorkDir): (from: string, to: string) => boolean {
+  let filterOf: ReturnType<typeof encryptingFilters> | undefined;
+  return (from, to) => {
+    filterOf ??= encryptingFilters(dir);
+    return filterOf(from) !== null && filterOf(to) === null;
+  };
+}
+
 function attributeOf(path: string, rules: readonly AttributeRule[]): string | undefined {
   return rules.findLast(({ matches }) => matches(path))?.attribute;
 }

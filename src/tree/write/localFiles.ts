@@ -11,6 +11,7 @@ import {
   matchesPathFilter,
   parentPath,
 } from '../paths/names.js';
+import { lostEncryptionTest } from '../scan/gitAttributes.js';
 import { IGNORE_FILES, isIgnored } from '../scan/ruleFiles.js';
 import { catchPathFault, statOf } from './onDisk.js';
 import { isSameNameOnDisk, type WritePlan, type WritePlanInput } from './plan.js';
@@ -71,6 +72,7 @@ export function hidesWaitingFiles({ state, faults }: Pass, path: string): boolea
 /** Moves what has a free place by now. Never replaces anything. */
 export function moveLocalFiles(pass: Pass, moves: readonly LocalFilesMove[]): void {
   const { replica, dir, state, faults } = pass;
+  const losesEncryption = lostEncryptionTest(dir);
   for (const { from, to, names } of moves) {
     const isOmitted = pass.omitted.has({ path: to, type: 'folder' });
     if (!isOmitted && state.entries.get(to)?.node !== replica.view.entry(to)?.node) continue;
@@ -83,8 +85,8 @@ export function moveLocalFiles(pass: Pass, moves: readonly LocalFilesMove[]): vo
         const hasFolder = statOf(dir, to)?.kind === 'folder';
         if (!isThere || !isFree || !hasFolder) return;
         // The tracked ignore files aren't written in an omitted folder.
-        if (wouldStartSyncing(dir, target, isOmitted ? moves : [{ from: source, to: target }]))
-          return;
+        const coming = isOmitted ? moves : [{ from: source, to: target }];
+        if (wouldStartSyncing(dir, target, coming, losesEncryption)) return;
         dir.rename(source, target);
         names.delete(name);
       });
@@ -97,6 +99,7 @@ function wouldStartSyncing(
   dir: WorkDir,
   target: string,
   coming: readonly Omit<LocalFilesMove, 'names'>[],
+  losesEncryption: (from: string, to: string) => boolean,
 ): boolean {
   // Ignore files in what moves will hold at the new path, too.
   const whereNow = (path: string): string => {
@@ -109,6 +112,7 @@ function wouldStartSyncing(
     const names = (entries ?? []).map(({ name }) => name);
     if (names.some(isGitOrWnName)) return false;
     if (isIgnored(dir, whereNow(path), entries !== null)) return true;
+    if (entries === null) return losesEncryption(whereNow(path), path);
     return names.some((name) => isExposed(joinPath(path, name)));
   };
   return isExposed(target);
