@@ -49,7 +49,11 @@ describe('work that waits', () => {
   async function barOfBoard(): Promise<string> {
     const context = lap.context();
     const live = new LiveWorkspace(context, await openCurrentRepository(context));
-    const { items } = await trouble({ live, isGuest: false } as BoardSession);
+    const { items } = await trouble({
+      live,
+      repository: live.repository,
+      isGuest: false,
+    } as BoardSession);
     await live.close();
     await closeRepositorySession(context);
     return items.map(({ text }) => text).join('\n');

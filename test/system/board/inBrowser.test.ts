@@ -465,20 +465,6 @@ describe('the board in a browser', function () {
     assert.ok(!(await page.getByLabel('Output of release').innerText()).includes('\x1b'));
   });
 
-  it('shows the output of a job’s next attempt from its beginning', async () => {
-    const page = await open('?view=work');
-    const command = ['sh', '-c', 'echo "attempt $WN_ATTEMPT begins"'];
-    await device.run(['job', 'submit', '--name', 'twice', '--', ...command]);
-    await device.run(['worker', '--once']);
-    await page.getByRole('button', { name: /^Succeeded twice/ }).click();
-    const output = page.getByLabel('Output of twice');
-    await output.getByText('attempt 1 begins').waitFor();
-    await device.json(['job', 'retry', 'twice']);
-    await page.getByRole('button', { name: /^Queued twice/ }).waitFor();
-    await device.run(['worker', '--once']);
-    await output.getByText('attempt 2 begins').waitFor();
-  });
-
   for (const who of ['ann', 'phone'] as const) {
     it(`has no serious fault of accessibility on ${who === 'ann' ? 'a desktop in light' : 'a phone in dark'}`, async () => {
       const page = await open('', who);
@@ -504,6 +490,20 @@ describe('the board in a browser', function () {
       assert.deepEqual(found, []);
     });
   }
+
+  it('shows the output of a job’s next attempt from its beginning', async () => {
+    const page = await open('?view=work');
+    const command = ['sh', '-c', 'echo "attempt $WN_ATTEMPT begins"'];
+    await device.run(['job', 'submit', '--name', 'twice', '--', ...command]);
+    await device.run(['worker', '--once']);
+    await page.getByRole('button', { name: /^Succeeded twice/ }).click();
+    const output = page.getByLabel('Output of twice');
+    await output.getByText('attempt 1 begins').waitFor();
+    await device.json(['job', 'retry', 'twice']);
+    await page.getByRole('button', { name: /^Queued twice/ }).waitFor();
+    await device.run(['worker', '--once']);
+    await output.getByText('attempt 2 begins').waitFor();
+  });
 
   it('has targets of 44 pixels on a phone', async () => {
     const page = await open('', 'phone');
