@@ -12,15 +12,16 @@ import type { Clock } from '../core/ports.js';
 import { decodeMessage, encodeMessage, peekMessageType } from './session/frames.js';
 
 const WINDOW_BYTES_MIN = 48 * 1024;
-const PIECES_PER_WINDOW = 4;
+const PIECES_PER_WINDOW = 8;
 /** Less than the smallest window, or both sides would wait. */
 const CONFIRM_BYTES = 8 * 1024;
 /** Keeps the connection busy while the receiver writes to its disk. */
 const SLACK_MS = 250;
 
-/** The total of bytes at a time. */
+/** The totals of bytes at the time when a frame left. */
 interface Mark {
-  readonly bytes: number;
+  readonly sent: number;
+  readonly confirmed: number;
   readonly atMs: number;
 }
 
@@ -29,8 +30,6 @@ export class ChunkFlow {
   private sent = 0;
   private confirmed = 0;
   private readonly onTheWay: Mark[] = [];
-  /** The total before each recent confirmation. */
-  private readonly recent: Mark[] = [];
   private roundTripMs = Infinity;
   private windowBytes = WINDOW_BYTES_MIN;
 
@@ -61,7 +60,8 @@ export class ChunkFlow {
     const last = bytes.byteLength === rest.byteLength;
     this.unsent = last ? null : rest.subarray(bytes.byteLength);
     this.sent += bytes.byteLength;
-    this.onTheWay.push({ bytes: this.sent, atMs: this.clock.monotonicMs() });
+    const { sent, confirmed } = this;
+    this.onTheWay.push({ sent, confirmed, atMs: this.clock.monotonicMs() });
     return last && !isBegun ? rest : encodeMessage({ type: 'piece', last, bytes });
   }
 
@@ -97,15 +97,17 @@ export class ChunkFlow {
   private confirm(bytes: number): void {
     if (bytes < this.confirmed || bytes > this.sent)
       throw new WnError('invalid', 'a receipt for chunks that were never sent');
-    if (bytes === this.confirmed) return;
-    const { onTheWay, recent } = this;
-    const nowMs = this.clock.monotonicMs();
-    while ((onTheWay[0]?.bytes ?? Infinity) <= bytes)
-      this.roundTripMs = Math.min(this.roundTripMs, nowMs - onTheWay.shift()!.atMs);
-    recent.push({ bytes: this.confirmed, atMs: nowMs });
-    while (recent[0]!.atMs < nowMs - 2 * this.roundTripMs - SLACK_MS) recent.shift();
+    // While no queue forms, this doubles the window with each round trip.
+    const grownBytes = this.windowBytes + bytes - this.confirmed;
     this.confirmed = bytes;
-    // While no queue forms, this about doubles the window with each round trip.
-    this.windowBytes = WINDOW_BYTES_MIN + bytes - recent[0]!.bytes;
+    let mark: Mark | undefined;
+    while ((this.onTheWay[0]?.sent ?? Infinity) <= bytes) mark = this.onTheWay.shift();
+    if (mark === undefined) return;
+    const tookMs = Math.max(1, this.clock.monotonicMs() - mark.atMs);
+    this.roundTripMs = Math.min(this.roundTripMs, tookMs);
+    // After a lost packet, receipts come in a burst. Only a frame's whole trip shows the true rate.
+    const bytesPerMs = (bytes - mark.confirmed) / tookMs;
+    const carriedBytes = bytesPerMs * (2 * this.roundTripMs + SLACK_MS);
+    this.windowBytes = Math.min(grownBytes, WINDOW_BYTES_MIN + carriedBytes);
   }
 }

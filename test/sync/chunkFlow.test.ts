@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { STRONG_TIMEOUT_MS } from '../../src/consensus/limits.js';
 import { ChunkFlow } from '../../src/sync/chunkFlow.js';
 import { ChunkReservations, RESERVATION_MS } from '../../src/sync/session/chunkReservations.js';
 import { encodeMessage } from '../../src/sync/session/frames.js';
@@ -7,18 +8,23 @@ import { workspaceOf } from './workspace.js';
 
 const BLOB = encodeMessage({ type: 'blob', hash: 'ab'.repeat(32), bytes: new Uint8Array(200_000) });
 
-/** Sends through a link with an endless queue. Returns the share of its rate, and the longest wait. */
-function transfer(bytesPerMs: number, roundTripMs: number, forMs: number) {
+/**
+ * Sends through a link with an endless queue. Returns the share of its rate, and the longest wait.
+ * Every `lossEvery`th frame takes two more round trips, and holds up the later frames, as in TCP.
+ */
+function transfer(bytesPerMs: number, roundTripMs: number, forMs: number, lossEvery = Infinity) {
   const clock = new TestClock();
   const [sender, receiver] = [new ChunkFlow(clock), new ChunkFlow(clock)];
-  let [freeAtMs, queuedMs] = [0, 0];
+  let [freeAtMs, queuedMs, arrivalMs, frames] = [0, 0, 0, 0];
   const send = (): void => {
     const frame = sender.next(() => BLOB, true);
     if (frame === null) return;
     freeAtMs = Math.max(freeAtMs, clock.monotonicMs()) + frame.byteLength / bytesPerMs;
     const waitMs = freeAtMs - clock.monotonicMs();
     queuedMs = Math.max(queuedMs, waitMs);
-    clock.after(Math.ceil(waitMs + roundTripMs), () => {
+    const roundTrips = ++frames % lossEvery === 0 ? 3 : 1;
+    arrivalMs = Math.max(arrivalMs, Math.ceil(freeAtMs + roundTrips * roundTripMs));
+    clock.after(arrivalMs - clock.monotonicMs(), () => {
       assert.equal((receiver.take(frame) ?? BLOB).byteLength, BLOB.byteLength);
       if (receiver.owesConfirmation) sender.take(receiver.confirmation());
       send();
@@ -33,9 +39,17 @@ function transfer(bytesPerMs: number, roundTripMs: number, forMs: number) {
 describe('the flow of chunks', () => {
   it('fills slow and fast links, and keeps their queues short', () => {
     const slow = transfer(125, 600, 60_000);
-    assert.ok(slow.share > 0.9 && slow.queuedMs < 3_000, JSON.stringify(slow));
+    assert.ok(slow.share > 0.9 && slow.queuedMs < 2_000, JSON.stringify(slow));
     const fast = transfer(20_000, 100, 10_000);
     assert.ok(fast.share > 0.9 && fast.queuedMs < 500, JSON.stringify(fast));
+  });
+
+  it('doesn’t take the burst of receipts after a lost packet for a faster link', () => {
+    for (const lossEvery of [3, 7, 20]) {
+      const lossy = transfer(125, 600, 120_000, lossEvery);
+      // The request behind the queue needs the other half, if one of its own packets is lost.
+      assert.ok(lossy.share > 0.9 && lossy.queuedMs < STRONG_TIMEOUT_MS / 2, JSON.stringify(lossy));
+    }
   });
 
   it('refuses false receipts, and pieces of too much or of another message', () => {
