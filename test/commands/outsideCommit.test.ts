@@ -187,6 +187,9 @@ describe('outside of a commit', () => {
         assert.match(names, /open.about\.txt/);
         assert.doesNotMatch(names, /db\.yml/);
         assert.equal(desk.read(`${mover === 'mv' ? 'open' : 'vault'}/db.yml`), 'password: rose\n');
+        // A new ignore rule makes wn review the paths that it keeps back.
+        desk.write('.wnignore', '*.log\n');
+        assert.match(JSON.stringify(await desk.ok('status')), /db\.yml[^}]*looks like a secret/);
       });
 
     it('goes on syncing if it was committed before, with one warning', async () => {

@@ -16,13 +16,20 @@ export function keptBackIn(
   return kept
     .filter(({ inode, pin }) => inode !== undefined && pin === undefined)
     .filter(({ path }) => overlapsPathFilter(path, under))
-    .map(({ path, node, isByUpgrade = false }) => {
+    .map(({ path, node, isByUpgrade = false, wasEncrypted = false }) => {
+      const commit = wn('commit', [workspacePath(path)], { force: true });
+      if (wasEncrypted) {
+        return skippedPath(path, {
+          message: 'it looks like a secret, because Git encrypted it before its folder was moved',
+          repair: say`name it in .wnignore; or to sync it as plain text: ${commit}`,
+        });
+      }
       const cause = isByUpgrade
         ? 'ignore rules now match accents in either form, which lets it in'
         : 'its ignore rule is gone';
       const [what, it] =
         node === undefined || isByUpgrade ? ['it stays', 'it'] : ['your edits of it stay', 'them'];
-      const repair = say`to sync ${it}: ${wn('commit', [workspacePath(path)], { force: true })}; or name it in .wnignore`;
+      const repair = say`to sync ${it}: ${commit}; or name it in .wnignore`;
       return skippedPath(path, {
         message: `${cause}, but ${what} on this device`,
         repair,

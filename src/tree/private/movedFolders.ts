@@ -36,13 +36,14 @@ export function exposedByMoves(
     if (folder === undefined || (named === true && under?.includes(path) === true)) continue;
     const former = joinPath(folder, baseName(path));
     const entry = state.entries.get(former);
+    const isNew = entry === undefined && !moves.moved.has(path);
+    const wasEncrypted = isNew && type === 'file' && losesEncryption(former, path);
     const wasPrivate =
       entry === undefined
-        ? !moves.moved.has(path) &&
-          (rules.ignores(former, type === 'folder') ||
-            (type === 'file' && losesEncryption(former, path)))
+        ? isNew && rules.ignores(former, type === 'folder')
         : type !== 'folder' && item.hash !== entry.hash && rules.isUnsynced(entry);
-    if (wasPrivate) exposed.push({ path, ...inodeAt(dir, path) });
+    if (wasEncrypted) exposed.push({ path, ...inodeAt(dir, path), wasEncrypted });
+    else if (wasPrivate) exposed.push({ path, ...inodeAt(dir, path) });
     else if (type === 'folder' && !origins.has(path)) origins.set(path, former);
   }
   return exposed;

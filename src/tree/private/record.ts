@@ -23,6 +23,8 @@ export interface KeptPath {
   readonly pin?: 'write' | 'save';
   /** Set if only the comparison by key has let the path in. A committed file then stays even unedited. */
   readonly isByUpgrade?: true;
+  /** Set if Git encrypted the file before its folder was moved. */
+  readonly wasEncrypted?: true;
 }
 
 export interface KnownRules {

@@ -151,6 +151,7 @@ function visitNew(walk: Walk, path: string, kind: DirEntry['kind'], isInKept: bo
       ...inodeAt(dir, path),
       ...(isIgnored && pinOf(walk, old)),
       ...(isByUpgrade && { isByUpgrade }),
+      ...(old?.wasEncrypted && { wasEncrypted: true }),
     });
   return isIgnored || isKept;
 }
@@ -200,9 +201,9 @@ export function isEdited(dir: WorkDir, entry: TreeEntry): boolean {
 
 /** A missing path stays in the record: an editor, a build or `git stash pop` may bring it back. */
 function ifUnseen({ dir, met, covered }: Walk, old: KeptPath): readonly KeptPath[] {
-  const { path, node, pin } = old;
+  const { path, node, pin, wasEncrypted } = old;
   if (met.has(old) || pin === 'save' || isBelowAnyFolder(path, covered)) return [];
   const inode = inodeAt(dir, path);
   if (inode.inode === undefined && (pin !== undefined || node !== undefined)) return [];
-  return [{ path, ...(node && { node }), ...inode }];
+  return [{ path, ...(node && { node }), ...(wasEncrypted && { wasEncrypted }), ...inode }];
 }
