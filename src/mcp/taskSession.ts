@@ -1,4 +1,5 @@
 /** The work of one agent on the tasks: runs its calls one at a time, and keeps its claims alive. */
+import { RENEWALS_PER_LEASE } from '../consensus/limits.js';
 import { semaphore } from '../core/pool.js';
 import { WnError, nullOn } from '../core/errors.js';
 import { releaseClaim, renewClaim, type LeaseOptions } from '../app/claims/claims.js';
@@ -26,8 +27,6 @@ import { tokenFromFlagOrEnv } from '../app/claims/token.js';
 import { nodeOfToken } from '../app/group/requests/claimsHere.js';
 import { withHandIn } from '../app/strong/withHandIn.js';
 import { nonEmpty } from '../core/collections.js';
-
-const RENEWALS_PER_LEASE = 3;
 
 export interface TaskDraft {
   readonly title: string;

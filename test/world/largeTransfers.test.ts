@@ -129,4 +129,22 @@ describe('a large file', function () {
       assert.ok(has(ben, 'photo.jpg'));
       await ann.ok('release', 'lock.md');
     }));
+
+  for (const command of ['renew', 'release'])
+    it(`doesn’t let the claim expire while wn ${command} waits for it`, () =>
+      inWorld(async (world) => {
+        const { ann, ben } = await setUp(world, 1);
+        await ann.ok('config', 'up.bytesPerSecondMax', '50KB');
+        await ann.ok('claim', 'lock.md', '--for', '12s');
+        await commitVideo(ann);
+        await up(ann);
+        await world.advance(3_000);
+        ann.write('note.md', 'Call me.\n');
+        await ann.ok('commit', '-m', 'note');
+        const flags = command === 'renew' ? ['--for', '12s'] : [];
+        const { until } = await ann.ok(command, 'lock.md', ...flags);
+        if (command === 'renew') assert.ok(Date.parse(until) > world.clock.wallMs(), until);
+        await ben.ok('sync');
+        assertHasVideo(ben);
+      }));
 });

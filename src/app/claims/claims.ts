@@ -39,6 +39,7 @@ import { warnOfMissingTasks, type Warn } from './findCurrent.js';
 import { holderName, isClaimedHere, noteWorktreeOfClaim } from './worktreeClaims.js';
 import { withSkippedLast } from './skippedTasks.js';
 import { tokenFromFlagOrEnv } from './token.js';
+import { UploadRenewals } from './uploadRenewals.js';
 import { asTyped, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import {
@@ -243,12 +244,13 @@ export async function renewClaim(
   const { replica } = group.repository;
   const sinceMs = replica.ports.clock.wallMs();
   const node = await requireClaimedNode(group, token, timeoutMs);
-  const actions = [{ action: 'renew', node, token, leaseMs } as const];
+  const action = { action: 'renew', node, token, leaseMs } as const;
   const about = lastKnownPath(replica.view, node);
-  // Otherwise the lease could end during the upload.
+  const send = () => sendStrongRequest(group, { actions: [action], handsIn, about }, timeoutMs);
+  const renewals = new UploadRenewals(group, action, timeoutMs);
   const isRenewedFirst = handsIn && hasChunksToHandIn(replica);
-  if (isRenewedFirst) await sendStrongRequest(group, { actions, about }, timeoutMs);
-  await sendStrongRequest(group, { actions, handsIn, about }, timeoutMs).catch((error: unknown) => {
+  if (isRenewedFirst) await renewals.renew();
+  await (isRenewedFirst ? renewals.during(send) : send()).catch((error: unknown) => {
     if (!isRenewedFirst || !hasCode(error, 'busy')) throw error;
     throw new WnError(
       'busy',
@@ -267,7 +269,7 @@ export async function renewClaim(
       details: { token },
     });
   }
-  return claimResult(replica, { node, claim }, sinceMs);
+  return claimResult(replica, { node, claim }, renewals.sinceMs ?? sinceMs);
 }
 
 /**
@@ -284,7 +286,11 @@ export async function releaseClaim(
     const node = await requireClaimedNode(group, token, timeoutMs);
     const path = lastKnownPath(replica.view, node);
     const actions = [{ action: 'unclaim', node, token } as const];
-    await sendStrongRequest(group, { actions, about: path }, timeoutMs).catch(
+    const send = () => sendStrongRequest(group, { actions, about: path }, timeoutMs);
+    const { owner, leaseMs } = claimOn(replica, node) ?? { owner: null, leaseMs: 0 };
+    const renewal = { action: 'renew', node, token, leaseMs } as const;
+    const mayExpire = owner === replica.device && hasChunksToHandIn(replica);
+    await (mayExpire ? new UploadRenewals(group, renewal, timeoutMs).during(send) : send()).catch(
       async (error: unknown) => {
         await noteUnansweredRelease(group, { path, token, node }, error);
         throw error;

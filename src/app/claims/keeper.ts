@@ -5,14 +5,17 @@
  */
 import { WnError } from '../../core/errors.js';
 import { showWallTime } from '../../core/model/hlc.js';
-import { CLAIM_COMMAND_STOP_GRACE_MS, STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
+import {
+  CLAIM_COMMAND_STOP_GRACE_MS,
+  RENEWALS_PER_LEASE,
+  STRONG_TIMEOUT_MS,
+} from '../../consensus/limits.js';
 import type { Clock } from '../../core/ports.js';
 import { every } from '../../core/retry.js';
 import { notice, type Context } from '../workspace/context.js';
 import { toWnError } from '../workspace/failure.js';
 import type { ClaimResult, LeaseOptions } from './claims.js';
 
-const RENEWALS_PER_LEASE = 3;
 /** The time for the group to confirm a claim that may have expired while this machine slept. */
 const CONFIRM_AFTER_SLEEP_MS = 10_000;
 /**
