@@ -17,7 +17,6 @@ export const STRONG_LEASE_MS_MIN = 1_000;
 export const STRONG_LEASE_MS_MAX = 24 * 3_600_000;
 /** Used if the caller gives no lease. */
 export const STRONG_LEASE_MS_DEFAULT = 10 * 60_000;
-export const RENEWALS_PER_LEASE = 3;
 export const STRONG_TIMEOUT_MS = 5_000;
 /**
  * Time that a child process gets to exit before it is killed, after its claim is lost or `wn` is

@@ -334,6 +334,8 @@ export const ANCHOR_DEVICES_MAX = 1_024;
 // Following sessions (src/sync/session/live.ts) and the commands that maintain them
 /** Interval at which a process that keeps running asks the consensus group for new decisions. */
 export const GROUP_POLL_INTERVAL_MS = 1_000;
+/** A holder renews its claim this often, so that one failed renewal doesn't end it. */
+export const RENEWALS_PER_LEASE = 3;
 
 /** Time that `wn list ready` waits for the consensus group and for remotes. */
 export const LIST_READY_TIMEOUT_MS = 3_000;

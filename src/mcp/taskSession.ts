@@ -1,5 +1,5 @@
 /** The work of one agent on the tasks: runs its calls one at a time, and keeps its claims alive. */
-import { RENEWALS_PER_LEASE } from '../consensus/limits.js';
+import { RENEWALS_PER_LEASE } from '../core/limits.js';
 import { semaphore } from '../core/pool.js';
 import { WnError, nullOn } from '../core/errors.js';
 import { releaseClaim, renewClaim, type LeaseOptions } from '../app/claims/claims.js';

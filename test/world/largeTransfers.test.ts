@@ -47,6 +47,19 @@ async function commitVideo(one: SimMachine): Promise<void> {
   await one.ok('commit', '-m', 'video');
 }
 
+/** The lease lasts 12 seconds, and the upload 40. */
+async function claimDuringUpload(world: SimWorld) {
+  const { ann, ben } = await setUp(world, 1);
+  await ann.ok('config', 'up.bytesPerSecondMax', '50KB');
+  await ann.ok('claim', 'lock.md', '--for', '12s');
+  await commitVideo(ann);
+  await up(ann);
+  await world.advance(3_000);
+  ann.write('note.md', 'Call me.\n');
+  await ann.ok('commit', '-m', 'note');
+  return { ann, ben };
+}
+
 describe('a large file', function () {
   it('goes up once and down once with three anchors, and reaches them all', () =>
     inWorld(async (world) => {
@@ -133,18 +146,21 @@ describe('a large file', function () {
   for (const command of ['renew', 'release'])
     it(`doesn’t let the claim expire while wn ${command} waits for it`, () =>
       inWorld(async (world) => {
-        const { ann, ben } = await setUp(world, 1);
-        await ann.ok('config', 'up.bytesPerSecondMax', '50KB');
-        await ann.ok('claim', 'lock.md', '--for', '12s');
-        await commitVideo(ann);
-        await up(ann);
-        await world.advance(3_000);
-        ann.write('note.md', 'Call me.\n');
-        await ann.ok('commit', '-m', 'note');
+        const { ann, ben } = await claimDuringUpload(world);
         const flags = command === 'renew' ? ['--for', '12s'] : [];
         const { until } = await ann.ok(command, 'lock.md', ...flags);
         if (command === 'renew') assert.ok(Date.parse(until) > world.clock.wallMs(), until);
         await ben.ok('sync');
         assertHasVideo(ben);
       }));
+
+  it('leaves the claim until the end of its last renewal, if the release breaks off', () =>
+    inWorld(async (world) => {
+      const { ann } = await claimDuringUpload(world);
+      const cutAtMs = world.clock.wallMs() + 15_000;
+      world.clock.after(15_000, () => world.network.cut('ann', 'anchor-1'));
+      const { failure } = await ann.run('release', 'lock.md');
+      const leftMs = Date.parse(String(failure?.details['until'])) - cutAtMs;
+      assert.ok(leftMs > 0 && leftMs <= 12_000, JSON.stringify(failure));
+    }));
 });

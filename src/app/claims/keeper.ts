@@ -5,11 +5,8 @@
  */
 import { WnError } from '../../core/errors.js';
 import { showWallTime } from '../../core/model/hlc.js';
-import {
-  CLAIM_COMMAND_STOP_GRACE_MS,
-  RENEWALS_PER_LEASE,
-  STRONG_TIMEOUT_MS,
-} from '../../consensus/limits.js';
+import { CLAIM_COMMAND_STOP_GRACE_MS, STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
+import { RENEWALS_PER_LEASE } from '../../core/limits.js';
 import type { Clock } from '../../core/ports.js';
 import { every } from '../../core/retry.js';
 import { notice, type Context } from '../workspace/context.js';
@@ -189,7 +186,8 @@ export class LeaseKeeper {
       await this.kept.giveUp(waitMs);
     } catch (error) {
       this.fault = toWnError(error);
-      const { code, message } = this.fault;
+      const { code, message, details } = this.fault;
+      if (typeof details['until'] === 'string') this.until = details['until'];
       if (code === 'damage' || code === 'internal') throw this.fault;
       if (code !== 'fenced') {
         this.releaseFault = this.fault;

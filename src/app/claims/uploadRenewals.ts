@@ -1,7 +1,8 @@
 /** Renews a claim while its holder's request waits for large files, which may outlast the lease. */
-import { RENEWALS_PER_LEASE } from '../../consensus/limits.js';
+import { RENEWALS_PER_LEASE } from '../../core/limits.js';
 import type { Action } from '../../consensus/strong/types.js';
-import { rethrowIfBug } from '../../core/errors.js';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { showWallTime } from '../../core/model/hlc.js';
 import { sleep } from '../../core/retry.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import type { ConsensusClient } from '../group/client.js';
@@ -33,7 +34,16 @@ export class UploadRenewals {
     await this.group.repository.signer();
     const ended = new AbortController();
     const tasks = [request().finally(() => ended.abort()), this.renewUntil(ended.signal)];
-    await Promise.all(tasks).finally(() => Promise.allSettled(tasks));
+    for (const result of await Promise.allSettled(tasks))
+      if (result.status === 'rejected') throw this.withLeaseEnd(rethrowIfBug(result.reason));
+  }
+
+  /** Adds `until` to the details, because the caller knows only the end of the earlier lease. */
+  private withLeaseEnd(error: WnError): WnError {
+    const { code, wording } = error;
+    if (this.sinceMs === null || code === 'fenced') return error;
+    const details = { ...error.details, until: showWallTime(this.sinceMs + this.action.leaseMs) };
+    return new WnError(code, wording.message, { hint: wording.hint, details, cause: error });
   }
 
   private async renewUntil(signal: AbortSignal): Promise<void> {
