@@ -235,6 +235,7 @@ export const KEPT_REAL = {
     'repo/log/sealed.ts': 'BLOCKS_AT_ONCE',
   },
   'a size, an estimate or a factor, and no threshold': {
+    'core/limits.ts': 'RENEWALS_PER_LEASE',
     'core/silenceTimer.ts': 'CHECKS_PER_LIMIT',
     'repo/draft.ts': 'SMALL_OP_BYTES',
     'repo/forks/repeat.ts': 'BYTES_PER_MARK',

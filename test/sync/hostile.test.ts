@@ -176,7 +176,9 @@ describe('a hostile peer', () => {
     await it.open();
     it.send({ type: 'want', hashes });
     await settle();
-    assert.equal(it.heard.filter(({ type }) => type === 'piece').length, 4, 'one window');
+    const sizes = it.heard.map((each) => (each.type === 'piece' ? each.bytes.byteLength : 0));
+    const bytes = sizes.reduce((sum, size) => sum + size);
+    assert.equal(bytes, 48 * 1024, 'one window');
     it.send({ type: 'want', hashes });
     await it.refused(/out of turn/);
   });
