@@ -25,7 +25,7 @@ Settings don't sync. Rules for all members belong in [\`wn.yaml\`](schema.md), a
 
 \`\`\`
 wn config                                   # all values
-wn config commit.newFileBytesMax 20MB
+wn config commit.newFileBytesMax 500MB
 wn config commit.newFileBytesMax --unset    # back to the default
 \`\`\`
 

@@ -67,7 +67,7 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
   };
   static override readonly examples = [
     'wn config',
-    'wn config commit.newFileBytesMax 20MB',
+    'wn config commit.newFileBytesMax 500MB',
     'wn config receive.without videos,photos/raw',
     "wn config hooks.arrived 'nginx -s reload'",
     'wn config receive.tag live',
@@ -141,15 +141,13 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
   }
 
   private async read(name: SettingName): Promise<SettingResult> {
-    const settings = isDeviceSetting(name)
-      ? readDeviceSettings(this.context.env)
-      : (await this.repository()).replica.config.settings;
+    const config = isDeviceSetting(name)
+      ? { settings: readDeviceSettings(this.context.env) }
+      : (await this.repository()).replica.config;
     const { allowed, description } = SETTINGS[name];
-    const set = Object.hasOwn(settings, name);
-    const value = isSizeLimit(name)
-      ? sizeLimitOf({ settings }, name)
-      : settingOf({ settings }, name);
-    return { key: name, value, default: defaultOf({ settings }, name), set, allowed, description };
+    const set = Object.hasOwn(config.settings, name);
+    const value = isSizeLimit(name) ? sizeLimitOf(config, name) : settingOf(config, name);
+    return { key: name, value, default: defaultOf(config, name), set, allowed, description };
   }
 
   /** A null `value` restores the default. */

@@ -5,6 +5,7 @@ import { Args, Flags, WnCommand, type TextOutput } from '../cli/command.js';
 import { initWorkspace, replaceWorkspace, type CreatedWorkspace } from '../app/copies/create.js';
 import { prepareForNotesPrograms, type PreparedFolder } from '../app/copies/notesPrograms.js';
 import { outsideCommit, type PathOutsideCommit } from '../app/findings/outsideCommit.js';
+import { packageAdvice } from '../app/findings/packageAdvice.js';
 import { countWithNoun, firstFew } from '../app/results/counted.js';
 import { FORMER_FOLDER } from '../app/workspace/purgeLeftovers.js';
 import { declareBacklog } from '../app/tasks/backlog.js';
@@ -19,13 +20,14 @@ import { warnOfGloballyIgnored } from '../app/workspace/globalGitIgnore.js';
 import { moveDataBesideFiles } from '../app/workspace/sandbox.js';
 import { SCHEMA_PATH } from '../tree/fields/committedSchema.js';
 import { withRepositoryAt, type Repository } from '../app/workspace/repository.js';
-import { WnError } from '../core/errors.js';
+import { adviceText, WnError } from '../core/errors.js';
 import { showDevice, showId } from '../core/model/ids.js';
 import { shellQuoteIfNeeded } from '../core/text/shellQuote.js';
 import { sizeText } from '../core/text/sizes.js';
 import { elsewhere, shell, wn } from '../core/hints/commandLine.js';
 import { pointHintsAt } from '../app/workspace/invocation.js';
 import type { SkippedPath } from '../tree/paths/names.js';
+import type { PackageFolder } from '../tree/scan/packageFolders.js';
 import { resolveTyped } from '../node/disk/nativePaths.js';
 import { commandName } from '../core/hints/commandName.js';
 
@@ -39,6 +41,8 @@ interface InitResult extends PreparedFolder {
   readonly refused: readonly SkippedPath[];
   /** `refused`, and all else that the first commit would leave out. Absent if there is nothing. */
   readonly leftOut?: readonly PathOutsideCommit[];
+  /** Folders with installed packages or caches, which the first commit would take. Absent if none. */
+  readonly packages?: readonly PackageFolder[];
   /** The path of the recovery key. Null if there is none. */
   readonly recoveryKey: string | null;
   /** Present if it is a folder of Backlog.md, or has one. `wn.yaml` then describes its tasks. */
@@ -100,7 +104,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{workspace, device, name, path, tracked, refused, leftOut?: [{path, kind, why}], ignored, programs: [{name, what, patterns}], recoveryKey, backlog?, instructions?, existed?, data?, note?}';
+    '{workspace, device, name, path, tracked, refused, leftOut?: [{path, kind, why}], packages?: [{path, line}], ignored, programs: [{name, what, patterns}], recoveryKey, backlog?, instructions?, existed?, data?, note?}';
 
   protected async execute(): Promise<InitResult> {
     const { name, here, tasks, sandbox, fresh, 'recovery-key': recoveryKey } = this.flags;
@@ -161,6 +165,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
       tracked: { files: status.files, bytes: status.bytes },
       refused: status.refused,
       ...outsideCommit(repository, status),
+      ...(status.packages && { packages: status.packages }),
       ...prepared,
       ignored: prepared.ignored.filter((path) => !path.startsWith(`${FORMER_FOLDER}/`)),
       recoveryKey: made.recoveryKey,
@@ -180,6 +185,7 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
     out.line`${out.style.bold(name)}: ${result.existed ? 'a workspace already' : parts.join('; ')}`;
     for (const { path, kind, why } of result.leftOut ?? [])
       if (kind !== 'left_out') out.line`left out ${path}: ${why}`;
+    for (const advice of packageAdvice(result.packages ?? [])) out.line`${adviceText(advice)}`;
     if (result.note !== undefined) out.line`${result.note}`;
     if (result.data !== undefined)
       out.line`its data is in ${result.data}; git clean -dx would delete it`;
@@ -215,6 +221,8 @@ export default class Init extends WnCommand<typeof Init, InitResult> {
       out.prose`${style.yellow('Left out')} ${path}: ${why}`;
     if (leftOut.length > IGNORED_SHOWN)
       out.nextStep(`${leftOut.length - IGNORED_SHOWN} more are left out`, wn('status'));
+    for (const advice of packageAdvice(result.packages ?? []))
+      out.prose`${style.yellow('!')} ${adviceText(advice)}`;
     for (const program of programs)
       out.prose`.wnignore keeps the ${program.what} of ${program.name} on this device.`;
     if (result.backlog !== undefined) out.line('wn.yaml describes the tasks of Backlog.md.');

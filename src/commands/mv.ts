@@ -4,7 +4,7 @@ import { commitCommandResult, type CommitCommandResult } from '../app/results/co
 import { committerOf } from '../app/strong/commitLevel.js';
 import { moveWorknode } from '../tree/commit/edit.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
-import { joinPath, parentPath, baseName } from '../tree/paths/names.js';
+import { hasNewWindowsName, joinPath, parentPath, baseName } from '../tree/paths/names.js';
 import { safeAndNext } from '../core/errors.js';
 import type { NodeId } from '../core/model/ids.js';
 import type { Replica } from '../repo/replica.js';
@@ -31,7 +31,7 @@ export default class Mv extends CommitCommand<typeof Mv> {
     strong: Flags.boolean({ hidden: true }),
   };
   static override readonly examples = ['wn mv notes.md archive/'];
-  static override readonly result = '{commit, hlc, ops, level, secrets?}';
+  static override readonly result = '{commit, hlc, ops, level, secrets?, windowsNames?}';
 
   protected async execute(): Promise<Outcome<CommitCommandResult>> {
     const repository = await this.repository();
@@ -50,10 +50,17 @@ export default class Mv extends CommitCommand<typeof Mv> {
     const move = { from, to, message: this.flags.message ?? null };
     const by = committerOf(this.context, repository, this.flags);
     const { work, replica } = repository;
-    const nodes = from.flatMap((path) => replica.view.entry(path)?.node ?? []);
+    const sources = from.flatMap((path) => replica.view.entry(path) ?? []);
     const committed = await moveWorknode(work, move, by);
-    const files = nodes.flatMap((node) => filesOf(replica, node));
-    return commitCommandResult(committed, { secrets: encryptedAmong(work.dir, files) });
+    const files = sources.flatMap(({ node }) => filesOf(replica, node));
+    const windowsNames = sources.flatMap(({ node, path: former }) => {
+      const path = replica.view.pathOf(node) ?? '';
+      return hasNewWindowsName(path, former) ? path : [];
+    });
+    return commitCommandResult(committed, {
+      secrets: encryptedAmong(work.dir, files),
+      windowsNames,
+    });
   }
 }
 

@@ -9,7 +9,7 @@ import { withWorkspacePaths } from '../app/tasks/references.js';
 import { isTitleAmongTasks } from '../app/tasks/findTasks.js';
 import { asTyped, elsewhere, wn } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
-import { baseName, parentPath } from '../tree/paths/names.js';
+import { baseName, hasNewWindowsName, parentPath } from '../tree/paths/names.js';
 import { secretTest } from '../tree/scan/secrets.js';
 import { newTaskFile } from '../tree/tasks/newTask.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
@@ -55,7 +55,7 @@ export default class New extends CommitCommand<typeof New> {
     'wn new tasks/7.md --set status=todo --set due=2026-12-01 --body "Rotate the keys"',
     'wn new --task "Fix the login bug" --set priority=high',
   ];
-  static override readonly result = '{commit, hlc, ops, level, path?, secrets?}';
+  static override readonly result = '{commit, hlc, ops, level, path?, secrets?, windowsNames?}';
 
   protected async execute(): Promise<Outcome<Created>> {
     if (this.flags.ticket !== undefined) return this.createWithoutCopy();
@@ -83,7 +83,8 @@ export default class New extends CommitCommand<typeof New> {
     const describe = secretTest(repository.work.dir, repository.replica.ports.storage);
     const looksLike = folder ? null : describe(path, Buffer.from([body, ...set].join('\n')));
     const secrets = looksLike === null ? [] : [{ path, looksLike }];
-    const result = commitCommandResult(committed, { secrets });
+    const windowsNames = hasNewWindowsName(path) ? [path] : [];
+    const result = commitCommandResult(committed, { secrets, windowsNames });
     return task && !(result instanceof ResultWithExitCode) ? { ...result, path } : result;
   }
 

@@ -9,9 +9,12 @@ import type { WorkDir } from './ports.js';
 
 export const REPOSITORY_NAMES: readonly string[] = ['.git', '.wn'];
 
+/** The last repair in each message about a path that a commit leaves out. */
+export const TO_LEAVE_OUT = 'to leave it out, add it to .wnignore';
+
 export const INNER_REPOSITORY = {
   message: 'holds a repository of its own',
-  repair: '.wnignore leaves it out for good',
+  repair: TO_LEAVE_OUT,
 } satisfies Advice;
 
 type Disk = Pick<WorkDir, 'stat'>;

@@ -63,8 +63,9 @@ export const REGISTER_BYTES_MAX = 64 * KIB;
 export const TEXT_BYTES_MAX = 4 * MIB;
 export const SET_ELEMENTS_MAX = 20_000;
 export const FIELD_PATH_PARTS_MAX = 8;
-export const NEW_FILE_BYTES_MAX = 1 * MIB;
-export const NEW_MEDIA_BYTES_MAX = 100_000_000;
+export const NEW_FILE_BYTES_MAX = 100_000_000;
+/** For all but photos and documents in a copy that 0.7.0 or an earlier version has made. */
+export const NEW_FILE_BYTES_MAX_IN_OLDER_COPY = 1 * MIB;
 /** Replaces both for automatic commits under the setting `up.allFiles`. */
 export const NEW_FILE_BYTES_MAX_WHEN_UP = 2_000_000_000;
 export const SIMILARITY_CANDIDATES_MAX = 1_000;
@@ -75,6 +76,8 @@ export const OVERWRITTEN_FILES_BYTES_MAX = 256 * MIB;
 // Reading files (src/tree)
 /** A longer line marks code as minified or generated. */
 export const HANDWRITTEN_LINE_BYTES_MAX = 2_000;
+/** Larger code comes from a build. Merging two builds as texts would take minutes, and not run. */
+export const HANDWRITTEN_CODE_BYTES_MAX = 1 * MIB;
 /** Length of a new file's beginning that is searched for keys and tokens. */
 export const SECRET_SCAN_BYTES = 64 * KIB;
 /** Longest text that is parsed as YAML at once (front matter, `wn.yaml`), in UTF-16 units. */

@@ -45,6 +45,7 @@ export async function createWorkspace(
     device: signer.publicKey,
     remotes: [],
     settings: {},
+    takesLargeFiles: true,
   });
   await writeCopyIdentity(storage, { epoch, mark: placeMark });
   await storage.replace('format', utf8(REPOSITORY_FORMAT_LINE));
@@ -64,7 +65,7 @@ export async function createEmptyReplica(
   joining: JoinCredentials,
 ): Promise<Replica> {
   const { storage } = ports;
-  await writeConfig(storage, config);
+  await writeConfig(storage, { ...config, takesLargeFiles: true });
   await writeJoinCredentials(storage, joining);
   await storage.replace('format', utf8(REPOSITORY_FORMAT_LINE));
   return openReplica(ports);

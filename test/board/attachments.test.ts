@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import { request, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { attachmentName } from '../../src/board/cards/attachmentPlace.js';
-import { whyBadName } from '../../src/tree/paths/names.js';
+import { whyUnsafeName } from '../../src/tree/paths/names.js';
 import { workspaceOfOne, type Json, type Machine, type Server } from '../commands/machine.js';
 import { Browser, type Upload } from '../support/browser.js';
 import { needs } from '../support/needs.js';
@@ -31,7 +31,7 @@ describe('the name of an added file', () => {
     ];
     for (const given of [...names, 'a](x) [b\n#.png', '𠮷'.repeat(300), '\ud800:', 'a. ']) {
       const { file, label } = attachmentName(given, '../key');
-      assert.equal(whyBadName(file), null, given);
+      assert.equal(whyUnsafeName(file), null, given);
       assert.match(file, /^[\p{L}\p{N}-]+-[\da-f]{12}(\.[a-z]+)?$/u);
       assert.match(label, /^[\p{L}\p{N} .]+$/u);
     }
@@ -186,6 +186,7 @@ describe('a file that is added to a note', () => {
   });
 
   it('is refused for its size before any of it is sent', async () => {
+    await desk.ok('config', 'commit.newFileBytesMax', '1MB');
     const { fileLimits } = await browser.get<Json>('api/workspace');
     const limits = { 'a.jpg': fileLimits.mediaBytesMax, 'a.bin': fileLimits.otherBytesMax };
     for (const [name, bytesMax] of Object.entries<number>(limits)) {

@@ -1,5 +1,8 @@
 /** The changes that `wn commit PATH` includes, and the new files that wait for `--force`. */
 import assert from 'node:assert/strict';
+import { truncateSync } from 'node:fs';
+import { join } from 'node:path';
+import { makeOlderCopy } from '../support/olderCopy.js';
 import { workspaceOfOne, type Json, type Machine } from './machine.js';
 
 describe('wn commit', function () {
@@ -70,7 +73,32 @@ describe('wn commit', function () {
     assert.deepEqual(await left(), []);
   });
 
+  it('takes a new file of up to 100 MB, whatever its ending', async () => {
+    desk.write('dump.sql', new Uint8Array(2e6));
+    desk.write('huge.pdf', '');
+    truncateSync(join(desk.folder, 'huge.pdf'), 100_000_001);
+    const [{ path, why }, ...others] = (await desk.partly('commit')).refused;
+    assert.deepEqual([path, others], ['huge.pdf', []]);
+    assert.match(why, /over 100000000; /);
+    desk.rename('huge.pdf', 'huge.bin');
+    truncateSync(join(desk.folder, 'huge.bin'), 100_000_000);
+    assert.deepEqual((await desk.ok('status')).refused, []);
+    const { value, set, ...setting } = await desk.ok('config', 'commit.newFileBytesMax');
+    assert.deepEqual([value, setting.default, set], [1e8, 1e8, false]);
+  });
+
+  it('keeps the low limit of an older copy, also after it has begun again', async () => {
+    makeOlderCopy(desk.folder);
+    desk.write('dump.sql', new Uint8Array(2e6));
+    await desk.ok('config', 'commit.newFileBytesMax', '1000');
+    const { value, ...setting } = await desk.ok('config', 'commit.newFileBytesMax', '--unset');
+    assert.deepEqual([value, setting.default], [2 ** 20, 2 ** 20]);
+    await desk.ok('init', '--fresh', '--no-recovery-key');
+    assert.equal((await desk.partly('commit')).refused[0].path, 'dump.sql');
+  });
+
   it('takes photos and documents up to a limit of their own', async () => {
+    makeOlderCopy(desk.folder);
     for (const path of ['IMG.JPG', 'paper.pdf', 'dump.sql']) desk.write(path, new Uint8Array(2e6));
     const [{ path, why }, ...others] = (await desk.run('commit')).result.refused;
     assert.deepEqual([path, others], ['dump.sql', []]);

@@ -5,7 +5,7 @@ import * as fs from 'node:fs';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { showId } from '../../src/core/model/ids.js';
-import { NEW_FILE_BYTES_MAX, REMOTES_AT_ONCE_MAX } from '../../src/core/limits.js';
+import { REMOTES_AT_ONCE_MAX } from '../../src/core/limits.js';
 import { Machine, workspaceOfOne, workspaceOfTwo, type Json } from './machine.js';
 
 const FILES = { 'a.md': 'one\n' };
@@ -114,7 +114,8 @@ describe('several remotes', function () {
 
   it('get all but what the commit before left out, which is named', async () => {
     lap.write('b.md', 'b\n');
-    lap.write('dump.bin', Buffer.alloc(NEW_FILE_BYTES_MAX + 1));
+    await lap.ok('config', 'commit.newFileBytesMax', '1000');
+    lap.write('dump.bin', Buffer.alloc(1_001));
     const { exit, result, text } = await lap.run('sync', '-m', 'holidays');
     assert.deepEqual([exit, result.refused.length, desk.read('b.md')], [3, 1, 'b\n']);
     assert.match(text, /left out dump\.bin: a new file of \d+ bytes/);

@@ -129,6 +129,14 @@ const TRIGGERS: Record<NoticeField, Trigger> = {
     },
     says: /committed id_ed25519, which looks like/,
   },
+  packages: {
+    now: (_, ben) => ben.write('app/node_modules/pad/index.js', 'pad();\n'),
+    says: /committed app\/node_modules, which holds installed packages/,
+  },
+  windowsNames: {
+    now: (_, ben) => ben.write('at 10:30.md', 'Coffee.\n'),
+    says: /Windows can’t write at 10:30\.md/,
+  },
   unwritten: {
     now(ann, ben) {
       ann.write('report.odt', 'two');

@@ -67,10 +67,13 @@ describe('tree/listed', () => {
 
   it('goes on telling of what was not taken', async () => {
     ann.files.save('a/b/con', 'a name that Windows does not have\n');
-    ann.files.save('e/big.md', 'x'.repeat(2 ** 20 + 1));
+    ann.files.save(
+      'e/id_rsa',
+      '-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1rZXktdjEAAAAABG5vbmU\n',
+    );
     await commit();
     const { changed } = await look();
-    assert.deepEqual(changed, ['a/b/con', 'e/big.md']);
+    assert.deepEqual(changed, ['a/b/con', 'e/id_rsa']);
   });
 
   it('leaves out a folder with a repository of its own, itself too, until that is gone', async () => {

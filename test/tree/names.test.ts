@@ -3,8 +3,8 @@ import fc from 'fast-check';
 import { TREE_DEPTH_MAX } from '../../src/core/limits.js';
 import { suffixedName } from '../../src/crdt/names.js';
 import {
-  whyBadName,
-  whyBadPath,
+  whyUnsafeName,
+  whyUnsafePath,
   baseName,
   nameCollisionKey,
   isGitOrWnName,
@@ -14,7 +14,7 @@ import {
   splitPath,
 } from '../../src/tree/paths/names.js';
 
-const whyRefused = (name: string): string => whyBadName(name) ?? '';
+const whyRefused = (name: string): string => whyUnsafeName(name) ?? '';
 
 describe('tree/names: what a name may be', () => {
   const good = [
@@ -39,6 +39,7 @@ describe('tree/names: what a name may be', () => {
     '__proto__',
     'a~b',
     'what?.md',
+    '10:30.md',
     'é'.repeat(127),
   ];
   for (const name of good) {
@@ -68,8 +69,7 @@ describe('tree/names: what a name may be', () => {
     ['a.', /dot or space/],
     ['a ', /dot or space/],
     ['...', /dot or space/],
-    ['a:b', /colon/],
-    ['C:', /colon/],
+
     ['con', /device/],
     ['CON', /device/],
     ['nul.txt', /device/],
@@ -122,7 +122,7 @@ describe('tree/names: what a name may be', () => {
   it('never throws and never takes a separator or control character', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 20 }), (name) => {
-        if (whyBadName(name) !== null) return;
+        if (whyUnsafeName(name) !== null) return;
         // eslint-disable-next-line no-control-regex -- control characters are what it looks for
         assert.doesNotMatch(name, /[/\\\u0000-\u001f\u007f]/);
         assert.equal(Buffer.from(name, 'utf8').toString('utf8'), name);
@@ -169,9 +169,9 @@ describe('tree/names: the second of two worknodes of one name', () => {
   it('shows every good name as a good name with the id in it', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'grapheme', minLength: 1, maxLength: 250 }), (name) => {
-        fc.pre(whyBadName(name) === null);
+        fc.pre(whyUnsafeName(name) === null);
         const display = suffixedName(name, ID.slice(0, 10));
-        assert.equal(whyBadName(display), null);
+        assert.equal(whyUnsafeName(display), null);
         assert.equal(parseSuffixedName(display)?.idPrefix, ID.slice(0, 10));
       }),
     );
@@ -219,11 +219,11 @@ describe('tree/names: paths', () => {
 
   it('takes a path at the bound on depth and refuses one deeper', () => {
     const deep = Array.from({ length: TREE_DEPTH_MAX }, () => 'd').join('/');
-    assert.equal(whyBadPath(deep), null);
-    assert.equal(whyBadPath(`${deep}/d`), 'lies over 64 folders deep');
+    assert.equal(whyUnsafePath(deep), null);
+    assert.equal(whyUnsafePath(`${deep}/d`), 'lies over 64 folders deep');
   });
 
   for (const path of ['a//b', '/a', 'a/', 'a/../b', '../a', 'a/.git/config', '.wn/logs']) {
-    it(`refuses the path ${path}`, () => assert.notEqual(whyBadPath(path), null));
+    it(`refuses the path ${path}`, () => assert.notEqual(whyUnsafePath(path), null));
   }
 });

@@ -14,6 +14,7 @@ import { runBatch } from '../../src/cli/batch.js';
 import { openWorkspace } from '../../src/library/openWorkspace.js';
 import { workspaceOfTwo, type Machine } from '../commands/machine.js';
 import { ALL_ROUNDS } from '../support/seed.js';
+import { makeOlderCopy } from '../support/olderCopy.js';
 import { inWorld } from './load.js';
 import { setUp, TICKET } from './runner/places.js';
 
@@ -68,7 +69,7 @@ const CASES: Partial<Record<LimitName, Case>> = {
     make: (size, name) => ({ ...fields(name, ['k=v']), message: `é${x(size - 2)}`, tag: name }),
     names: /the message has \d+ bytes.*committed$/,
   },
-  NEW_FILE_BYTES_MAX: {
+  NEW_FILE_BYTES_MAX_IN_OLDER_COPY: {
     make: (size, name) => ({ path: `${name}.bin`, text: x(size) }),
     ways: ON_DISK,
   },
@@ -174,7 +175,7 @@ const CASES: Partial<Record<LimitName, Case>> = {
 
 /** Reaching these takes gigabytes or minutes, or no disk can hold the larger case. */
 const OUT_OF_REACH = [
-  ...['NEW_MEDIA_BYTES_MAX', 'NEW_FILE_BYTES_MAX_WHEN_UP', 'WORKDIR_FILE_BYTES_MAX'],
+  ...['NEW_FILE_BYTES_MAX', 'NEW_FILE_BYTES_MAX_WHEN_UP', 'WORKDIR_FILE_BYTES_MAX'],
   ...['WORKNODES_MAX', 'LINK_TARGET_BYTES_MAX'],
 ];
 
@@ -356,6 +357,7 @@ describe('the limits of commits', () => {
     it(`hold for ${limit} in the ways to commit`, async () => {
       const { desk, lap, dispose } = await workspaceOfTwo({ 'next.txt': '' });
       try {
+        if (limit === 'NEW_FILE_BYTES_MAX_IN_OLDER_COPY') makeOlderCopy(desk.folder);
         assert.ok((await crossAll({ author: desk, desk, reader: lap }, limit, WAYS)) > 0);
         await lap.ok('fsck', '--full');
       } finally {

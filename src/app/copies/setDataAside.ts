@@ -6,7 +6,7 @@ import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { commandName } from '../../core/hints/commandName.js';
 import { joinTexts, say, type UserText } from '../../core/phrase.js';
 import { withFileErrors } from '../../node/disk/faults.js';
-import { readConfig, type Config } from '../../repo/config/api.js';
+import { readConfig, readConfigIfValid, writeConfig, type Config } from '../../repo/config/api.js';
 import { withWriterLock } from '../../repo/lock.js';
 import { withoutUntrustedCommands } from '../../repo/trustedCommands.js';
 import { isUpRunning } from '../remotes/connect/upLinks.js';
@@ -37,7 +37,7 @@ export async function withDataSetAside<Made extends { readonly note?: UserText }
       hint: 'delete that folder if you no longer need it',
     });
   }
-  const { settings } = withoutUntrustedCommands(await readConfig(ports.storage), ports);
+  const config = withoutUntrustedCommands(await readConfig(ports.storage), ports);
   const keptBack = await withWriterLock(ports, context.lockTimeoutMs, () =>
     ports.storage.read(PRIVATE_RECORD_PATH),
   );
@@ -47,7 +47,7 @@ export async function withDataSetAside<Made extends { readonly note?: UserText }
     renameSync(copy.data, aside);
   });
   try {
-    const result = await beginAgain(settings);
+    const result = await beginAgain(config.settings);
     const note = `the former history is in ${former}; delete that folder once you miss nothing`;
     return { ...result, note: joinTexts([result.note ?? [], note].flat(), '; ') };
   } finally {
@@ -55,9 +55,12 @@ export async function withDataSetAside<Made extends { readonly note?: UserText }
     if (made === null || !existsSync(made.data)) {
       renameSync(aside, copy.data);
       rmSync(former, { recursive: true });
-    } else if (keptBack !== null) {
+    } else {
       // Otherwise the next commit could send files that the former copy kept on this device.
-      await createDiskPorts(context, made).storage.replace(PRIVATE_RECORD_PATH, keptBack);
+      const { storage } = createDiskPorts(context, made);
+      if (keptBack !== null) await storage.replace(PRIVATE_RECORD_PATH, keptBack);
+      const fresh = config.takesLargeFiles ? null : readConfigIfValid(storage);
+      if (fresh !== null) await writeConfig(storage, { ...fresh, takesLargeFiles: undefined });
     }
   }
 }

@@ -32,6 +32,7 @@ import { withWaitingCommit } from '../strong/rememberedCommits.js';
 import type { Repository } from '../workspace/repository.js';
 import { finding, findingOfAdvice, type CopyFinding, type FindingKind } from './finding.js';
 import { NAMES_SHOWN } from './mergeEqual.js';
+import { packageAdvice } from './packageAdvice.js';
 import { outsideCommit, type PathOutsideCommit } from './outsideCommit.js';
 
 export interface FilesStatus extends Omit<WorkDirStatus, 'files' | 'bytes' | 'lookalikes'> {
@@ -108,6 +109,7 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
     ...(failure === null ? [] : [failedCommitFinding(failure)]),
     ...(files.disputedTogether ? [disputedFilesFinding(files.disputedTogether)] : []),
     ...leftOut.filter(({ kind }) => hasRight || kind !== 'denied').map(outsideCommitFinding),
+    ...packageAdvice(files.packages ?? []).map((advice) => finding('packages', advice)),
     ...lostEditFindings(repository),
     ...ambiguous.map((path) =>
       finding('ambiguous_move', {

@@ -41,6 +41,7 @@ const KINDS = {
   edits_aside: { check: 'files', level: 'warning', holdsWork: false },
   kept_back: { check: 'files', level: 'warning', holdsWork: false },
   temporary_name: { check: 'files', level: 'warning', holdsWork: false },
+  packages: { check: 'files', level: 'warning', holdsWork: false },
   privacy_change: { check: 'files', level: 'warning', holdsWork: false },
   ambiguous_move: { check: 'files', level: 'warning', holdsWork: false },
   invalid: { check: 'files', level: 'warning', holdsWork: false },
@@ -57,6 +58,8 @@ const KINDS = {
   // Notices that no command has written yet. `noticeTable.ts` has their sentences.
   changed_claimed: { check: 'files', level: 'warning', holdsWork: false },
   committed_secret: { check: 'files', level: 'warning', holdsWork: false },
+  committed_packages: { check: 'files', level: 'warning', holdsWork: false },
+  windows_name: { check: 'files', level: 'warning', holdsWork: false },
   closed_mode: { check: 'files', level: 'warning', holdsWork: false },
   reverted: { check: 'files', level: 'warning', holdsWork: false },
   caught_bug: { check: 'files', level: 'warning', holdsWork: false },

@@ -32,6 +32,7 @@ import type { Repository } from '../workspace/repository.js';
 import { markToldOnce, pathOfItem, readUntold, storeUntold } from '../workspace/untoldFile.js';
 import type { OnceField, StoredField, StoredItem } from '../workspace/untoldFile.js';
 import type { FindingKind } from './finding.js';
+import { packageAdvice } from './packageAdvice.js';
 
 interface NoticeSentence extends Advice {
   readonly subject?: string;
@@ -146,6 +147,7 @@ function lookalikesRecord(): NoticeRecord<readonly SkippedPath[]> {
 
 const WHY = '[{path, why}]';
 const PATHS_NAMED_MAX = 10;
+const WINDOWS_NAMES_SHOWN = 3;
 const withReason = each<SkippedPath>(({ path, why }) => ({ message: say`${path}: ${why}` }));
 
 /** In the order of the output. */
@@ -251,6 +253,32 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
     // A delete leaves the secret in the history, and a purge clears the record.
     record: oncePerPath('secrets', () => () => true),
     untoldAs: 'committed_secret',
+  },
+  packages: {
+    shape: '[{path, line}]',
+    sentences: (folders) => packageAdvice(folders, 'committed'),
+    more: (count) => `the same for ${countWithNoun(count, 'more folder')}`,
+    isMailed: true,
+    record: oncePerPath('packages', ({ replica, work }) => {
+      const isUnsynced = unsyncedTest(work.dir);
+      return (path) => replica.view.entry(path) !== null && !isUnsynced({ path, type: 'folder' });
+    }),
+    untoldAs: 'committed_packages',
+  },
+  windowsNames: {
+    sentences: (paths) => [
+      {
+        message: `Windows can’t write ${firstFew(paths, WINDOWS_NAMES_SHOWN)}, because it allows none of : ? * " < > | in a name`,
+        repair: `other systems get ${paths.length === 1 ? 'it' : 'them'} as usual`,
+      },
+    ],
+    record: shared(
+      'windowsNames',
+      ({ replica }) =>
+        (path) =>
+          replica.view.entry(path) !== null,
+    ),
+    untoldAs: 'windows_name',
   },
   unwritten: {
     shape: WHY,

@@ -7,8 +7,7 @@ import { errnoOf } from '../../node/disk/faults.js';
 import type { GitEntry, GitRepositoryReader } from '../../node/readGit.js';
 import { SYSTEM } from '../../node/system/current.js';
 import {
-  whyBadPath,
-  whyBadName,
+  whyUnsafePath,
   whyUnsafeName,
   whyBadLinkTarget,
   joinPath,
@@ -242,11 +241,12 @@ export class GitTreeCheckout {
 /** Names such as `..` and `.git` must never reach the disk. */
 function whySkipped({ name, kind }: GitEntry, path: string): string | null {
   if (kind === 'submodule') return 'it is a submodule';
-  const whyName = SYSTEM.files.hasDriveLetters ? whyBadName : whyUnsafeName;
+  if (SYSTEM.files.hasDriveLetters && name.includes(':'))
+    return 'the name holds a colon (a stream of a file on Windows)';
   // Bytes that aren't UTF-8 were decoded as the replacement character.
   const why = name.includes('\ufffd')
     ? 'is not valid Unicode'
-    : (whyName(name) ?? whyBadPath(path, whyName));
+    : (whyUnsafeName(name) ?? whyUnsafePath(path));
   return why === null ? null : `the name ${why}`;
 }
 

@@ -9,6 +9,7 @@ import type { PrivacyChange } from '../../tree/commit/privacyChanges.js';
 import type { RevertedFile } from '../../tree/commit/revertedFiles.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import type { CommittedSecret } from '../../tree/scan/accidents.js';
+import type { PackageFolder } from '../../tree/scan/packageFolders.js';
 import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
 import type { ConflictResult } from './conflict.js';
 import type { OverriddenChangeResult } from './overridden.js';
@@ -37,6 +38,10 @@ export interface Notices {
   readonly closedModes?: readonly ClosedPath[];
   /** The new files that `--force` has let in although they look like secrets, and edited ones that Git encrypts. */
   readonly secrets?: readonly CommittedSecret[];
+  /** Folders with installed packages or caches that a commit has just taken. */
+  readonly packages?: readonly PackageFolder[];
+  /** Paths that a commit has given a name which Windows can't write. */
+  readonly windowsNames?: readonly string[];
   /** Paths that can't be written or removed on this machine yet. */
   readonly unwritten?: readonly SkippedPath[];
   /** Committed files that no longer sync, because `.wnignore` names them. */

@@ -9,7 +9,7 @@ import { sleep } from '../../core/retry.js';
 import { withFinalNewline } from '../../crdt/diff/lines.js';
 import type { StorageAddress } from '../../node/storage/openFileStorage.js';
 import { parseAssignment } from '../../tree/fields/assignments.js';
-import { parentPath, whyBadName, whyUnsafePath, baseName } from '../../tree/paths/names.js';
+import { parentPath, whyUnsafePath } from '../../tree/paths/names.js';
 import { STORAGE_TIME_MARGIN_MS } from '../group/storage/storageLeases.js';
 import { waiterPauseMs } from '../group/storage/storagePace.js';
 import { NO_CLAIM_CONFLICTS } from '../claims/claimConflicts.js';
@@ -242,12 +242,7 @@ function isPlainText(file: RunnerNewFile): boolean {
   const isOrdinary = !strong && token === undefined && assignments.length + expect.length === 0;
   const isText =
     title === null && type === null && !folder && body !== '' && !/\p{Surrogate}/u.test(body);
-  return (
-    isOrdinary &&
-    isText &&
-    path !== '' &&
-    (whyUnsafePath(path) ?? whyBadName(baseName(path))) === null
-  );
+  return isOrdinary && isText && path !== '' && whyUnsafePath(path) === null;
 }
 
 /** A lease that seems over is left to a copy, which knows the rules for ending it. */

@@ -15,6 +15,7 @@ import { committerOf, type CommitLevelFlags } from '../strong/commitLevel.js';
 import { hasOpenSave } from '../strong/openSaves.js';
 import { refreshConflictsFile } from '../trouble/conflictsFile.js';
 import { recordLateMessage, undescribedFiles } from './lateMessage.js';
+import { withReportedLastingPaths } from './lastingPaths.js';
 import { askAboutSaves } from './askAboutSaves.js';
 import type { Context } from '../workspace/context.js';
 import { withWaitingCommit } from '../strong/rememberedCommits.js';
@@ -75,7 +76,10 @@ export async function commitFiles(
   const disputes = committed.refused.length === 0 ? [] : await listDisputes(repository.own);
   const refused = await withWaitingCommit(
     repository,
-    withDisputeHints(committed.refused, disputes),
+    withDisputeHints(
+      await withReportedLastingPaths(repository.replica, committed.refused, under),
+      disputes,
+    ),
   );
   return commitCommandResult(
     { ...committed, refused, ...(remade > 0 && { remade }) },

@@ -5,6 +5,7 @@ import { newestOwnSeq } from '../../tree/commit/claimedFiles.js';
 import type { CommitOutcome } from '../../tree/commit/workCopy.js';
 import { hasUnexplainedFiles } from '../../tree/restored/newerFiles.js';
 import { isPlaceNew } from '../../tree/restored/placeNote.js';
+import { confirmPackages } from '../findings/packageAdvice.js';
 import { noticesOfCommit } from '../results/committed.js';
 import { mergeNotices, type Notices } from '../results/notices.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
@@ -124,8 +125,9 @@ async function commitAll(
   { message, token, allowsMassChange = false }: NonNullable<SynchroniseOptions['commit']>,
 ): Promise<CommitOutcome> {
   if (context.interactive && !allowsMassChange) {
-    const { changes } = await repository.own.status();
+    const { changes, packages } = await repository.own.status();
     await confirmCommittedDeletion(context, repository.replica, changes);
+    await confirmPackages(context, repository.replica, packages);
   }
   const automatic = !context.interactive;
   const unattended = automatic && !allowsMassChange;

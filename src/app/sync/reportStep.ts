@@ -38,6 +38,7 @@ import {
   type NodesWithAuthors,
 } from './changedFiles.js';
 import { blockedAmong } from '../trouble/blockedPaths.js';
+import { withReportedLastingPaths } from './lastingPaths.js';
 import { NO_REMOTE } from './chooseRemotes.js';
 import type { SyncExchange } from './syncLoop.js';
 import type {
@@ -65,13 +66,18 @@ export async function reportSync(
   const disputes = await listDisputes(repository.work);
   const disputed = new Set(disputes.map(({ path }) => path));
   const found = await noticesOfSync(run, exchange);
+  const isTyped = options.commit !== null && options.isScheduled !== true;
+  const leftOut = isTyped
+    ? await withReportedLastingPaths(repository.replica, found.refused ?? [])
+    : (found.refused ?? []);
   // The commit came before the exchange, so its hint may be out of date.
-  const refused = found.refused?.length
-    ? await withWaitingCommit(
-        repository,
-        await leftOutAfterExchange(repository.work, found.refused, disputes),
-      )
-    : null;
+  const refused =
+    leftOut.length > 0
+      ? await withWaitingCommit(
+          repository,
+          await leftOutAfterExchange(repository.work, leftOut, disputes),
+        )
+      : null;
   const notices = { ...found, ...(refused && { refused }) };
   const results = ends.map((end) => remoteResultOf(end, verdict));
   const blocked = await blockedAmong(repository, rest.waiting);

@@ -82,13 +82,12 @@ function aboutFile(
   const { guard, path } = subject;
   if (replica.view.entry(path) !== null || unlessPathFault(() => statOf(dir, path)) === null)
     return [];
-  // The answer lets the file in, so the question must name a secret that another guard has held first.
+  // The answer lets the file in, so the question must name a secret that the size limit has held first.
   const head = orNull(() => dir.read(path, SECRET_SCAN_BYTES));
   const secret = secretTest(dir, replica.ports.storage)(path, head);
   const text = [
     'It is only on this device.',
     guard === 'size' ? 'It is over the size limit for new files.' : [],
-    guard === 'colon' ? 'Its name has a colon, which Windows doesn’t allow.' : [],
     secret === null
       ? []
       : `It looks like ${secret}. If it syncs, every member can read it, and the history keeps it.`,

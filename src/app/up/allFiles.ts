@@ -1,14 +1,16 @@
 /** A folder that goes up syncs files of any kind: the preview before the question, and the setting. */
+import { adviceText } from '../../core/errors.js';
 import { asTyped, wn } from '../../core/hints/commandLine.js';
 import { sizeText } from '../../core/text/sizes.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { withoutLargeOrSecret } from '../../tree/scan/accidents.js';
-import { withoutNewColons } from '../../tree/scan/colons.js';
+import { packageFoldersAmong } from '../../tree/scan/packageFolders.js';
 import { hasOwnLimits } from '../../tree/scan/largeFiles.js';
 import { scan } from '../../tree/scan/scan.js';
 import { explainIgnored } from '../../tree/scan/whyIgnored.js';
 import { TreeEntries } from '../../tree/snapshot/entries.js';
+import { packageAdvice } from '../findings/packageAdvice.js';
 import { countWithNoun } from '../results/counted.js';
 import type { Context } from '../workspace/context.js';
 import { openFolder } from '../workspace/repository.js';
@@ -33,9 +35,8 @@ export async function allowAllFiles(replica: Replica): Promise<void> {
 export function previewFolder(context: Context): readonly UserText[] {
   const dir = openFolder(context, context.cwd);
   const state = { entries: new TreeEntries(), leftovers: new Set<string>() };
-  const scanned = scan(dir, state, { nowMs: context.clock.wallMs() });
+  const found = scan(dir, state, { nowMs: context.clock.wallMs() });
   const moves = { moved: new Map(), ambiguous: [], doubtful: new Set<string>() };
-  const { found } = withoutNewColons({ found: scanned, moves });
   const input = { dir, replica: { config: { settings: {} } } };
   const { added, refused } = withoutLargeOrSecret(input, found, moves, { allFiles: true });
   const files = added.filter(({ type }) => type !== 'folder');
@@ -58,5 +59,6 @@ export function previewFolder(context: Context): readonly UserText[] {
           say`… and ${countWithNoun(more, 'more path')}; later, ${wn('status', [asTyped('PATH')])} says why`,
         ]
       : []),
+    ...packageAdvice(packageFoldersAmong(added, moves)).map(adviceText),
   ];
 }

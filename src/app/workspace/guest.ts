@@ -78,7 +78,10 @@ export async function addGuest(
   const own = guestStorage(storage, id);
   try {
     const { ws: workspace } = ticket;
-    await writeConfig(own, { workspace, name: ticket.name, device, remotes: [], settings: {} });
+    const config = { workspace, name: ticket.name, device, remotes: [], settings: {} };
+    // The guest commits in the host's folder, so the same files must stay out.
+    const takesLargeFiles = readConfigIfValid(storage)?.takesLargeFiles;
+    await writeConfig(own, { ...config, takesLargeFiles });
     const caps = redeemTicket(ticket, device, clock.wallMs(), rng);
     await writeJoinCredentials(own, { deviceName: name, caps });
   } catch (error) {

@@ -3,10 +3,12 @@ import type { WorkDir } from '../../core/ports.js';
 import type { Replica } from '../../repo/replica.js';
 import { closedPathsAmong } from '../../tree/commit/closedModes.js';
 import type { RecordedScan } from '../../tree/commit/commitTypes.js';
+import { hasNewWindowsName } from '../../tree/paths/names.js';
+import { packageFoldersAmong } from '../../tree/scan/packageFolders.js';
 import { rememberEncryptedFiles } from '../../tree/scan/encryptedFiles.js';
 import { encryptedAmong } from '../../tree/scan/secrets.js';
 import { explainLookalike } from '../../tree/scan/temporaryNames.js';
-import { storeUntold, withoutTold } from './untoldFile.js';
+import { readUntold, storeUntold, withoutTold } from './untoldFile.js';
 
 export async function storeScanNotices(
   { replica, dir }: { readonly replica: Replica; readonly dir: WorkDir },
@@ -24,6 +26,18 @@ export async function storeScanNotices(
   );
   const closed = closedPathsAmong(dir, state.entries, taken);
   await storeUntold(replica, 'closedModes', withoutTold(replica, 'closedModes', closed));
+  const added = found.added.filter(({ path }) => !left.has(path));
+  const packages = withoutTold(replica, 'packages', packageFoldersAmong(added, moves));
+  await storeUntold(replica, 'packages', packages);
+  const newNames = added
+    .filter(({ path }) => hasNewWindowsName(path, moves.moved.get(path)?.path))
+    .map(({ path }) => path);
+  // Only the last such commit counts, or a cron job with the time in its names would fill the list.
+  if (newNames.length > 0)
+    await storeUntold(replica, 'windowsNames', newNames, [
+      ...newNames,
+      ...readUntold(replica, 'windowsNames'),
+    ]);
   const secrets = refused.flatMap(({ path, guard }) => (guard === 'secret' ? path : []));
   if (secrets.length + found.added.length > 0)
     await rememberEncryptedFiles(replica.ports.storage, dir, secrets, taken);

@@ -16,10 +16,12 @@ export type StoredField =
   | 'unsyncedTold'
   | 'mismatched'
   | 'reverted'
+  | 'windowsNames'
+  | 'lastingTold'
   | OnceField
   | `${OnceField}Told`;
 /** Each commit finds the cause of these again, but the user hears of a path only once. */
-export type OnceField = 'temporaryNames' | 'closedModes' | 'secrets';
+export type OnceField = 'temporaryNames' | 'closedModes' | 'secrets' | 'packages';
 export type StoredItem = string | { readonly path: string };
 type Entry = readonly [StoredField, StoredItem];
 

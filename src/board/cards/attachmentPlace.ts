@@ -6,7 +6,7 @@ import { WnError } from '../../core/errors.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { FilelessCopy } from '../../tree/commit/filelessCopy.js';
-import { joinPath, parentPath, splitPath, whyBadPath } from '../../tree/paths/names.js';
+import { joinPath, parentPath, splitPath, whyUnsafePath } from '../../tree/paths/names.js';
 import { LocalPaths } from '../../tree/private/localPaths.js';
 import { IgnoreRules } from '../../tree/scan/ignore.js';
 import { enterFolder } from '../../tree/scan/ruleFiles.js';
@@ -90,7 +90,7 @@ function obsidianFolder(replica: Replica, beside: string): string | null {
   if (typeof setting !== 'string') return null;
   const names = setting.split('/').filter((name) => name !== '' && name !== '.');
   const folder = [...(/^\.(\/|$)/.test(setting) ? splitPath(beside) : []), ...names].join('/');
-  return whyBadPath(folder) === null ? folder : null;
+  return whyUnsafePath(folder) === null ? folder : null;
 }
 
 /** Also true for a folder that is still to be made. False if a file or a link is in its way. */

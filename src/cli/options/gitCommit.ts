@@ -1,9 +1,11 @@
 /** What `wn commit` does before it commits, as users of Git expect it. */
 import { confirmCommittedDeletion } from '../../app/workspace/confirmDeletion.js';
+import { confirmPackages } from '../../app/findings/packageAdvice.js';
 import { notice } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { firstFew } from '../../app/results/counted.js';
 import { WnError } from '../../core/errors.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { UncommittedChange } from '../../tree/scan/uncommitted.js';
 import { editMessage, readMessageFile } from '../commitMessage.js';
 import type { CommandContext } from '../context.js';
@@ -63,9 +65,15 @@ export async function prepareCommit(
   const { interactive, quiet, stdout } = context;
   if (!interactive && (!all || quiet)) return given;
   await repository.flush();
-  const { changes } = await repository.own.status(repository.under(paths));
-  if (interactive && !isConfirmed)
+  const under = repository.under(paths);
+  const { changes, packages = [] } = await repository.own.status(under);
+  if (interactive && !isConfirmed) {
     await confirmCommittedDeletion(context, repository.replica, changes);
+    const unnamed = packages.filter(
+      ({ path }) => !under?.some((given) => matchesPathFilter(given, [path])),
+    );
+    await confirmPackages(context, repository.replica, unnamed);
+  }
   const added = changes.flatMap(({ path, change }) => (all && change === 'added' ? path : []));
   if (added.length > 0)
     await notice(

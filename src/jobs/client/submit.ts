@@ -19,7 +19,7 @@ import { commitDeviceIntroduction } from '../../repo/introduction.js';
 import type { Replica } from '../../repo/replica.js';
 import { fromJson, isMap } from '../../tree/fields/field.js';
 import { registerWriteOp } from '../../tree/fields/fieldOps.js';
-import { whyBadName } from '../../tree/paths/names.js';
+import { whyUnsafeName } from '../../tree/paths/names.js';
 import type { Context } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { ConsensusClient } from '../../app/group/client.js';
@@ -267,7 +267,7 @@ async function prepareSubmission(
   const { replica } = repository;
   const submission = withDefaultParent(context, repository, given);
   const { name, program } = submission;
-  const why = whyBadName(`${name}.md`);
+  const why = whyUnsafeName(`${name}.md`);
   if (why !== null) {
     throw new WnError('usage', `no job can be called ${name}: the name ${why}`, {
       safe: 'nothing was submitted',

@@ -6,7 +6,7 @@ import {
   joinPath,
   parentPath,
   splitPath,
-  whyBadPath,
+  whyUnsafePath,
   type SkippedPath,
 } from '../../tree/paths/names.js';
 import { LocalPaths } from '../../tree/private/localPaths.js';
@@ -124,7 +124,7 @@ function prepareUndo(
 }
 
 function whyNoPlaceForFile({ own: { dir } }: Repository, path: string): string | null {
-  const why = whyBadPath(path);
+  const why = whyUnsafePath(path);
   if (why !== null) return `its name ${why}`;
   const names = splitPath(path);
   // Otherwise a module could change a job, and the worker's signature would vouch for the change.

@@ -1,4 +1,5 @@
 /** Errors about files of the working directory that can't be read or changed. */
+import { TO_LEAVE_OUT } from '../../core/innerRepository.js';
 import { WnError } from '../../core/errors.js';
 import type { Path } from '../../core/ports.js';
 import { say, type UserText } from '../../core/phrase.js';
@@ -78,7 +79,7 @@ export function fileGoneError(path: Path): WnError {
 export function fileTooLargeError(path: Path, size: number, bytesMax: number): WnError {
   const message = `'${path}' has ${size} bytes; such a file may have ${bytesMax}`;
   const ofPath = 'what stands there is too large';
-  return new WnError('too_large', message, { hint: 'list it in .wnignore', ofPath });
+  return new WnError('too_large', message, { hint: TO_LEAVE_OUT, ofPath });
 }
 
 export function noSymlinksError(path: Path): WnError {

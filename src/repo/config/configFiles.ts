@@ -42,6 +42,11 @@ export interface Config {
   readonly remotes: readonly Remote[];
   readonly settings: Readonly<Record<string, string | number | boolean>>;
   /**
+   * Absent in a copy that 0.7.0 or an earlier version has made. Such a copy keeps its low limit for
+   * new files, because a file that the limit has kept out so far may be a private dump.
+   */
+  readonly takesLargeFiles?: true | undefined;
+  /**
    * The place mark of the folder in which the user configured commands to run, such as
    * `core.sshCommand`; see `trustedCommands.ts`.
    */
@@ -195,6 +200,7 @@ export function parseConfig(value: object): Config | null {
   const { knownAnchors, formerAnchors, omittedFolders, commandsDeviceMark } = value as Config;
   return {
     ...{ workspace, name, device, remotes: remotes ?? [], settings: settings ?? {} },
+    ...((value as Config).takesLargeFiles === true && { takesLargeFiles: true }),
     ...(commandsMark !== undefined && { commandsMark }),
     ...(typeof commandsDeviceMark === 'string' && { commandsDeviceMark }),
     ...(typeof oldVersionsUpToMs === 'number' && { oldVersionsUpToMs }),

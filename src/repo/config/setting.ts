@@ -5,7 +5,7 @@
 import { WnError } from '../../core/errors.js';
 import {
   NEW_FILE_BYTES_MAX,
-  NEW_MEDIA_BYTES_MAX,
+  NEW_FILE_BYTES_MAX_IN_OLDER_COPY,
   SETTING_CHARS_MAX,
   WORKDIR_FILE_BYTES_MAX,
 } from '../../core/limits.js';
@@ -99,11 +99,11 @@ function oneOf<Value extends string>(
 export const SETTINGS = {
   'commit.newFileBytesMax': spec(
     NEW_FILE_BYTES_MAX,
-    'wn commit leaves out larger new files unless you add --force.',
+    'wn commit leaves out larger new files unless you add --force. In a copy that 0.7.0 or older has made, the default is 1 MiB.',
     size,
   ),
   'commit.newMediaBytesMax': spec(
-    NEW_MEDIA_BYTES_MAX,
+    NEW_FILE_BYTES_MAX,
     'The same limit for photos, PDFs, audio, video and office files.',
     size,
   ),
@@ -250,7 +250,10 @@ export function isDeviceSetting(name: SettingName): boolean {
 
 /** The value of a setting, or its default. */
 export function settingOf<Name extends SettingName>(
-  config: { readonly settings: Readonly<Record<string, unknown>> },
+  config: {
+    readonly settings: Readonly<Record<string, unknown>>;
+    readonly takesLargeFiles?: true | undefined;
+  },
   name: Name,
 ): (typeof SETTINGS)[Name]['default'] {
   const known: SettingSpec<SettingValue> = SETTINGS[name];
@@ -265,6 +268,8 @@ export function defaultOf<Name extends SettingName>(
   config: Parameters<typeof settingOf>[0],
   name: Name,
 ): (typeof SETTINGS)[Name]['default'] {
+  if (name === 'commit.newFileBytesMax' && config.takesLargeFiles !== true)
+    return NEW_FILE_BYTES_MAX_IN_OLDER_COPY;
   return name === 'receive.conflicts' && runsPrograms(config) ? 'hold' : SETTINGS[name].default;
 }
 

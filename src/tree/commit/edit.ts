@@ -17,7 +17,6 @@ import { checkRulesText } from './brokenRules.js';
 import { checkFieldEdits } from '../fields/fieldLimits.js';
 import { fieldOps, registerWriteOp } from '../fields/fieldOps.js';
 import {
-  whyBadName,
   whyUnsafePath,
   baseName,
   joinPath,
@@ -68,7 +67,7 @@ export function createWorknode<Done>(
   made: CreateWorknodeRequest,
   by: ChangeCommitter<Done>,
 ): Done | Promise<Done> {
-  refuseBadPath(work.replica, made.path);
+  refuseUnsafePath(made.path);
   if (made.assignments.length > 0) requireFieldSupport(made.path);
   return by.change(made.message, (draft) => {
     const { replica } = work;
@@ -120,18 +119,8 @@ export function initialContent(
   return { body, quoted: withQuotedDates(body, assigned, edits), assigned, edits };
 }
 
-/** A colon is allowed in existing folders, and in the name that a moved file has already. */
-function refuseBadPath({ view }: Replica, path: string, formerName?: string): void {
-  let why =
-    whyUnsafePath(path) ??
-    (path === '' || baseName(path) === formerName ? null : whyBadName(baseName(path)));
-  for (
-    let at = parentPath(path);
-    at.includes(':') && view.entry(at) === null;
-    at = parentPath(at)
-  ) {
-    why ??= whyBadName(baseName(at));
-  }
+function refuseUnsafePath(path: string): void {
+  const why = whyUnsafePath(path);
   if (why !== null)
     throw new WnError('invalid', `${path}: ${why}`, { hint: 'choose another name' });
 }
@@ -181,7 +170,7 @@ function addMove(work: WorkCopyWithoutCommit, draft: OpSink, from: string, to: s
   const into = to === '' || target?.type === 'folder';
   if (target !== null && into && target.node !== node) refuseMissingFolder(work, target);
   const path = into && target?.node !== node ? joinPath(to, baseName(from)) : to;
-  refuseBadPath(work.replica, path, baseName(from));
+  refuseUnsafePath(path);
   const taken = view.entry(path);
   if (node === root || `${path}/`.startsWith(`${from}/`)) {
     throw new WnError(

@@ -7,7 +7,6 @@ import { readForDecoding } from '../text/fileBytes.js';
 import { withoutCaseCollisions } from '../write/caseCollisions.js';
 import { withoutLargeOrSecret } from '../scan/accidents.js';
 import { outlineReader } from '../scan/readContent.js';
-import { withoutNewColons } from '../scan/colons.js';
 import { markReportedRenames, withoutLeftOutDeletes } from '../scan/leftOut.js';
 import { findMoves } from '../identity/findMoves.js';
 import { withReturned, type FindingsWithReturned } from './findReturned.js';
@@ -62,7 +61,7 @@ export function findChanges(
   exposed: readonly KeptPath[] = [],
 ): FoundChanges {
   const { replica, dir, state } = places;
-  const { under, force = false, allowed, schema, memory } = selection;
+  const { under, allowed, schema, memory } = selection;
   const options = {
     nowMs: replica.ports.clock.wallMs(),
     ...(under && { under }),
@@ -86,11 +85,9 @@ export function findChanges(
           nowMs,
         )
       : { found: all, waits: [] };
-  const paired = movesIn(places, closed, selection);
-  const toKeep =
-    exposed.length > 0 ? [] : exposedByMoves(places, paired.found, paired.moves, selection);
+  const { found, moves } = movesIn(places, closed, selection);
+  const toKeep = exposed.length > 0 ? [] : exposedByMoves(places, found, moves, selection);
   if (toKeep.length > 0) return findChanges(places, selection, isForCommit, toKeep);
-  const { found, moves } = force ? paired : withoutNewColons(paired, allowed);
   let returned: FindingsWithReturned | undefined;
   const isReturned = (path: string): boolean =>
     (returned ??= withReturned(places, { found, moves })).returned.has(path);

@@ -3,6 +3,7 @@ import { nonEmpty } from '../../core/collections.js';
 import { ITEMS_PER_STEP } from '../../core/progress.js';
 import { keptBackIn } from '../private/keptBack.js';
 import { deletedEntries } from '../scan/leftOut.js';
+import { packageFoldersAmong } from '../scan/packageFolders.js';
 import type { ScanResult } from '../scan/scan.js';
 import {
   invalidFilesAfter,
@@ -64,6 +65,7 @@ export async function readStatus(
     ? explainIgnored(dir, state, [...under, ...unsynced, ...found.ignored])
     : [];
   const keptBack = keptBackIn(privateRecord, under);
+  const packages = packageFoldersAmong(limited.added, moves);
   return {
     changes: uncommittedChangesOf({ found: { ...limited, vanished }, moves }),
     refused: [
@@ -75,7 +77,7 @@ export async function readStatus(
     ambiguous: moves.ambiguous,
     invalid: isLong ? await progress.interruptible(findInvalid) : findInvalid(),
     skippedPatterns: found.skippedPatterns,
-    ...nonEmpty({ unsynced, ignored, keptBack }),
+    ...nonEmpty({ unsynced, ignored, keptBack, packages }),
     files: files.length,
     bytes: files.reduce((sum, { stat }) => sum + stat.size, 0),
   };

@@ -31,7 +31,7 @@ import { settleLostEdits } from './deletedEdits.js';
 import { asField, type CrdtName, type FieldValue } from '../fields/field.js';
 import { resolveFieldOps } from '../fields/fieldOps.js';
 import { crdtOfKind } from '../fields/fieldSpec.js';
-import { whyBadName, baseName, joinPath, parentPath } from '../paths/names.js';
+import { whyUnsafeName, baseName, joinPath, parentPath } from '../paths/names.js';
 import { addOpsUnlessOwned } from '../fields/owned.js';
 import { fieldsShown } from '../text/renderFile.js';
 import { chosenClashText } from './textClashes.js';
@@ -410,7 +410,7 @@ function nameOps(
 
 /** Throws `invalid` for an impossible name, `exists` for a taken one. */
 function freeName({ view }: Replica, entry: ViewEntry, name: string): string {
-  const why = whyBadName(name);
+  const why = whyUnsafeName(name);
   if (why !== null)
     throw new WnError('invalid', `the name ${name} ${why}`, {
       safe: 'nothing was changed',

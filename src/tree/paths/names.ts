@@ -15,6 +15,7 @@ const BIDI = /[\u202a-\u202e\u2066-\u2069]/;
 const LONE_SURROGATE = /[\ud800-\udfff]/u;
 /** Windows opens a device for these whatever the extension; also with superscript digits. */
 const WINDOWS_DEVICE = /^(?:con|prn|aux|nul|conin\$|conout\$|(?:com|lpt)[0-9\u00b9\u00b2\u00b3])$/i;
+const NOT_ON_WINDOWS = /[:?*"<>|]/;
 /** Names that stand for Git's and our own data, `git~1` being their short form on NTFS. */
 const OWN_NAME = /^(?:\.git|\.wn|git~[0-9]+|wn~[0-9]+)$/;
 // eslint-disable-next-line no-control-regex -- the range is all of ASCII
@@ -23,12 +24,11 @@ const MAYBE_OWN_NAME = /^[.gGwW]|[^\u0000-\u007f]/;
 const ASCII = /^[\u0000-\u007f]*$/;
 
 /**
- * Why a new worknode shouldn't get this name, to complete "the name …"; null if it may. Unlike
- * `whyUnsafeName`, this also refuses a colon, which only `wn commit --force` takes.
+ * Whether the last name of the path is one that Windows can't write, unlike that of the `former` path.
+ * Such a file syncs, and a device that can't write it lists it.
  */
-export function whyBadName(name: string): string | null {
-  const colon = name.includes(':') ? 'holds a colon (a stream of a file on Windows)' : null;
-  return whyUnsafeName(name) ?? colon;
+export function hasNewWindowsName(path: string, former = ''): boolean {
+  return NOT_ON_WINDOWS.test(baseName(path)) && !NOT_ON_WINDOWS.test(baseName(former));
 }
 
 /** Why no worknode may have this name, to complete "the name …"; null if one may. */
@@ -170,18 +170,17 @@ export function baseName(path: string): string {
 /** Why no worknode may be at this path, because of its depth or a name; null if one may. */
 export function whyUnsafePath(path: string): string | null {
   const slash = path.lastIndexOf('/');
-  if (slash <= 0) return whyBadPath(path, whyUnsafeName);
+  if (slash <= 0) return whyAnyNameUnsafe(path);
   // With a harmless name in place of the last, all files of a folder share one check.
   return whyFolderUnsafe(`${path.slice(0, slash)}/a`) ?? whyUnsafeName(path.slice(slash + 1));
 }
 
-const whyFolderUnsafe = memoize(256, (path: string) => whyBadPath(path, whyUnsafeName));
+const whyFolderUnsafe = memoize(256, whyAnyNameUnsafe);
 
-/** Why no new worknode should be made at this path; null if one may. */
-export function whyBadPath(path: string, whyName = whyBadName): string | null {
+function whyAnyNameUnsafe(path: string): string | null {
   const parts = splitPath(path);
   if (parts.length > TREE_DEPTH_MAX) return `lies over ${TREE_DEPTH_MAX} folders deep`;
-  return parts.map((name) => whyName(name)).find((why) => why !== null) ?? null;
+  return parts.map(whyUnsafeName).find((why) => why !== null) ?? null;
 }
 
 const SHORT_FILTER_MAX = 16;
@@ -203,7 +202,7 @@ export function overlapsPathFilter(path: string, under: readonly string[] | unde
   return matchesPathFilter(path, under) || under!.some((each) => matchesPathFilter(each, [path]));
 }
 
-export type NewFileGuard = 'secret' | 'size' | 'colon';
+export type NewFileGuard = 'secret' | 'size';
 
 export function skippedPath(path: string, reason: Advice | UserText): SkippedPath {
   if (typeof reason === 'string' || !('message' in reason)) return { path, why: reason };
@@ -221,6 +220,8 @@ export interface SkippedPath {
   readonly guard?: NewFileGuard;
   /** Present if the path now has this name, which wn ignores. */
   readonly renamedTo?: string;
-  /** Present if an earlier commit has reported that rename. It then changes no exit code. */
+  /** Present if the path is of a kind that never syncs, such as a link that leads outside. */
+  readonly lasting?: true;
+  /** Present if an earlier commit has reported that rename or lasting path. It then changes no exit code. */
   readonly reported?: true;
 }

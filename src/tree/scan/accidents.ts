@@ -4,6 +4,7 @@
  */
 import { SECRET_SCAN_BYTES } from '../../core/limits.js';
 import type { Storage, WorkDir } from '../../core/ports.js';
+import { TO_LEAVE_OUT } from '../../core/innerRepository.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { Config } from '../../repo/config/api.js';
@@ -15,7 +16,7 @@ import { type SkippedPath, skippedPath } from '../paths/names.js';
 
 interface GuardInput {
   readonly replica: {
-    readonly config: Pick<Config, 'settings'>;
+    readonly config: Pick<Config, 'settings' | 'takesLargeFiles'>;
     readonly ports?: { readonly storage: Storage };
   };
   readonly dir: WorkDir;
@@ -90,7 +91,7 @@ export function secretRefusal(
     consent.onSecret?.({ path, looksLike });
     return null;
   }
-  const repair = say`${wn('commit', [workspacePath(path)], { force: true })} takes it, .wnignore leaves it out for good`;
+  const repair = say`${wn('commit', [workspacePath(path)], { force: true })} takes it; ${TO_LEAVE_OUT}`;
   return { ...skippedPath(path, { message: `looks like ${looksLike}`, repair }), guard: 'secret' };
 }
 

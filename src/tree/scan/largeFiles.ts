@@ -1,9 +1,10 @@
 /**
- * The size limits for new files. A large log or build result is usually in the folder by accident,
- * and history keeps it for ever. Photos and documents are there on purpose, so their limit is higher.
+ * The size limits for new files. A very large file is often in the folder by accident, and history
+ * keeps it for ever. Photos and documents are there on purpose, so they have a setting of their own.
  */
 import type { Advice } from '../../core/errors.js';
 import { WORKDIR_FILE_BYTES_MAX, NEW_FILE_BYTES_MAX_WHEN_UP } from '../../core/limits.js';
+import { TO_LEAVE_OUT } from '../../core/innerRepository.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { byReader, say } from '../../core/phrase.js';
 import { settingOf } from '../../repo/config/api.js';
@@ -55,7 +56,7 @@ export function whyTooLarge(
   if (bytes <= Math.min(otherMax, mediaMax)) return null;
   const [setting, bytesMax] = isMedia(path) ? [MEDIA, mediaMax] : [OTHER, otherMax];
   if (bytes <= bytesMax) return null;
-  const repair = say`${wn('commit', [workspacePath(path)], { force: true })} takes it, ${wn('config', [setting, roomyLimitFor(bytes)])} takes such files from now on, .wnignore leaves it out for good`;
+  const repair = say`${wn('commit', [workspacePath(path)], { force: true })} takes it, ${wn('config', [setting, roomyLimitFor(bytes)])} takes such files from now on; ${TO_LEAVE_OUT}`;
   const piped = `a new file of ${bytes} bytes, over ${bytesMax}`;
   const [size, limit] = [sizeText(bytes), sizeText(bytesMax)];
   const plain = `a new file ${size === limit ? 'just' : `of ${size},`} over the limit of ${limit}`;

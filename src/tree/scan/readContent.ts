@@ -108,7 +108,9 @@ export function contentOf(
   const isTooLong = bytes.byteLength > STRONG_TEXT_BYTES_MAX && isTextWrittenWhole(reading, node);
   const merge = isTooLong ? 'whole' : schema.mergeOf(path);
   const head = bytes.subarray(0, CLASSIFY_HEAD_BYTES);
-  if (classifyContent(path, bytes.byteLength, head, merge) === 'text') {
+  if (
+    classifyContent(path, bytes.byteLength, head, merge, () => hasText(replica, node)) === 'text'
+  ) {
     const decoded = decodeText(bytes);
     if (decoded.ok) {
       const { text, eol, bom } = decoded;
@@ -122,6 +124,12 @@ export function contentOf(
     value,
     isEncoded,
   }));
+}
+
+/** An empty file doesn't count, since a build empties its output before it writes. */
+function hasText({ view }: Replica, node: NodeId | null): boolean {
+  const content = node === null ? null : view.content(node);
+  return content?.kind === 'text' && content.text !== '';
 }
 
 /**

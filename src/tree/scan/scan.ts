@@ -5,17 +5,12 @@
  * With a `ScanMemory`, it visits only the paths that may have changed since the last scan.
  */
 import { hashHex } from '../../core/model/crypto.js';
-import { INNER_REPOSITORY, REPOSITORY_NAMES } from '../../core/innerRepository.js';
-import { orNull, pathFaultOrThrow, type Advice } from '../../core/errors.js';
+import { INNER_REPOSITORY, REPOSITORY_NAMES, TO_LEAVE_OUT } from '../../core/innerRepository.js';
+import { orNull, pathFaultOrThrow } from '../../core/errors.js';
 import { databasePathOf, mayBeDatabaseSize } from '../../core/sqliteFiles.js';
 import { utf8 } from '../../core/bytes.js';
 import type { NodeType } from '../../core/model/op.js';
-import {
-  TEXT_BYTES_MAX,
-  TREE_DEPTH_MAX,
-  WORKDIR_FILE_BYTES_MAX,
-  WORKNODES_MAX,
-} from '../../core/limits.js';
+import { TEXT_BYTES_MAX, WORKDIR_FILE_BYTES_MAX } from '../../core/limits.js';
 import type { DirEntry, FileStat, OuterIgnoreFile, WorkDir } from '../../core/ports.js';
 import type { BlobOutline } from '../../repo/blobs/api.js';
 import { statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
@@ -26,7 +21,6 @@ import type { ListedFolder } from './listedFolders.js';
 import {
   whyUnsafeName,
   baseName,
-  nameCollisionKey,
   isGitOrWnName,
   joinPath,
   splitPath,
@@ -40,6 +34,7 @@ import { isLookalike, isSideFile, isVimProbe } from './temporaryNames.js';
 import type { TreeState } from '../snapshot/state.js';
 import { hashOfFile } from '../text/fileBytes.js';
 import { newBytesBudget, LazilyHashedFile } from './lazilyHashedFile.js';
+import { acceptable, refuse, refuseLasting } from './refuse.js';
 import { RememberingScan } from './rememberingScan.js';
 import { carriedHashFinder } from './renamedFolders.js';
 import { IGNORE_FILES, RulesSeen } from './ruleFiles.js';
@@ -219,7 +214,7 @@ function listFolder(walk: Walk, folder: string, above: IgnoreRules, depth: numbe
   const holds = (name: string): boolean => dotted.some((entry) => entry.name === name);
   if (folder !== '' && REPOSITORY_NAMES.some(holds)) {
     if (!isSeparateWorkspace(walk, folder))
-      walk.refused.push(skippedPath(folder, INNER_REPOSITORY));
+      walk.refused.push({ ...skippedPath(folder, INNER_REPOSITORY), lasting: true });
     keepKnown(walk, folder);
     return 'open';
   }
@@ -406,46 +401,6 @@ function isOddSpelling(name: string): boolean {
   return name !== '.git' && name !== '.wn' && isGitOrWnName(name);
 }
 
-/** Whether something new may have this name in this place. */
-function acceptable(
-  walk: Walk,
-  path: string,
-  name: string,
-  depth: number,
-  taken: Map<string, string>,
-): boolean {
-  const why = whyUnsafeName(name);
-  if (why !== null) {
-    // A name that isn't UTF-8 is listed with its bytes spelled out, and nothing is at that path.
-    const decoded = walk.dir.stat(path) !== null;
-    return refuse(
-      walk,
-      path,
-      decoded
-        ? { message: `the name ${why}`, repair: `rename it, or ${IGNORE_IT}` }
-        : { message: 'has a name that is not valid UTF-8', repair: 'rename it' },
-    );
-  }
-  if (depth >= TREE_DEPTH_MAX) return refuse(walk, path, `deeper than ${TREE_DEPTH_MAX} folders`);
-  if (walk.state.entries.size + walk.added.length >= WORKNODES_MAX) {
-    return refuse(walk, path, `over ${WORKNODES_MAX} worknodes`);
-  }
-  const folded = nameCollisionKey(name, { caseInsensitive: true, normalises: true });
-  const other = taken.get(folded);
-  taken.set(folded, name);
-  if (other !== undefined && walk.dir.traits.caseInsensitive) {
-    return refuse(walk, path, `can’t be told from ${other} on other systems`);
-  }
-  return true;
-}
-
-const IGNORE_IT = '.wnignore leaves it out for good';
-
-function refuse(walk: Walk, path: string, why: Advice | string): false {
-  if (matchesPathFilter(path, walk.options.under)) walk.refused.push(skippedPath(path, why));
-  return false;
-}
-
 /** `known` is the number of the path's entry, or below 0. */
 function visitFolder(walk: Walk, path: string, known: number): void {
   if (known >= 0 && walk.state.entries.typeAt(known) === 'folder') {
@@ -481,7 +436,7 @@ function visitFile(walk: Walk, path: string, known: number): void {
   }
   if (stat.kind === 'other') {
     markSeen(walk, known);
-    refuse(walk, path, 'is neither a file, a folder nor a link');
+    refuseLasting(walk, path, 'is neither a file, a folder nor a link');
     return;
   }
   countFiles(walk, 1);
@@ -544,7 +499,7 @@ function visitTouched(walk: Walk, path: string, at: number, stat: FileStat): voi
     markSeen(walk, at);
     const large = {
       message: `is over ${WORKDIR_FILE_BYTES_MAX} bytes`,
-      repair: 'list it in .wnignore',
+      repair: TO_LEAVE_OUT,
     };
     refuse(walk, path, stat.size > WORKDIR_FILE_BYTES_MAX ? large : 'can’t be read');
     return;
@@ -555,10 +510,7 @@ function visitTouched(walk: Walk, path: string, at: number, stat: FileStat): voi
     !linkStaysInWorkspace(path, walk.dir.readLink(path) ?? '')
   ) {
     markSeen(walk, at);
-    refuse(walk, path, {
-      message: 'is a link to something outside the workspace',
-      repair: IGNORE_IT,
-    });
+    refuseLasting(walk, path, 'is a link to something outside the workspace');
     return;
   }
   if (known === undefined || known.type !== type) {

@@ -11,6 +11,7 @@ import {
 } from '../text/invalid.js';
 import { deletedEntries } from './leftOut.js';
 import type { Findings } from './moves.js';
+import type { PackageFolder } from './packageFolders.js';
 import type { ScanResult, SkippedIgnorePatterns } from './scan.js';
 import { type SkippedPath, byPath, matchesPathFilter } from '../paths/names.js';
 
@@ -39,6 +40,8 @@ export interface WorkDirStatus {
   readonly keptBack?: readonly SkippedPath[];
   /** New paths that are ignored only because their names resemble those of temporary files. */
   readonly lookalikes: readonly string[];
+  /** New folders with installed packages or caches, which a commit would take. Absent if none. */
+  readonly packages?: readonly PackageFolder[];
   /** The number of new files that a commit takes. */
   readonly files: number;
   readonly bytes: number;

@@ -1,11 +1,15 @@
 /**
  * Decides how a new file's content is stored. `text` merges by character. `whole` is one register,
- * for formats that a character merge would break. Anything else is a `blob`. Only the name and the
- * first bytes count. A tracked file keeps its kind, so that a growing line never changes how the
- * file merges.
+ * for formats that a character merge would break. Anything else is a `blob`. Only the name, the size
+ * and the first bytes count.
  */
 import { bufferOf } from '../../core/bytes.js';
-import { HANDWRITTEN_LINE_BYTES_MAX, TEXT_BYTES_MAX } from '../../core/limits.js';
+import {
+  HANDWRITTEN_CODE_BYTES_MAX,
+  HANDWRITTEN_LINE_BYTES_MAX,
+  TEXT_BYTES_MAX,
+} from '../../core/limits.js';
+import { conflictUnitOf } from '../../crdt/merge/cautious/programFiles.js';
 import { baseName } from '../paths/names.js';
 
 export type ContentKind = 'text' | 'whole' | 'blob';
@@ -39,23 +43,31 @@ const GENERATED_MARK_BYTES = 1024;
 /**
  * `size`: in bytes. `head`: the first `HEAD_BYTES`, or the whole file. `merge`: the schema's choice
  * for this path. A `text` may still turn out invalid further on: then `decodeText` refuses it, and
- * it becomes a blob.
+ * it becomes a blob. `isCommittedText` keeps code a text when it grows large.
  */
 export function classifyContent(
   path: string,
   size: number,
   head: Uint8Array,
   merge?: 'text' | 'whole',
+  isCommittedText = (): boolean => false,
 ): ContentKind {
   if (size > TEXT_BYTES_MAX || !looksUtf8(bufferOf(head), head.byteLength < size)) return 'blob';
   if (merge !== undefined) return merge;
   const name = baseName(path).toLowerCase();
   if (WHOLE_NAMES.has(name) || WHOLE_ENDING.test(name)) return 'whole';
+  if (size > HANDWRITTEN_CODE_BYTES_MAX && isCode(path, head) && !isCommittedText()) return 'whole';
   return !isProse(name) && looksGenerated(bufferOf(head)) ? 'whole' : 'text';
 }
 
 export function isProse(path: string): boolean {
   return PROSE_ENDING.test(path.toLowerCase());
+}
+
+/** False for notes, tables, logs, and files of an unknown kind. */
+function isCode(path: string, head: Uint8Array): boolean {
+  const text = bufferOf(head).toString('latin1');
+  return conflictUnitOf(path, { base: text, earlier: text, later: text }, () => true) === 'file';
 }
 
 const strictDecoder = () => new TextDecoder('utf-8', { fatal: true });

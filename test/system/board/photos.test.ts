@@ -1,10 +1,11 @@
 /** Photos and claims in Chromium at a phone's size, at the board of an anchor with members. */
 import assert from 'node:assert/strict';
-import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { Browser, Page } from 'playwright-core';
 
+import { NEW_FILE_BYTES_MAX } from '../../../src/core/limits.js';
 import { AnchorProcess, eventually } from '../../support/anchor.js';
 import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
@@ -47,7 +48,7 @@ describe('a phone’s browser at an anchor', function () {
     if (browser !== undefined) discard(folder);
   });
 
-  const choose = async (button: string, file: typeof PHOTO): Promise<void> => {
+  const choose = async (button: string, file: typeof PHOTO | string): Promise<void> => {
     const chooser = page.waitForEvent('filechooser');
     await page.getByRole('button', { name: button }).click();
     await (await chooser).setFiles(file);
@@ -57,7 +58,10 @@ describe('a phone’s browser at an anchor', function () {
     await page.context().setOffline(true);
     await choose('Take a photo', PHOTO);
     await untilTrue(page, 'document.querySelector(".waiting-file img")?.naturalWidth > 0');
-    await choose('Add a file', { ...PHOTO, name: 'big.bin', buffer: Buffer.alloc(2_000_000) });
+    const big = join(folder, 'big.bin');
+    writeFileSync(big, '');
+    truncateSync(big, NEW_FILE_BYTES_MAX + 1);
+    await choose('Add a file', big);
     await page.getByText('“big.bin” is too large').waitFor();
     assert.deepEqual(await faultsOf(page), []);
 

@@ -50,6 +50,7 @@ describe('beside a remote that fails', function () {
 
   it('what a commit before has left out is told, though there is no other', async () => {
     renameSync(desk.root, `${desk.root}-away`);
+    await lap.json(['config', 'commit.newFileBytesMax', '1MB']);
     lap.write('big.bin', new Uint8Array(2 ** 21));
     const { error, result } = await lap.json(['sync', '-m', 'big'], 15);
     assert.equal(error?.code, 'unreachable');

@@ -115,6 +115,7 @@ describe('bad input', function () {
 
   it('a large new file waits for --force, and then is equal on the other device', async () => {
     const large = Buffer.alloc(1_500_000, 'wn \xff', 'latin1');
+    await a.json(['config', 'commit.newFileBytesMax', '1MB']);
     a.write('large.bin', large);
     assert.equal(named(await a.json(['commit'], 3), 'refused')[0]?.path, 'large.bin');
     await a.json(['commit', '--force']);

@@ -12,7 +12,7 @@ import { say, type UserText } from '../../../core/phrase.js';
 import { declareTypes, folderPattern } from '../../../tree/fields/declareTypes.js';
 import { SCHEMA_PATH } from '../../../tree/fields/committedSchema.js';
 import { FormerPaths } from '../../../tree/history/formerPath.js';
-import { joinPath, matchesPathFilter, whyBadPath } from '../../../tree/paths/names.js';
+import { joinPath, matchesPathFilter, whyUnsafePath } from '../../../tree/paths/names.js';
 import { isIgnored } from '../../../tree/scan/ruleFiles.js';
 import { committerOf } from '../../strong/commitLevel.js';
 import type { Context } from '../../workspace/context.js';
@@ -128,7 +128,7 @@ function refuseFolder({ work }: Repository, folder: string): void {
   work.schema();
   if (folder === '') return;
   const why =
-    whyBadPath(folder) ??
+    whyUnsafePath(folder) ??
     ((work.dir.stat(folder)?.kind ?? 'folder') === 'folder' ? null : 'it is no folder') ??
     (isIgnored(work.dir, folder, true) ? 'an ignore file keeps it out' : null);
   if (why === null) return;
