@@ -10,6 +10,7 @@ import { isSqliteSideFile, SQLITE_HEAD_BYTES, type HeadReader } from '../../core
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { skippedPath, type SkippedPath } from '../paths/names.js';
+import { isSyncProgramName } from './syncProgramTable.js';
 
 const MACOS_SAVE = /\.sb-[0-9a-f]{8}-[A-Za-z0-9]{6}$/;
 
@@ -38,16 +39,6 @@ const FILES: readonly (readonly [program: string, pattern: RegExp])[] = [
   ['KDE: how a folder is shown', /^\.directory$/],
   ['NFS, FUSE: a deleted file that is still open', /^\.(?:nfs[0-9a-f]{16,}|fuse_hidden[0-9a-f]+)$/],
   ['SMB, AFS: the same', /^\.(?:smbdelete[0-9A-Fa-f.]+|__afs[0-9A-F]+)$/],
-  ['Unison: a file that is arriving', /^\.unison\..*\.unison\.tmp$/],
-  ['Syncthing: a file that is arriving', /^\.syncthing\..*\.tmp$/],
-  ['Syncthing: the rules of this device', /^\.stignore$/],
-  ['Dropbox: marks of a folder', /^\.dropbox(?:\.attr|\.device)?$/],
-  ['Nextcloud, ownCloud: journal', /^\.(?:sync_[0-9a-f]+|csync_journal)\.db(?:[-.]\w+)?$/],
-  ['Nextcloud, ownCloud: logs', /^\.(?:own|next)cloud(?:sync|permissions)\.log(?:\.\d+)?$/],
-  ['Nextcloud, ownCloud: a file that is arriving', /^\..+\.~[0-9a-f]{1,8}$/],
-  ['OneDrive: mark of its folder', /^\.849C9593-D756-4E56-8D6E-42412F2A707B$/i],
-  ['Resilio Sync: a file that is arriving', /\.!sync$/i],
-  ['FreeFileSync: database, lock, a file that is arriving', /\.ffs_(?:db|lock|tmp)$/],
   ['WinSCP: a file that is arriving', /\.filepart$/],
 ];
 
@@ -71,12 +62,6 @@ const FOLDERS: readonly (readonly [program: string, pattern: RegExp])[] = [
   ['Windows', /^(?:\$RECYCLE\.BIN|System Volume Information)$/i],
   ['Linux', /^(?:\.Trash-\d+|lost\+found)$/],
   ['Jupyter: copies of saved files', /^\.ipynb_checkpoints$/],
-  ['Syncthing', /^\.st(?:folder|versions)$/],
-  ['Dropbox', /^\.dropbox\.cache$/],
-  ['Google Drive', /^\.tmp\.drive(?:up|down)load$/],
-  ['Resilio Sync', /^\.(?:sync|SyncArchive)$/],
-  ['Synology Drive', /^\.SynologyWorkingDirectory$/],
-  ['Tresorit', /^\.tresorit$/],
   ['rsync: files that are arriving', /^\.(?:~tmp~|rsync-partial)$/],
 ];
 
@@ -106,6 +91,7 @@ export function isInRecycleBin(path: string): boolean {
 
 /** Whether a new file or folder of this name belongs to a program. */
 export function isTemporaryName(name: string, isFolder: boolean): boolean {
+  if (isSyncProgramName(name, isFolder)) return true;
   if (isFolder) return isNasFolder(name) || matchesAny(FOLDERS, name);
   return matchesAny(FILES, name) || matchesAny(DOUBTFUL_FILES, name);
 }
@@ -113,7 +99,9 @@ export function isTemporaryName(name: string, isFolder: boolean): boolean {
 /** Whether `isTemporaryName` may have taken one of the user's names for a program's. */
 export function isLookalike(name: string, isFolder: boolean): boolean {
   if (isFolder) return DOUBTFUL_FOLDER.test(name);
-  return matchesAny(DOUBTFUL_FILES, name) && !matchesAny(FILES, name);
+  return (
+    matchesAny(DOUBTFUL_FILES, name) && !matchesAny(FILES, name) && !isSyncProgramName(name, false)
+  );
 }
 
 export function explainLookalike(path: string): SkippedPath {
