@@ -21,7 +21,7 @@ import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import { openCurrentRepository } from '../workspace/repository.js';
 import type { ScheduledLaunch } from './plan.js';
-import { withStoredVariables } from './variables.js';
+import { scheduledContext } from './scheduledContext.js';
 
 export interface ScheduleProbeOptions {
   /** The names of the remotes to try. */
@@ -134,7 +134,7 @@ export async function tryRemotesAsScheduled(
   variablesFile: string | null,
   { remotes: names, withoutAgent, timeoutMs }: ScheduleProbeOptions,
 ): Promise<readonly FailedRemote[]> {
-  const stored = withStoredVariables(given, variablesFile);
+  const stored = scheduledContext(given, variablesFile);
   const context: Context = {
     ...stored,
     env: withoutAgent ? { ...stored.env, SSH_AUTH_SOCK: undefined } : stored.env,

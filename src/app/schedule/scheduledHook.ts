@@ -12,7 +12,7 @@ import { hasHook, hookLogPath, runHook, type CopyWithHooks } from '../workspace/
 import { scheduleId } from './plan.js';
 import { RunRecord } from './runRecords.js';
 import { scheduledLocation, type ScheduledRun } from './unattended.js';
-import { withStoredVariables } from './variables.js';
+import { scheduledContext } from './scheduledContext.js';
 
 export interface EndedRun {
   /** Null if the command has ended before the run, or by a bug. */
@@ -27,7 +27,7 @@ export interface EndedRun {
 export async function runScheduledHook(given: Context, ended: EndedRun): Promise<void> {
   const { run, exit, variablesFile, isMailed } = ended;
   if (exit === EXIT.done && !hasSynced(run)) return;
-  const context = orNull(() => withStoredVariables(given, variablesFile)) ?? given;
+  const context = orNull(() => scheduledContext(given, variablesFile)) ?? given;
   const location = scheduledLocation(context, variablesFile);
   const copy = location && orNull(() => readCopy(context, location));
   if (!copy || !hasHook(copy, 'scheduled')) return;

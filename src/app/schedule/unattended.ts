@@ -8,7 +8,6 @@ import { orNull, rethrowIfBug, tryOr, WnError } from '../../core/errors.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { printText, say, type UserText } from '../../core/phrase.js';
 import { randomBelow, sleep } from '../../core/retry.js';
-import { resolveTyped } from '../../node/disk/nativePaths.js';
 import { withoutQuestions, type Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import {
@@ -18,7 +17,6 @@ import {
   type RepositoryLocation,
 } from '../workspace/location.js';
 import { resultOf, ResultWithExitCode } from '../workspace/outcome.js';
-import { CRON_SCHEDULER } from './crontab.js';
 import { noteRunEnd, noteRunStart, type RunFailure } from './failedRun.js';
 import { scheduleId } from './plan.js';
 import { RunLock } from './runLock.js';
@@ -32,7 +30,7 @@ import {
 import { createDiskPorts, openRepositoryToHeal } from '../workspace/repository.js';
 import { synchronise } from '../sync/synchronise.js';
 import type { SyncResult, SynchroniseOptions } from '../sync/types.js';
-import { readUmask, withStoredVariables } from './variables.js';
+import { scheduledContext } from './scheduledContext.js';
 
 export interface ScheduledSyncOptions {
   readonly jitterMs: number;
@@ -106,8 +104,7 @@ async function runUnlessRunning(
   { jitterMs, commit, tolerateMs, variablesFile }: ScheduledSyncOptions,
   lock: RunLock,
 ): Promise<ScheduledRun> {
-  const context = withStoredVariables(given, variablesFile);
-  if (variablesFile !== null) applyStoredUmask(context, variablesFile);
+  const context = scheduledContext(given, variablesFile);
   checkScheduledFolder(context, variablesFile);
   const location = findRepository(context.cwd, context.env);
   const waitMs = randomBelow(context.rng, jitterMs);
@@ -147,17 +144,6 @@ async function syncAndShowTrouble(
   if (ending instanceof WnError || ending instanceof ResultWithExitCode || !hasNewConflicts)
     return { ending, problems, hasNewConflicts };
   return { ending: { ...ending, newConflicts }, problems, hasNewConflicts };
-}
-
-/**
- * Gives a scheduled run the umask of `wn schedule`, so that files arrive as in a typed sync.
- * A `umask` that the user has put into the crontab's line stays in force.
- */
-function applyStoredUmask({ cwd, env }: Context, variablesFile: string): void {
-  const umask = readUmask(resolveTyped(cwd, variablesFile));
-  if (umask === null || umask === process.umask()) return;
-  const entry = orNull(() => CRON_SCHEDULER.entry(env, basename(variablesFile, '.json')));
-  if (!entry?.edited?.some((line) => /^[^#]*\bumask\s/.test(line))) process.umask(umask);
 }
 
 /**

@@ -1,16 +1,14 @@
 /**
  * Keeps the variables that a login needs for scheduled runs and for `wn up`, since the system reads
  * no shell's settings. They may hold secrets, and cron writes its commands into the system's log. So
- * they go into a file beside the device's key, which only the user can read. A schedule's file also
- * holds its umask.
+ * they go into a file beside the device's key, which only the user can read. Each workspace has its
+ * own file, which also holds the umask.
  */
 import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { delimiter, dirname, isAbsolute, join, resolve } from 'node:path';
 import { utf8 } from '../../core/bytes.js';
 import { parseJson } from '../../core/encoding/json.js';
-import { tryOr, WnError } from '../../core/errors.js';
-import { wn } from '../../core/hints/commandLine.js';
-import { say } from '../../core/phrase.js';
+import { tryOr } from '../../core/errors.js';
 import { ensureFolder, replaceFileAtomically } from '../../node/disk/durable.js';
 import { toFileError } from '../../node/disk/faults.js';
 import { readSettingsFile } from '../../node/disk/readFile.js';
@@ -100,9 +98,9 @@ export function removeUnusedKeys(env: Env): void {
   }
 }
 
-export async function storeVariables(env: Env, file: string, umask?: number): Promise<void> {
+export async function storeVariables(env: Env, file: string): Promise<void> {
   // As text, because earlier versions take a file with a number for damaged.
-  const stored = { ...loginVariables(env), umask: umask?.toString(8).padStart(3, '0') };
+  const stored = { ...loginVariables(env), umask: process.umask().toString(8).padStart(3, '0') };
   await writePrivateFile(file, utf8(`${JSON.stringify(stored, null, 2)}\n`));
 }
 
@@ -114,7 +112,7 @@ export async function storeVariablesFor<Result>(
 ): Promise<Result> {
   const file = variablesFile(env, id);
   const before = readSettingsFile(file);
-  await storeVariables(env, file, process.umask());
+  await storeVariables(env, file);
   try {
     return await install();
   } catch (error) {
@@ -149,12 +147,6 @@ export function readVariables(file: string): Variables | null {
   return variables;
 }
 
-/** Null if the file has none, as up to version 0.6.0. */
-export function readUmask(file: string): number | null {
-  const umask = readStored(file)?.['umask'];
-  return umask === undefined ? null : parseInt(umask, 8);
-}
-
 function readStored(file: string): Variables | null {
   const stored = parseJson(readSettingsFile(file) ?? '');
   if (typeof stored !== 'object' || stored === null || Array.isArray(stored)) return null;
@@ -169,23 +161,32 @@ export function areVariablesLost({ cwd }: Context, file: string): boolean {
 }
 
 /**
- * Throws `invalid`: without its variables, a run might log in as somebody else. If they are lost with
- * the home, the run goes on as `wn sync` would, and `reportOfRun` says so.
+ * The context in which a schedule or the service of `wn up` works for one workspace: with the
+ * variables, umask and SSH keys that belong to `file`. Files of earlier versions may have no umask,
+ * and the process's own then applies.
  */
-export function withStoredVariables(context: Context, file: string | null): Context {
-  if (file === null || areVariablesLost(context, file)) return context;
-  const stored = readVariables(resolveTyped(context.cwd, file));
-  if (stored === null) {
-    throw new WnError('invalid', `the schedule’s variables can’t be read from ${file}`, {
-      safe: 'nothing was synced',
-      hint: say`to store them again, run ${wn('schedule')} as you did before`,
-    });
-  }
-  const variables = withoutEndedAgent(stored);
-  // Connections look for their proxy there.
-  Object.assign(process.env, variables);
-  const ownKeys = ownKeysOf(resolveTyped(context.cwd, file));
-  return { ...context, env: { ...context.env, ...variables }, sshLogin: { ownKeys } };
+export function withStoredEnvironment(context: Context, file: string): Context {
+  const { umask, ...variables } = readStored(file) ?? {};
+  const env = { ...context.env, ...withoutEndedAgent(variables) };
+  // Helper programs such as `flock` are started without a context. Every file has its own PATH, so
+  // this changes no other workspace's variables.
+  if (variables['PATH'] !== undefined) process.env['PATH'] = variables['PATH'];
+  return {
+    ...context,
+    env,
+    umask: umask === undefined ? undefined : parseInt(umask, 8),
+    network: withProxyVariables(context.network, env),
+    sshLogin: { ownKeys: ownKeysOf(file) },
+  };
+}
+
+/** Reaches devices and relays through the proxies that `env` names. Storages get `env` themselves. */
+function withProxyVariables(network: Context['network'], env: Env): Context['network'] {
+  return {
+    ...network,
+    dial: (address, seed, options) => network.dial(address, seed, { ...options, env }),
+    dialRelay: (place, options) => network.dialRelay(place, { ...options, env }),
+  };
 }
 
 export function withoutEndedAgent(stored: Variables): Variables {

@@ -188,10 +188,15 @@ class UpProcess {
     }
     for (const registration of registered ?? []) {
       if (this.slots.has(registration.id)) continue;
-      const outage = new OutageNotifier(this.context, registration.root);
+      const outage = new OutageNotifier(this.contextOf(registration), registration.root);
       const unopened = { workspace: null, error: null, failures: 0, openAtMs: -Infinity };
       this.slots.set(registration.id, { registration, outage, ...unopened });
     }
+  }
+
+  /** A process in the foreground works with the umask and variables of its own shell. */
+  private contextOf({ root }: Registration): Context {
+    return this.options.isService ? withLoginVariables(this.context, root) : this.context;
   }
 
   private async update(): Promise<void> {
@@ -209,7 +214,7 @@ class UpProcess {
     }
     if (address === null || this.listening !== null) return;
     // The passphrase of the key may come from the variables that `wn up` has stored.
-    const contexts = registered.map(({ root }) => withLoginVariables(this.context, root));
+    const contexts = registered.map((each) => this.contextOf(each));
     const own = contexts.find(
       ({ env }) => env['WN_PASSPHRASE_COMMAND'] || env['WN_PASSPHRASE_FILE'],
     );
@@ -241,7 +246,7 @@ class UpProcess {
         if (location === null) throw missingWorkspaceError(root);
         const wanted = this.listenAddress === null ? null : parseListenAddress(this.listenAddress);
         const listen = this.listening?.listener.place ?? wanted;
-        const own = this.options.isService ? withLoginVariables(context, root) : context;
+        const own = this.contextOf(slot.registration);
         const log = (text: UserText): void =>
           this.log(`${root}: ${printText(text, { directory: root })}`);
         slot.workspace = await UpWorkspace.open(own, location, { listen, log });

@@ -27,13 +27,12 @@ import {
 } from '../schedule/systemJob.js';
 import {
   expiringVariables,
-  ownKeysOf,
-  readVariables,
   removeUnusedKeys,
   removeVariables,
   storeVariables,
   variablesFile,
-  withoutEndedAgent,
+  withoutLoginVariables,
+  withStoredEnvironment,
 } from '../schedule/variables.js';
 import type { UnattendedUse } from '../schedule/unattendedLogins.js';
 import { WINDOWS_SERVICES } from '../schedule/windowsTask.js';
@@ -119,15 +118,11 @@ function startDetached(env: Env, job: SystemJob): void {
   // The caller notices if the process doesn't come up.
   spawnInBackground(program, args, {
     cwd: deviceHomeFolder(env),
-    env: { ...withoutAws(env), WN_DIR: undefined, ...job.env },
+    // The login variables of this shell must not reach the workspaces that come up later.
+    env: { ...withoutLoginVariables(env), HOME: env['HOME'], WN_DIR: undefined, ...job.env },
     output: log,
   });
   closeSync(log);
-}
-
-/** The AWS keys of one workspace would hide the profile of another. */
-function withoutAws(env: Env): Env {
-  return Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('AWS_')));
 }
 
 export function loginVariablesFile(env: Env, root: string): string {
@@ -135,7 +130,7 @@ export function loginVariablesFile(env: Env, root: string): string {
 }
 
 /**
- * Stores the shell's variables for the logins of the workspace in `root`. Each workspace has its
+ * Stores the shell's umask and login variables for the workspace in `root`. Each workspace has its
  * own. Returns a warning if some can't be kept.
  */
 export async function storeLoginVariables(
@@ -173,11 +168,7 @@ export function serviceLogins({ env }: Context, root: string): UnattendedUse {
 
 /** The context in which the service syncs the workspace in `root`. */
 export function withLoginVariables(context: Context, root: string): Context {
-  const file = loginVariablesFile(context.env, root);
-  const stored = withoutEndedAgent(readVariables(file) ?? {});
-  // Connections look for their proxy there, and programs that wn starts inherit it.
-  Object.assign(process.env, withoutAws(stored));
-  return { ...context, env: { ...context.env, ...stored }, sshLogin: { ownKeys: ownKeysOf(file) } };
+  return withStoredEnvironment(context, loginVariablesFile(context.env, root));
 }
 
 /**

@@ -12,6 +12,7 @@ import { WnError, safeAndNext, type ExitCode } from '../../core/errors.js';
 import { sleep } from '../../core/retry.js';
 import type { Context } from './context.js';
 import { spawn, spawnShell } from '../../node/system/childProcess.js';
+import { withUmask } from '../../node/disk/umask.js';
 import { SYSTEM } from '../../node/system/current.js';
 import { GroupWitness, type StopSignal } from '../../node/system/groupWitness.js';
 import type { GroupMember } from '../../node/system/operatingSystem.js';
@@ -75,7 +76,7 @@ export class GuardedCommand {
     const needsWitness = getsSignalsOfWn && usesTerminal && programs.hasProcessGroups;
     this.witness = needsWitness ? new GroupWitness(context.clock) : null;
     this.exit = new Promise((resolve, reject) => {
-      this.child = this.start(extraEnv);
+      this.child = withUmask(context.umask, () => this.start(extraEnv));
       this.child.once('error', reject);
       this.child.once('exit', (code, signal) => {
         const end = (): void => resolve(exitOf(code, signal));

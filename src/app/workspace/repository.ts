@@ -336,11 +336,12 @@ export async function withRepositoryAt<T>(
 
 /** A working directory with the ignore rules of this device. */
 export function openFolder(
-  { env }: Context,
+  { env, umask }: Context,
   root: string,
   options?: Parameters<typeof openWorkDir>[1],
 ): ReturnType<typeof openWorkDir> {
   return openWorkDir(root, {
+    umask,
     outerRules: () => outerIgnoreRules(root, env),
     gitSettings: gitSettingsAt(root, env),
     rulesIgnoreCase: (onDisk) => gitIgnoresCase(root, env, onDisk),

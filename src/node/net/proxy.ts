@@ -41,7 +41,7 @@ export async function dialViaProxyIfSet(
   dialOptions: DialOptions = {},
   preferred?: ProxySetting,
 ): Promise<Socket> {
-  const named = proxyUrlFor(place, encrypted, process.env, preferred?.url);
+  const named = proxyUrlFor(place, encrypted, dialOptions.env ?? process.env, preferred?.url);
   return named === null
     ? dialTcp(place, dialOptions, SERVER_HINT)
     : connectThrough(named, place, dialOptions, preferred?.setting);
@@ -66,7 +66,7 @@ export async function dialDirectOrViaProxy(
   place: HostPort,
   dialOptions: DialOptions = {},
 ): Promise<Socket> {
-  const named = proxyUrlFor(place, true, process.env);
+  const named = proxyUrlFor(place, true, dialOptions.env ?? process.env);
   if (named === null) return dialTcp(place, dialOptions);
   const attempts = [
     { delayMs: 0, dial: () => dialTcp(place, dialOptions) },

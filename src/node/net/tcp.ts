@@ -7,7 +7,7 @@ import { WnError, safeAndNext } from '../../core/errors.js';
 import { commandName } from '../../core/hints/commandName.js';
 import { CONNECT_MS } from '../../core/limits.js';
 import { whenAborted } from '../../core/listeners.js';
-import type { SecureChannel } from '../../core/ports.js';
+import type { Environment, SecureChannel } from '../../core/ports.js';
 import type { UserText } from '../../core/phrase.js';
 import { AcceptedCallers, type CallerHandlers } from './acceptedCallers.js';
 import { connectToFirstReachable } from './happyEyeballs.js';
@@ -23,6 +23,8 @@ export interface HostPort {
 export interface DialOptions {
   readonly connectMs?: number;
   readonly signal?: AbortSignal;
+  /** The variables that name proxies. Default: the process's. */
+  readonly env?: Environment | undefined;
 }
 
 /** Like `connectTcp`, but turns every failure into an `unreachable` error for the user. */

@@ -15,6 +15,7 @@ import type { Socket } from 'node:net';
 import { errorText, WnError } from '../../core/errors.js';
 import { HTTP_HEAD_BYTES_MAX } from '../../core/limits.js';
 import { retry, sleep } from '../../core/retry.js';
+import type { Environment } from '../../core/ports.js';
 import { nodeClock } from '../clock.js';
 import { nodeRng } from '../rng.js';
 import {
@@ -56,6 +57,8 @@ export interface WebResponse {
 
 /** What differs from the environment's proxy and from the defaults of TLS. */
 export interface WebRoute {
+  /** The variables that name proxies. Default: the process's. */
+  readonly env?: Environment | undefined;
   readonly proxy?: ProxySetting;
   readonly tls?: TlsClientOptions;
 }
@@ -75,7 +78,7 @@ export class WebClient {
     private readonly pause = new RequestPause(),
   ) {
     const dial = (place: HostPort, isTls: boolean): Promise<Socket> =>
-      dialViaProxyIfSet(place, isTls, {}, route.proxy);
+      dialViaProxyIfSet(place, isTls, { env: route.env }, route.proxy);
     this.agents = {
       'http:': keepAlive(HttpAgent, (place) => {
         const proxy = this.forwarders.get(`${place.host}:${place.port}`);

@@ -2,7 +2,15 @@
  * A plain folder as a storage. Dropbox, Syncthing, a USB drive or a network drive carries it to
  * other machines. Files may arrive there late, in any order and in parts.
  */
-import { constants, existsSync, fchmodSync, fchownSync, fstatSync, type Stats } from 'node:fs';
+import {
+  constants,
+  existsSync,
+  fchmodSync,
+  fchownSync,
+  fstatSync,
+  writeFileSync,
+  type Stats,
+} from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { toHex } from '../../core/bytes.js';
@@ -18,18 +26,22 @@ import {
   TEMP_PREFIX,
 } from '../disk/durable.js';
 import { errnoOf, ignoringSystemErrors, isMissingFileError, toFileError } from '../disk/faults.js';
+import { withUmask } from '../disk/umask.js';
 import { retryWhileHeld } from '../disk/heldFiles.js';
 import { withOpenFile } from '../disk/readFile.js';
 import { nodeRng } from '../rng.js';
 import { SYSTEM } from '../system/current.js';
 import { checkStoredName, foldersOf, nameTakenError } from './names.js';
 
-/** Others may need to read the folder, so the process's umask decides the permissions. */
+/** Others may need to read the folder, so the umask decides the permissions. */
 const FOLDER_MODE = 0o777;
 
 export class FolderStorage implements FileStorage {
   /** Takes an absolute path. The folder may be missing, as on an unplugged USB drive. */
-  constructor(private readonly root: string) {}
+  constructor(
+    private readonly root: string,
+    private readonly umask?: number,
+  ) {}
 
   list(prefix: string): Promise<readonly StoredFile[]> {
     return this.#inFolder(async () => {
@@ -117,11 +129,13 @@ export class FolderStorage implements FileStorage {
   async #write(name: string, bytes: Uint8Array, only?: 'new'): Promise<void> {
     const path = this.#path(name);
     const folder = dirname(path);
-    ensureFolderDurably(folder, FOLDER_MODE);
+    withUmask(this.umask, () => ensureFolderDurably(folder, FOLDER_MODE));
     const root = await fs.stat(this.root);
     for (let at = folder; at.length > this.root.length; at = dirname(at)) shareLike(root, at);
     const temporary = `${folder}/${TEMP_PREFIX}${toHex(nodeRng.bytes(8))}`;
     try {
+      // An asynchronous call would create the file under the process's umask.
+      if (this.umask !== undefined) withUmask(this.umask, () => writeFileSync(temporary, ''));
       await writeAndSync(temporary, bytes);
       shareLike(root, temporary);
       if (only !== 'new') await retryWhileHeld(() => fs.rename(temporary, path));

@@ -41,18 +41,20 @@ export type StorageAddress =
 export interface StorageOptions extends GitTransportOptions, GitFetchOptions {
   /** Null if nothing can be kept between runs. Then more is requested. */
   readonly cache: CacheFile | null;
+  /** For the files of a folder. Default: the process's. */
+  readonly umask?: number | undefined;
 }
 
 /** Connects at the first request. */
 export function openFileStorage(address: StorageAddress, options: StorageOptions): FileStorage {
   const { env, ssh } = options;
-  if (address.kind === 'folder') return new FolderStorage(address.folder);
+  if (address.kind === 'folder') return new FolderStorage(address.folder, options.umask);
   if (address.kind === 'sftp') return new SftpStorage(address, ssh);
   if (address.kind === 's3') {
     const config = readAwsConfig(env);
     const region = address.region ?? config.region;
     const endpoint = address.endpoint ?? config.endpoint;
-    return new S3Storage(address, { ...config, region, endpoint }, options.pause);
+    return new S3Storage(address, { ...config, region, endpoint }, options.pause, env);
   }
   const transport = openGitTransport(address.url, options);
   return new GitStorage(transport, options.cache, address.branchPrefix, options);

@@ -6,6 +6,7 @@ import { slicesOf } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import type {
+  Environment,
   ConditionalWrites,
   FileStorage,
   NamedBytes,
@@ -65,11 +66,15 @@ export class S3Storage implements FileStorage {
     private readonly place: S3Location,
     private readonly config: AwsConfig,
     pause?: RequestPause,
+    env?: Environment,
   ) {
     this.root = place.folder === '' ? '' : `${place.folder}/`;
     this.region = config.region ?? 'us-east-1';
     const authorityHint = 'AWS_CA_BUNDLE=FILE';
-    this.web = new WebClient({ tls: { authorities: config.authorities(), authorityHint } }, pause);
+    this.web = new WebClient(
+      { env, tls: { authorities: config.authorities(), authorityHint } },
+      pause,
+    );
   }
 
   activity(): number {

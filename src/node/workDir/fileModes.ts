@@ -7,13 +7,15 @@ export interface ModeOptions {
   readonly wasExecutable?: (path: Path) => boolean;
   /** False if `stat` is to leave `isPrivate` and `closedMode` undefined. */
   readonly readsPrivacy?: () => boolean;
+  /** Applies to new files and folders. Default: the process's. */
+  readonly umask?: number | undefined;
 }
 
 /** `keepsModes` says whether the disk stores permissions. */
 export function withMeaningOfMode(
   found: FileStat,
   { path, mode }: { readonly path: Path; readonly mode: number },
-  { wasExecutable, readsPrivacy }: ModeOptions,
+  { wasExecutable, readsPrivacy, umask }: ModeOptions,
   keepsModes: () => boolean,
 ): FileStat {
   if (wasExecutable === undefined) return found;
@@ -24,6 +26,7 @@ export function withMeaningOfMode(
   if (readsPrivacy?.() === false) return { ...found, isPrivate: undefined };
   const { S_IROTH, S_IRUSR } = constants;
   const isClosed = found.isPrivate === undefined && (mode & (S_IRUSR | S_IROTH)) === S_IRUSR;
-  const isUnexplained = isClosed && found.kind !== 'symlink' && (process.umask() & S_IROTH) === 0;
+  const isUnexplained =
+    isClosed && found.kind !== 'symlink' && ((umask ?? process.umask()) & S_IROTH) === 0;
   return isUnexplained ? { ...found, closedMode: mode & 0o777 } : found;
 }

@@ -28,6 +28,7 @@ import type {
 } from '../../core/ports.js';
 import type { UserText } from '../../core/phrase.js';
 import { FOLDER_MODE, fsyncFolderSync, TEMP_PREFIX } from '../disk/durable.js';
+import { withUmask } from '../disk/umask.js';
 import { retryWhileHeldSync } from '../disk/heldFiles.js';
 import { readFolderEntries, toFileStat, withoutUnreliableTimes } from '../disk/entries.js';
 import { errnoOf, isMissingFileError, toFileError } from '../disk/faults.js';
@@ -400,7 +401,9 @@ class DiskWorkDir implements WorkDir {
     checkLastPathPart(path, parentOf(path));
     this.mounts.guard?.check(path, true);
     try {
-      const temp = workfile.writeTemp(this.#absolute(path), slot, content(), null, file);
+      const temp = withUmask(this.#options.umask, () =>
+        workfile.writeTemp(this.#absolute(path), slot, content(), null, file),
+      );
       if (modifiedMs !== undefined) workfile.setModifiedTime(temp, modifiedMs, null);
       return { path, over: null, old: null, folder, temp, saveAs: undefined };
     } catch (error) {
@@ -491,7 +494,7 @@ class DiskWorkDir implements WorkDir {
   /** Runs a change at `path`, after checking its folders again. */
   #change<T>(path: Path, run: (absolute: string) => T): T {
     try {
-      return run(this.#locate(path));
+      return withUmask(this.#options.umask, () => run(this.#locate(path)));
     } catch (error) {
       if (errnoOf(error) === 'EEXIST') throw pathTakenError(path);
       throw toWorkFileError(error, path);

@@ -380,16 +380,12 @@ describe('Git by HTTP', () => {
 
   it('uses the proxy that the environment names', async () => {
     const proxy = await httpProxy();
-    const { http_proxy: before } = process.env;
-    process.env['http_proxy'] = `http://127.0.0.1:${proxy.port}`;
     try {
-      const storage = open(address, env);
+      const storage = open(address, { ...env, http_proxy: `http://127.0.0.1:${proxy.port}` });
       await storage.list('w');
       await storage.close();
       assert.deepEqual(proxy.asked, [new URL(address).host]);
     } finally {
-      if (before === undefined) delete process.env['http_proxy'];
-      else process.env['http_proxy'] = before;
       proxy.close();
     }
   });

@@ -173,17 +173,19 @@ describe('the service of wn up', function () {
   });
 
   it('gives each workspace the login of the shell in which it came up', async () => {
-    const before = { ...process.env };
-    await storeLoginVariables(context('', { AWS_PROFILE: 'work' }), '/work');
+    const login = { AWS_PROFILE: 'work', GH_TOKEN: 'secret', HTTPS_PROXY: 'http://127.0.0.1:9' };
+    await storeLoginVariables(context('', login), '/work');
     const temporary = context('', { AWS_ACCESS_KEY_ID: 'a', AWS_SESSION_TOKEN: 'b' });
     assert.match(printText((await storeLoginVariables(temporary, '/notes'))!), /these keys expire/);
-    const awsOf = (folder: string) =>
-      Object.keys(withLoginVariables(context(''), folder).env).filter((name) =>
-        name.startsWith('AWS_'),
+    const before = { ...process.env };
+    const loginOf = (folder: string) =>
+      Object.keys(withLoginVariables(context(''), folder).env).filter(
+        (name) => name in login || name.startsWith('AWS_'),
       );
-    const names = [awsOf('/work'), awsOf('/notes')];
-    Object.assign(process.env, before);
-    assert.deepEqual(names, [['AWS_PROFILE'], []]);
+    const names = [loginOf('/work'), loginOf('/notes')];
+    process.env['PATH'] = before['PATH'];
+    assert.deepEqual(names, [Object.keys(login), []]);
+    assert.deepEqual({ ...process.env }, before);
   });
 
   it('names the Node.js that Homebrew keeps after an upgrade', () => {

@@ -43,12 +43,14 @@ describe('a hint on a bucket', () => {
       };
     const accept = (): void => void (bucket.refuse = null);
     const proxy = await httpProxy({ status: 403 });
-    const through = (url: string) => () => void (process.env['http_proxy'] = url);
-    const exempt = (): void => void (process.env['no_proxy'] = '127.0.0.1');
-    const proxied = (): void => void delete process.env['no_proxy'];
+    let env: Record<string, string> = {};
+    const through = (url: string) => () => void (env['http_proxy'] = url);
+    const exempt = (): void => void (env['no_proxy'] = '127.0.0.1');
+    const proxied = (): void => void delete env['no_proxy'];
     try {
       await alone((desk) =>
         expectFollowed(desk, [
+          () => void (env = desk.env),
           [`remote add bucket ${bucket.address}`],
           () => desk.write('../.aws/config', '[default]\ncredential_process = /bin/false\n'),
           [
@@ -127,8 +129,6 @@ describe('a hint on a bucket', () => {
         ]),
       );
     } finally {
-      delete process.env['http_proxy'];
-      delete process.env['no_proxy'];
       proxy.close();
       bucket.close();
     }

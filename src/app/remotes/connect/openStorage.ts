@@ -94,11 +94,18 @@ export function openAdapter(
   here?: Copy,
 ): FileStorage {
   if (address.kind !== 'folder') context.warm?.beforeLogin();
-  const { env } = context;
+  const { env, umask } = context;
   const folder = here?.location.root ?? context.cwd;
   const ssh = sshCommand(context, here?.replica.config ?? null);
   logDebug(context, 'connection', () => `opening ${describeStorage(address)}`);
-  return context.network.openStorage(address, { env, folder, user: context, ssh, ...options });
+  return context.network.openStorage(address, {
+    env,
+    umask,
+    folder,
+    user: context,
+    ssh,
+    ...options,
+  });
 }
 
 function describeStorage(address: StorageAddress): string {

@@ -84,6 +84,7 @@ export class GitHttpSettings {
   route(): WebRoute {
     const proxy = this.get('proxy');
     return {
+      env: this.config.place.env,
       ...(proxy !== undefined && { proxy: { url: proxy, setting: 'Git’s http.proxy' } }),
       ...(this.url.protocol === 'https:' && { tls: this.tls() }),
     };
