@@ -130,6 +130,22 @@ describe('outside of a commit', () => {
       assert.deepEqual(await refusedOf(...hidden, 'cafe.yml', 'old/x.yml'), hidden);
     });
 
+    it('costs one start of Git for all folders', async function () {
+      needs(this, 'Linux');
+      try {
+        git('init');
+      } catch {
+        skip(this, 'needs git');
+      }
+      const trace = join(desk.root, 'trace');
+      desk.env['GIT_TRACE'] = trace;
+      desk.write('fresh/.gitattributes', '*.yml filter=git-crypt\n');
+      for (const folder of 'abcde') desk.write(`fresh/${folder}/db.yml`, `password: ${folder}\n`);
+      const { refused } = await desk.ok('init', 'fresh', '--yes', '--no-recovery-key');
+      assert.equal(refused.length, 5);
+      assert.equal(fs.readFileSync(trace, 'utf8').match(/ git (check-attr|config) /g)?.length, 1);
+    });
+
     it('stays out under another name, and so does its copy', async () => {
       desk.write('.gitattributes', 'db.yml filter=git-crypt\n');
       assert.deepEqual(await refusedOf('db.yml', 'db.bak'), ['db.bak', 'db.yml']);

@@ -34,7 +34,7 @@ export function encryptionTest(
   earlier: readonly EncryptedFile[],
   others: readonly string[] = [],
 ): (path: string) => string | null {
-  const filterOf = encryptingFilters(dir);
+  const filterOf = encryptingFilters(dir, others);
   const known = [...earlier, ...others.flatMap((path) => describe(dir, path, filterOf(path)))];
   const by = <Key>(key: (file: EncryptedFile) => Key) =>
     new Map(known.map((file) => [key(file), file.filter]));

@@ -32,6 +32,8 @@ const FILTER_NAME = /(?<=\sfilter=)\S+/g;
 /** In the name or the commands of a filter. Others, such as `lfs` and `nbstripout`, hide nothing. */
 const ENCRYPTS =
   /crypt|cipher|secret|vault|strongbox|openssl|(?<![a-z])(?:sops|r?age|gpg|pgp|enc)(?![a-z])/i;
+/** Not worth a start of Git for their commands. The last two are its answers for files without a filter. */
+const HARMLESS: readonly string[] = ['lfs', 'unspecified', 'unset'];
 
 /** The result reads each folder's file once, so make a new one for each commit. */
 export function mergeByGitAttributes(dir: Files): DefaultMerge {
@@ -50,14 +52,16 @@ export function mergeByGitAttributes(dir: Files): DefaultMerge {
  * The result gives the name of the filter with which Git encrypts a file, or null. It reads each
  * folder's file once, so make a new one for each commit. Git knows its rules best, but starting it costs
  * more than a small commit. So Git is asked only where the rules name an encrypting filter at all.
+ * One start of Git answers for all `expected` paths. Other paths cost one start for each folder.
  */
 export function encryptingFilters(
   dir: Files & Pick<WorkDir, 'gitSettings' | 'list'>,
+  expected: readonly string[] = [],
 ): (path: string) => string | null {
   let commands: ReadonlyMap<string, string> | undefined;
   const encrypts = (name: string): boolean =>
     ENCRYPTS.test(name) ||
-    (name !== 'lfs' &&
+    (!HARMLESS.includes(name) &&
       ENCRYPTS.test((commands ??= dir.gitSettings?.filterCommands())?.get(name) ?? ''));
   const outer = dir.gitSettings?.attributes() ?? [];
   const macros = macrosIn([...outer.map(({ text }) => text), readText(dir, FILE_NAME)]);
@@ -71,15 +75,20 @@ export function encryptingFilters(
   const weaker = outer.filter(({ overrides }) => !overrides).flatMap(rulesOf);
   const stronger = outer.filter(({ overrides }) => overrides).flatMap(rulesOf);
   const rulesIn = rulesByFolder(dir, parse, weaker);
-  const answersIn = memoize(Infinity, (folder: string) => {
-    const paths = (orNull(() => dir.list(folder)) ?? []).map(({ name }) => joinPath(folder, name));
+  const askGit = memoize(Infinity, (folder: string | null) => {
+    const paths =
+      folder === null
+        ? expected
+        : (orNull(() => dir.list(folder)) ?? []).map(({ name }) => joinPath(folder, name));
     return dir.gitSettings?.filtersOf(paths) ?? null;
   });
+  let expectedSet: ReadonlySet<string> | undefined;
   return (path) => {
     const rules = rulesIn(parentPath(path));
     if (!namesEncryption) return null;
+    expectedSet ??= new Set(expected);
     const name =
-      answersIn(parentPath(path))?.get(path) ??
+      askGit(expectedSet.has(path) ? null : parentPath(path))?.get(path) ??
       (attributeOf(path, stronger) ?? attributeOf(path, rules))?.split('=')[1];
     return name !== undefined && encrypts(name) ? name : null;
   };

@@ -110,7 +110,10 @@ export function encryptedAmong(
   files: readonly { readonly path: string }[],
 ): readonly CommittedSecret[] {
   if (files.length === 0) return [];
-  const filterOf = encryptingFilters(dir);
+  const filterOf = encryptingFilters(
+    dir,
+    files.map(({ path }) => path),
+  );
   return files.flatMap(({ path }) => {
     const filter = filterOf(path);
     return filter === null ? [] : { path, looksLike: describeEncrypted(filter) };
