@@ -142,6 +142,7 @@ export const OTHER_SECTIONS: readonly Section[] = [
       ['TICKET_BYTES_MAX', 'a ticket'],
       ['TICKET_ADDRESSES_MAX', 'addresses in a ticket'],
       ['TICKET_ADDRESS_BYTES_MAX', 'each of them'],
+      ['RECOVERY_FILE_BYTES_MAX', 'a file with a recovery key'],
       ['STRONG_MEMBERS_MAX', 'voters'],
       ['QUEUED_WAITERS_MAX', 'waiters for a claim', 'the others wait in no fixed order'],
       ['PENDING_COMMITS_MAX', 'pending commits of a device'],

@@ -8,7 +8,6 @@ import { orNull, WnError } from '../core/errors.js';
 import { crc32c } from '../core/encoding/crc32c.js';
 import { wn } from '../core/hints/commandLine.js';
 import { showId, type WorkspaceId } from '../core/model/ids.js';
-import { RECOVERY_FILE_CHARS_MAX } from '../core/limits.js';
 import { say } from '../core/phrase.js';
 
 export interface RecoveryKey {
@@ -44,12 +43,11 @@ export function encodeRecoveryKey({ ws, name, seed }: RecoveryKey): string {
  * `unknown_format`.
  */
 export function parseRecoveryKey(text: string): RecoveryKey {
-  if (text.length > RECOVERY_FILE_CHARS_MAX) throw notAKey();
   const copied = text.split(/\r\n?|\n/).map((line) => line.replace(/^[\s>]+/, '').trimEnd());
-  const begin = copied.findIndex((line) => /^wn-recovery-key-\d+$/i.test(line));
+  const begin = copied.findIndex((line) => /(?:^|\s)wn-recovery-key-\d+$/i.test(line));
   if (begin < 0) throw notAKey();
   const lines = copied.slice(begin);
-  if (lines[0]?.toLowerCase() !== FIRST_LINE) {
+  if (lines[0]?.toLowerCase().endsWith(FIRST_LINE) !== true) {
     throw new WnError('unknown_format', `the recovery key was written by a newer wn; ${SAFE}`, {
       hint: say`update wn, then try again (see ${wn('help', ['update'])})`,
     });
@@ -79,15 +77,13 @@ function checksum(ws: WorkspaceId, seed: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** The value of a line `NAME: VALUE`, with the lines that it was wrapped into. */
-function field(lines: readonly string[], name: string): string {
+/** The value of a line `NAME: VALUE`, and the lines that it may have been wrapped into. */
+function field(lines: readonly string[], name: string): readonly string[] {
   const at = lines.findIndex((line) => line.toLowerCase().startsWith(`${name}:`));
   if (at >= 0) {
     const [line = '', ...below] = lines.slice(at);
     const end = below.findIndex((other) => other === '' || other.includes(':'));
-    return [line.slice(name.length + 1), ...below.slice(0, end < 0 ? undefined : end)]
-      .join(' ')
-      .trim();
+    return [line.slice(name.length + 1), ...below.slice(0, end < 0 ? undefined : end)];
   }
   throw new WnError('invalid', `the recovery key has no line "${name}: …"; ${SAFE}`, {
     hint: 'copy the whole file',
@@ -95,11 +91,14 @@ function field(lines: readonly string[], name: string): string {
 }
 
 function base32Field(lines: readonly string[], name: string, length: number): Uint8Array {
-  const typed = field(lines, name).toLowerCase().replace(/[\s-]/g, '');
+  const chars = Math.ceil((length * 8) / 5);
+  let typed = '';
+  // A mail's signature may follow without an empty line.
+  for (const line of field(lines, name))
+    if (typed.length < chars) typed += line.toLowerCase().replace(/[\s-]/g, '');
   const text = typed.replaceAll('o', '0').replace(/[il]/g, '1');
   const bytes = orNull(() => fromBase32(text));
   if (bytes?.byteLength === length) return bytes;
-  const chars = Math.ceil((length * 8) / 5);
   throw new WnError(
     'invalid',
     text.length < chars
@@ -111,7 +110,7 @@ function base32Field(lines: readonly string[], name: string, length: number): Ui
 
 /** The name is only shown to people, so edited text is accepted unchanged. */
 function nameField(lines: readonly string[]): string {
-  const text = field(lines, 'name');
+  const text = field(lines, 'name').join(' ').trim();
   const name = parseJson(text);
   return typeof name === 'string' ? name : text;
 }

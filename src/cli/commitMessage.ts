@@ -2,12 +2,15 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { buffer } from 'node:stream/consumers';
 import { keyOf, syncedFileOf } from '../app/git/gitPrograms.js';
 import { notice, type Context } from '../app/workspace/context.js';
+import { readStdin } from '../app/workspace/input.js';
 import { orNull, WnError, safeAndNext } from '../core/errors.js';
+import { STDIN_BYTES_MAX } from '../core/limits.js';
 import { isExitByKey, withTerminal } from '../core/terminal.js';
 import { decodeSettingsFile } from '../core/text/encodings.js';
+import { sizeText } from '../core/text/sizes.js';
+import { readAtMost } from '../node/disk/readFile.js';
 import { GitConfig } from '../node/storage/git/gitConfig.js';
 import { outlivingKeys, spawnShell } from '../node/system/childProcess.js';
 import type { UncommittedChange } from '../tree/scan/uncommitted.js';
@@ -21,20 +24,25 @@ function cleaned(text: string): string {
   return text.replace(/\r\n/g, '\n').trim();
 }
 
-/** `-` is standard input. Throws `usage`. */
+/** `-` is standard input. Throws `usage` and `too_large`. */
 export async function readMessageFile(context: Context, file: string): Promise<string> {
   // The file may be one of the caller's descriptors, as with `<(…)`.
   context.warm?.handBack('it reads a file that the user has named');
   const hint = safeAndNext('nothing was committed', 'give the text with -m');
   if (file === '-' && context.inBatch)
     throw new WnError('usage', 'standard input has the lines of the batch', { hint });
+  let bytes: Uint8Array | null;
   try {
-    const bytes =
-      file === '-' ? await buffer(process.stdin) : readFileSync(resolveTyped(context.cwd, file));
-    return cleaned(decodeSettingsFile(bytes));
+    bytes =
+      file === '-'
+        ? await readStdin(context)
+        : readAtMost(resolveTyped(context.cwd, file), STDIN_BYTES_MAX);
   } catch (cause) {
+    if (cause instanceof WnError) throw cause;
     throw new WnError('usage', `wn can’t read the message in ${file}`, { hint, cause });
   }
+  if (bytes !== null) return cleaned(decodeSettingsFile(bytes));
+  throw new WnError('too_large', `${file} is over ${sizeText(STDIN_BYTES_MAX)}`, { hint });
 }
 
 /** Git's order, after wn's own variable. Settings that Git can't read count as none. */

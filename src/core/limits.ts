@@ -144,7 +144,8 @@ export const TICKET_BYTES_MAX = 16 * KIB;
 export const CAP_REQUEST_BYTES_MAX = 512;
 export const TICKET_ADDRESSES_MAX = 8;
 export const TICKET_ADDRESS_BYTES_MAX = 1 * KIB;
-export const RECOVERY_FILE_CHARS_MAX = 4 * KIB;
+/** Leaves room for a mail around the key. */
+export const RECOVERY_FILE_BYTES_MAX = 1 * MIB;
 
 // The ports on a real machine
 /** Files that a storage keeps open for appending. */

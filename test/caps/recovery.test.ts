@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { toHex } from '../../src/core/bytes.js';
 import { WnError } from '../../src/core/errors.js';
-import { RECOVERY_FILE_CHARS_MAX } from '../../src/core/limits.js';
 import { encodeRecoveryKey, parseRecoveryKey, type RecoveryKey } from '../../src/caps/recovery.js';
 import { fixedRng, WS } from './fixtures.js';
 
@@ -63,6 +62,13 @@ describe('caps/recovery', () => {
       'with capitals and spaces before the names',
       (file) => file.replace(/^(w|k)/gm, '  $1').replace('key:', 'Key:'),
     ],
+    ['with a signature right below it', (file) => `Hi Ben,\n${file}Best wishes\n-- \nAnn\n`],
+    ['that begins in a line of the greeting', (file) => `Hi Ben, keep this: ${file}`],
+    ['below a long thread', (file) => `${'> An earlier mail.\n'.repeat(1_000)}\n${file}`],
+    [
+      'wrapped, quoted twice and signed',
+      () => `${withLine('key', (v) => v.replace(/(.{40})-/, '$1-\n'))}Ann`.replace(/^/gm, '> > '),
+    ],
     ['with a byte order mark', (file) => `\ufeff${file}`],
     ['without the explanation', (file) => file.replace(/This key[^]*revoke\.\n/, '')],
     ['with a name without quotes', () => withLine('name', () => 'runbooks')],
@@ -111,7 +117,6 @@ describe('caps/recovery', () => {
     for (const file of ['', 'wn-ticket-1.AAAA', '-----BEGIN OPENSSH PRIVATE KEY-----']) {
       assert.match(refused(file).message, /not a recovery key/);
     }
-    assert.match(refused(text + ' '.repeat(RECOVERY_FILE_CHARS_MAX)).message, /not a recovery key/);
     assert.equal(refused(text.replace('key-1', 'key-2')).code, 'unknown_format');
   });
 

@@ -4,6 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { tryOr } from '../../core/errors.js';
 import { parseRecoveryKey } from '../../caps/recovery.js';
 import { utf8 } from '../../core/bytes.js';
+import { RECOVERY_FILE_BYTES_MAX } from '../../core/limits.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
 import type { Environment, Storage } from '../../core/ports.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
@@ -13,7 +14,6 @@ import { gitFolder, gitWorkTreeRoot, sharedGitFolder } from '../../node/workDir/
 import type { Repository } from '../workspace/repository.js';
 
 const PATH = 'recovery-key-path';
-const KEY_FILE_BYTES_MAX = 64 * 1024;
 
 /** Beside the workspace, unless `git add .` would publish the key there. */
 function defaultRecoveryKeyFile(root: string): string {
@@ -54,7 +54,7 @@ export function recoveryKeyLeftHere({ replica, location }: Repository): string |
   const isKey = (file: string, disk?: number): boolean =>
     tryOr(false, () => {
       const stat = statSync(file);
-      if (!stat.isFile() || stat.size > KEY_FILE_BYTES_MAX) return false;
+      if (!stat.isFile() || stat.size > RECOVERY_FILE_BYTES_MAX) return false;
       const { seed } = parseRecoveryKey(decodeSettingsFile(readFileSync(file)));
       return signerFromSeed(seed).publicKey === valid && stat.dev === (disk ?? stat.dev);
     });

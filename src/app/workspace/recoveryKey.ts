@@ -1,5 +1,4 @@
 /** Reads a recovery key, which has every right in its workspace. */
-import { readFileSync } from 'node:fs';
 import { rootCap, type SignedCap } from '../../caps/cap.js';
 import { parseRecoveryKey } from '../../caps/recovery.js';
 import { capOfEnrolment } from '../../caps/roster/roster.js';
@@ -7,9 +6,12 @@ import { wn } from '../../core/hints/commandLine.js';
 import { commandName } from '../../core/hints/commandName.js';
 import { signerFromSeed, type Signer } from '../../core/model/crypto.js';
 import { WnError } from '../../core/errors.js';
+import { RECOVERY_FILE_BYTES_MAX } from '../../core/limits.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import { say } from '../../core/phrase.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
+import { sizeText } from '../../core/text/sizes.js';
+import { readAtMost } from '../../node/disk/readFile.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Context } from './context.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
@@ -73,13 +75,17 @@ export function checkRecoveryKey(replica: Replica, { ws, key }: RecoveryFile): R
 }
 
 function readText(file: string): string {
+  const advice = {
+    safe: 'nothing was changed',
+    hint: `name the file that ${commandName('init')} wrote`,
+  };
+  let bytes: Uint8Array | null;
   try {
-    return decodeSettingsFile(readFileSync(file));
+    bytes = readAtMost(file, RECOVERY_FILE_BYTES_MAX);
   } catch (cause) {
-    throw new WnError('not_found', `the recovery key can’t be read: ${file}`, {
-      safe: 'nothing was changed',
-      hint: `name the file that ${commandName('init')} wrote`,
-      cause,
-    });
+    throw new WnError('not_found', `the recovery key can’t be read: ${file}`, { ...advice, cause });
   }
+  if (bytes !== null) return decodeSettingsFile(bytes);
+  const limit = sizeText(RECOVERY_FILE_BYTES_MAX);
+  throw new WnError('invalid', `${file} is over ${limit}, so it is not a recovery key`, advice);
 }

@@ -1,5 +1,5 @@
 /** Brings the tasks of another program into a folder, or updates them there, in one commit. */
-import { readFileSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { utf8 } from '../../../core/bytes.js';
 import { WnError } from '../../../core/errors.js';
 import { TASK_EXPORT_BYTES_MAX } from '../../../core/limits.js';
@@ -21,6 +21,7 @@ import type { Repository } from '../../workspace/repository.js';
 import { recordsIn, textOf, type ImportedTask, type TaskSource } from './exported.js';
 import { fileStemOf, importedFile, isImportedFile } from './importedFile.js';
 import { resolveTyped } from '../../../node/disk/nativePaths.js';
+import { readAtMost } from '../../../node/disk/readFile.js';
 
 export interface TaskImportResult {
   readonly folder: string;
@@ -148,13 +149,15 @@ async function readExport(context: Context, file: string, source: TaskSource): P
       hint: `write the file with: ${source.exportCommand}`,
     });
   }
-  if (stat.size > TASK_EXPORT_BYTES_MAX) {
+  // A pipe or a device has no size.
+  const bytes = stat.size > TASK_EXPORT_BYTES_MAX ? null : readAtMost(path, TASK_EXPORT_BYTES_MAX);
+  if (bytes === null) {
     throw new WnError('too_large', `${file} is over ${sizeText(TASK_EXPORT_BYTES_MAX)}`, {
       safe: 'nothing was changed',
       hint: 'split it, and import one part after the other',
     });
   }
-  return decodeSettingsFile(readFileSync(path));
+  return decodeSettingsFile(bytes);
 }
 
 /** A merge in Git can leave an issue in the file twice. The one that was changed last counts. */
