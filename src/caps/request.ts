@@ -27,7 +27,7 @@ export function encodeCapRequest(request: CapRequest): string {
   return encodeLine(LINE, encodeCanonical(REQUEST.encode(request)));
 }
 
-/** Parses a request and ignores changes by mail programs. Throws `invalid` and `unknown_format`. */
+/** Parses a request, also in the text of a whole mail. Throws `invalid` and `unknown_format`. */
 export function decodeCapRequest(text: string): CapRequest {
   const payload = decodeLine(LINE, text);
   if (payload === 'other') throw invalid('is no request');
@@ -35,6 +35,12 @@ export function decodeCapRequest(text: string): CapRequest {
     throw new WnError('unknown_format', 'the request was made by a newer wn', {
       safe: 'nothing was changed',
       hint: say`update wn on this machine, then answer it again (see ${wn('help', ['update'])})`,
+    });
+  }
+  if (payload === 'several') {
+    throw new WnError('invalid', 'the text has several different requests', {
+      safe: 'nothing was changed',
+      hint: 'copy only the one to answer',
     });
   }
   if (typeof payload === 'string') throw invalid('is damaged or cut short');

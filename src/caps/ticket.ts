@@ -196,7 +196,7 @@ export function encodeTicket(ticket: Ticket, format = 1): string {
 }
 
 /**
- * Parses a ticket and ignores changes by mail programs. Throws `invalid_ticket`, `expired`, and
+ * Parses a ticket, also in the text of a whole mail. Throws `invalid_ticket`, `expired`, and
  * `unknown_format` for a newer version's ticket.
  */
 export function decodeTicket(given: string, nowMs: number): Ticket {
@@ -208,6 +208,9 @@ export function decodeTicket(given: string, nowMs: number): Ticket {
   if (payload === 'newer') throw newer();
   if (payload === 'other') {
     throw invalidTicket('this is not a ticket', 'a ticket is one line: wn-ticket-1.…');
+  }
+  if (payload === 'several') {
+    throw invalidTicket('the text has several different tickets', 'copy only the one to use');
   }
   if (payload === 'cut') {
     const hint = `copy the whole line, up to its end, or ${ASK_SENDER}`;
@@ -224,6 +227,11 @@ export function decodeTicket(given: string, nowMs: number): Ticket {
     if (!(error instanceof WnError) || error.code !== 'invalid') throw error;
     throw invalidTicket(`the ticket was not made by wn: ${error.message}`, ASK_SENDER, error);
   }
+}
+
+/** Whether the text ends before its ticket does. */
+export function isTicketUnfinished(text: string): boolean {
+  return decodeLine(LINE, text) === 'cut';
 }
 
 function invalidTicket(message: string, hint: UserText, cause?: unknown): WnError {

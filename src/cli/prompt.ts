@@ -5,6 +5,7 @@ import { Writable } from 'node:stream';
 import { WnError } from '../core/errors.js';
 import { withTerminal } from '../core/terminal.js';
 import type { Context, ConfirmationQuestion } from '../app/workspace/context.js';
+import { sleep } from '../core/retry.js';
 import { escapeTerminal } from '../core/text/escapeTerminal.js';
 import { interruptedError } from '../app/workspace/failure.js';
 import { SYSTEM } from '../node/system/current.js';
@@ -21,7 +22,42 @@ export async function confirm(context: Context, question: ConfirmationQuestion):
 }
 
 /** Reads one line. Throws `usage` without a terminal, and `interrupted` at Ctrl-D. */
-export async function ask(context: Context, question: ConfirmationQuestion): Promise<string> {
+export function ask(context: Context, question: ConfirmationQuestion): Promise<string> {
+  return askWith(context, question, (terminal, prompt) => readAnswer(context, terminal, prompt));
+}
+
+/** Lines that follow each other within this time belong to one paste. */
+const PASTE_PAUSE_MS = 50;
+
+/**
+ * Like `ask`, but reads all lines of a pasted text, which would otherwise go to the shell. A terminal
+ * holds an unfinished last line back, so this asks for Enter if the text `mayContinue`.
+ */
+export function askForPaste(
+  context: Context,
+  question: ConfirmationQuestion,
+  mayContinue: (text: string) => boolean,
+): Promise<string> {
+  return askWith(context, question, async (terminal, prompt) => {
+    const more: string[] = [];
+    let isClosed = false;
+    terminal.on('line', (line) => more.push(line)).once('close', () => (isClosed = true));
+    const first = await readAnswer(context, terminal, prompt);
+    for (let seen = -1; seen < more.length;) {
+      seen = more.length;
+      await sleep(context.clock, PASTE_PAUSE_MS);
+    }
+    const text = [first, ...more].join('\n');
+    if (isClosed || !mayContinue(text)) return text;
+    return `${text}\n${await readAnswer(context, terminal, '\nPress Enter to end the text. ')}`;
+  });
+}
+
+async function askWith(
+  context: Context,
+  question: ConfirmationQuestion,
+  read: (terminal: Interface, prompt: string) => Promise<string>,
+): Promise<string> {
   if (!context.interactive) {
     throw new WnError('usage', `an answer is needed: ${question.text}`, {
       hint: `nobody can be asked here; give ${question.flag}`,
@@ -31,7 +67,7 @@ export async function ask(context: Context, question: ConfirmationQuestion): Pro
     // In raw mode, a Ctrl-D that was typed before the question would get lost, and wn would wait for ever.
     const terminal = openTerminal({ output: process.stderr, terminal: false });
     try {
-      return await readAnswer(context, terminal, `${escapeTerminal(question.text)} `);
+      return await read(terminal, `${escapeTerminal(question.text)} `);
     } catch (error) {
       await context.stderr.write('\n');
       throw error;

@@ -185,12 +185,3 @@ export function fromBase32(text: string): Uint8Array {
   if (bits >= 5 || unused !== 0) throw new WnError('invalid', 'not a base32 id: cut short');
   return bytes;
 }
-
-/**
- * Extracts the one word that a text holds, such as a ticket or a receipt. Removes what mail
- * programs, chats and editors add: line ends, quote marks, a byte order mark, the zeros of UTF-16
- * read as UTF-8, and a final full stop.
- */
-export function extractPastedWord(text: string): string {
-  return text.replace(/[^\w.-]+/g, '').replace(/(\..*?)\.+$/, '$1');
-}

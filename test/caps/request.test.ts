@@ -17,6 +17,13 @@ describe('a request', () => {
     }
   });
 
+  it('is found between greeting and signature, unless the mail has another one', () => {
+    const [line, other] = ['lap', 'desk'].map((name) => encodeCapRequest({ device, name }));
+    const mail = `Hi Ann,\n${line!.replace(/.{30}/g, '$&\n')}\nThanks\n-- \nBen`;
+    assert.deepEqual(decodeCapRequest(mail), { device, name: 'lap' });
+    assert.throws(() => decodeCapRequest(`${mail}\n> ${other}`), /several different/);
+  });
+
   it('is refused when it is cut short, mistyped, of a newer version or something else', () => {
     const line = encodeCapRequest({ device, name: 'lap' });
     const bad = [line.slice(0, -1), line.slice(0, 20), `${line.slice(0, 30)}x${line.slice(31)}`];

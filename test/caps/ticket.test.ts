@@ -107,6 +107,36 @@ describe('caps/ticket', () => {
     assert.equal(decodeTicket(wrapped, NOW_MS).ws, WS);
   });
 
+  describe('in a mail', () => {
+    const mailWith = (text: string) =>
+      `Hi Ben,\n\nrun wn join with this: ${text}\nBest, Ann\n-- \nx.org`;
+
+    it('is found at any width of wrapping, also quoted and with CRLF', () => {
+      for (const width of [4, 9, 40, 72, 76, line.length]) {
+        const mail = mailWith(line.replace(new RegExp(`.{${width}}(?=.)`, 'g'), '$&\n'));
+        for (const text of [mail, mail.replace(/^/gm, '> > ').replaceAll('\n', '\r\n')])
+          assert.equal(decodeTicket(text, NOW_MS).ws, WS, `wrapped at ${width}`);
+      }
+    });
+
+    it('is found after a mention of tickets, and if the mail has it twice', () => {
+      const text = `It looks like wn-ticket-1.… and so on.\n${mailWith(`"${line}".`)}\n> ${line}`;
+      assert.equal(decodeTicket(text, NOW_MS).ws, WS);
+    });
+
+    it('is refused beside another ticket, and if a part is missing', () => {
+      const other = encodeTicket(createTicket([ROOT_CAP], offer, creator, rng));
+      assert.throws(
+        () => decodeTicket(`${mailWith(other)}\n> ${line}`, NOW_MS),
+        /several different/,
+      );
+      for (const missing of [1, 4, 100])
+        assert.throws(() => decodeTicket(mailWith(line.slice(0, -missing)), NOW_MS), {
+          code: 'invalid_ticket',
+        });
+    });
+  });
+
   describe('redeeming', () => {
     const chain = redeemTicket(decodeTicket(line, NOW_MS), bob.publicKey, NOW_MS, rng);
     const own = last(chain).cap;

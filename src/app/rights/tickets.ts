@@ -140,7 +140,7 @@ export function readTicketArgument(context: Context, argument: string): Promise<
     'nothing was changed',
     'give the file with the ticket or invitation, or - for standard input',
   );
-  return readTextArgument(context, argument, 'wn-ticket-', hint);
+  return readTextArgument(context, argument, 'ticket', hint);
 }
 
 const ALONE = { since: null, withInvited: false, withTickets: false, force: true } as const;

@@ -61,7 +61,7 @@ async function readTicket(context: Context, source: string): Promise<string> {
       hint: 'write its name without $, as in env:WN_TICKET, and check that the job gets the secret',
     });
   }
-  const { text, literal } = await readTextArgument(context, source, 'wn-ticket-', SOURCE_HINT);
+  const { text, literal } = await readTextArgument(context, source, 'ticket', SOURCE_HINT);
   if (!literal) return text;
   throw new WnError('usage', 'other users of this machine can see a ticket in an argument', {
     hint: SOURCE_HINT,

@@ -84,7 +84,7 @@ const FAULTS: Readonly<Record<ReceiptFault, string>> = {
  */
 export async function readReceipt(context: Context, argument: string): Promise<Receipt> {
   const hint = 'give the file that a receipt was saved in, or - for standard input';
-  return decodeReceipt((await readTextArgument(context, argument, 'wn-receipt-', hint)).text);
+  return decodeReceipt((await readTextArgument(context, argument, 'receipt', hint)).text);
 }
 
 export interface ReceiptExpectations {

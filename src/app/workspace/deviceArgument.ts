@@ -41,7 +41,7 @@ export async function readDeviceKeyArgument(
     'nothing was changed',
     `give the line that ${commandName('request')} printed, an SSH public key, a file with either, or -`,
   );
-  const { text } = await readTextArgument(context, argument, 'wn-request-', hint);
+  const { text } = await readTextArgument(context, argument, 'request', hint);
   return keyIn(text.slice(0, KEY_FILE_BYTES_MAX)) ?? { ...decodeCapRequest(text), isSshKey: false };
 }
 

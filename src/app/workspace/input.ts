@@ -3,7 +3,7 @@
  */
 import { existsSync, statSync } from 'node:fs';
 import { STRONG_RECEIPT_BYTES_MAX } from '../../consensus/limits.js';
-import { extractPastedWord } from '../../core/bytes.js';
+import { hasMailedLine, type MailedLineFormat } from '../../core/encoding/mailedLine.js';
 import { WnError } from '../../core/errors.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import type { Context } from './context.js';
@@ -21,69 +21,66 @@ export interface TextArgument {
   readonly literal: boolean;
 }
 
-/** The kinds of text that users paste into commands, by prefix: each with its name and a hint. */
+/** The kinds of text that users paste into commands: each with its name and a hint. */
 const KINDS = {
-  'wn-ticket-': [
+  ticket: [
     'a ticket',
     say`use it on the device that is to join: ${elsewhere(wn('join', ['TICKET']))}`,
   ],
-  'wn-request-': [
+  request: [
     'a request',
     say`a member who may invite others answers it: ${elsewhere(wn('cap grant', ['LINE']))}`,
   ],
-  'wn-receipt-': ['a receipt', say`to check it: ${wn('verify', ['FILE'])}`],
+  receipt: ['a receipt', say`to check it: ${wn('verify', ['FILE'])}`],
 } as const;
 
+type Kind = MailedLineFormat['kind'];
+
+function kindsIn(text: string): readonly Kind[] {
+  return (Object.keys(KINDS) as Kind[]).filter((kind) => hasMailedLine(kind, text));
+}
+
 /**
- * Reads the file that `argument` names, or standard input for `-`. If `argument` begins with
- * `prefix`, returns the argument itself. Throws `not_found` with `hint`, and `invalid` for a line
- * of another kind.
+ * Reads the file that `argument` names, or standard input for `-`. If `argument` is the pasted text
+ * itself, returns that. Throws `not_found` with `hint`, and `invalid` for a line of another kind.
  */
 export async function readTextArgument(
   context: Context,
   argument: string,
-  prefix: keyof typeof KINDS,
+  kind: Kind,
   hint: UserText,
 ): Promise<TextArgument> {
-  const given = await read(context, argument, prefix, hint);
-  const begin = extractPastedWord(given.text.slice(0, BEGIN_CHARS));
-  for (const [kind, [name, use]] of Object.entries(KINDS)) {
-    if (kind === prefix || !begin.startsWith(kind)) continue;
-    throw new WnError('invalid', `this is ${name}`, { safe: 'nothing was changed', hint: use });
-  }
-  return given;
+  const given = await read(context, argument, kind, hint);
+  const [other] = hasMailedLine(kind, given.text) ? [] : kindsIn(given.text);
+  if (other === undefined) return given;
+  const [name, use] = KINDS[other];
+  throw new WnError('invalid', `this is ${name}`, { safe: 'nothing was changed', hint: use });
 }
 
-const BEGIN_CHARS = 200;
 /** Enough for the largest receipt in Base64, also if it was saved in UTF-16. */
 const RECEIPT_FILE_BYTES_MAX = 3 * STRONG_RECEIPT_BYTES_MAX;
 
 async function read(
   context: Context,
   argument: string,
-  prefix: keyof typeof KINDS,
+  kind: Kind,
   hint: UserText,
 ): Promise<TextArgument> {
   if (argument === '-') {
     return { text: decodeSettingsFile(await readStdin(context)), literal: false };
   }
-  const word = extractPastedWord(argument);
-  if (word.startsWith(prefix)) return { text: argument, literal: true };
   const file = resolveTyped(context.cwd, argument);
   if (argument === '' || !existsSync(file)) {
-    const isOther = Object.keys(KINDS).some((kind) => word.startsWith(kind));
-    if (isOther) return { text: argument, literal: true };
+    const isPath = /[/\\]/.test(argument) && !/\s/.test(argument);
+    if (!isPath && kindsIn(argument).length > 0) return { text: argument, literal: true };
     throw new WnError('not_found', `no such file: ${argument}`, { hint });
   }
   if (statSync(file).isDirectory())
     throw new WnError('not_found', `${argument} is a folder`, { hint });
-  const bytes = readAtMost(
-    file,
-    prefix === 'wn-receipt-' ? RECEIPT_FILE_BYTES_MAX : STDIN_BYTES_MAX,
-  );
+  const bytes = readAtMost(file, kind === 'receipt' ? RECEIPT_FILE_BYTES_MAX : STDIN_BYTES_MAX);
   if (bytes !== null) return { text: decodeSettingsFile(bytes), literal: false };
-  const code = prefix === 'wn-ticket-' ? 'invalid_ticket' : 'invalid';
-  throw new WnError(code, `${argument} is too large to be ${KINDS[prefix][0]}`, { hint });
+  const code = kind === 'ticket' ? 'invalid_ticket' : 'invalid';
+  throw new WnError(code, `${argument} is too large to be ${KINDS[kind][0]}`, { hint });
 }
 
 /** Throws `too_large`, or `usage` in a batch, which reads its own lines from there. */

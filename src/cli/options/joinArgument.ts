@@ -4,10 +4,12 @@ import { resolve } from 'node:path';
 import type { Context } from '../../app/workspace/context.js';
 import { checkIsFolder } from '../../app/copies/folderArgument.js';
 import { readTextArgument, type TextArgument } from '../../app/workspace/input.js';
+import { isTicketUnfinished } from '../../caps/ticket.js';
+import { hasMailedLine } from '../../core/encoding/mailedLine.js';
 import { WnError, safeAndNext } from '../../core/errors.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import { PAIRING_WORD_LIST, type PairingWords } from '../../sync/pairing/words.js';
-import { ask } from '../prompt.js';
+import { askForPaste } from '../prompt.js';
 import { nearestWord } from '../suggest.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
@@ -33,7 +35,7 @@ export async function readJoinArgument(
   if (given.length > 2) return spacedWords(given);
   const isWords = looksLikeWords(first) && !existsSync(resolve(context.cwd, first));
   if (isWords) return { words: parseWords(first), dir };
-  const ticket = await readTextArgument(context, first, 'wn-ticket-', HINT);
+  const ticket = await readTextArgument(context, first, 'ticket', HINT);
   return looksLikeWords(ticket.text) ? { words: parseWords(ticket.text), dir } : { ticket, dir };
 }
 
@@ -53,12 +55,17 @@ async function askForWords(context: Context): Promise<WordsOrTicket> {
   if (!context.interactive) {
     throw new WnError('usage', 'missing argument: TICKET', { hint: HINT });
   }
+  const question = {
+    text: `The four words of ${commandName('pair')}, or an invitation:`,
+    flag: 'WORDS',
+  };
+  const mayContinue = (text: string): boolean =>
+    hasMailedLine('ticket', text)
+      ? isTicketUnfinished(text)
+      : text.includes('\n') && !looksLikeWords(text);
   for (;;) {
-    const text = await ask(context, {
-      text: `The four words of ${commandName('pair')}, or an invitation:`,
-      flag: 'WORDS',
-    });
-    if (text.includes('wn-ticket-')) return { ticket: { text, literal: false } };
+    const text = await askForPaste(context, question, mayContinue);
+    if (hasMailedLine('ticket', text)) return { ticket: { text, literal: false } };
     try {
       return { words: parseWords(text) };
     } catch (error) {

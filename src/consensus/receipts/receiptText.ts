@@ -138,6 +138,10 @@ export function decodeReceipt(text: string): Receipt {
       throw new WnError('invalid', 'the receipt is cut short', { hint: AGAIN });
     case 'damaged':
       throw new WnError('invalid', 'the receipt is damaged', { hint: AGAIN });
+    case 'several':
+      throw new WnError('invalid', 'the text has several different receipts', {
+        hint: 'verify one at a time',
+      });
     default:
       return decodePayload(payload);
   }
