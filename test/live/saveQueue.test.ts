@@ -13,9 +13,12 @@ describe('the queue of saves', () => {
         kinds.set(path, kind);
         queue.note(path);
       },
-      async after(ms: number) {
+      async after(ms: number, isHalfSaved = false) {
         await clock.advance(ms);
-        return queue.takeDue((path) => kinds.get(path)!).paths;
+        return queue.takeDue(
+          (path) => kinds.get(path)!,
+          () => isHalfSaved,
+        ).paths;
       },
     };
   }
@@ -35,6 +38,12 @@ describe('the queue of saves', () => {
       note('a.md', 'saved');
       assert.deepEqual([await after(2), await after(60_000)], [['a.md'], []]);
     }
+  });
+
+  it('waits five seconds for a missing file whose next version seems ready', async () => {
+    const { note, after } = open();
+    note('a.md', 'tree');
+    assert.deepEqual([await after(4_999, true), await after(1, true)], [[], 'all']);
   });
 
   it('keeps both halves of a move for one scan, but no other save', async () => {

@@ -115,6 +115,51 @@ const CASES: Record<string, readonly [Files, Files, unknown]> = {
   ],
 };
 
+describe('tree/identity: a committed binary file that is renamed over another', () => {
+  const NOW_MS = 1_000_000;
+
+  /** The ages are those of the renamed file's birth and last write. */
+  function isMove(
+    from: string,
+    bornMs: number,
+    writtenMs: number,
+    commitsEachSave = true,
+  ): boolean {
+    const entryOf = (path: string, ino: number, bornMs: number, writtenMs: number): TreeEntry => {
+      const [birthtimeMs, mtimeMs] = [NOW_MS - bornMs, NOW_MS - writtenMs];
+      const stamp = { size: 9, ino, executable: false, birthtimeMs, mtimeMs, ctimeMs: mtimeMs };
+      return { path, node: path, type: 'file', hash: path, base: null, stamp, invalid: false };
+    };
+    const [photo, other] = [entryOf('photo.png', 1, 9e5, 9e5), entryOf(from, 2, bornMs, writtenMs)];
+    const stat = { ...other.stamp, kind: 'file', ctimeMs: NOW_MS };
+    const modified = [{ ...other, path: photo.path, stat }];
+    const found = { added: [], restamped: [], vanished: [other], modified };
+    const { moves } = findMoves(found as unknown as ScanResult, {
+      tracked: new Map([photo, other].map((each) => [each.path, each])) as unknown as TreeEntries,
+      commitsEachSave,
+      isBoundToPath: () => false,
+      before: () => null,
+      now: () => null,
+      stat: () => null,
+    });
+    return moves.moved.size > 0;
+  }
+
+  it('is a save if it was just written, however long the writing took', () => {
+    assert.equal(isMove('7A3B1000', 120_000, 10_000), false);
+    assert.equal(isMove('psA1B2.tmp', 120_000, 10_000), false);
+    assert.equal(isMove('smaller.png', 1_000, 1_000), false);
+  });
+
+  it('has moved if it is older, or if saves aren’t committed one by one', () => {
+    assert.equal(isMove('other.png', 3_000, 3_000), true);
+    assert.equal(isMove('other.png', 60_000, 100), true);
+    assert.equal(isMove('download', 60_000, 60_000), true);
+    assert.equal(isMove('inbox/scan', 3_000, 3_000), true);
+    assert.equal(isMove('other.png', 100, 100, false), true);
+  });
+});
+
 for (const [disk, birthtimeMs] of [
   ['with', 5],
   ['without', 0],

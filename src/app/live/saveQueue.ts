@@ -27,6 +27,8 @@ const QUIET_MS: Readonly<Record<Exclude<ChangeKind, 'ignored'>, number>> = {
   unfinished: 500,
   tree: 300,
 };
+/** The wait for a missing file whose next version seems to be ready under a temporary name. */
+export const HALF_SAVED_MS = 5_000;
 /** A path that never gets quiet is committed after this time. */
 const WAIT_MS_MAX = 10_000;
 /** More changed files than this at once are a burst. */
@@ -73,7 +75,11 @@ export class SaveQueue {
     return this.burst === null ? QUIET_MS.saved : QUIET_MS.tree;
   }
 
-  takeDue(kindOf: (path: string) => ChangeKind): DueChanges {
+  /** `isHalfSaved` may list a folder, so it is only asked just before a scan. */
+  takeDue(
+    kindOf: (path: string) => ChangeKind,
+    isHalfSaved: (path: string) => boolean = () => false,
+  ): DueChanges {
     const files = new Map<string, { kind: ChangeKind; waitMs: number }>();
     const treeWaitsMs: number[] = [];
     const changes = [...this.pending].map(([path, times]) => ({ path, times, kind: kindOf(path) }));
@@ -91,7 +97,12 @@ export class SaveQueue {
     }
     if (this.pending.size > NAMED_PATHS_MAX) this.beginBurst();
     if (this.burst !== null) return this.takeAllAfter(this.waitMs(this.burst, 'tree'));
-    const treeWaitMs = treeWaitsMs.length === 0 ? Infinity : Math.max(...treeWaitsMs);
+    let treeWaitMs = treeWaitsMs.length === 0 ? Infinity : Math.max(...treeWaitsMs);
+    // A scan now would commit the file's delete, and the saved version would begin a new history.
+    for (const { path, times, kind } of treeWaitMs <= 0 ? changes : []) {
+      const leftMs = times.firstMs + HALF_SAVED_MS - this.clock.monotonicMs();
+      if (kind === 'tree' && leftMs > treeWaitMs && isHalfSaved(path)) treeWaitMs = leftMs;
+    }
     if (treeWaitMs <= 0) return this.takeAllAfter(0);
     // A file that isn't tracked may be a missing one under a new name, so it waits for the scan.
     const alone = [...files].filter(([, { kind }]) => kind === 'saved' || treeWaitMs === Infinity);

@@ -15,10 +15,17 @@ import { AUTOSAVE_MESSAGE } from '../../repo/history/api.js';
 import { DecidingError } from '../../tree/commit/decidingLock.js';
 import type { CommitOutcome } from '../../tree/commit/workCopy.js';
 import { isWrittenInPlace } from '../../tree/identity/inodes.js';
-import { baseName, isGitOrWnName, joinPath, splitPath } from '../../tree/paths/names.js';
+import { isMadeUpName, isSideName } from '../../tree/identity/matching.js';
+import {
+  baseName,
+  isGitOrWnName,
+  joinPath,
+  parentPath,
+  splitPath,
+} from '../../tree/paths/names.js';
 import { IgnoreRules } from '../../tree/scan/ignore.js';
 import { IGNORE_FILES, isIgnored, rulesInFolder } from '../../tree/scan/ruleFiles.js';
-import { isSideFile, isVimProbe } from '../../tree/scan/temporaryNames.js';
+import { isSideFile, isTemporaryName, isVimProbe } from '../../tree/scan/temporaryNames.js';
 import type { TreeEntries } from '../../tree/snapshot/entries.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { logDebug } from '../workspace/debugLog.js';
@@ -31,7 +38,7 @@ import { keptBackIn } from '../../tree/private/keptBack.js';
 import { RULES_SETTLE_MS } from '../../tree/private/review.js';
 import { readPrivateRecord } from '../../tree/private/record.js';
 import { hasLasted, readOpenFileWaits, type OpenFileWait } from '../../tree/scan/openPrograms.js';
-import { SaveQueue, type ChangeKind } from './saveQueue.js';
+import { HALF_SAVED_MS, SaveQueue, type ChangeKind } from './saveQueue.js';
 import { settingOf } from '../../repo/config/api.js';
 
 /**
@@ -155,7 +162,10 @@ class SaveCommitter {
         checkWorkspaceIsThere(live.repository.location);
         replica.catchUp();
         const { entries } = await own.treeState();
-        const due = queue.takeDue((path) => changeKindAt(own.dir, entries, path));
+        const due = queue.takeDue(
+          (path) => changeKindAt(own.dir, entries, path),
+          (path) => orNull(() => isHalfSaved(own.dir, entries, path)) === true,
+        );
         waitMs = due.waitMs;
         const isRoutine = due.paths !== 'all';
         if (isRoutine && due.paths.length > 0) return this.commit(due.paths).then(() => undefined);
@@ -290,6 +300,23 @@ function changeKindAt(dir: WorkDir, entries: TreeEntries, path: string): ChangeK
       return seemsUnfinished(stat) || !ORDINARY_NAME.test(name) ? 'unfinished' : 'new';
     }) ?? 'tree'
   );
+}
+
+/** Whether a tracked file is missing, and a program has just written a temporary file beside it. */
+function isHalfSaved(dir: WorkDir, entries: TreeEntries, path: string): boolean {
+  const entry = entries.get(path);
+  if (entry?.type !== 'file' || dir.stat(path) !== null) return false;
+  const folder = parentPath(path);
+  // The folder's time is that of the file's removal, or later.
+  const sinceMs = (dir.stat(folder)?.mtimeMs ?? 0) - HALF_SAVED_MS;
+  return (dir.list(folder) ?? []).some(({ name, kind }) => {
+    const other = joinPath(folder, name);
+    const isTemporary =
+      isTemporaryName(name, kind === 'folder') ||
+      (kind === 'file' && (isSideName(other, path) || isMadeUpName(other, path)));
+    const stat = isTemporary ? dir.stat(other) : null;
+    return stat !== null && stat.mtimeMs > sinceMs && !isWrittenInPlace(entry, stat);
+  });
 }
 
 function seemsUnfinished({ size }: FileStat): boolean {

@@ -6,12 +6,14 @@
 import { groupBy } from '../../core/collections.js';
 import type { ScannedItem } from '../scan/scan.js';
 import { isUntouched, type TreeEntry } from '../snapshot/entry.js';
-import { isSideName, type Matching } from './matching.js';
+import { isMadeUpName, isSideName, type Matching } from './matching.js';
 
 /** A new file with this share of the lines is rather a copy that was edited than a new document. */
 const EDITED_COPY_SHARE = 0.9;
 /** A program renames its temporary file within this time. */
 const TEMPORARY_MS = 2_000;
+/** If the name is evidence too, the program may take this long, as when a virus scanner holds it up. */
+const MADE_UP_NAME_MS = 30_000;
 /** As in `app.log.1` and `app.log-20260131.gz`. */
 const ROTATED = /[.-]\d[^/]*$/;
 
@@ -76,13 +78,31 @@ function isTemporaryFile(matching: Matching, { entry, item }: Rename): boolean {
   const replaced = matching.atPath(item.path)?.entry;
   if (replaced === undefined || matching.reused.has(entry.path)) return false;
   if (!isSideName(entry.path, item.path)) {
-    const { birthtimeMs, ctimeMs } = item.stat;
-    const isYoung = birthtimeMs > Math.max(ctimeMs - TEMPORARY_MS, replaced.stamp?.ctimeMs ?? 0);
-    if (!matching.input.commitsEachSave || !isYoung || !matching.continues(replaced, item))
+    if (!matching.input.commitsEachSave || !isWrittenForSave(matching, { entry, item }, replaced))
       return false;
     matching.doubtful.add(item.path);
   }
   return matching.pair(replaced, item);
+}
+
+/** Whether the file was written just before its rename, which set its ctime. An older file has moved. */
+function isWrittenForSave(
+  matching: Matching,
+  { entry, item }: Rename,
+  replaced: TreeEntry,
+): boolean {
+  const { birthtimeMs, mtimeMs, ctimeMs } = item.stat;
+  if (isMadeUpName(entry.path, item.path))
+    return Math.max(birthtimeMs, mtimeMs) > ctimeMs - MADE_UP_NAME_MS;
+  const isYoung = birthtimeMs > Math.max(ctimeMs - TEMPORARY_MS, replaced.stamp?.ctimeMs ?? 0);
+  // A binary file has no lines that could show it to be another document.
+  return isYoung && (replaced.base === null || matching.continues(replaced, item));
+}
+
+/** Whether a program has put the old version aside, to delete it once the new one is in its place. */
+function isPutAside(matching: Matching, { entry, item }: Rename, successor: ScannedItem): boolean {
+  const isAtOnce = Math.abs(successor.stat.ctimeMs - item.stat.ctimeMs) < MADE_UP_NAME_MS;
+  return matching.input.commitsEachSave && isAtOnce && isMadeUpName(item.path, entry.path);
 }
 
 /** If the renamed file is a backup of the document at `saved`, pairs its entry with its old path. */
@@ -94,8 +114,13 @@ function isBackup(matching: Matching, { entry, item }: Rename, saved: string): b
   if (isSideName(item.path, saved)) {
     const mayBeLog = entry.base !== null && ROTATED.test(item.path.slice(saved.length));
     if (mayBeLog && !matching.continues(entry, successor)) return false;
-  } else if (entry.path === saved && matching.continues(entry, successor, EDITED_COPY_SHARE)) {
+  } else {
+    const isSaved =
+      entry.path === saved &&
+      (isPutAside(matching, { entry, item }, successor) ||
+        matching.continues(entry, successor, EDITED_COPY_SHARE));
+    if (!isSaved) return false;
     matching.doubtful.add(entry.path);
-  } else return false;
+  }
   return matching.pair(entry, successor);
 }

@@ -150,6 +150,16 @@ export function isSideName(side: string, path: string): boolean {
   return isLonger && parentPath(side) === parentPath(path) && own.includes('.');
 }
 
+/**
+ * Whether `other` is beside the document at `path`, and has a name that a program may have made up
+ * for a save: one without an ending, such as Excel's `7A3B1000`, or with one such as `.tmp`.
+ */
+export function isMadeUpName(other: string, path: string): boolean {
+  const [name, own] = [baseName(other), baseName(path)];
+  const isMadeUp = (each: string): boolean => stemOf(each) === each || /\.te?mp$/i.test(each);
+  return parentPath(other) === parentPath(path) && isMadeUp(name) && !isMadeUp(own);
+}
+
 /** A name without its last ending. */
 export function stemOf(name: string): string {
   return name.replace(/(?<=.)\.[^.]*$/, '');
