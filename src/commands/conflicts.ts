@@ -39,7 +39,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'To resolve a conflict, edit that place and commit, or use --resolve. Use mine or ours to keep ' +
     'what this device wrote, theirs to keep the other version, and both to keep the two versions ' +
     'of a text, or of a whole file as two files. kept chooses the version in the file, ' +
-    'and lost the other one. ' +
+    'and lost the other one. If this device wrote both versions, in two copies, mine is this copy’s. ' +
     'At a terminal, you can also name a version as the list does: by its text, by its author, or as first or other. ' +
     'Any other value replaces the versions, and keeps the space around them; for a name conflict, it is the new name. ' +
     'At a terminal, wn asks before it writes such a value. For a ' +
@@ -111,7 +111,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'wn conflicts nginx.conf --tool meld',
   ];
   static override readonly result =
-    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit}], reason?, waiting?: [{line, shown, value, by, byName, hlc, time, commit}], isWaiting?, isUncommitted?, hint?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items], staleSaves?: [{path, kind, added, removed, hint?}]}; with --resolve or --stale-save {commit, hlc, ops, level, resolved, remaining, wrote?, toCommit?: [path], commitWith?: [command]}; with a merge tool also unresolved?: [{path, why}]';
+    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit, copy?}], reason?, waiting?: [{line, shown, value, by, byName, hlc, time, commit, copy?}], isWaiting?, isUncommitted?, hint?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items], staleSaves?: [{path, kind, added, removed, hint?}]}; with --resolve or --stale-save {commit, hlc, ops, level, resolved, remaining, wrote?, toCommit?: [path], commitWith?: [command]}; with a merge tool also unresolved?: [{path, why}]';
   static override readonly paged = true;
 
   protected async execute(): Promise<Outcome<ConflictsResult>> {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { Browser } from '../support/browser.js';
 import { Machine, workspaceOfTwo, type Json } from './machine.js';
 
 const SCHEMA = `types:
@@ -423,5 +424,78 @@ describe('wn conflicts', function () {
     await inStep();
     const lines = (await pagedOneByOne(desk)).map(({ place }) => place.line);
     assert.deepEqual(lines, [1, 1]);
+  });
+});
+
+describe('a conflict between two copies of one device', () => {
+  const KINDS: Record<string, readonly [string, (word: string) => string]> = {
+    text: ['party.md', (word) => `We meet at ${word}.\n`],
+    field: ['task.md', (word) => `---\nat: ${word}\n---\n`],
+    binary: ['photo.bin', (word) => `\0${word}`],
+    code: ['run.sh', (word) => `start=${word}\n`],
+  };
+  const filesWith = (word: string): Record<string, string> =>
+    Object.fromEntries(Object.values(KINDS).map(([path, text]) => [path, text(word)]));
+
+  /** The desk writes six in its first copy and ten in its second. The laptop may write one. */
+  async function twoCopies(withLaptop: boolean) {
+    const { desk, lap, dispose } = await workspaceOfTwo(filesWith('noon'));
+    const second = new Machine(desk.root, 'second');
+    second.env['WN_HOME'] = desk.home;
+    await desk.ok('clone', '.', second.folder);
+    const words = new Map([
+      [desk, 'six'],
+      [second, 'ten'],
+    ]);
+    if (withLaptop) words.set(lap, 'one');
+    for (const [copy, word] of words) {
+      for (const [path, text] of Object.entries(filesWith(word))) copy.write(path, text);
+      await copy.ok('commit');
+    }
+    for (const copy of [lap, second]) await copy.ok('sync');
+    return { desk, second, dispose };
+  }
+
+  for (const [name, answer, word, withLaptop] of [
+    ['desk', 'mine', 'six', false],
+    ['desk', 'theirs', 'ten', false],
+    ['second', 'mine', 'ten', false],
+    ['second', 'theirs', 'six', false],
+    ['desk', 'mine', 'six', true],
+    ['second', 'mine', 'ten', true],
+  ] as const) {
+    it(`keeps ${word} for ${answer} in ${name}${withLaptop ? ', beside a third version' : ''}`, async () => {
+      const { [name]: copy, dispose } = await twoCopies(withLaptop);
+      try {
+        await copy.ok('conflicts', '.', '--resolve', answer);
+        const files = Object.fromEntries(copy.files().map((path) => [path, copy.read(path)]));
+        assert.deepEqual(files, filesWith(word));
+      } finally {
+        dispose();
+      }
+    });
+  }
+
+  it('names the copies on the screen, on the board and in the conflicts file', async () => {
+    const { desk, dispose } = await twoCopies(false);
+    const board = await desk.serve('board');
+    try {
+      const screen = await desk.onTerminal('conflicts', 'party.md');
+      assert.match(screen, /desk, this copy.*\n.*six/);
+      assert.match(screen, /desk, another copy.*\n.*ten/);
+      const browser = await Browser.signedIn(board.address);
+      const { items } = await browser.get<Json>('api/conflicts');
+      assert.equal(items.length, 4);
+      for (const { conflict } of items) {
+        const names = conflict.sides.map(({ keep, by }: Json) => `${keep}: ${by.name}`).sort();
+        assert.deepEqual(names, ['mine: desk, this copy', 'theirs: desk, another copy']);
+      }
+      await board.stop();
+      await desk.run('schedule', 'run', '--commit');
+      assert.match(desk.read('WN-CONFLICTS.md'), /desk, this copy/);
+    } finally {
+      await board.stop();
+      dispose();
+    }
   });
 });

@@ -61,3 +61,25 @@ describe('late work under a claim', () => {
     assert.match(text, /to keep it: wn -C tasks conflicts a\.md --late --resolve theirs/);
   });
 });
+
+describe('late work in another copy of the next holder’s device', () => {
+  it('is mine only in the copy that did it', async () => {
+    const { desk, dispose } = await workspaceOfOne({ 'a.md': TASK });
+    try {
+      const second = new Machine(desk.root, 'second');
+      second.env['WN_HOME'] = desk.home;
+      await desk.ok('clone', '.', second.folder);
+      const { token } = await second.ok('claim', 'a.md');
+      second.write('a.md', `${TASK}Late.\n`);
+      await second.ok('commit');
+      await desk.ok('release', '--token', String(token));
+      await desk.ok('claim', 'a.md');
+      await second.ok('sync');
+      const mineIn = async (copy: Machine): Promise<readonly string[]> =>
+        (await copy.ok('conflicts')).items.map(({ mine }: Json) => mine);
+      assert.deepEqual([await mineIn(second), await mineIn(desk)], [['keep'], ['undo']]);
+    } finally {
+      dispose();
+    }
+  });
+});

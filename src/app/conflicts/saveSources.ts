@@ -1,7 +1,8 @@
 /** The versions that a save has replaced unseen. This copy lists them, but they block nothing. */
+import { isDeepStrictEqual } from 'node:util';
 import { orNull, WnError } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
-import { parseDevice } from '../../core/model/ids.js';
+import { parseDevice, showDevice } from '../../core/model/ids.js';
 import { say } from '../../core/phrase.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { listStaleSaves } from '../../tree/text/staleSaveNotes.js';
@@ -71,8 +72,13 @@ export const TYPED_OVER: ConflictSource<SourceConflict<ConflictResult>> = {
 
   /** The place of the other version is gone, so a choice can only keep the file. */
   async choose({ repository, path }, listed, { take }) {
-    const keepsFile = ({ authors }: SourceConflict): boolean =>
-      take === (authors.hidden.includes(repository.replica.device) ? 'theirs' : 'mine');
+    const self = showDevice(repository.replica.device);
+    const hidesOwn = ({ lost, mine }: ConflictResult): boolean =>
+      lost.some(({ by, copy, value }) =>
+        copy === 'other' ? isDeepStrictEqual(value, mine) : by === self,
+      );
+    const keepsFile = ({ result }: SourceConflict<ConflictResult>): boolean =>
+      take === (hidesOwn(result) ? 'theirs' : 'mine');
     if (take !== 'kept' && !listed.every(keepsFile)) {
       const conflicts = (resolve?: string) => wn('conflicts', [workspacePath(path)], { resolve });
       throw new WnError('not_found', `the place of the conflict in ${path} was typed over`, {

@@ -1,7 +1,7 @@
 /** A conflict as `--json` shows it: the winning value, and each losing value with its author. */
 import { utf8 } from '../../core/bytes.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';
-import type { Stamp } from '../../core/model/hlc.js';
+import { stampLog, type Stamp } from '../../core/model/hlc.js';
 import { parseDevice, showId } from '../../core/model/ids.js';
 import { isNote } from '../../crdt/merge/cautious/fileKinds.js';
 import type { Clash } from '../../crdt/merge/common/merged.js';
@@ -9,7 +9,8 @@ import { isWaitingChange } from '../../crdt/text/clashes.js';
 import type { Value } from '../../crdt/value.js';
 import { commitOfStamp, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { chooseSide } from '../../tree/conflicts/chooseSide.js';
+import { chooseSide, isByThisCopy } from '../../tree/conflicts/chooseSide.js';
+import { sidesOfConflict } from '../../tree/conflicts/conflictSides.js';
 import type { Conflict } from '../../tree/conflicts/conflicts.js';
 import { isFileWithoutStrongState } from '../../tree/text/contentSides.js';
 import { lateWorkDecision } from '../../tree/conflicts/lateWork.js';
@@ -18,7 +19,13 @@ import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
 import { isMedia } from '../../tree/scan/largeFiles.js';
 import { chosenClashText, type TextClash } from '../../tree/conflicts/textClashes.js';
-import { authorText, deviceAndMember, authorship, type Authorship } from './authorship.js';
+import {
+  authorText,
+  deviceAndMember,
+  deviceNameOrShortKey,
+  authorship,
+  type Authorship,
+} from './authorship.js';
 import { describeLateWork, lateWorkResult, type LateWorkResult } from './lateWork.js';
 import { fieldName, fieldValueForJson } from './operations.js';
 import type { UserText } from '../../core/phrase.js';
@@ -34,6 +41,8 @@ export interface LosingValue extends Authorship {
    * different value of the conflict.
    */
   readonly commit: string | null;
+  /** Where this device wrote it. Absent unless another of its copies has a part in the conflict. */
+  readonly copy?: 'this' | 'other';
 }
 
 export interface ConflictResult {
@@ -91,13 +100,21 @@ export function conflictFieldName(conflict: Conflict): string | null {
   return 'field' in conflict ? fieldName(conflict.field.path) : null;
 }
 
+type SideAuthor = Pick<LosingValue, 'by' | 'byName' | 'copy'>;
+
+/** The author's name, which tells the copies of this device apart: `desk, this copy`. */
+export function nameWithCopy({ by, byName, copy }: SideAuthor): string | null {
+  if (copy === undefined) return byName;
+  return `${deviceNameOrShortKey(by, byName)}, ${copy === 'this' ? 'this' : 'another'} copy`;
+}
+
 /** For a plain screen, which names authors as the log does: `ben (benpc)`. */
 export function withMemberNames(replica: Replica, conflict: ConflictResult): ConflictResult {
-  const renamed = <Side extends { readonly by: string }>(side: Side): Side => {
+  const renamed = <Side extends SideAuthor>(side: Side): Side => {
     const device = orNull(() => parseDevice(side.by));
-    return device === null
-      ? side
-      : { ...side, byName: authorText(deviceAndMember(replica, device)) };
+    if (device === null) return side;
+    const byName = authorText(deviceAndMember(replica, device));
+    return { ...side, byName: nameWithCopy({ ...side, byName }) };
   };
   const { lost, place, waiting } = conflict;
   return {
@@ -110,7 +127,8 @@ export function withMemberNames(replica: Replica, conflict: ConflictResult): Con
 
 export function conflictResult(replica: Replica, conflict: Conflict): ConflictResult {
   const { node, path, kind } = conflict;
-  const found = sides(replica, conflict);
+  const sideAt = sideDescriber(replica, conflict);
+  const found = sides(replica, conflict, sideAt);
   const reason = reasonOf(conflict, found);
   return {
     id: showId(node),
@@ -119,17 +137,18 @@ export function conflictResult(replica: Replica, conflict: Conflict): ConflictRe
     kind,
     ...found,
     ...(reason !== undefined && { reason }),
-    ...(conflict.kind === 'text' && waitingOf(replica, conflict)),
+    ...(conflict.kind === 'text' && waitingOf(replica, conflict, sideAt)),
   };
 }
 
 function waitingOf(
   replica: Replica,
   { node, place, waiting }: Extract<Conflict, { kind: 'text' }>,
+  sideAt: DescribeSide,
 ): Pick<ConflictResult, 'waiting' | 'isWaiting'> {
   if (waiting === undefined) return isWaitingChange(place.clash) ? { isWaiting: true } : {};
   const text = replica.view.text(node);
-  return { waiting: waiting.map((change) => waitingResult(replica, text, change)) };
+  return { waiting: waiting.map((change) => waitingResult(replica, text, change, sideAt)) };
 }
 
 /** A change within a line shows with this many characters of the line on each side. */
@@ -153,11 +172,16 @@ export function inItsLine(place: TextConflictLocation | undefined, value: unknow
   return typeof value === 'string' ? (place?.lead ?? '') + value + (place?.tail ?? '') : value;
 }
 
-function waitingResult(replica: Replica, text: string, change: TextClash): WaitingChangeResult {
+function waitingResult(
+  replica: Replica,
+  text: string,
+  change: TextClash,
+  sideAt: DescribeSide,
+): WaitingChangeResult {
   const { range, lost, lostBy } = change.clash;
   const { lead, tail } = restOfLine(text, range);
   const [shown, value] = [change.shown, lost].map((piece) => (lead + piece + tail).toWellFormed());
-  const author = lostSide(replica, null, replica.history.stampOf(lostBy));
+  const author = sideAt(null, replica.history.stampOf(lostBy));
   return { ...author, line: change.line, shown: shown!, value: value! };
 }
 
@@ -176,10 +200,10 @@ const EDITS_LISTED_MAX = 10;
 
 type Sides = Pick<ConflictResult, 'kept' | 'mine' | 'theirs' | 'lost' | 'place' | 'late'>;
 
-function sides(replica: Replica, conflict: Conflict): Sides {
+function sides(replica: Replica, conflict: Conflict, sideAt: DescribeSide): Sides {
   const { view, history } = replica;
   const sideBy = (value: unknown, ref: CommitRef): LosingValue =>
-    lostSide(replica, value, history.stampOf(ref));
+    sideAt(value, history.stampOf(ref));
   switch (conflict.kind) {
     case 'field':
     case 'type':
@@ -193,7 +217,7 @@ function sides(replica: Replica, conflict: Conflict): Sides {
           ? null
           : fieldValueForJson(isContent && typeof side === 'string' ? utf8(side) : side);
       const lost = losers
-        .map((loser) => lostSide(replica, show(loser.value), loser.at))
+        .map((loser) => sideAt(show(loser.value), loser.at))
         .map((side) =>
           side.commit === commitIdOf(replica, at) ? { ...side, commit: null } : side,
         );
@@ -229,7 +253,7 @@ function sides(replica: Replica, conflict: Conflict): Sides {
     case 'edit':
       return sidesWithoutValues(
         'deleted',
-        conflict.edits.map((at) => lostSide(replica, 'edited', at)),
+        conflict.edits.map((at) => sideAt('edited', at)),
       );
     case 'replace':
       return {
@@ -240,13 +264,13 @@ function sides(replica: Replica, conflict: Conflict): Sides {
       };
     case 'name': {
       const lost = conflict.others.map(({ path, node }) =>
-        lostSide(replica, path, view.record(node).placed?.at ?? ''),
+        sideAt(path, view.record(node).placed?.at ?? ''),
       );
       return sidesWithoutValues(conflict.path, lost);
     }
     case 'move': {
       const lost = conflict.moves.map(({ parent, name, at }) =>
-        lostSide(replica, joinPath(lastKnownPath(view, parent), name), at),
+        sideAt(joinPath(lastKnownPath(view, parent), name), at),
       );
       return sidesWithoutValues(conflict.path, lost);
     }
@@ -268,8 +292,25 @@ function sidesWithoutValues(kept: string, lost: readonly LosingValue[]): Sides {
   return { kept, mine: kept, theirs: lost[0]?.value ?? null, lost };
 }
 
-function lostSide(replica: Replica, value: unknown, at: Stamp): LosingValue {
-  return { value, ...authorship(replica, at), commit: commitIdOf(replica, at) };
+type DescribeSide = (value: unknown, at: Stamp) => LosingValue;
+
+function sideDescriber(replica: Replica, conflict: Conflict): DescribeSide {
+  const copyOf = (at: Stamp): LosingValue['copy'] => {
+    if (replica.history.log(stampLog(at))?.dev !== replica.device) return undefined;
+    return isByThisCopy(replica, at) ? 'this' : 'other';
+  };
+  const { shown, hidden } = sidesOfConflict(replica, conflict);
+  const hasOtherCopy = [...shown, ...hidden].some((at) => copyOf(at) === 'other');
+  return (value, at) => {
+    const copy = hasOtherCopy ? copyOf(at) : undefined;
+    const commit = commitIdOf(replica, at);
+    return { value, ...authorship(replica, at), commit, ...(copy && { copy }) };
+  };
+}
+
+/** The author of the value that shows, in a conflict of a field or of a whole file. */
+export function keptAuthor(replica: Replica, conflict: Conflict): LosingValue | null {
+  return 'field' in conflict ? sideDescriber(replica, conflict)(null, conflict.field.at) : null;
 }
 
 function commitIdOf({ history }: Replica, at: Stamp): string | null {

@@ -23,7 +23,8 @@ export function disputeResult(replica: Replica, dispute: RaceDispute): ConflictR
   const now = stamp(hlcFromMs(replica.ports.clock.wallMs()), '');
   const { commits } = dispute;
   const ownAt = commits ? replica.history.stampOf({ log: commits.log, seq: commits.last }) : now;
-  const own = { value: mine, ...authorship(replica, ownAt, replica.device), commit: null };
+  const copy = author === replica.device && { copy: 'this' as const };
+  const own = { value: mine, ...authorship(replica, ownAt, replica.device), commit: null, ...copy };
   const winner = { value: theirs, ...authorship(replica, at || now, author), commit: null };
   const [{ value: kept, ...keptBy }, lost] = commits ? [winner, own] : [own, winner];
   return {

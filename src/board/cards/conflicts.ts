@@ -10,8 +10,13 @@ import { resolveConflicts } from '../../tree/conflicts/resolve.js';
 import { listOpenConflicts, type OpenConflicts } from '../../app/trouble/openConflicts.js';
 import { answerRace, noteOfRace } from '../../app/trouble/shownRaces.js';
 import { NOTHING_COMMITTED } from '../../app/strong/strongCommit.js';
-import { authorship } from '../../app/results/authorship.js';
-import { conflictFieldName, conflictResult, type LosingValue } from '../../app/results/conflict.js';
+import {
+  conflictFieldName,
+  conflictResult,
+  keptAuthor,
+  nameWithCopy,
+  type LosingValue,
+} from '../../app/results/conflict.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import { sideOf, type ConflictNote } from '../../app/trouble/conflictNotes.js';
 import type { BoardSession } from './session.js';
@@ -127,7 +132,7 @@ export function toCardConflict(replica: Replica, found: Conflict): CardConflict 
     return { key: conflictKey(found), kind, about: late.claim, sides, files };
   }
   const more = waiting ? `, with ${countWithNoun(waiting.length, 'waiting change')}` : '';
-  const keptBy = place?.keptBy ?? ('field' in found ? authorship(replica, found.field.at) : null);
+  const keptBy = place?.keptBy ?? keptAuthor(replica, found);
   // A choice may add cells that wait to the row that shows.
   const isMine = isDeepStrictEqual(found.kind === 'text' ? found.place.kept : kept, mine);
   const other = isMine ? theirs : mine;
@@ -146,12 +151,12 @@ export function toCardConflict(replica: Replica, found: Conflict): CardConflict 
 function side(
   keep: CardConflictSide['keep'],
   value: unknown,
-  by: Pick<LosingValue, 'by' | 'byName' | 'time'> | null,
+  by: Pick<LosingValue, 'by' | 'byName' | 'time' | 'copy'> | null,
 ): CardConflictSide {
   return {
     keep,
     value: (value ?? null) as Json,
-    by: by === null ? null : { device: by.by, name: by.byName },
+    by: by === null ? null : { device: by.by, name: nameWithCopy(by) },
     time: by?.time ?? null,
   };
 }

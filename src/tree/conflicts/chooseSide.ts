@@ -14,26 +14,48 @@ export interface ConflictingWrite {
 }
 
 /**
- * Picks a side of a conflict. `mine` is the side that this device wrote, or the winner if it wrote
- * none. `theirs` is the first other side, preferably one by another device. `sides` has the winner
- * first, then the losers, newest first.
+ * Picks a side of a conflict. `mine` is the user's own side, or the winner if there is none. `theirs`
+ * is the first other side, preferably one by another device. `sides` has the winner first, then the
+ * losers, newest first. Pass `rivals` if more writes than these compete for the place.
  */
 export function chooseSide<S extends ConflictingWrite>(
   replica: Replica,
   node: NodeId,
   sides: readonly [shown: S, ...others: S[]],
   take: SideName,
+  rivals: () => readonly Stamp[] = () => sides.map(({ at }) => at),
 ): S {
   const [shown, newestLoser = shown] = sides;
   if (take === 'kept') return shown;
   if (take === 'lost') return newestLoser;
-  const mine = sides.find(({ at }) => isOwnWrite(replica, node, at)) ?? shown;
+  const mine = sides.find(({ at }) => isOwnWrite(replica, node, at, rivals)) ?? shown;
   if (take === 'mine') return mine;
   const others = sides.filter((side) => side !== mine);
-  return others.find(({ at }) => !isOwnWrite(replica, node, at)) ?? others[0] ?? shown;
+  return (
+    others.find(({ at }) => !isByThisDevice(replica, node, at)) ??
+    others.find(({ at }) => !isByThisCopy(replica, at)) ??
+    others[0] ??
+    shown
+  );
 }
 
-export function isOwnWrite({ view, history, device }: Replica, node: NodeId, at: Stamp): boolean {
+/** A write in another copy of this device counts only if this copy wrote none of the `rivals`. */
+export function isOwnWrite(
+  replica: Replica,
+  node: NodeId,
+  at: Stamp,
+  rivals: () => readonly Stamp[],
+): boolean {
+  if (isByThisCopy(replica, at)) return true;
+  return isByThisDevice(replica, node, at) && !rivals().some((each) => isByThisCopy(replica, each));
+}
+
+/** A log that the next commit leaves doesn't count, or `mine` would change between list and choice. */
+export function isByThisCopy({ author }: Replica, at: Stamp): boolean {
+  return stampLog(at) === author.continuedLog;
+}
+
+function isByThisDevice({ view, history, device }: Replica, node: NodeId, at: Stamp): boolean {
   const author = strongAuthor(view.record(node).strong, at) ?? history.log(stampLog(at))?.dev;
   return author === device;
 }

@@ -43,14 +43,16 @@ export function lateConflicts(
 
 /**
  * What `mine` and `theirs` mean. For the next holder, `mine` is the file without the late work. For
- * the author and everybody else, it is the file as it shows.
+ * the author and everybody else, it is the file as it shows. If one device held both claims, the
+ * author is the copy that did the work.
  */
 export function lateWorkDecision(
-  { device }: Replica,
-  { claim, next }: LateWork,
+  { device, author }: Replica,
+  { claim, next, changes }: LateWork,
   take: 'mine' | 'theirs',
 ): LateWorkDecision {
-  const isNextHolder = next.owner === device && claim.owner !== device;
+  const isAuthor = claim.owner === device && changes.some(({ log }) => log === author.continuedLog);
+  const isNextHolder = next.owner === device && !isAuthor;
   return (take === 'mine') === isNextHolder ? 'undo' : 'keep';
 }
 

@@ -1,6 +1,6 @@
 /**
  * Settles conflicts. The operation for it has both sides in its past, so the conflict is gone on
- * every device. For fields and contents, `mine` keeps what this device wrote (`chooseSide.ts`). For
+ * every device. For fields and contents, `mine` keeps what the user wrote (`chooseSide.ts`). For
  * deletes, names and moves, it keeps what shows. `theirs` takes the other side. `kept` keeps what
  * shows, and `lost` takes what doesn't. `both` keeps the two versions of a text or file, and a value
  * replaces them.

@@ -113,20 +113,29 @@ export function chosenClashText(
   take: SideName,
 ): string {
   if (take === 'kept') return kept;
+  const isAtPlace = (other: OpenClash): boolean =>
+    rangesOverlap(other.range, clash.range) && !isWaitingChange(other);
+  // A place with three versions has two clashes.
+  const rivals = (): readonly Stamp[] =>
+    [
+      clash,
+      ...(isWaitingChange(clash) ? [] : replica.fold.documents.clashes(node).filter(isAtPlace)),
+    ]
+      .flatMap(({ keptBy, lostBy }) => [keptBy, lostBy])
+      .map((op) => stampOfTextOp(replica, op));
   const hidesOwn = ({ lostBy }: OpenClash): boolean =>
-    isOwnWrite(replica, node, stampOfTextOp(replica, lostBy));
+    isOwnWrite(replica, node, stampOfTextOp(replica, lostBy), rivals);
   // The file's lines are the version of everybody but the author of the change.
   if (isWaitingChange(clash))
     return take === 'lost' || (take === 'mine') === hidesOwn(clash) ? clash.lost : kept;
-  const isRival = (other: OpenClash): boolean =>
-    rangesOverlap(other.range, clash.range) && !isWaitingChange(other) && !hidesOwn(other);
+  const isRival = (other: OpenClash): boolean => isAtPlace(other) && !hidesOwn(other);
   // After a restore, two versions of a place may be this device's. A third one is `theirs`.
   if (take === 'theirs' && clash.keptBy.log === clash.lostBy.log && hidesOwn(clash))
     if (replica.fold.documents.clashes(node).some(isRival)) return kept;
   const { lost, keptOnly } = clash;
   const shown = { at: stampOfTextOp(replica, clash.keptBy), text: keptOnly ?? kept, rival: lost };
   const other = { at: stampOfTextOp(replica, clash.lostBy), text: lost, rival: shown.text };
-  const { text, rival } = chooseSide(replica, node, [shown, other], take);
+  const { text, rival } = chooseSide(replica, node, [shown, other], take, rivals);
   return keptOnly === undefined ? text : withoutRivalLines(kept, text, rival);
 }
 
