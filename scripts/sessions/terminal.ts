@@ -1,9 +1,10 @@
 /**
  * Runs the command lines of a page as its reader types them: the built `wn` on a terminal, for each device an
- * empty home, all in one scratch folder. Needs bash and util-linux's `script`, which makes the terminal.
+ * empty home, all in one scratch folder. A device's folder and variables last from line to line, as in
+ * one shell. Needs bash and util-linux's `script`, which makes the terminal.
  */
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -26,6 +27,12 @@ setsid wn up --service < /dev/null > /dev/null 2>&1 &`;
 const CRONTAB = `touch "$HOME/.crontab"
 if [ "$1" = -l ]; then cat "$HOME/.crontab"; else cat > "$HOME/.crontab"; fi`;
 
+/** `.ci/install` runs the real one. This one only puts the program where the line asks for it. */
+const NPM = `case "$1 $3" in
+  pack*) touch wn-sync-wn-0.tgz ;;
+  'install --prefix') test -e "$5" && mkdir -p "$4/bin" && ln -s '${BIN}' "$4/bin/wn" ;;
+esac`;
+
 /** A line that is still running. */
 export interface RunningLine {
   /** Waits until the line has printed this. */
@@ -39,19 +46,23 @@ export interface TerminalOptions {
   /** By device: the words that start a program in its network. */
   readonly launchers?: Readonly<Record<string, readonly string[]>>;
   readonly env?: Readonly<Record<string, string>>;
+  /** This device has no `wn` until it installs one, and its shell begins in a fresh Git checkout. */
+  readonly installer?: string;
 }
 
 export class Terminal {
   readonly #top = mkdtempSync(join(tmpdir(), 'wn-session-'));
   /** Where each device's shell stands. */
   readonly #folders = new Map<string, string>();
+  readonly #servers: ChildProcess[] = [];
   #gitHost: GitHost | null = null;
 
   constructor(private readonly options: TerminalOptions = {}) {
-    mkdirSync(join(this.#top, 'bin'));
+    for (const name of ['bin', 'installed', 'tmp']) mkdirSync(join(this.#top, name));
     mkdirSync(join(this.#top, 'media/usb'), { recursive: true });
     mkdirSync(join(this.#top, 'carried'));
-    symlinkSync(BIN, join(this.#top, 'bin/wn'));
+    symlinkSync(BIN, join(this.#top, 'installed/wn'));
+    this.#makeProgram('npm', NPM);
     // A job with `--ticket` has a temporary WN_HOME, which a real login doesn't pass on.
     this.#makeProgram('ssh', 'unset WN_HOME; cd "$HOMES/$1" && shift && HOME=$PWD exec sh -c "$*"');
     this.#makeProgram('login', 'shift; exec ssh "$@"');
@@ -90,17 +101,47 @@ export class Terminal {
     };
   }
 
+  /** Runs a server until `close`. Returns the match, once the server has printed it. */
+  async serve(device: string, line: string, ready: RegExp): Promise<string> {
+    const { options } = this.#prepare(device, '');
+    const { cwd, env } = options;
+    const child = spawn('bash', ['-c', `exec ${line}`], {
+      cwd,
+      env,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    this.#servers.push(child);
+    let text = '';
+    for (const stream of [child.stdout, child.stderr])
+      stream.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
+    const endMs = Date.now() + LINE_MS_MAX;
+    while (child.exitCode === null && Date.now() < endMs && !ready.test(text)) await sleep(20);
+    return ready.exec(text)?.[0] ?? assert.fail(`${line} didn't print ${ready}: ${text}`);
+  }
+
+  /** The exit status of the device's last line. */
+  statusOf(device: string): number {
+    return Number(readFileSync(join(this.#top, `line-${device}.status`), 'utf8'));
+  }
+
   #prepare(device: string, line: string) {
     const home = join(this.#top, 'home', device);
     const cwd = this.#folders.get(device) ?? this.#makeHome(home, device);
+    this.#folders.set(device, cwd);
     const script = join(this.#top, `line-${device}`);
     if (GitHost.isNamedIn(line)) this.#gitHost ??= GitHost.start(join(this.#top, 'host'));
     const typed = line.replace(/(?<=^|\s)(?=\/(media|home)\/)/g, this.#top);
     const meant = this.#gitHost?.typed(typed) ?? typed;
-    writeFileSync(script, `stty cols ${COLUMNS}\n${meant}\npwd > ${script}.folder\n`);
+    const before = `stty cols ${COLUMNS}; [ ! -e ${script}.env ] || . ${script}.env`;
+    const after = `echo $? > ${script}.status; pwd > ${script}.folder; export -p > ${script}.env`;
+    writeFileSync(script, `${before}\n${meant}\n${after}\n`);
     const launcher = this.options.launchers?.[device] ?? [];
     const [command, ...args] = [...launcher, 'script', '-qec', `bash ${script}`, '/dev/null'];
-    return { command, args, options: { cwd, env: this.#environment(home), timeout: LINE_MS_MAX } };
+    return {
+      command,
+      args,
+      options: { cwd, env: this.#environment(home, device), timeout: LINE_MS_MAX },
+    };
   }
 
   #finish(device: string, printed: string): string {
@@ -118,17 +159,22 @@ export class Terminal {
     writeFileSync(join(this.#top, 'bin', name), text, { mode: 0o755 });
   }
 
+  /** Returns the folder in which the device's shell begins. */
   #makeHome(home: string, device: string): string {
     const settings = join(home, '.config/wn');
     mkdirSync(settings, { recursive: true, mode: 0o700 });
     writeFileSync(join(settings, 'device.json'), JSON.stringify({ name: device }));
     symlinkSync(join(this.#top, 'carried'), join(home, 'Dropbox'));
-    return home;
+    if (device !== this.options.installer) return home;
+    const checkout = join(home, 'wn');
+    execFileSync('git', ['init', '-q', checkout], { env: this.#environment(home, device) });
+    return checkout;
   }
 
-  #environment(home: string): NodeJS.ProcessEnv {
+  #environment(home: string, device: string): NodeJS.ProcessEnv {
     const path = [
       join(this.#top, 'bin'),
+      ...(device === this.options.installer ? [] : [join(this.#top, 'installed')]),
       dirname(process.execPath),
       '/usr/bin',
       '/bin',
@@ -137,6 +183,7 @@ export class Terminal {
     const settings = {
       LANG: 'C.UTF-8',
       TZ: 'UTC',
+      TMPDIR: join(this.#top, 'tmp'),
       USER: 'ann',
       TERM: 'xterm-256color',
       PAGER: 'cat',
@@ -149,7 +196,8 @@ export class Terminal {
 
   close(): void {
     this.#gitHost?.stop();
-    rmSync(this.#top, { recursive: true, force: true });
+    for (const server of this.#servers) server.kill('SIGKILL');
+    rmSync(this.#top, { recursive: true, force: true, maxRetries: 3 });
   }
 }
 

@@ -1,11 +1,12 @@
 /**
- * Types the README from top to bottom on hosts with real sshd and cron, then what
+ * Types the README's lines for several machines on hosts with real sshd and cron, then what
  * `docs/guide/anchors.md` adds to it. Each test goes on from the state that the previous one left.
  */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { linesOfBlock } from '../../scripts/sessions/page.js';
 import { discard, scratch } from '../support/device.js';
 import { ROOT } from '../support/program.js';
 import { ALL_ROUNDS, rounds } from '../support/seed.js';
@@ -23,14 +24,6 @@ const DEVICES = ['desk', 'lap'];
 const RACES = rounds(20, 4);
 const SYNC_WAIT_MS = 120_000;
 
-/** The comment at the top of a block says where its lines are typed. */
-const PLACES: readonly (readonly [RegExp, string])[] = [
-  [/^# on your desktop/, 'desk'],
-  [/^# on your laptop/, 'lap'],
-  [/^# on each anchor/, 'a1'],
-  [/^# in each job/, 'ci'],
-];
-
 /**
  * By default, a command waits 5 s for the group. While an anchor is replaced, a majority needs every
  * other anchor, and on a busy test machine one of them or an election can take longer.
@@ -43,9 +36,8 @@ const at = (host: string, line: string): Command => ({ host, line });
 /** Leaves out `npm`, which needs a registry: the hosts have this checkout's `wn`. */
 function readmeCommands(): Command[] {
   return [...README.matchAll(/^```sh\n(.*?)^```$/gms)].flatMap(([, block]) => {
-    const [place = '', ...lines] = block!.trimEnd().split('\n');
-    if (place.includes('checkout')) return [];
-    const [, host] = PLACES.find(([words]) => words.test(place)) ?? assert.fail(place);
+    if (/^npm /m.test(block!)) return [];
+    const { device: host, lines } = linesOfBlock(block!);
     return lines.flatMap((text) => {
       const line = text.split(/ +# /)[0]! + (text.includes('printed secret') ? ' > ~/ticket' : '');
       if (!line.includes('a1')) return at(host, line);

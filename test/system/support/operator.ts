@@ -49,7 +49,7 @@ export class Operator {
   /** Returns what the line has printed. */
   async type(name: string, line: string, variables = {}): Promise<string> {
     const host = this.hosts.get(name)!;
-    if (line.startsWith('cd ')) this.lastCd.set(name, line);
+    if (/^(mkdir -p \S+ && )?cd /.test(line)) this.lastCd.set(name, line);
     else if (line.endsWith('&')) {
       const started = await host.start(line.slice(0, -1), /(?<=listening: wn:\/\/)\w+(?=@)/);
       this.anchors.set(name, [started, ...(this.anchors.get(name) ?? [])]);
