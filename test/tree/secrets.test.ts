@@ -44,6 +44,8 @@ describe('tree/secrets: what is refused', () => {
     ['a private key of age', join('AGE-SECRET-', 'KEY-1', 'Q'.repeat(58))],
     ['a workspace’s recovery key', recoveryKey],
     ['a workspace’s recovery key', recoveryKey.toUpperCase()],
+    ['a workspace’s recovery key', `Hi,\n${recoveryKey.replace(/^/gm, '>> ')}`],
+    ['a workspace’s recovery key', recoveryKey.replaceAll('\n', '<br>')],
     ['a ticket to a workspace', join('wn join wn-ticket-1.', 'aB3_-'.repeat(10))],
     ['an AWS access key', join('key = AKIA', 'Q2W3E4R5T6Y7U8I9')],
     ['an AWS access key', join('key = ASIA', 'Q2W3E4R5T6Y7U8I9')],

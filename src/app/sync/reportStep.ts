@@ -66,8 +66,10 @@ export async function reportSync(
   const disputes = await listDisputes(repository.work);
   const disputed = new Set(disputes.map(({ path }) => path));
   const found = await noticesOfSync(run, exchange);
-  const isTyped = options.commit !== null && options.isScheduled !== true;
-  const leftOut = isTyped
+  // If no remote has answered, the exit code says only that.
+  const countsAsReport =
+    options.commit !== null && options.isScheduled !== true && verdict.totalFailure === null;
+  const leftOut = countsAsReport
     ? await withReportedLastingPaths(repository.replica, found.refused ?? [])
     : (found.refused ?? []);
   // The commit came before the exchange, so its hint may be out of date.

@@ -41,7 +41,8 @@ export const SECRET_CONTENTS: readonly MarkedPattern[] = [
   [/^PuTTY-User-Key-File-\d/m, 'a private SSH key', /PuTTY-/],
   [/\bAGE-SECRET-KEY-1[A-Z0-9]{58}\b/, 'a private key of age', /KEY-/],
   [
-    /^wn-recovery-key-\d+\s[^]{0,2000}^key: *[0-9a-z]{4,6}-/im,
+    // Also as a mail quotes it, since `wn recover` takes that, too.
+    /wn-recovery-key-\d+[\s<][^]{0,2000}\bkey: *[0-9a-z]{4,6}-/i,
     'a workspace’s recovery key',
     /[Yy]-[Kk][Ee][Yy]-/,
   ],
