@@ -13,6 +13,7 @@ export const RELEASE_BEFORE_PURGE = '5343d63f';
  * name is a tag or a commit.
  */
 export const PROMISED_RELEASES = [
+  'dcc1802e',
   'bc987617',
   '86cd6438',
   '00e43719',
