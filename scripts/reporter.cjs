@@ -4,7 +4,7 @@
  * `test.mjs` prints its summary from that file.
  */
 const { writeFileSync } = require('node:fs');
-const { relative } = require('node:path');
+const { relative, sep } = require('node:path');
 const { clearInterval, setInterval } = require('node:timers');
 
 const { reporters, Runner } = require('mocha');
@@ -16,15 +16,20 @@ module.exports = class Tally extends reporters.Base {
     super(runner, options);
     const { EVENT_HOOK_END, EVENT_RUN_END, EVENT_TEST_END, EVENT_TEST_PENDING } = Runner.constants;
     const skipped = [];
+    const failedFiles = new Set();
+    const fileOf = ({ file = '' }) => relative('', file).replaceAll(sep, '/');
     const spentMs = new Map();
     const count = ({ file, duration = 0 }) =>
       spentMs.set(file, (spentMs.get(file) ?? 0) + duration);
     // `test/support/skip.ts` puts the reason into the title.
-    runner.on(EVENT_TEST_PENDING, (test) => skipped.push(test.fullTitle()));
-    // A tier takes minutes, and mocha reports its failures only at the end.
-    runner.on(Runner.constants.EVENT_TEST_FAIL, (test, error) =>
-      console.log(`FAILED ${relative('', test.file ?? '')}: ${test.title}\n${error.message}`),
+    runner.on(EVENT_TEST_PENDING, (test) =>
+      skipped.push({ title: test.fullTitle(), file: fileOf(test) }),
     );
+    // A tier takes minutes, and mocha reports its failures only at the end.
+    runner.on(Runner.constants.EVENT_TEST_FAIL, (test, error) => {
+      if (test.file) failedFiles.add(fileOf(test));
+      console.log(`FAILED ${fileOf(test)}: ${test.title}\n${error.message}`);
+    });
     runner.on(EVENT_TEST_END, count);
     runner.on(EVENT_HOOK_END, count);
     // Only this call tells which files there are. Their results arrive a whole file at a time.
@@ -43,7 +48,13 @@ module.exports = class Tally extends reporters.Base {
       this.epilogue();
       const { passes, failures } = this.stats;
       const files = [...spentMs].map(([file = '', ms]) => ({ file: relative('', file), ms }));
-      const results = JSON.stringify({ passes, failures, skipped, files });
+      const results = JSON.stringify({
+        passes,
+        failures,
+        failedFiles: [...failedFiles],
+        skipped,
+        files,
+      });
       writeFileSync(options.reporterOption.tally, results);
     });
   }

@@ -22,7 +22,7 @@ function planned(soak: string, changes: Partial<PlannedSoak> = {}): PlannedSoak 
 }
 
 export const SOAK_PLAN = {
-  /** `.ci/run`: at most two minutes. */
+  /** `.ci/run --full`: at most two minutes. */
   ci: [planned('release', { short: true })],
 
   /** `npm run release`: about twenty minutes on two cores. */

@@ -1,11 +1,11 @@
 /**
  * `npm test` prepares the clone and runs mocha. It ends with the slowest files, each skipped test
- * with its reason, and a line with the counts.
+ * with its reason, the command that repeats the failed files, and a line with the counts.
  *
  *   --long      runs the long tier instead of the fast one; `tiers.mjs` says which files each has
  *               with --scenarios, --simulated or --unsimulated, only those parts of the long tier
  *   --system    runs `test/system` instead
- *   --sample=N  runs one of each N files, which --sample-seed=TEXT chooses
+ *   --gate      runs only the files of the gate, and those that differ from `origin/main`
  *   --patient   lifts the time-outs, for simulated tests that only get idle time
  *   --no-skips  counts a skipped test as failed, unless it only lacks reference data
  *   --times     lists the time of every file
@@ -30,7 +30,7 @@ import { fileURLToPath } from 'node:url';
 
 import { updateCpuSeconds } from './cpuSeconds.mjs';
 import { setUp } from './setup.mjs';
-import { filesOf, longestFirst, sampleOf, testFilesIn, TIERS } from './tiers.mjs';
+import { filesOf, gateOf, longestFirst, testFilesIn, TIERS } from './tiers.mjs';
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
 const FILES_SHOWN = 10;
@@ -91,16 +91,19 @@ function runMocha(args, tally, env) {
 }
 
 /** Returns the number of failures. */
-function printSummary({ passes, failures, skipped, files }, { slowest, maySkip }) {
+function printSummary({ passes, failures, failedFiles, skipped, files }, { slowest, maySkip }) {
   console.log('slowest files:');
   for (const { file, ms } of files.sort((a, b) => b.ms - a.ms).slice(0, slowest)) {
     console.log(`${(ms / 1000).toFixed(1).padStart(7)} s  ${file}`);
   }
   const isAllowed = (title) => maySkip || title.includes(NO_REFERENCE_DATA);
-  for (const title of skipped) {
+  for (const { title } of skipped) {
     console.log(`${isAllowed(title) ? 'skipped' : 'failed, because it was skipped'}: ${title}`);
   }
-  const failed = failures + skipped.filter((title) => !isAllowed(title)).length;
+  const forbidden = skipped.filter(({ title }) => !isAllowed(title));
+  const again = [...new Set([...failedFiles, ...forbidden.map(({ file }) => file)])].sort();
+  if (again.length > 0) console.log(`To repeat the failed files: npm test -- ${again.join(' ')}`);
+  const failed = failures + forbidden.length;
   console.log(`${passes} passed, ${failed} failed`);
   return failed;
 }
@@ -110,12 +113,6 @@ const args = process.argv.slice(2);
 /** Removes one of our own flags from `args`, and returns whether it was there. */
 function takeFlag(name) {
   return args.includes(name) && args.splice(args.indexOf(name), 1).length > 0;
-}
-
-/** Removes `--name=VALUE` from `args`, and returns the value. */
-function takeValue(name) {
-  const arg = args.find((each) => each.startsWith(`${name}=`));
-  return arg !== undefined && takeFlag(arg) ? arg.slice(name.length + 1) : undefined;
 }
 
 /** Removes the files and folders from `args`. Returns their test files, or else those of `parts`. */
@@ -131,9 +128,8 @@ function takeFiles(parts) {
 
 const tier = TIERS[['long', 'system'].filter((name) => takeFlag(`--${name}`))[0] ?? 'fast'];
 const parts = tier.parts.filter((name) => takeFlag(`--${name}`));
-const [sample, seed = '1'] = [takeValue('--sample'), takeValue('--sample-seed')];
 const named = takeFiles(parts.length > 0 ? parts : tier.parts);
-const files = sample === undefined ? longestFirst(named) : sampleOf(named, Number(sample), seed);
+const files = longestFirst(takeFlag('--gate') ? gateOf(named) : named);
 if (takeFlag('--patient')) args.push('--require', join(ROOT, 'test/support/patient.cjs'));
 const workers = Math.min(availableParallelism() + tier.moreWorkers, WORKERS_MAX);
 if (!args.includes('--jobs')) args.push('--jobs', `${workers}`);

@@ -1,5 +1,8 @@
-/** Which tier runs which test files. It goes by their CPU times (`cpuSeconds.mjs`). */
-import { createHash } from 'node:crypto';
+/**
+ * Which tier runs which test files, and which files are in the gate: the set that every change must
+ * pass. Both go by the files' CPU times (`cpuSeconds.mjs`).
+ */
+import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join, sep } from 'node:path';
 
@@ -17,6 +20,50 @@ const ALWAYS_FAST = [
   /^test\/scenarios\/(remotes|tasks|typing)\//,
 ];
 
+/** Keeps `.ci/run` within 20 minutes on two slow cores. */
+const GATE_SECONDS_MAX = 3;
+/**
+ * These files and folders are in the gate, whatever they cost. If only `.ci/run --full` finds a fault,
+ * write a cheap test for that fault, or else add its file here.
+ */
+export const ALWAYS_IN_GATE = Object.values({
+  'the scenarios, and each way to call wn': ['scenarios/', 'doors/'],
+  'earlier formats, the board, and the simulation': [
+    'abi/abi',
+    'system/board/inBrowser',
+    'world/plantedCommitBugs',
+    'world/simulation/simulation',
+  ],
+  'the safety checks': [
+    'repo/healing',
+    'tree/largeFiles',
+    'world/group/restoredAnchor',
+    'world/group/voidDecisions',
+    'world/lockQueue',
+    'world/members/moreRights',
+    'world/runner/routes',
+  ],
+  'the corrections at the top of the changelog': [
+    'commands/innerRepositories',
+    'commands/oddDisks',
+    'commands/outsideCommit',
+    'commands/strongtext',
+    'commands/typedHandles',
+    'crdt/merge/places',
+    'crdt/text/olderMerges',
+    'node/keyScripts',
+    'strong/lostRaces',
+    'system/releaseRecipe',
+    'system/schedule/ownKey',
+    'tree/copiedIn',
+    'tree/write/renames',
+    'world/delivery/rollbackState',
+    'world/delivery/serverList.property',
+  ],
+})
+  .flat()
+  .map((name) => `test/${name}${name.endsWith('/') ? '' : '.test.ts'}`);
+
 /**
  * A tier has `moreWorkers` than there are cores, because tests also wait: system tests for leases and
  * elections in real time. The long tier has three parts. All time is virtual in the first two, so they
@@ -29,7 +76,7 @@ export const TIERS = {
 };
 
 /** A new file has no time yet, and so begins in the fast tier. */
-function secondsOf(path) {
+export function secondsOf(path) {
   return SECONDS.get(path) ?? 0;
 }
 
@@ -60,9 +107,19 @@ export function longestFirst(files) {
   return files.toSorted((a, b) => secondsOf(b) - secondsOf(a) || (a < b ? -1 : 1));
 }
 
-/** One of each `count` files that cost about the same, so that each seed takes about the same time. */
-export function sampleOf(files, count, seed) {
-  const chosenOf = (group) =>
-    createHash('sha256').update(`${seed} ${group}`).digest().readUInt32BE() % count;
-  return longestFirst(files).filter((_, at) => at % count === chosenOf(Math.floor(at / count)));
+export function isInGate(path) {
+  const isCheap = partOf(path) === 'fast' || secondsOf(path) <= GATE_SECONDS_MAX;
+  return isCheap || ALWAYS_IN_GATE.some((start) => path.startsWith(start));
+}
+
+/** The paths that differ from `origin/main`, committed or not. Empty in a checkout without that branch. */
+export function changedPaths(root = ROOT) {
+  const args = ['diff', '--name-only', '-z', '--merge-base', 'origin/main'];
+  const { status, stdout } = spawnSync('git', args, { cwd: root, encoding: 'utf8' });
+  return status === 0 ? stdout.split('\0').filter((path) => path !== '') : [];
+}
+
+/** The gate's part of the files, and those that the change touches. */
+export function gateOf(files, changed = changedPaths()) {
+  return files.filter((path) => isInGate(path) || changed.includes(path));
 }

@@ -1,4 +1,4 @@
-# The checks of `.ci/run`, side by side. The fast and the long tier run on each supported system.
+# The checks of `.ci/run --full`, side by side. The fast and the long tier run on each supported system.
 name: Test
 
 on:
