@@ -98,7 +98,7 @@ export const ENVIRONMENT: readonly (readonly [name: string, meaning: string])[] 
     'With debug, wn prints each connection, exchange, decision and retry, and the stack of an internal error.',
   ],
   ['NO_COLOR', 'Any text turns colours off.'],
-  ['CI', 'With true, wn never asks a question.'],
+  ['CI', 'With any value but false or 0, wn never asks a question.'],
 ];
 
 export const REVISIONS =

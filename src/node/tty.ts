@@ -23,7 +23,7 @@ export function isInteractive(
   env: NodeJS.ProcessEnv,
   isAtTerminal: (fd: 0 | 1) => boolean = isTerminal,
 ): boolean {
-  return !hasFlag(argv, '--json') && env['CI'] !== 'true' && isAtTerminal(1) && isAtTerminal(0);
+  return !hasFlag(argv, '--json') && !isCi(env) && isAtTerminal(1) && isAtTerminal(0);
 }
 
 /** True even if all standard streams are redirected. */

@@ -58,19 +58,19 @@ describe('judgeExchange', () => {
   for (const [need, counted] of COUNTED)
     it(`counts the gaps that concern the need ${need}, and each failure`, () => {
       for (const kind of KINDS) {
-        const { isMet, reached } = judgeExchange([lacking('a', kind)], KNOWN, need, FAILOVER);
+        const { shortfalls, reached } = judgeExchange([lacking('a', kind)], KNOWN, need, FAILOVER);
         assert.deepEqual(
-          [isMet, reached],
-          counted.includes(kind) ? [false, []] : [true, ['a']],
+          [shortfalls.length, reached],
+          counted.includes(kind) ? [1, []] : [0, ['a']],
           kind,
         );
       }
-      assert.equal(judgeExchange([away('a')], KNOWN, need, FAILOVER).isMet, false);
+      assert.equal(judgeExchange([away('a')], KNOWN, need, FAILOVER).shortfalls.length, 1);
     });
 
   it('lets an anchor make up for one that is away, unless the user has named them', () => {
-    const { isMet, reached, failures } = judge([away('a'), done('b')], FAILOVER);
-    assert.deepEqual([isMet, reached, failures[0]?.coveredBy], [true, ['b'], 'b']);
+    const { shortfalls, reached, failures } = judge([away('a'), done('b')], FAILOVER);
+    assert.deepEqual([shortfalls, reached, failures[0]?.coveredBy], [[], ['b'], 'b']);
     assert.deepEqual(fallingShort([away('a'), done('b')]), ['a']);
   });
 
@@ -104,8 +104,8 @@ describe('judgeExchange', () => {
 
   it('only warns of a slow clock if as many anchors have taken the commits', () => {
     const slow = lacking('a', 'clock');
-    const { isMet, reached, warnings } = judge([slow, done('b')], FAILOVER);
-    assert.deepEqual([isMet, reached], [true, ['b']]);
+    const { shortfalls, reached, warnings } = judge([slow, done('b')], FAILOVER);
+    assert.deepEqual([shortfalls, reached], [[], ['b']]);
     assert.match(printText(warnings[0]!), /^a holds back commits/);
     assert.deepEqual(
       fallingShort([slow, lacking('c', 'clock'), done('b'), done('usb')], FAILOVER),
@@ -115,8 +115,8 @@ describe('judgeExchange', () => {
 
   it('only warns of a full anchor if another has the files, which a mailbox does not show', () => {
     const full = lacking('a', 'room');
-    const { isMet, warnings } = judge([full, done('b')], FAILOVER);
-    assert.deepEqual([isMet, warnings], [true, ['a: room']]);
+    const { shortfalls, warnings } = judge([full, done('b')], FAILOVER);
+    assert.deepEqual([shortfalls, warnings], [[], ['a: room']]);
     assert.deepEqual(fallingShort([full, { ...done('b'), state: { is: 'mailed' } }], FAILOVER), [
       'a',
     ]);
@@ -142,7 +142,7 @@ describe('judgeExchange', () => {
   it('changes none of its inputs', () => {
     const states = [lacking('a', 'clock', 'room'), lacking('b', 'decision'), done('c')];
     const before = structuredClone([states, KNOWN]);
-    assert.equal(judge(states, FAILOVER).isMet, true);
+    assert.deepEqual(judge(states, FAILOVER).shortfalls, []);
     assert.deepEqual([states, KNOWN], before);
   });
 });

@@ -42,7 +42,7 @@ describe('the check of a draft', () => {
         const world = await World.begin(1, 1);
         const { replica, dir, files, signer } = world.device(0);
         const work = new WorkCopy(replica, dir, async () => signer, 0, {
-          onMismatch: async () => assert.fail('a false alarm'),
+          onRecorded: async ({ mismatched }) => assert.deepEqual(mismatched, [], 'a false alarm'),
         });
         files.save('wn.yaml', SCHEMA);
         let [text, wasValid] = ['', true];

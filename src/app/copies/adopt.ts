@@ -13,6 +13,7 @@ import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import { SSH_LOGIN_MS } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
 import { isOpenToAll } from '../../node/disk/trustedRoot.js';
+import { isCi } from '../../node/tty.js';
 import { createEmptyReplica } from '../../repo/create.js';
 import { applyTrustedConfigChange } from '../../repo/trustedCommands.js';
 import { isSilentRunner, needsIntroductionCommit } from '../../repo/introduction.js';
@@ -185,10 +186,7 @@ async function joinWith(
     const device = toHex(key.publicKey);
     // A CI job whose ticket only reads may have no right to write to the storage either.
     const isReadingJob =
-      context.env['CI'] === 'true' &&
-      ticket.act === RIGHT_BITS.read &&
-      hasStorage &&
-      !isInvitation(ticket);
+      isCi(context.env) && ticket.act === RIGHT_BITS.read && hasStorage && !isInvitation(ticket);
     const isRunner = runnerName !== undefined || isReadingJob;
     const caps = redeemTicket(ticket, device, context.clock.wallMs(), context.rng, isRunner);
     const config = { workspace: ws, name, device, remotes: [], settings };

@@ -70,8 +70,6 @@ export interface FailedExchange {
 }
 
 export interface ExchangeVerdict {
-  /** True if each remote has done what was needed, or is excused. */
-  readonly isMet: boolean;
   /** The remotes that have done what was needed. Only these may be reported as having the work. */
   readonly reached: readonly string[];
   /** The remotes that haven't, and have no excuse. */
@@ -111,7 +109,6 @@ export function judgeExchange(
   const added = known.remotes.slice(1).filter(({ learned, addedHere }) => learned && !addedHere);
   const isTotal = failed.length === states.length && states.length === added.length + 1;
   return {
-    isMet: shortfalls.length === 0,
     reached: answering
       .filter(({ state }) => !gapsIn(state).some(GAP_COUNTS[need]))
       .map(({ name }) => name),

@@ -161,7 +161,7 @@ export class SyncLoop {
   private async deliver({ exchanged: { verdict }, held }: Exchanges): Promise<Delivery> {
     const { context, repository, options, budget } = this;
     const { replica, own, arrivals } = repository;
-    const reached = replica.config.remotes.filter(({ name }) => verdict.answered.includes(name));
+    const reached = replica.config.remotes.filter(({ name }) => verdict.reached.includes(name));
     if (options.mode !== 'pull' && replica.history.hasRunners)
       await leaveStartingPointsIfDue(context, repository, reached, budget);
     // So that hooks which an earlier version has stored go on running in the next container.

@@ -121,7 +121,7 @@ export interface Context extends World, TerminalAccess {
   /** The time to wait for another process's lock. */
   readonly lockTimeoutMs: number;
   readonly stderr: OutputSink;
-  /** True if there is a user at a terminal. Always false with `--json` or `CI=true`. */
+  /** True if there is a user at a terminal. Always false with `--json`, or if `CI` is set. */
   readonly interactive: boolean;
   readonly prompter: Prompter;
   /** The protected keys that this process has opened, so that it needs each passphrase only once. */
