@@ -1,6 +1,7 @@
 /** Makes another copy of a workspace, here or on a host that SSH reaches. */
 import { resolve } from 'node:path';
 import { Args, Flags, WnCommand, WnError, type Outcome, type TextOutput } from '../cli/command.js';
+import { ADOPTED_FILES_SHAPE } from '../app/results/adoptedFiles.js';
 import { closeRepositorySession } from '../app/workspace/context.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { cloneAndGetRight, type CloneResult } from '../app/copies/ssh/getRight.js';
@@ -89,7 +90,7 @@ export default class Clone extends WnCommand<typeof Clone, Cloned> {
   static override readonly reports = true;
   static override readonly hasFinalResult = true;
   static override readonly result =
-    '{workspace, path, commits, expires?, endsEarly?: {asked, why}, remote?: {name, url}, installed?: {path, version}, granted?: {cap, device, deviceName, act, path, expires, endsEarly?}, folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}, unwritten?: [{path, why}], ' +
+    `{workspace, path, commits, note?, expires?, endsEarly?: {asked, why}, remote?: {name, url}, installed?: {path, version}, granted?: {cap, device, deviceName, act, path, expires, endsEarly?}, folder?: ${ADOPTED_FILES_SHAPE}, unwritten?: [{path, why}], ` +
     `${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}`;
 
   protected async execute(): Promise<Outcome<Cloned>> {

@@ -1,5 +1,6 @@
 /** Joins a workspace with four words or a ticket. */
 import { Args, Flags, WnCommand, WnError, type Outcome, type TextOutput } from '../cli/command.js';
+import { ADOPTED_FILES_SHAPE } from '../app/results/adoptedFiles.js';
 import { closeRepositorySession } from '../app/workspace/context.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { joinWorkspace } from '../app/copies/adopt.js';
@@ -100,7 +101,7 @@ export default class Join extends WnCommand<typeof Join, Joined> {
   static override readonly reports = true;
   static override readonly hasFinalResult = true;
   static override readonly result =
-    '{workspace, path, commits, expires, member?: as in wn member list, files?, inviter?: {device, name}, way?, folder?: {equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}, unwritten?: [{path, why}], ' +
+    `{workspace, path, commits, note?, renewed?, act?, below?, besides?, expires, member?: as in wn member list, files?, inviter?: {device, name}, way?, folder?: ${ADOPTED_FILES_SHAPE}, unwritten?: [{path, why}], ` +
     `${REFUSED_COMMITS_SHAPE}, ${GAPS_SHAPE}}`;
 
   protected async execute(): Promise<Outcome<JoinResult>> {

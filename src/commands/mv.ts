@@ -31,7 +31,6 @@ export default class Mv extends CommitCommand<typeof Mv> {
     strong: Flags.boolean({ hidden: true }),
   };
   static override readonly examples = ['wn mv notes.md archive/'];
-  static override readonly result = '{commit, hlc, ops, level, secrets?, windowsNames?}';
 
   protected async execute(): Promise<Outcome<CommitCommandResult>> {
     const repository = await this.repository();

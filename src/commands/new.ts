@@ -55,7 +55,7 @@ export default class New extends CommitCommand<typeof New> {
     'wn new tasks/7.md --set status=todo --set due=2026-12-01 --body "Rotate the keys"',
     'wn new --task "Fix the login bug" --set priority=high',
   ];
-  static override readonly result = '{commit, hlc, ops, level, path?, secrets?, windowsNames?}';
+  static override readonly result = '{commit, hlc, ops, level, path?, …} as in wn commit';
 
   protected async execute(): Promise<Outcome<Created>> {
     if (this.flags.ticket !== undefined) return this.createWithoutCopy();

@@ -20,7 +20,7 @@ export default class Redo extends WnCommand<typeof Redo, UndoCommandResult> {
   static override readonly examples = ['wn undo && wn redo'];
   static override readonly reports = true;
   static override readonly result =
-    '{commit, hlc, ops, level, undone, undoneCommit: {device, deviceName, member?, msg}, notUndone: [{path, field?, why}]}';
+    '{commit, hlc, ops, level, undone, undoneCommit: {device, deviceName, member?, msg}, notUndone: [{path, field?, why}], …} as in wn commit';
 
   #label: CommitLabel | undefined;
 

@@ -27,7 +27,7 @@ export default class Renew extends WnCommand<typeof Renew, ClaimResult> {
     'wn renew tasks/7.md',
   ];
   static override readonly reports = true;
-  static override readonly result = '{path, owner, token, until}';
+  static override readonly result = '{path, owner, ownerName?, token, until}';
 
   protected async execute(): Promise<ClaimResult> {
     const { context, args, flags } = this;

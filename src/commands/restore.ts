@@ -124,7 +124,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     'wn restore . --at v1.2 --exact',
     'wn restore notes.md --saved',
   ];
-  static override readonly result = '{commit, hlc, ops, level, refused}';
+  static override readonly result = '{commit, hlc, ops, level, refused, …} as in wn commit';
 
   #revision: string | undefined;
   /** Set if files were written without a commit. */

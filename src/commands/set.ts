@@ -61,7 +61,7 @@ export default class Set extends CommitCommand<typeof Set> {
     'wn set count.md build++ --strong --ticket env:WN_TICKET --get values.build',
   ];
   static override readonly result =
-    '{commit, hlc, ops, level, values?: {FIELD: VALUE}, replaced?: [{field, value, device, deviceName, time}]}';
+    '{commit, hlc, ops, level, values?: {FIELD: VALUE}, replaced?: [{field, value, device, deviceName, time}], …} as in wn commit';
 
   protected async execute(): Promise<Outcome<CommitCommandResult>> {
     if (this.flags.ticket !== undefined) return this.setWithoutCopy();

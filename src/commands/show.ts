@@ -115,7 +115,7 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     'wn show count.md --ticket env:WN_TICKET --get fields.build',
   ];
   static override readonly result =
-    '{id, path, type, declared, fields, body, by, byName, hlc, time, created, notReady?: [text], abandoned?} or {commit, device, deviceName, seq, hlc, time, msg, ops: [{op, path, …}], level, valid, files?: as in wn diff, stat?: as in wn log, adopted?}; for a tag, as in wn tag --show';
+    '{id, path, type, declared, fields, body, by, byName, hlc, time, created, size?, hash?, children?, owned?, claim?, notReady?: [text], abandoned?} or {commit, device, deviceName, member?, seq, deps?, hlc, time, msg, index?, receipt?, changes?, ops: [{op, path, …}], level, valid, files?: as in wn diff, stat?: as in wn log, adopted?}; for a tag, as in wn tag --show';
 
   #view!: ChangeView;
   /** Null for wn's own heading of a commit. */

@@ -118,7 +118,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{commit, hlc, ops, level, undone, undoneCommit: {device, deviceName, member?, msg}, notUndone: [{path, field?, why}]}; with --strong as for wn commit; with --author, in place of undone and undoneCommit: dryRun, commits, devices, changes: [{path, change, from?, parts}]';
+    '{commit, hlc, ops, level, undone, undoneCommit: {device, deviceName, member?, msg}, notUndone: [{path, field?, why}], …} as in wn commit; with --author, in place of undone and undoneCommit: dryRun, commits, devices, changes: [{path, change, from?, parts}]';
 
   #label: CommitLabel | undefined;
   #warning: UserText | null = null;

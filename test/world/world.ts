@@ -269,6 +269,9 @@ export class SimCommand {
   endMs: number | null = null;
   /** Null while the command runs, and after a kill. */
   answer: Answer | null = null;
+  /** The fields of the result, as the command's help lists them. */
+  resultHelp = '';
+  readonly isAtTerminal: boolean;
   stdout = '';
   stderr = '';
   /** Both streams, as a terminal shows them. */
@@ -282,6 +285,7 @@ export class SimCommand {
   ) {
     this.startMs = machine.clock.monotonicMs();
     const { terminal } = shell;
+    this.isAtTerminal = terminal !== undefined;
     const sink = (stream: 'stdout' | 'stderr') =>
       memorySink({
         isTty: terminal !== undefined && (stream === 'stderr' || terminal.hasStdout),
@@ -350,6 +354,7 @@ export class SimCommand {
     let ending: CommandEnding;
     try {
       const { command } = await prepareCommand(this.argv, context);
+      this.resultHelp = (command.constructor as { result?: string }).result ?? '';
       const ended = await command.run();
       [ending, text] = [ended, () => command.text(ended)];
     } catch (error) {

@@ -145,7 +145,7 @@ function lookalikesRecord(): NoticeRecord<readonly SkippedPath[]> {
   };
 }
 
-const WHY = '[{path, why}]';
+const WHY = '[{path, why, repair?}]';
 const PATHS_NAMED_MAX = 10;
 const WINDOWS_NAMES_SHOWN = 3;
 const withReason = each<SkippedPath>(({ path, why }) => ({ message: say`${path}: ${why}` }));
@@ -198,7 +198,12 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
     record: shared('mismatched', () => () => true),
     untoldAs: 'caught_bug',
   },
-  refused: { shape: WHY, sentences: withReason, mark: 'left out', quiet: 'failure' },
+  refused: {
+    shape: '[{path, why, repair?, guard?, outdated?, renamedTo?, lasting?, reported?}]',
+    sentences: withReason,
+    mark: 'left out',
+    quiet: 'failure',
+  },
   ignored: { shape: WHY, only: 'commit', sentences: withReason, mark: 'left out' },
   keptBack: {
     shape: WHY,
@@ -369,7 +374,7 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
     untoldAs: 'purged_edits',
   },
   healed: {
-    shape: '{commits, chunks, others}',
+    shape: '{commits, chunks, others, storages?}',
     only: 'exchange',
     sentences: (counts) => [{ message: healedText(counts) }],
     place: 'note',

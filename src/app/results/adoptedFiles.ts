@@ -3,6 +3,9 @@ import type { WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
 import { FormerPaths } from '../../tree/history/formerPath.js';
 import type { RenamedLocalFile, ReconciledFiles } from '../../tree/commit/adoptFiles.js';
 
+export const ADOPTED_FILES_SHAPE =
+  '{equal, merged, newHere, newThere, differ: [{path, kept}], former?: [{path, now}]}';
+
 export interface AdoptedFilesResult {
   readonly equal: number;
   readonly merged: readonly string[];

@@ -18,7 +18,7 @@ export abstract class CommitCommand<Class extends DeclaredArgsAndFlags> extends 
   CommitCommandResult
 > {
   static override readonly reports = true;
-  static override readonly result: string = '{commit, hlc, ops, level}';
+  static override readonly result: string = '{commit, hlc, ops, level, …} as in wn commit';
 
   /** A draft that the user wanted to be rid of is now in the history, which others will get. */
   protected readonly onEditsCommitted = (commit: CommitId): Promise<void> =>

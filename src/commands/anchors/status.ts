@@ -31,7 +31,7 @@ export default class AnchorsStatus extends WnCommand<typeof AnchorsStatus, Group
   };
   static override readonly examples = ['wn anchors status', 'wn anchors status --check --quiet'];
   static override readonly result =
-    '{group, term, leader, commit, leaderCommit?, members: [{device, address, role, state, hint?, diskFull?, rightless?, renewal?, lacks?: {commits, chunks}, storage?, ssh?, problem?}], lost: [{file, from, entries}], needsRecovery?, forked?, cannotAsk?: {message, repair}, findings?: [{level, kind?, subject?, message, repair}]}; findings only with --check';
+    '{group, term, leader, commit, leaderCommit?, members: [{device, name, address, role, state, hint?, diskFull?, rightless?, renewal?, lacks?: {commits, chunks}, storage?, ssh?, problem?}], lost: [{file, from, entries}], needsRecovery?, forked?, cannotAsk?: {message, repair}, findings?: [{level, kind?, subject?, message, repair}]}; findings only with --check';
 
   #remotes: readonly Remote[] = [];
   #remoteNames: RemoteNames = new Map();

@@ -22,7 +22,7 @@ export default class CapVerify extends WnCommand<typeof CapVerify, CapWithChain>
   };
   static override readonly examples = ['wn cap verify', 'wn cap verify 7kq2m'];
   static override readonly result =
-    '{valid, why?, cap, device, deviceName, kind, act, path, expires, chain: [{valid, why?, cap, …}]}';
+    '{valid, why?, cap, device, deviceName, kind, act, path, expires, from?, by?, byName?, chain: [{valid, why?, cap, …}]}';
 
   protected async execute(): Promise<Outcome<CapWithChain>> {
     const { replica } = await this.repository();

@@ -51,7 +51,7 @@ export default class QuarantineAdopt extends WnCommand<typeof QuarantineAdopt, A
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{commit, hlc, ops, level, adopted: [commit], notAdopted: [{path, field?, why}], left: [{commit, why}]}';
+    '{commit, hlc, ops, level, adopted: [commit], notAdopted: [{path, field?, why}], left: [{commit, why}], …} as in wn commit';
 
   protected async execute(): Promise<Outcome<AdoptCommandResult>> {
     const repository = await this.flushedRepository();

@@ -34,7 +34,8 @@ export default class StrongRelease extends CommitCommand<typeof StrongRelease> {
     'wn strong release plan.md body',
     'wn strong release notes plan.md',
   ];
-  static override readonly result = '{commit, hlc, ops, level, index, term, outcome, receipt}';
+  static override readonly result =
+    '{commit, hlc, ops, level, index, term, outcome, receipt, …} as in wn commit';
 
   #released: readonly BoundFile[] = [];
 

@@ -2,6 +2,7 @@
 import { skip } from '../../support/skip.js';
 import { inWorld } from '../../world/load.js';
 import type { SimCommand, SimWorld } from '../../world/world.js';
+import { assertHelpNamesFields } from './resultFields.js';
 import { runScenario, scenariosIn } from './run.js';
 import {
   exitLine,
@@ -117,7 +118,10 @@ export function describeScenarios(folder: string): void {
       const update = process.env['UPDATE'] === '1';
       it(path, async function () {
         try {
-          await inWorld((world) => runScenario(path, new SimulatedHost(world), update));
+          await inWorld(async (world) => {
+            await runScenario(path, new SimulatedHost(world), update);
+            await assertHelpNamesFields(world.commands);
+          });
         } catch (error) {
           if (error instanceof NoShellError) skip(this, error.message);
           throw error;
