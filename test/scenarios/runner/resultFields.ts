@@ -35,8 +35,8 @@ export async function assertHelpNamesFields(commands: readonly SimCommand[]): Pr
   const unnamed = new Set<string>();
   for (const { answer, resultHelp, argv, isAtTerminal } of commands) {
     if (isAtTerminal || resultHelp === '') continue;
-    const help = await withReferences(resultHelp);
-    for (const field of unnamedFields(answer?.result, help, new Set(help.split(/\W+/))))
+    const words = new Set((await withReferences(resultHelp)).split(/\W+/));
+    for (const field of unnamedFields(answer?.result, resultHelp, words))
       unnamed.add(`wn ${argv.join(' ')}: ${field}`);
   }
   assert.deepEqual([...unnamed], [], 'the help lacks these fields of the result');
