@@ -52,7 +52,7 @@ export interface Rollout {
   readonly unreported: number;
   /** The state to go back to, by the rule of `rollbackState`. Null if none is known. */
   readonly rollback: string | null;
-  /** Present if the tag has gone back from `rollback` to this state since. Hints name this one. */
+  /** Present if the tag has gone back from `rollback` to this state since. `refusalWarning` names this one. */
   readonly rolledBackTo?: string;
 }
 

@@ -98,10 +98,6 @@ export function endingOfWait<Result extends object>(
   return notMet(joinTexts(texts, '; '));
 }
 
-export function rollbackCommand(name: string, state: string): UserText {
-  return wn('tag', { force: true }, [name, shortStateId(state)]);
-}
-
 export function refusalWarning(
   name: string,
   { refusedBy, rollback, rolledBackTo }: RefusedRelease,
@@ -109,5 +105,5 @@ export function refusalWarning(
   const text = `warning: ${namesInProse(refusedBy, NAMED_MAX)} refused this state before, and may do so again`;
   return rollback === null
     ? text
-    : say`${text}; to go back to one that the servers took: ${rollbackCommand(name, rolledBackTo ?? rollback)}`;
+    : say`${text}; to go back to one that the servers took: ${wn('tag', { force: true }, [name, shortStateId(rolledBackTo ?? rollback)])}`;
 }

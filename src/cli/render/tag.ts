@@ -4,7 +4,6 @@ import type { TagDetails } from '../../app/history/tagStates.js';
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { OUTCOME_TEXTS, type Rollout, type ServerResult } from '../../app/delivery/rollout.js';
 import { labelsAmong } from '../../app/delivery/serverLabels.js';
-import { rollbackCommand } from '../../app/delivery/verdict.js';
 import { countWithNoun, timeAgoText } from '../../app/results/counted.js';
 import { shortStateId } from '../../core/text/tagName.js';
 import { rivalsAdvice, type TagMoveResult } from '../../app/results/tag.js';
@@ -50,12 +49,8 @@ const MOVE_ROWS_MAX = 5;
 const SERVER_ROWS_MAX = 20;
 
 /** Without `listsAll`, only the servers that lack the release get a row. */
-export function renderServers(
-  rollout: Partial<Rollout> & { readonly name: string },
-  out: TextOutput,
-  listsAll = false,
-): void {
-  const { name, servers = [], unreported = 0, rollback = null, rolledBackTo } = rollout;
+export function renderServers(rollout: Partial<Rollout>, out: TextOutput, listsAll = false): void {
+  const { servers = [], unreported = 0 } = rollout;
   const lacking = servers.filter(({ status }) => status !== 'delivered');
   const having = servers.length - lacking.length;
   if (servers.length > 0) out.line`${having} of ${servers.length} servers have it.`;
@@ -71,8 +66,6 @@ export function renderServers(
     out.line`  … and ${listed.length - shown.length} more; to list all, add --verbose`;
   if (unreported > 0)
     out.prose`${countWithNoun(unreported, 'device')} that may only read ${unreported === 1 ? 'has' : 'have'} never reported. A server with an earlier wn isn’t awaited.`;
-  if (rollback !== null && servers.some(({ status }) => status === 'failed'))
-    out.nextStep('To roll back', rollbackCommand(name, rolledBackTo ?? rollback));
 }
 
 function serverRow(label: string, server: ServerResult): readonly string[] {

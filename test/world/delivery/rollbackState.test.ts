@@ -5,7 +5,7 @@ import { inWorld } from '../load.js';
 import { CHECK, startSite } from './site.js';
 
 describe('the state to roll back to', () => {
-  it('counts if half of the servers took it, and no hint names one that a rollback undid', () =>
+  it('counts if half of the servers took it, and no hint names it', () =>
     inWorld(async (world) => {
       const { addServer, setBroken, release, job } = await startSite(world, 1);
       const servers = [await addServer('web1'), await addServer('web2')];
@@ -26,7 +26,7 @@ describe('the state to roll back to', () => {
       await rollback();
       const { result, text } = await job('--show', 'live');
       assert.equal(result.rolledBackTo, good);
-      assert.match(text, new RegExp(`To roll back: .* live ${good.slice(0, 8)}`));
+      assert.doesNotMatch(text, /--force/);
       await job('--force', 'live', first);
       assert.equal(await rollback(), null);
     }));
