@@ -1,5 +1,5 @@
 /** Waits in a copy until the servers have answered a move of a tag, by syncing again and again. */
-import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { rethrowIfBug } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { sleep } from '../../core/retry.js';
@@ -26,13 +26,16 @@ import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { throughUpLinks } from '../remotes/linked.js';
 import { fetchReports } from '../remotes/reportCalls.js';
 import { fetchingAllReports, remotesReportedTo } from '../remotes/sessionReports.js';
-import { notice, type Context } from '../workspace/context.js';
+import { notice, withoutQuestions, type Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { warnOfGaps } from '../remotes/shortfalls.js';
 
 /** The pause is as long as the last sync took, so that a host which starts wn for each isn't kept busy. */
 const PAUSE_MS = { least: 500, most: 5_000 };
+
+/** Most tags have no servers, and `--show` must not keep their users waiting while they are offline. */
+const FIRST_LOOK_MS = 2_000;
 
 const BEHIND_STORAGE = 'a storage carries no reports; servers report through an anchor or a copy';
 
@@ -120,7 +123,7 @@ async function syncOnce(
   return { text: 'no remote is online', isLasting: false };
 }
 
-/** For `wn tag --show`. Asks the remotes only if the tag is known to have servers. */
+/** For `wn tag --show`. Fetches reports, but no commits, so that no file changes. */
 export async function serversNow(
   context: Context,
   repository: Repository,
@@ -130,13 +133,22 @@ export async function serversNow(
   const { replica } = repository;
   const store = reportStoreOf(replica);
   await ownDelivery(repository);
-  if (serversOfTag(replica, await store.all(), name).length > 0) {
-    const isFresh = await fetchReports(context, repository, timeoutMs).catch(rethrowIfBug);
-    if (isFresh instanceof WnError || (!isFresh && replica.config.remotes.length > 0))
-      await notice(context, 'no remote has sent reports, so these may be out of date');
-  }
+  const heard = remotesReportedTo(repository);
+  heard.clear();
+  const hasServers = serversOfTag(replica, await store.all(), name).length > 0;
+  const fetching = hasServers
+    ? fetchReports(context, repository, timeoutMs)
+    : fetchReports(withoutQuestions(context), repository, Math.min(timeoutMs, FIRST_LOOK_MS));
+  const isFresh = (await fetching.catch(rethrowIfBug)) === true;
+  if (hasServers && !isFresh && replica.config.remotes.length > 0)
+    await notice(context, 'no remote has sent reports, so these may be out of date');
   const reports = await store.all();
-  if (hasUnknownMove(replica, reports, name))
+  if ([...heard.values()].some(({ tagsOfStrangers }) => tagsOfStrangers.includes(name)))
+    await notice(
+      context,
+      say`${name} has servers that this copy doesn’t know yet; to list them, first run: ${wn('sync')}`,
+    );
+  else if (hasUnknownMove(replica, reports, name))
     await notice(
       context,
       say`servers have a move of ${name} that this copy lacks; to get it: ${wn('sync')}`,

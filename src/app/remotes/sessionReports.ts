@@ -15,6 +15,8 @@ import type { Repository } from '../workspace/repository.js';
 export interface ReportedTo {
   readonly told: OwnDelivery;
   readonly knowsReports: boolean;
+  /** The tags of servers that the remote knows, and this copy doesn't. */
+  readonly tagsOfStrangers: readonly string[];
 }
 
 const reportedTo = new WeakMap<Repository, Map<string, ReportedTo>>();
@@ -64,7 +66,7 @@ export function remotesReportedTo(repository: Repository): Map<string, ReportedT
 export function noteReportedTo(
   repository: Repository,
   remote: string,
-  { told, peerKnowsReports }: ReportExchange,
+  { told, peerKnowsReports: knowsReports, tagsOfStrangers }: ReportExchange,
 ): void {
-  remotesReportedTo(repository).set(remote, { told, knowsReports: peerKnowsReports });
+  remotesReportedTo(repository).set(remote, { told, knowsReports, tagsOfStrangers });
 }

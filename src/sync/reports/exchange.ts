@@ -19,7 +19,7 @@ import {
   REPORTS_PER_MESSAGE_MAX,
   type MessageOf,
 } from '../session/frames.js';
-import { isFailure, serverKey, type SignedReport } from './format.js';
+import { decodeReport, isFailure, serverKey, type SignedReport } from './format.js';
 import { HEARSAY_GAIN_MS, type ArrivedReport, type HeldReport, type ReportStore } from './store.js';
 
 export type FileTrouble = Omit<MessageOf<'files'>, 'type'>;
@@ -82,6 +82,14 @@ export class ReportExchange {
   /** False for an earlier version, and until the peer is admitted. */
   get peerKnowsReports(): boolean {
     return (this.peer?.version ?? 0) >= FIRST_VERSION_WITH_REPORTS;
+  }
+
+  /** The tags in reports that wait for the commit which gives their device a right. Not verified. */
+  get tagsOfStrangers(): readonly string[] {
+    return this.strangers.flatMap(({ bytes }) => {
+      const report = decodeReport(bytes);
+      return report?.tag == null || this.config.store.hasLeft(report.device) ? [] : report.tag;
+    });
   }
 
   /** The dialler sends this before it knows the peer's version. Earlier versions ignore it. */

@@ -250,6 +250,33 @@ describe('a wait for the servers', () => {
       }
     }));
 
+  it('says if the tag has servers that this copy doesn’t know yet, be they the first or not', () =>
+    inWorld(async (world) => {
+      const { desk, addServer } = await startSite(world, 1);
+      await desk.ok('tag', 'other');
+      const show = async (tag: string): Promise<[number, boolean]> => {
+        const { result, notices } = await desk.run('tag', '--show', tag);
+        return [result.servers.length, /doesn’t know yet.*: wn sync/.test(notices)];
+      };
+      for (const known of [0, 1]) {
+        await addServer(`web${known}`);
+        assert.deepEqual(await show('live'), [known, true]);
+        assert.deepEqual(await show('other'), [0, false]);
+        await desk.ok('sync');
+        assert.deepEqual(await show('live'), [known + 1, false]);
+      }
+    }));
+
+  it('shows a tag without servers soon and without a warning while the remotes are away', () =>
+    inWorld(async (world) => {
+      const { desk } = await startSite(world, 3);
+      for (const anchor of ['a1', 'a2', 'a3']) world.network.cut('desk', anchor);
+      const startMs = world.clock.monotonicMs();
+      const { exit, notices } = await desk.run('tag', '--show', 'live');
+      assert.deepEqual([exit, notices], [0, '']);
+      assert.ok(world.clock.monotonicMs() - startMs < 2_500);
+    }));
+
   it('warns a server that joins as a runner, since nobody will wait for it', () =>
     inWorld(async (world) => {
       const { desk } = await startSite(world, 1);
