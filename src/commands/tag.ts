@@ -129,7 +129,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     'wn tag --force live staging --ticket env:WN_TICKET --wait 5m',
   ];
   static override readonly result =
-    '{name, state, previous, changed, commit, device, deviceName, time, msg, level, index?, unchecked?, leftOut?: [as in wn status], refused?: {refusedBy, rollback}}; a list is {items: [{name, state, commit, …, rivals}]}; --show adds {files, problem?, missing, revoked, purged, moves} to such an item; --show and --wait add {servers: [{device, deviceName, place?, status: delivered|failed|waiting|silent, outcome, serves, heardAgoMs, endedAgoMs?}], unreported, rollback, rolledBackTo?}; --forget gives {name, forgotten, sentTo, unsent}';
+    '{name, state, previous, changed, commit, device, deviceName, time, msg, level, index?, unchecked?, leftOut?: [as in wn status], refused?: {refusedBy, rollback}}; a list is {items: [{name, state, commit, …, rivals}]}; --show adds {files, problem?, missing, revoked, purged, moves} to such an item; --show and --wait add {servers: [{device, deviceName, place?, status: delivered|failed|waiting|silent, outcome, serves, heardAgoMs, endedAgoMs?, successor?}], unreported, rollback, rolledBackTo?}; --forget gives {name, forgotten, sentTo, unsent}';
 
   /** True after a move that reaches no server before the next sync. */
   private isUnsent = false;

@@ -2,7 +2,7 @@
 import { RIGHT_BITS, hasRights } from '../../caps/acts.js';
 import { leafOf, nearestEnrolled, type CapChain } from '../../caps/attenuate.js';
 import { isRunnerCap } from '../../caps/cap.js';
-import { compareStrings } from '../../core/collections.js';
+import { compareStrings, groupBy } from '../../core/collections.js';
 import { hlcMs } from '../../core/model/hlc.js';
 import { showId, type DeviceId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
@@ -43,6 +43,8 @@ export interface ServerResult extends DeviceIdAndName {
   readonly heardAgoMs: number | null;
   /** Present if its ticket has ended or expired, so that it must join again. */
   readonly endedAgoMs?: number;
+  /** The `place` of the row that is likely this copy with a new machine id. An anchor with 0.7.0 doesn't give it. */
+  readonly successor?: string;
 }
 
 export interface Rollout {
@@ -77,6 +79,8 @@ interface TagServer {
   readonly place: string;
   readonly device: DeviceId;
   readonly held: HeldReport | undefined;
+  /** When it said that it follows the tag, by its own clock. Absent if only its report says so. */
+  readonly announcedMs?: number;
 }
 
 const STATUS_ORDER = ['failed', 'waiting', 'silent', 'delivered'];
@@ -94,7 +98,7 @@ export function serversOfTag(
     const held = byKey.get(key);
     // A commit of files hides a copy's last announcement, and may leave one from before a restore.
     const hasStopped = held?.report.tag === null && held.report.serial > hlcMs(hlc);
-    if (tag === name && !hasStopped) servers.push({ device, place, held });
+    if (tag === name && !hasStopped) servers.push({ device, place, held, announcedMs: hlcMs(hlc) });
   }
   for (const [key, held] of byKey)
     if (held.report.tag === name && !announced.has(key))
@@ -124,7 +128,9 @@ export function rolloutOf(
   const current = newest === undefined ? null : showId(commitOfMove(replica, newest));
   const commit = asked ?? current;
   const nowMs = replica.ports.clock.monotonicMs();
+  const wallMs = replica.ports.clock.wallMs();
   const all = serversOfTag(replica, reports, name);
+  const byDevice = groupBy(all, ({ device }) => device);
   const servers = all.map(({ device, place, held }): ServerResult => {
     const report = held?.report.tag === name ? held.report : undefined;
     const heardAgoMs = held === undefined ? null : Math.max(0, Math.floor(nowMs - held.heardMs));
@@ -138,6 +144,10 @@ export function rolloutOf(
       maxLagMs !== null && Math.max(heardAgoMs ?? 0, endedAgoMs ?? 0) > waitedMs + maxLagMs;
     const serves = report?.serves == null ? null : showId(report.serves);
     const status = statusOf(outcome, isSilent);
+    const successor =
+      outcome === null && heardAgoMs !== null
+        ? firstAnnouncedSince(byDevice.get(device)!, place, wallMs - heardAgoMs)
+        : undefined;
     return {
       ...deviceIdAndName(replica, device),
       place,
@@ -146,6 +156,7 @@ export function rolloutOf(
       serves,
       heardAgoMs,
       ...(endedAgoMs !== null && { endedAgoMs }),
+      ...(successor && { successor: successor.place }),
     };
   });
   return {
@@ -178,6 +189,17 @@ export function hasUnknownMove(
     held?.report.tag === name ? (held.report.move?.commit ?? []) : [],
   );
   return [...new Set(reported)].some((commit) => !hasMove(replica, name, showId(commit)));
+}
+
+/** A row that was heard after another one began is another machine. Compares two clocks, so it is a guess. */
+function firstAnnouncedSince(
+  ofDevice: readonly TagServer[],
+  exceptPlace: string,
+  sinceMs: number,
+): TagServer | undefined {
+  return ofDevice
+    .filter(({ place, announcedMs = -Infinity }) => place !== exceptPlace && announcedMs >= sinceMs)
+    .sort((a, b) => a.announcedMs! - b.announcedMs!)[0];
 }
 
 function statusOf(outcome: DeliveryOutcome | null, isSilent: boolean): ServerResult['status'] {

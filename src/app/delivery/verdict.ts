@@ -8,6 +8,7 @@ import type { Context } from '../workspace/context.js';
 import { partlyIf, ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
 import type { RefusedRelease, Rollout, RolloutAnswer, ServerResult } from './rollout.js';
 import { labelsAmong } from './serverLabels.js';
+import { ANSWER_WITHIN_MS } from './silentServers.js';
 
 const NAMED_MAX = 3;
 
@@ -89,13 +90,29 @@ export function endingOfWait<Result extends object>(
     texts.push(
       say`the ticket of ${namesOf(ended)} has ended, so run in the copy there, with a new one: ${elsewhere(wn('join', ['TICKET']))}`,
     );
-  // An anchor that gives no place is too old to take a server off.
-  const forget = late.filter(({ outcome, place }) => outcome === null && place).map(labelOf);
-  if (forget.length > 0)
+  const replaced = late.flatMap((old) =>
+    servers
+      .filter(({ device, place }) => device === old.device && place && place === old.successor)
+      .map((next) => `${labelOf(old)} is likely the predecessor of ${labelOf(next)}`),
+  );
+  if (replaced.length > 0)
     texts.push(
-      say`if ${forget.length === 1 ? 'it is' : 'they are'} gone for good, run in a copy: ${elsewhere(wn('tag', [name], { forget }))}`,
+      `${namesInProse(replaced, NAMED_MAX)}, since a copy gets a new row with a new machine id`,
+    );
+  // An anchor that gives no place is too old to take a server off.
+  const gone = late.filter((server) => server.place !== undefined && hasBeenSilent(server));
+  if (gone.length > 0)
+    texts.push(
+      say`if ${namesOf(gone)} ${gone.length === 1 ? 'is' : 'are'} gone for good, run in a copy: ${elsewhere(wn('tag', [name], { forget: gone.map(labelOf) }))}`,
     );
   return notMet(joinTexts(texts, '; '));
+}
+
+/** False for a server that may only be slow. Without it on the list, a wait could succeed too early. */
+function hasBeenSilent(server: ServerResult): boolean {
+  const { status, outcome, heardAgoMs, endedAgoMs = 0, successor } = server;
+  const isLong = Math.max(heardAgoMs ?? 0, endedAgoMs) > ANSWER_WITHIN_MS;
+  return outcome === null && (isLong || status === 'silent' || successor !== undefined);
 }
 
 export function refusalWarning(

@@ -57,6 +57,7 @@ describe('the list of servers', () => {
               await desk.ok('member', 'invite', 'web', '--out', (ticket += '.new'));
               await desk.ok('member', 'set', 'web', '--end-old-secrets');
             }
+            world.jump(2 * 3_600_000);
             await release(change);
             for (const each of running) await each.run('sync');
             const stale = [...running].filter((each) => each.read('index.html') !== `${change}\n`);

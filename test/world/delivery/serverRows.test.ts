@@ -4,6 +4,8 @@ import { SYSTEM } from '../../../src/node/system/current.js';
 import { inWorld } from '../load.js';
 import { startSite, verdictOf } from './site.js';
 
+const SHOW = ['--show', 'live', '--wait', '2s'];
+
 describe('a server', () => {
   const { id } = SYSTEM.machine;
   afterEach(() => void Object.assign(SYSTEM.machine, { id }));
@@ -20,6 +22,25 @@ describe('a server', () => {
         0,
         'web delivered taken',
       ]);
+    }));
+
+  it('is offered for --forget only once it has been silent', () =>
+    inWorld(async (world) => {
+      const { desk, addServer, release, job } = await startSite(world, 1);
+      const [slow] = [await addServer('slow'), await addServer('off')];
+      const offered = async (...more: string[]): Promise<string[]> => {
+        const waits = [await job(...SHOW, ...more), await desk.run('tag', ...SHOW, ...more)];
+        return waits.map(({ failure }) => /--forget.*/.exec(failure!.message)?.[0] ?? '');
+      };
+      await release('v2');
+      await world.advance(90_000);
+      assert.deepEqual(await offered(), ['', '']);
+      const both = '--forget off --forget slow';
+      assert.deepEqual(await offered('--max-lag', '1m'), [both, both]);
+      world.jump(65 * 60_000);
+      await slow.ok('sync');
+      await release('v3');
+      assert.deepEqual(await offered(), ['--forget off', '--forget off']);
     }));
 
   it('shows after an hour without an answer, also if the tag has moved again', () =>
