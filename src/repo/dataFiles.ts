@@ -222,6 +222,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'damage/ strong/unreadable':
         'what is damaged and not healed yet: `suspects` has one path on each line, and `known` and `scrub` are JSON',
       'reports/': 'for each device, the newest reports of its servers',
+      'server-place': 'what lets a server recognise its machine under a new machine id',
       'tree/followed.json':
         'the last move of the followed tag that was written, and how that ended',
       'pins/': 'the large files of commits that running processes are about to make',

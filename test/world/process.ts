@@ -36,6 +36,8 @@ export class Kernel {
   readonly signalHandlers = new Map<number, (signal: string | number) => void>();
   /** See `standIns/copyIdentity.ts`. */
   readonly marks: string[] = [];
+  /** By machine: what differs from its usual machine id, host name and network card. */
+  readonly identities = new Map<string, { id?: string | null; hostname?: string; mac?: string }>();
   /** The number of reboots, by machine. */
   readonly reboots = new Map<string, number>();
   /** By machine: after how many more reads and writes its index is damaged. */
@@ -171,4 +173,10 @@ export class SimProcess {
       await this.enter(() => free?.());
     }
   }
+}
+
+/** What a test has changed about the machine of the current process. */
+export function currentIdentity() {
+  const { kernel, machine } = currentProcess();
+  return kernel.identities.get(machine) ?? {};
 }

@@ -27,7 +27,7 @@ import { readUnwrittenRecord } from '../../tree/write/unwrittenRecord.js';
 import type { Repository } from '../workspace/repository.js';
 import type { Context } from '../workspace/context.js';
 import { announceFollowedTag, lastForgotten } from './followers.js';
-import { placeOf, placeOn } from './place.js';
+import { formerPlaceOf, notePlace, placeOf, placeOn } from './place.js';
 
 /** Without `serves`, the server shows the same state as in its last report. */
 type Facts = Pick<ServerReport, 'tag' | 'move' | 'outcome'> & Partial<Pick<ServerReport, 'serves'>>;
@@ -52,7 +52,9 @@ export function noteReceiveError(repository: Repository, error: WnError | null):
 /** Call it between writes to the replica. Signs only if something has changed. */
 export async function ownDelivery(repository: Repository): Promise<OwnDelivery> {
   const files = ownFileTrouble(repository);
-  return { files, report: await ownReport(repository, files) };
+  const report = await ownReport(repository, files);
+  if (report !== null) await notePlace(repository);
+  return { files, report };
 }
 
 /** Changes whenever `ownDelivery` would, and signs nothing. Empty if there is nothing to say. */
@@ -78,8 +80,9 @@ export async function tryAnnounce(
 
 function lastOwnReport(repository: Repository): SignedReport | null {
   const { replica } = repository;
-  const at = (place: string) => reportStoreOf(replica).of(replica.device, place)?.report;
-  return at(placeOf(repository)) ?? at(placeOn(null, repository)) ?? null;
+  const at = (place: string | null): SignedReport | undefined =>
+    place === null ? undefined : reportStoreOf(replica).of(replica.device, place)?.report;
+  return at(formerPlaceOf(repository)) ?? at(placeOf(repository)) ?? at(placeOn(null, repository)) ?? null;
 }
 
 /** Leaves out the output of a hook and the text of errors, which may have secrets of this machine. */
@@ -118,7 +121,7 @@ async function ownReport(
     if (last?.place === next.place && saySame(last, next) && !isForgotten(repository, last))
       return reportStoreOf(replica).putOwn(last);
     if (signer !== null && last !== null && last.place !== next.place) {
-      // Ends the row from before an upgrade. As a collected report, it goes to whoever answers.
+      // Ends the row from before an upgrade or a new machine id. A collected report goes to whoever answers.
       const ended = { ...nextReport(repository, NO_SERVER, last), place: last.place };
       const { bytes } = signReport(replica.ws, ended, signer);
       reportStoreOf(replica).take({ bytes, ageMs: 0, from: replica.device, isFromCaller: false });

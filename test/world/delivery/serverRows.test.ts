@@ -1,27 +1,84 @@
 /** Which servers have a row, and who sees one that doesn't answer. */
 import assert from 'node:assert/strict';
-import { SYSTEM } from '../../../src/node/system/current.js';
+import fs from 'node:fs';
+import { join } from 'node:path';
 import { inWorld } from '../load.js';
 import { startSite, verdictOf } from './site.js';
 
 const SHOW = ['--show', 'live', '--wait', '2s'];
 
 describe('a server', () => {
-  const { id } = SYSTEM.machine;
-  afterEach(() => void Object.assign(SYSTEM.machine, { id }));
-
   it('keeps one row when its place begins to include the machine id', () =>
     inWorld(async (world) => {
-      Object.assign(SYSTEM.machine, { id: () => null });
+      world.kernel.identities.set('web', { id: null });
       const { addServer, release, job } = await startSite(world, 1);
       const web = await addServer('web');
-      Object.assign(SYSTEM.machine, { id: () => 'one' });
+      world.kernel.identities.set('web', { id: 'one' });
+      fs.rmSync(join(web.folder, '.wn/server-place'));
       await release('v2');
       await web.ok('sync');
       assert.deepEqual(verdictOf(await job('--show', 'live', '--wait', '2s')), [
         0,
         'web delivered taken',
       ]);
+    }));
+
+  it('keeps one row through new machine ids, also when an earlier one returns', () =>
+    inWorld(async (world) => {
+      const { desk, addServer, release, job } = await startSite(world, 1);
+      const web = await addServer('web');
+      for (const id of ['second', 'third', 'second']) {
+        world.kernel.identities.set('web', { id });
+        await web.reboot();
+        await release(id);
+        await web.ok('sync');
+        for (const waited of [await job(...SHOW), await desk.run('tag', ...SHOW)])
+          assert.deepEqual(verdictOf(waited), [0, 'web delivered taken'], id);
+      }
+    }));
+
+  // The same folder under another identity is all that a clone of the disk can see.
+  for (const other of [{ hostname: 'clone' }, { mac: '02:00:00:00:00:02' }])
+    for (const isLate of [false, true])
+      it(`leaves the old row with another ${Object.keys(other)[0]} and a machine id that changes ${isLate ? 'later' : 'at once'}, and a wait names that row`, () =>
+        inWorld(async (world) => {
+          const { desk, addServer, release, job } = await startSite(world, 1);
+          const web = await addServer('web');
+          for (const identity of [...(isLate ? [other] : []), { ...other, id: 'own' }]) {
+            await world.advance(20_000);
+            world.kernel.identities.set('web', identity);
+            await web.reboot();
+            await web.ok('sync');
+          }
+          await release('v2');
+          await web.ok('sync');
+          let old = '';
+          for (const waited of [await job(...SHOW), await desk.run('tag', ...SHOW)]) {
+            assert.deepEqual(verdictOf(waited), [4, 'web waiting -', 'web delivered taken']);
+            const [first, second] = waited.result.servers;
+            assert.equal(first.successor, second.place);
+            const words = /for (web@\w+); \1 is likely the predecessor of web@.* --forget \1$/;
+            assert.match(waited.failure!.message, words);
+            old = words.exec(waited.failure!.message)![1]!;
+          }
+          await desk.ok('tag', 'live', '--forget', old);
+          assert.equal((await job(...SHOW)).exit, 0);
+        }));
+
+  it('is no predecessor of a clone beside which it has reported', () =>
+    inWorld(async (world) => {
+      const { addServer, release, job } = await startSite(world, 1);
+      const [web, clone] = [await addServer('web'), world.machine('clone')];
+      for (const part of ['home', 'folder']) fs.cpSync(web[part], clone[part], { recursive: true });
+      world.kernel.identities.set('clone', { id: 'own', hostname: 'web' });
+      await clone.run('config', 'hooks.arrived', '--unset');
+      await clone.ok('sync');
+      assert.equal((await job('--show', 'live')).result.servers.length, 2);
+      await world.advance(20_000);
+      await web.ok('sync');
+      await release('v2');
+      await clone.ok('sync');
+      assert.match((await job(...SHOW)).failure!.message, /waiting for web@\w+$/);
     }));
 
   it('is offered for --forget only once it has been silent', () =>

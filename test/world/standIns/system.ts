@@ -2,7 +2,7 @@
 import { relative, sep } from 'node:path';
 import * as real from '../../../src/node/system/current.js';
 import { POSIX } from '../../../src/node/system/posix.js';
-import { currentProcess } from '../process.js';
+import { currentIdentity, currentProcess } from '../process.js';
 
 export const SYSTEM = {
   ...real.SYSTEM,
@@ -17,6 +17,7 @@ export const SYSTEM = {
         .filter((point) => point.startsWith(folder + sep))
         .map((point) => relative(folder, point).replaceAll(sep, '/')),
   },
-  machine: { id: () => 'simulated', bootId: () => 'simulated', plugId: () => null },
+  machine: {
+ id: () => ({ id: 'simulated', ...currentIdentity() }).id, bootId: () => 'simulated', plugId: () => null },
   programs: { ...POSIX.programs, hasLiveProcess: () => false },
 };
