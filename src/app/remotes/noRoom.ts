@@ -8,9 +8,12 @@ import { say, type UserText } from '../../core/phrase.js';
 import type { AdvertisedLogHead } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { frontierOfLogHeads } from '../../repo/runs.js';
+import { chunkPlanOf } from '../../repo/upkeep/api.js';
 import { remoteStatePath, writeJsonCache } from '../../sync/remoteFiles.js';
 import { whyNoRoomThere } from '../../sync/session/refusal.js';
 import type { PeerRoom } from '../../sync/session/roomNotices.js';
+import { resultOfWrite } from '../../tree/follow/writtenMove.js';
+import { readUnwrittenRecord } from '../../tree/write/unwrittenRecord.js';
 import { missingContentNotes } from '../results/refusedCommits.js';
 import type { Repository } from '../workspace/repository.js';
 import { shortageWording, type Shortage } from './noRoomText.js';
@@ -108,12 +111,23 @@ export function fullRemotes(repository: Repository): readonly FullRemote[] {
 /** Like `missingContentNotes`, but gives the cause if a remote has no room for that content. */
 export function missingContentCauses(
   repository: Repository,
-  incomplete: readonly string[] = [],
+  lacking: readonly string[] = [],
 ): readonly UserText[] {
+  const incomplete = lacking.length > 0 ? lacking : taggedPathsWithoutRoom(repository);
   const full = (incomplete.length === 0 ? [] : fullRemotes(repository)).find(({ paths }) =>
     incomplete.some((path) => paths.has(path)),
   );
   const others = incomplete.filter((path) => full?.paths.has(path) !== true);
   const notes = missingContentNotes(repository.replica, others);
   return full === undefined ? notes : [say`${full.message}; ${full.repair}`, ...notes];
+}
+
+/** A copy that follows a tag writes no file while one lacks content, so its update lists none as incomplete. */
+function taggedPathsWithoutRoom({ replica, own: { followed } }: Repository): readonly string[] {
+  const { storage } = replica.ports;
+  const key = followed.name === null ? null : followed.key;
+  const isLacking = key !== null && resultOfWrite(storage, key) === 'lacking';
+  if (!isLacking || chunkPlanOf(replica) === null) return [];
+  const { unwritten = [] } = readUnwrittenRecord(storage) ?? {};
+  return unwritten.map(({ path }) => path).filter((path) => path !== '.');
 }

@@ -20,6 +20,7 @@ import { waitForLock } from '../../repo/lock.js';
 import { tryCatchUp } from '../../repo/openIndex.js';
 import { currentStateOf } from '../../repo/past/api.js';
 import { distrustText, isDistrusted } from '../../repo/trustedCommands.js';
+import { chunkPlanOf } from '../../repo/upkeep/api.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import type { Context } from './context.js';
 import {
@@ -187,7 +188,7 @@ export class LinkPublisher implements Publisher {
     };
     const error = await attempt().catch(asErrorAt(link));
     if (error?.code === 'interrupted') throw error;
-    const failure = error ? notPublishedError(context, link, work.followed.name, to, error) : null;
+    const failure = error ? notPublishedError(context, link, work, to, error) : null;
     const old = {
       retired: last?.retired ?? {},
       purges: last?.links?.[link.path] ?? last?.purges ?? 0,
@@ -374,7 +375,7 @@ function asErrorAt({ folders }: PublishedLink): (error: unknown) => WnError {
 function notPublishedError(
   { env }: Context,
   link: PublishedLink,
-  tag: string | null,
+  { replica, followed: { name: tag } }: WorkCopy,
   to: string,
   { code, message, hint, details }: WnError,
 ): WnError {
@@ -383,9 +384,12 @@ function notPublishedError(
       ? say`correct the files or roll back, then run: ${wn('sync')}`
       : say`move the tag ${tag} to a state that passes, then run: ${wn('sync')}`;
   const isInUnit = code === 'read_only' && env['INVOCATION_ID'] !== undefined;
+  const isFull = code === 'not_found' && chunkPlanOf(replica) !== null;
   const hints = isInUnit
     ? [`add ${dirname(link.path)} to ReadWritePaths in this service’s systemd unit`]
-    : [hint ?? [], code === 'check_failed' ? remedy : []].flat();
+    : isFull
+      ? [say`this disk is too full; free some space, then run: ${wn('sync')}`]
+      : [hint ?? [], code === 'check_failed' ? remedy : []].flat();
   return new WnError(code, `${link.path} wasn’t switched${to}: ${message}`, {
     ...(hints.length > 0 && { hint: joinTexts(hints, '; ') }),
     details,

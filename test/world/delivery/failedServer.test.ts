@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { needs } from '../../support/needs.js';
+import { noise } from '../../support/noise.js';
 import { inWorld } from '../load.js';
 import type { SimMachine } from '../world.js';
 import { CHECK, startSite } from './site.js';
@@ -65,6 +66,27 @@ describe('a server that has failed', () => {
         assert.equal(await mail(), '');
       }
     }));
+
+  for (const [kind, settings] of Object.entries({
+    'follows a tag': () => [],
+    'publishes a tag': (link: string) => [link],
+    'publishes its newest files': (link: string) => [link, 'receive.tag='],
+  }))
+    for (const freeBytes of [9_000_000, 0])
+      it(`names a disk with ${freeBytes} free bytes as full in its mail, if it ${kind}`, () =>
+        inWorld(async (world) => {
+          const { desk, addServer, release } = await startSite(world, 1);
+          const disk = world.machine('web').useSmallDisk(24_000_000);
+          const link = `publish.link=${join(world.root, 'link')}`;
+          const web = await addServer('web', { settings: settings(link) });
+          desk.write('video.mp4', noise(3_000_000, 1));
+          await release('v2');
+          disk.fill(freeBytes);
+          const run = await web.run('schedule', 'run', '--quiet', '--tolerate', '1d');
+          const mail = run.text + run.notices + (run.failure?.message ?? '');
+          assert.match(mail, /disk is (too )?full/);
+          assert.doesNotMatch(mail, /with a copy that has it/);
+        }));
 
   it('that calls a copy shows there in one line, and with its paths', () =>
     inWorld(async (world) => {
