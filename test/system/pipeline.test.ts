@@ -21,10 +21,9 @@ const CANARY = 'web0';
 /** With five, two jobs that go on to release wait for the lock together. */
 const JOBS_PER_ROUND = rounds(6, 5);
 
-/** Stands in for nginx. At each reload, it notes the build in the folder that it was given. */
-const NGINX = `#!/bin/sh -e
-[ "$1" = -s ] || exit 0
-cd "$(sed 's/^include //; s|/conf/.*||' "$HOME/etc/nginx/conf.d/site.conf")"
+/** Stands in for `wn-nginx`. At each reload, it notes the build in the published folder. */
+const NGINX_HOOK = `#!/bin/sh -e
+[ "$1" = reload ] || exit 0
 build=$(sed -n 's/^deployed: //p' counters.md)
 echo "$build $([ "$build" = 0 ] || cat site/sha)" >> "$HOME/served"
 `;
@@ -184,8 +183,7 @@ describe('a pipeline that releases to servers', function () {
     fs.mkdirSync(join((top = scratch()), 'bin'));
     for (const [name, script] of Object.entries({
       wn: WN_LAUNCHER,
-      nginx: NGINX,
-      curl: '#!/bin/sh\npwd -P\n',
+      'wn-nginx': NGINX_HOOK,
     }))
       fs.writeFileSync(join(top, 'bin', name), script, { mode: 0o755 });
   });
@@ -225,12 +223,14 @@ describe('a pipeline that releases to servers', function () {
     await run('desk', `${forServers}\nwn tag canary\nwn sync`);
     const onServer = adapted(
       settingsLines('hooks.arrived'),
-      [/ (?=\/etc\/nginx|\/srv)/g, ' $HOME'],
+      [/^install .*/m, ''],
+      [/\/usr\/local\/sbin\//g, ''],
+      [/ (?=\/srv)/, ' $HOME'],
       [/^wn schedule .*/m, ''],
     );
     for (const server of [...SERVERS, CANARY]) {
       const lines = server === CANARY ? adapted(onServer, [/tag=live/, 'tag=canary']) : onServer;
-      await run(server, `mkdir -p srv etc/nginx/conf.d; cp ../desk/ticket .\n${lines}`);
+      await run(server, `mkdir -p srv; cp ../desk/ticket .\n${lines}`);
       const up = 'cd site; exec wn up --foreground --listen 127.0.0.1:0';
       run(server, up).catch((error: unknown) => void (serverFault = error));
     }

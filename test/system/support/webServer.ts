@@ -76,7 +76,7 @@ export class WebServer {
   /** With Debian's own main file. The host has its own folders for all that nginx writes. */
   async startNginx(): Promise<void> {
     const { host } = this;
-    for (const path of ['srv', 'var/log/nginx', 'var/lib/nginx']) host.own(path);
+    for (const path of ['srv', 'usr/local/sbin', 'var/log/nginx', 'var/lib/nginx']) host.own(path);
     const etc = host.own('etc/nginx');
     for (const name of ['conf.d', 'sites-enabled']) fs.mkdirSync(join(etc, name));
     fs.copyFileSync('/etc/nginx/mime.types', join(etc, 'mime.types'));
