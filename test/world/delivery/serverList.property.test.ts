@@ -16,7 +16,8 @@ describe('the list of servers', () => {
     it(`fails a wait exactly while a listed server lacks the release, with seed ${seed}`, () =>
       inWorld(
         async (world) => {
-          const [random, { desk, release, job }] = [new Seeded(seed), await startSite(world, 1)];
+          const random = new Seeded(seed);
+          const { desk, release, job, skipTime } = await startSite(world, 1);
           let [ticket, count] = [join(world.root, 'web.ticket'), 0];
           await desk.ok(
             'member',
@@ -57,7 +58,7 @@ describe('the list of servers', () => {
               await desk.ok('member', 'invite', 'web', '--out', (ticket += '.new'));
               await desk.ok('member', 'set', 'web', '--end-old-secrets');
             }
-            world.jump(2 * 3_600_000);
+            await skipTime(2 * 3_600_000);
             await release(change);
             for (const each of running) await each.run('sync');
             const stale = [...running].filter((each) => each.read('index.html') !== `${change}\n`);

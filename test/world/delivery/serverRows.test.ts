@@ -83,7 +83,7 @@ describe('a server', () => {
 
   it('is offered for --forget only once it has been silent', () =>
     inWorld(async (world) => {
-      const { desk, addServer, release, job } = await startSite(world, 1);
+      const { desk, addServer, release, job, skipTime } = await startSite(world, 1);
       const [slow] = [await addServer('slow'), await addServer('off')];
       const offered = async (...more: string[]): Promise<string[]> => {
         const waits = [await job(...SHOW, ...more), await desk.run('tag', ...SHOW, ...more)];
@@ -94,7 +94,7 @@ describe('a server', () => {
       assert.deepEqual(await offered(), ['', '']);
       const both = '--forget off --forget slow';
       assert.deepEqual(await offered('--max-lag', '1m'), [both, both]);
-      world.jump(65 * 60_000);
+      await skipTime(65 * 60_000);
       await slow.ok('sync');
       await release('v3');
       assert.deepEqual(await offered(), ['--forget off', '--forget off']);

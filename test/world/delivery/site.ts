@@ -61,8 +61,14 @@ export async function startSite(world: SimWorld, anchorCount: number) {
     await desk.run('sync');
     return state;
   };
+  /** A running anchor ages its reports by the monotonic clock, which `world.jump` doesn't move. */
+  const skipTime = async (ms: number): Promise<void> => {
+    for (const anchor of anchors.values()) await anchor.stop();
+    world.jump(ms);
+    for (const name of anchors.keys()) anchors.set(name, await world.machine(name).serveAnchor());
+  };
   return {
-    ...{ desk, anchors, addServer, setBroken, commit, release },
+    ...{ desk, anchors, addServer, setBroken, commit, release, skipTime },
     job: (...words: string[]) => world.machine('ci').run(...jobWords(words)),
     startJob: (...words: string[]) => world.machine('ci').start(...jobWords(words)),
   };
