@@ -82,7 +82,12 @@ function lastOwnReport(repository: Repository): SignedReport | null {
   const { replica } = repository;
   const at = (place: string | null): SignedReport | undefined =>
     place === null ? undefined : reportStoreOf(replica).of(replica.device, place)?.report;
-  return at(formerPlaceOf(repository)) ?? at(placeOf(repository)) ?? at(placeOn(null, repository)) ?? null;
+  return (
+    at(formerPlaceOf(repository)) ??
+    at(placeOf(repository)) ??
+    at(placeOn(null, repository)) ??
+    null
+  );
 }
 
 /** Leaves out the output of a hook and the text of errors, which may have secrets of this machine. */

@@ -18,6 +18,9 @@ export const SYSTEM = {
         .map((point) => relative(folder, point).replaceAll(sep, '/')),
   },
   machine: {
- id: () => ({ id: 'simulated', ...currentIdentity() }).id, bootId: () => 'simulated', plugId: () => null },
+    id: () => ({ id: 'simulated', ...currentIdentity() }).id,
+    bootId: () => 'simulated',
+    plugId: () => null,
+  },
   programs: { ...POSIX.programs, hasLiveProcess: () => false },
 };
