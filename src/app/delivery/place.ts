@@ -5,7 +5,7 @@ import { getOrInsert } from '../../core/collections.js';
 import { decodeCheckedJson } from '../../core/encoding/checkedJson.js';
 import { orNull, rethrowIfBug, tryOr } from '../../core/errors.js';
 import { hash } from '../../core/model/crypto.js';
-import { hardwareMark } from '../../node/disk/copyIdentity.js';
+import { hardwareMark } from '../../node/net/hardwareMark.js';
 import { SYSTEM } from '../../node/system/current.js';
 import { writeJsonCache } from '../../sync/remoteFiles.js';
 import { PLACE_BYTES } from '../../sync/reports/format.js';

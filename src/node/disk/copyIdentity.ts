@@ -11,7 +11,6 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { estimateBootId } from './sharedBootId.js';
 import { FILE_MODE } from './durable.js';
 import { ignoringSystemErrors, withFileErrors } from './faults.js';
-import { interfaceAddresses } from '../net/interfaces.js';
 import { SYSTEM } from '../system/current.js';
 
 const MARK_HEX_CHARS = 32;
@@ -61,7 +60,7 @@ function identityOf({
   return { ino, birthtimeNs: isUnknown ? 0n : birthtimeNs };
 }
 
-function hashMark(text: string): string {
+export function hashMark(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, MARK_HEX_CHARS);
 }
 
@@ -113,21 +112,6 @@ export function bootId(folder?: string): string {
  */
 export function machineMark(): string {
   return hashMark(`wn/machine/1\0${machineId()}\0${hostname()}`);
-}
-
-/**
- * Recognises a folder and its machine without the machine id. A copied folder has another inode. A
- * cloned disk has the same, but its machine has another host name or other network cards. Null if
- * the system hides any of these.
- */
-export function hardwareMark(folder: string): string | null {
-  const [inode, addresses] = [ignoringSystemErrors(() => inodeMark(folder)), interfaceAddresses()];
-  if (inode == null || addresses === null) return null;
-  // A tunnel has no hardware address.
-  const cards = addresses
-    .filter(({ internal }) => !internal)
-    .map(({ mac, address }) => (/[1-9a-f]/.test(mac) ? mac : address));
-  return hashMark(['wn/hardware/1', inode, hostname(), ...new Set(cards.sort())].join('\0'));
 }
 
 /** The id of this installation, or the host name if there is nothing better. */
