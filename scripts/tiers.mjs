@@ -20,23 +20,29 @@ const ALWAYS_FAST = [
   /^test\/scenarios\/(remotes|tasks|typing)\//,
 ];
 
-/** Keeps `.ci/run` within 20 minutes on two slow cores. */
-const GATE_SECONDS_MAX = 3;
 /**
- * These files and folders are in the gate, whatever they cost. If only `.ci/run --full` finds a fault,
- * write a cheap test for that fault, or else add its file here.
+ * These files and folders are in the gate, whatever they cost. The gate must end within 20 minutes on
+ * two slow cores. If only `.ci/run --full` finds a fault, write a cheap test for that fault, or else
+ * add its file here.
  */
 export const ALWAYS_IN_GATE = Object.values({
-  'the scenarios, and each way to call wn': ['scenarios/', 'doors/'],
-  'earlier formats, the board, and the simulation': [
+  'the scenarios, earlier formats, and the simulation’s judge': [
+    'scenarios/',
     'abi/abi',
-    'system/board/inBrowser',
     'world/plantedCommitBugs',
-    'world/simulation/simulation',
   ],
   'the safety checks': [
+    'caps/attenuate',
+    'consensus/strong/ledger',
+    'consensus/strong/roster',
+    'node/secureSsh',
     'repo/healing',
+    'repo/log/store',
+    'repo/revocations',
     'tree/largeFiles',
+    'tree/newCopy',
+    'world/anchors/gates',
+    'world/anchors/secondAddress',
     'world/group/restoredAnchor',
     'world/group/voidDecisions',
     'world/lockQueue',
@@ -51,6 +57,7 @@ export const ALWAYS_IN_GATE = Object.values({
     'commands/typedHandles',
     'crdt/merge/places',
     'crdt/text/olderMerges',
+    'doors/exchanges',
     'node/keyScripts',
     'strong/lostRaces',
     'system/releaseRecipe',
@@ -108,7 +115,7 @@ export function longestFirst(files) {
 }
 
 export function isInGate(path) {
-  const isCheap = partOf(path) === 'fast' || secondsOf(path) <= GATE_SECONDS_MAX;
+  const isCheap = partOf(path) === 'fast' || secondsOf(path) <= FAST_SECONDS_MAX;
   return isCheap || ALWAYS_IN_GATE.some((start) => path.startsWith(start));
 }
 

@@ -29,9 +29,9 @@ describe('the tiers of tests', () => {
 describe('the gate', () => {
   const gate = gateOf(ALL, []);
 
-  it('takes at most 1,500 seconds of CPU, which two cores do within 20 minutes', () => {
+  it('takes at most 1,000 seconds of CPU, which two cores do within 20 minutes', () => {
     const seconds = gate.reduce((sum, path) => sum + secondsOf(path), 0);
-    assert.ok(seconds <= 1_500, `its files take ${Math.round(seconds)} s`);
+    assert.ok(seconds <= 1_000, `its files take ${Math.round(seconds)} s`);
   });
 
   it('has the fast tier, all scenarios, and the test of each safety check', () => {
