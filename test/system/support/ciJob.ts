@@ -8,7 +8,8 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { eventually, textOf } from '../../support/anchor.js';
 import { environment, finished, ROOT, type Finished } from '../../support/program.js';
-import { blockWith, CI_PAGE, gitHubStep, gitLabStep } from './ciRecipes.js';
+import { gitHubStep, gitLabStep } from './ciRecipes.js';
+import { JOB_LINES, RELEASE_SH, ROLLBACK_SH } from './oldRecipe.js';
 
 export const WAIT_MS = 600_000;
 
@@ -20,7 +21,7 @@ export const WN_LAUNCHER = `#!/bin/sh
 command=$1
 shift
 case $command in
-  anchors | new | renew | set | show | tag) set -- "$@" --timeout 120s ;;
+  anchors | deploy | new | renew | set | show | tag) set -- "$@" --timeout 120s ;;
   claim) set -- --timeout 120s "$@"; echo $$ > "$HOME/claim.pid" ;;
 esac
 exec '${process.execPath}' '${ROOT}/bin/wn.js' "$command" "$@"
@@ -51,20 +52,18 @@ export class CiJob {
       'build.sh': stageScript('build'),
       'test.sh': stageScript('test'),
       'dist/sha': `${sha}\n`,
-      'release.sh': blockWith(CI_PAGE, 'rsync').replace(
+      'release.sh': RELEASE_SH.replace(
         /^for tag/m,
         'wn show staging:site/sha > ../build.txt; (cd ..; ./test.sh)\n$&',
       ),
-      'rollback.sh': blockWith(CI_PAGE, '--expect'),
+      'rollback.sh': ROLLBACK_SH,
     }))
       fs.writeFileSync(join(checkout, path), script, { mode: 0o755 });
     const values = { ticket, sha, gitServer: 'https://git.invalid', gitToken: 'unused' };
     const { script, env } = (system === 'GitHub' ? gitHubStep : gitLabStep)(values);
     const PATH = `${checkout}/ci:${process.env['PATH']}`;
     // With anchors, the page needs no credential helper.
-    const lines = script
-      .replace(/^git config .*/m, '')
-      .replace(/^.*wn claim .*/m, blockWith(CI_PAGE, '../release.sh'));
+    const lines = script.replace(/^git config .*/m, '').replace(/^.*wn claim .*/m, JOB_LINES);
     this.shell = spawn('bash', ['-eo', 'pipefail', '-c', lines], {
       cwd: checkout,
       env: environment({ ...env, PATH, CI: 'true', HOME: checkout, TMPDIR: checkout }),
