@@ -138,7 +138,7 @@ export const HELP_TOPICS: readonly HelpTopic[] = [
     name: 'ci',
     summary: 'Draw build numbers, take locks, and release',
     synonyms: ['pipeline', 'pipelines', 'github', 'gitlab', 'actions', 'runner', 'runners'],
-    commands: ['member add', 'tag'],
+    commands: ['member add', 'deploy', 'tag'],
     blocks: [
       'A CI job needs only wn and a ticket, once the workspace has anchors: see wn help anchors.',
       'In your workspace, make a counter and a file to lock, and add the CI system. If wn offers ' +
@@ -162,18 +162,22 @@ export const HELP_TOPICS: readonly HelpTopic[] = [
         'ci$ echo "build $BUILD" > state/version.txt',
         'ci$ wn -C state sync -m "build $BUILD"',
       ],
-      'To release, let your servers follow the tag live, as in wn help servers. The job moves that ' +
-        'tag to the newest files, and waits until each server has them:',
-      ['ci$ wn tag --force live --wait 5m --ticket env:WN_TICKET'],
-      'That exits with 3 if a server has failed, and with 4 if one is late. The tag stays moved, ' +
-        'and wn prints the command that rolls back.',
+      'To release, let your servers follow the tag live, as in wn help servers. The job ships its ' +
+        'build as the folder site, and waits until each server has it:',
+      [
+        'ci$ mkdir dist',
+        'ci$ echo "Build $BUILD" > dist/index.html',
+        'ci$ wn deploy dist --to site --build "$BUILD" --ticket env:WN_TICKET',
+      ],
+      'If a server fails or is late, wn takes the release back. Any later job can do that, too:',
+      ['ci$ wn deploy --undo "$BUILD" --ticket env:WN_TICKET'],
     ],
   },
   {
     name: 'servers',
     summary: 'Let servers follow a tag, release, and roll back',
-    synonyms: ['server', 'deploy', 'rollback', 'releases', 'publish', 'tags', 'hooks'],
-    commands: ['tag'],
+    synonyms: ['server', 'rollback', 'releases', 'publish', 'tags', 'hooks'],
+    commands: ['deploy', 'tag'],
     blocks: [
       'A tag names one state of the files. A server that follows a tag gets new files only when ' +
         'the tag moves. The servers must reach your anchors (wn help anchors), or your copy on an ' +

@@ -31,6 +31,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<{ readonly default:
   completion: () => import('../commands/completion.js'),
   config: () => import('../commands/config.js'),
   conflicts: () => import('../commands/conflicts.js'),
+  deploy: () => import('../commands/deploy.js'),
   'device list': () => import('../commands/device/list.js'),
   'device rename': () => import('../commands/device/rename.js'),
   'device retire': () => import('../commands/device/retire.js'),

@@ -165,8 +165,12 @@ const READINGS: Readonly<Record<string, (reader: Reader, world: SimWorld) => Pro
       if (line.endsWith('--show live')) assert.equal(web.read('live/index.html'), 'Version 2\n');
     });
     assert.deepEqual(fs.readdirSync(join(web.folder, 'live')), ['todo.md']);
-    await reader.follow('ci');
-    assert.equal(web.read('live/version.txt'), 'build 1\n');
+    await reader.follow('ci', async (line) => {
+      if (!line.includes('wn deploy dist')) return;
+      assert.equal(web.read('live/version.txt'), 'build 1\n');
+      assert.equal(web.read('live/site/index.html'), 'Build 1\n');
+    });
+    assert.deepEqual(fs.readdirSync(join(web.folder, 'live')), ['todo.md']);
   },
 
   'devices, servers, jobs': async (reader, world) => {

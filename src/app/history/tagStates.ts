@@ -97,14 +97,19 @@ export function shownState(repository: Repository, order: TagFlags): Promise<Sta
         `the files have ${countWithNoun(conflicts, 'open conflict')}`,
         say`see ${wn('conflicts')}`,
       );
-    await replica.flush(null);
-    const now = currentStateOf(replica);
-    const moment = { ...now, time: 0n, strong: null };
-    return replica.progress.interruptible(() => ({
-      state: { id: hashOfFiles(now), ...describeMoment(replica, moment) },
-      ...outside,
-    }));
+    return { state: await presentState(replica), ...outside };
   });
+}
+
+/** The state of the committed files. Call it under the lock. */
+export async function presentState(replica: Replica): Promise<TagState> {
+  await replica.flush(null);
+  const now = currentStateOf(replica);
+  const moment = { ...now, time: 0n, strong: null };
+  return replica.progress.interruptible(() => ({
+    id: hashOfFiles(now),
+    ...describeMoment(replica, moment),
+  }));
 }
 
 function listed(paths: readonly string[]): string {

@@ -1,18 +1,19 @@
 /** Opens a workspace for one command with `--ticket`. */
 import { CLAIM_AGAIN } from '../group/requests/refusals.js';
 import { stopReasonOf } from '../../consensus/strong/draws.js';
-import { WnError, safeAndNext } from '../../core/errors.js';
+import { rethrowIfBug, WnError, safeAndNext } from '../../core/errors.js';
 import { retry, isRefusedLogin } from '../../core/retry.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { EXCHANGE_RETRY_POLICY } from '../remotes/exchangeOne.js';
 import { notice, type Context } from '../workspace/context.js';
+import type { Repository } from '../workspace/repository.js';
 import type { RunnerAccess } from './access.js';
 import { AnchorAccess, NeedsCopy } from './anchorAccess.js';
 import { newTicketCommand, type Runner } from './identity.js';
 import { removeFoldersOfKilledJobs } from './jobFolder.js';
 import { markingOwnRelease } from './ownRelease.js';
 import { StorageAccess } from './storageAccess.js';
-import { TemporaryCopy } from './temporaryCopy.js';
+import { checkRoomForLog, TemporaryCopy } from './temporaryCopy.js';
 
 /** Runs `work`, and closes the access afterwards. */
 export async function withRunnerAccess<T>(
@@ -28,6 +29,24 @@ export async function withRunnerAccess<T>(
     throw error instanceof WnError ? wordedForRunner(runner, error) : error;
   } finally {
     await access.close();
+  }
+}
+
+/** Runs `work` in a temporary copy, for a command that no anchor can carry out for a job. */
+export async function withTemporaryCopy<T>(
+  context: Context,
+  runner: Runner,
+  work: (context: Context, repository: Repository) => Promise<T>,
+): Promise<T> {
+  await removeFoldersOfKilledJobs();
+  const copy = await TemporaryCopy.open(context, runner).catch((error: unknown) => {
+    throw wordedForRunner(runner, rethrowIfBug(error));
+  });
+  try {
+    checkRoomForLog(copy.repository.replica);
+    return await work(copy.context, copy.repository);
+  } finally {
+    await copy.close();
   }
 }
 

@@ -79,7 +79,7 @@ export class TemporaryCopy implements RunnerAccess {
   private readonly group: ConsensusClient;
 
   private constructor(
-    private readonly context: Context,
+    readonly context: Context,
     readonly repository: Repository,
     private readonly runner: Runner,
     private readonly removeFolder: () => void,
@@ -358,7 +358,7 @@ const RESERVED_POLL_MS = 1_000;
 const JOB_LOGS_MAX = DEVICE_LOGS_MAX - 256;
 
 /** Each temporary copy writes a new log. Other copies would refuse one too many, after this job has ended. */
-function checkRoomForLog({ history, device }: Replica): void {
+export function checkRoomForLog({ history, device }: Replica): void {
   if (history.allLogs().filter(({ dev }) => dev === device).length < JOB_LOGS_MAX) return;
   throw new WnError('too_large', `${JOB_LOGS_MAX} jobs have committed under this ticket and name`, {
     safe: 'nothing was changed',

@@ -36,6 +36,7 @@ export interface Signatures {
   'completion': { args: [('bash' | 'zsh' | 'fish')]; switches: never; options: 'line' };
   'config': { args: [(Word | undefined)?, (Word | undefined)?]; switches: 'unset'; options: never };
   'conflicts': { args: [(PathArgument | undefined)?]; switches: 'literal' | 'mergetool' | 'late' | 'strong'; options: 'resolve' | 'tool' | 'field' | 'line' | 'stale-save' | 'token' | 'timeout' | 'limit' | 'n' | 'after' };
+  'deploy': { args: [(Word | undefined)?]; switches: never; options: 'to' | 'build' | 'undo' | 'tag' | 'test' | 'secret' | 'wait' | 'max-lag' | 'timeout' | 'ticket' | 'as' };
   'device list': { args: [(Word | undefined)?]; switches: 'all'; options: 'limit' | 'n' | 'after' };
   'device rename': { args: [Word]; switches: never; options: never };
   'device retire': { args: []; switches: 'force' | 'dry-run' | 'offline'; options: never };
@@ -126,7 +127,7 @@ export interface Signatures {
 
 /** The first words of all commands. */
 // prettier-ignore
-export const COMMAND_WORDS: readonly string[] = ["add","anchor","anchors","audit","backup","batch","blame","board","bundle","cap","claim","clone","close","commit","completion","config","conflicts","device","diff","difftool","doctor","down","engine","export","fsck","gc","help","id","import","init","invite","job","join","leave","list","log","mcp","member","mv","new","note","pair","pull","purge","push","quarantine","ready","receive-copy","recover","redo","reindex","relay","release","remote","renew","request","restore","restore-backup","rev-parse","rm","schedule","serve","set","show","stats","status","strong","sync","tag","unbundle","undo","up","upgrade-format","verify","watch","worker"];
+export const COMMAND_WORDS: readonly string[] = ["add","anchor","anchors","audit","backup","batch","blame","board","bundle","cap","claim","clone","close","commit","completion","config","conflicts","deploy","device","diff","difftool","doctor","down","engine","export","fsck","gc","help","id","import","init","invite","job","join","leave","list","log","mcp","member","mv","new","note","pair","pull","purge","push","quarantine","ready","receive-copy","recover","redo","reindex","relay","release","remote","renew","request","restore","restore-backup","rev-parse","rm","schedule","serve","set","show","stats","status","strong","sync","tag","unbundle","undo","up","upgrade-format","verify","watch","worker"];
 
 /** Each row has commands for which a flag means the same. */
 // prettier-ignore
@@ -134,8 +135,8 @@ export const SHARED_FLAGS: readonly { flag: keyof RepeatedFlags; commands: reado
   {"flag":"token","commands":["close","commit","conflicts","mv","new","note","pull","push","quarantine adopt","redo","release","renew","restore","rm","set","sync","tag","undo"],"needs":[],"excludedBy":["commit --resume","commit --drop","conflicts --stale-save","tag --forget"]},
   {"flag":"expect","commands":["commit","set"],"needs":["strong"],"excludedBy":["commit --resume","commit --drop"]},
   {"flag":"expect","commands":["tag"],"needs":["strong"],"excludedBy":["tag --list","tag --show","tag --forget"]},
-  {"flag":"ticket","commands":["claim","new","release","renew","set","show","tag"],"needs":[],"excludedBy":["tag --forget"]},
-  {"flag":"as","commands":["claim","new","release","renew","set","show","tag"],"needs":["ticket"],"excludedBy":[]},
+  {"flag":"ticket","commands":["claim","deploy","new","release","renew","set","show","tag"],"needs":[],"excludedBy":["tag --forget"]},
+  {"flag":"as","commands":["claim","deploy","new","release","renew","set","show","tag"],"needs":["ticket"],"excludedBy":[]},
   {"flag":"as","commands":["clone"],"needs":[],"excludedBy":["clone --grant","clone --install","clone --fresh","clone --serve-command"]},
   {"flag":"as","commands":["join"],"needs":[],"excludedBy":[]},
 ];

@@ -4,7 +4,7 @@ import { encodeCanonical, type Canonical } from '../../core/encoding/canonical.j
 import { WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { hasher } from '../../core/model/crypto.js';
-import { ATTRIBUTE, NODE_TYPES } from '../../core/model/op.js';
+import { ATTRIBUTE, NODE_TYPES, type NodeType } from '../../core/model/op.js';
 import { say } from '../../core/phrase.js';
 import type { BlobRef } from '../../repo/blobs/api.js';
 import { includes } from '../../repo/history/api.js';
@@ -52,14 +52,31 @@ export function hashOfFiles(state: FoldedState): string {
   return all.hex();
 }
 
-function partsOf(state: FoldedState, { node, path, type }: ViewEntry): Canonical {
+/** All that a tag says about a path. */
+export interface FileFacts {
+  readonly type: NodeType;
+  /** Of the bytes, or of a link's target. Empty for a folder. */
+  readonly hash: string;
+  readonly isExecutable: boolean;
+  readonly isPrivate: boolean;
+}
+
+export function fileFactsOf(state: FoldedState, { node, path, type }: ViewEntry): FileFacts {
   const { view } = state;
   const content = view.content(node);
   const shown = content.kind === 'blob' ? content.ref : renderNode(state, node, path);
-  const hash = shown !== null && 'hash' in shown ? fromHex(shown.hash) : null;
-  const isExecutable = type === 'file' && view.attribute(node, ATTRIBUTE.executable) === true;
-  const mode = (isExecutable ? 1 : 0) + (isPrivateNode(view, node) ? 2 : 0);
-  return [path, NODE_TYPES.indexOf(type), mode, hash];
+  return {
+    type,
+    hash: shown !== null && 'hash' in shown ? shown.hash : '',
+    isExecutable: type === 'file' && view.attribute(node, ATTRIBUTE.executable) === true,
+    isPrivate: isPrivateNode(view, node),
+  };
+}
+
+function partsOf(state: FoldedState, entry: ViewEntry): Canonical {
+  const { type, hash, isExecutable, isPrivate } = fileFactsOf(state, entry);
+  const mode = (isExecutable ? 1 : 0) + (isPrivate ? 2 : 0);
+  return [entry.path, NODE_TYPES.indexOf(type), mode, hash === '' ? null : fromHex(hash)];
 }
 
 /** The large contents of a state that aren't all here. */

@@ -68,7 +68,7 @@ export async function startSite(world: SimWorld, anchorCount: number) {
     for (const name of anchors.keys()) anchors.set(name, await world.machine(name).serveAnchor());
   };
   return {
-    ...{ desk, anchors, addServer, setBroken, commit, release, skipTime },
+    ...{ desk, anchors, ticket, addServer, setBroken, commit, release, skipTime },
     job: (...words: string[]) => world.machine('ci').run(...jobWords(words)),
     startJob: (...words: string[]) => world.machine('ci').start(...jobWords(words)),
   };

@@ -1,0 +1,217 @@
+/** Reads the folder that `wn deploy` ships, and refuses what must not reach the servers. */
+import { join } from 'node:path';
+import { fromUtf8, utf8 } from '../../core/bytes.js';
+import { orNull, WnError } from '../../core/errors.js';
+import { pathForShell } from '../../core/hints/commandLine.js';
+import { SECRET_SCAN_BYTES, WORKDIR_FILE_BYTES_MAX } from '../../core/limits.js';
+import type { FileStat, WorkDir } from '../../core/ports.js';
+import type { Value } from '../../crdt/value.js';
+import { pathInside, realPathOrNull, resolveTyped } from '../../node/disk/nativePaths.js';
+import { encodeBlobRef } from '../../repo/blobs/api.js';
+import type { Replica } from '../../repo/replica.js';
+import type { ExactFile, ExactFiles } from '../../tree/commit/exactFiles.js';
+import {
+  joinPath,
+  linkDestination,
+  matchesPathFilter,
+  whyUnsafePath,
+} from '../../tree/paths/names.js';
+import { wholeContentValue } from '../../tree/scan/readContent.js';
+import { secretTest, type SecretTest } from '../../tree/scan/secrets.js';
+import { isSideFile } from '../../tree/scan/temporaryNames.js';
+import { unsyncedTest } from '../../tree/scan/unsynced.js';
+import { readFileBytes } from '../../tree/text/fileBytes.js';
+import { fileHash, renderNode } from '../../tree/text/renderFile.js';
+import { firstFew } from '../results/counted.js';
+import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
+import { openFolder } from '../workspace/repository.js';
+
+const PATHS_NAMED_MAX = 5;
+
+export interface BuildSource {
+  /** The folder with the build, as the user has typed it. */
+  readonly dir: string;
+  /** Its path in the workspace. */
+  readonly folder: string;
+  /** The files and folders that may be shipped although they look like secrets, as typed. */
+  readonly secrets: readonly string[];
+}
+
+export class Build {
+  /** By their paths in the workspace. A folder comes before its entries. */
+  readonly files: ExactFiles;
+  private readonly disk: WorkDir;
+
+  /** `workspace` is the folder of the user's copy. Throws `not_found`, `usage` or `invalid`. */
+  constructor(
+    private readonly context: Context,
+    readonly source: BuildSource,
+    workspace?: string,
+  ) {
+    const root = realPathOrNull(resolveTyped(context.cwd, source.dir));
+    const disk = root === null ? null : orNull(() => openFolder(context, root));
+    if (root === null || disk === null || orNull(() => disk.stat(''))?.kind !== 'folder') {
+      throw new WnError('not_found', `there is no folder ${source.dir}`, {
+        safe: 'nothing was changed',
+        hint: 'name the folder that your build has written',
+      });
+    }
+    if (workspace !== undefined) refuseOverlap(root, workspace, source);
+    this.disk = disk;
+    const found = [...this.walk('')];
+    const paths = found.flatMap(([path, { kind }]) => (kind === 'file' ? path : []));
+    if (paths.length === 0) {
+      throw new WnError('invalid', `${source.dir} has no file, so the servers would have none`, {
+        safe: 'nothing was changed',
+        hint: 'check that your build has succeeded, and has written to that folder',
+      });
+    }
+    const secrets = new Map<string, string>();
+    const describe = secretTest(disk, undefined, () => paths);
+    this.files = new Map(
+      found.map(([path, stat]) => [
+        joinPath(source.folder, path),
+        this.read(path, stat, describe, secrets),
+      ]),
+    );
+    this.refuseSecrets(secrets);
+  }
+
+  /** Servers obey the `.wnignore` files of the workspace, and those of the build. Throws `invalid`. */
+  refuseIgnored(replica: Replica): void {
+    const { folder } = this.source;
+    const readRules = (path: string): string | undefined => {
+      if (matchesPathFilter(path, [folder]))
+        return this.files.has(path) ? fromUtf8(this.disk.read(this.inBuild(path))!) : undefined;
+      const entry = replica.view.entry(path);
+      const shown = entry && renderNode(replica, entry.node, path);
+      const bytes = shown?.type === 'file' ? shown.read() : null;
+      return bytes === null ? undefined : fromUtf8(bytes);
+    };
+    const isIgnored = unsyncedTest(this.disk, readRules);
+    const ignored = [...this.files].flatMap(([path, { type }]) =>
+      type !== 'folder' && isIgnored({ path, type }) ? path : [],
+    );
+    if (ignored.length === 0) return;
+    const names = firstFew(ignored, PATHS_NAMED_MAX);
+    throw new WnError('invalid', `servers wouldn’t write what a .wnignore names: ${names}`, {
+      safe: 'nothing was changed',
+      hint: 'take those files out of the build, or their rule out of .wnignore',
+    });
+  }
+
+  /** A web server usually runs under another account than `wn`. */
+  async warnOfPrivateFiles(): Promise<void> {
+    const closed = [...this.files].flatMap(([path, { isPrivate }]) =>
+      isPrivate ? this.typed(this.inBuild(path)) : [],
+    );
+    if (closed.length === 0) return;
+    await warnEvenIfQuiet(
+      this.context,
+      `warning: only their owner may read these, also on the servers: ${firstFew(closed, PATHS_NAMED_MAX)}`,
+    );
+  }
+
+  private *walk(folder: string): Generator<readonly [path: string, stat: FileStat]> {
+    const names = (this.disk.list(folder) ?? []).map(({ name }) => name);
+    for (const name of names.sort()) {
+      const path = joinPath(folder, name);
+      const why = whyUnsafePath(joinPath(this.source.folder, path));
+      if (why !== null) throw this.refusal(path, `its name ${why}`);
+      const stat = this.disk.stat(path);
+      if (stat === null) throw this.refusal(path, 'it is gone, or its name isn’t valid UTF-8');
+      yield [path, stat];
+      if (stat.kind === 'folder') yield* this.walk(path);
+    }
+  }
+
+  private read(
+    path: string,
+    { kind, size, executable, isPrivate = false }: FileStat,
+    describe: SecretTest,
+    secrets: Map<string, string>,
+  ): ExactFile {
+    if (kind === 'folder') return { type: kind, hash: '', isExecutable: false, isPrivate };
+    if (kind === 'symlink') return this.readLink(path);
+    if (kind === 'other') throw this.refusal(path, 'it is neither a file, a folder nor a link');
+    if (size > WORKDIR_FILE_BYTES_MAX)
+      throw this.refusal(path, `it is over ${WORKDIR_FILE_BYTES_MAX} bytes`);
+    if (isSideFile(this.disk, path)) throw this.refusal(path, 'it is a side file of SQLite');
+    const file = readFileBytes(this.disk, path, size);
+    if (file === null) throw this.changed(path);
+    const looksLike = describe(path, file.bytes ?? this.disk.read(path, SECRET_SCAN_BYTES));
+    if (looksLike !== null) secrets.set(path, looksLike);
+    const { hash } = file;
+    const store = (replica: Replica): Promise<Value> => this.store(replica, path, size, hash);
+    return { type: kind, hash, isExecutable: executable, isPrivate, store };
+  }
+
+  private readLink(path: string): ExactFile {
+    const target = this.disk.readLink(path);
+    if (target === null) throw this.changed(path);
+    if (linkDestination(path, target) === null)
+      throw this.refusal(path, 'it is a link that leads out of the build');
+    const hash = fileHash(utf8(target));
+    const store = (): Promise<Value> => Promise.resolve(target);
+    return { type: 'symlink', hash, isExecutable: false, isPrivate: false, store };
+  }
+
+  /** Reads the file again, since the job may have waited minutes for its turn. */
+  private async store(replica: Replica, path: string, size: number, hash: string): Promise<Value> {
+    const file = readFileBytes(this.disk, path, size);
+    if (file?.hash !== hash) throw this.changed(path);
+    if (file.bytes !== null) return (await wholeContentValue(replica, file.bytes)) as Value;
+    return encodeBlobRef(await replica.blobs.store(file.pieces(), size)) as Value;
+  }
+
+  private refuseSecrets(secrets: ReadonlyMap<string, string>): void {
+    // A path that doesn't lead into the build from here begins at the build's top.
+    const { cwd } = this.context;
+    const top = resolveTyped(cwd, this.source.dir);
+    const allowed = this.source.secrets.flatMap(
+      (typed) =>
+        pathInside(top, resolveTyped(cwd, typed)) ??
+        pathInside(top, resolveTyped(top, typed)) ??
+        [],
+    );
+    const refused = [...secrets].filter(([path]) => !matchesPathFilter(path, allowed));
+    if (refused.length === 0) return;
+    const names = refused.map(([path, looksLike]) => `${this.typed(path)} looks like ${looksLike}`);
+    const flags = refused.map(([path]) => `--secret ${pathForShell(this.typed(path))}`);
+    throw new WnError('invalid', firstFew(names, PATHS_NAMED_MAX, '; '), {
+      safe: 'nothing was changed',
+      hint: `take that out of the build; if every member may read it, add: ${flags.join(' ')}`,
+    });
+  }
+
+  private inBuild(path: string): string {
+    return path.slice(this.source.folder.length + 1);
+  }
+
+  private typed(path: string): string {
+    return `${this.source.dir.replace(/\/+$/, '')}/${path}`;
+  }
+
+  private refusal(path: string, why: string): WnError {
+    return new WnError('invalid', `${this.typed(path)} can’t be shipped: ${why}`, {
+      safe: 'nothing was changed',
+      hint: 'take it out of the build',
+    });
+  }
+
+  private changed(path: string): WnError {
+    return new WnError('busy', `${this.typed(path)} has changed while wn was shipping it`, {
+      hint: 'let the build finish, then run the command again',
+    });
+  }
+}
+
+/** The commit would change the build itself. */
+function refuseOverlap(root: string, workspace: string, { dir, folder }: BuildSource): void {
+  const target = join(realPathOrNull(workspace) ?? workspace, folder);
+  if (pathInside(target, root) === null && pathInside(root, target) === null) return;
+  throw new WnError('usage', `${dir} and the workspace’s folder ${folder} overlap`, {
+    safe: 'nothing was changed',
+    hint: 'write the build to a folder outside of the workspace',
+  });
+}

@@ -1,0 +1,369 @@
+/** The steps that a release and an undo share: moving tags, waiting for servers, and going back. */
+import { toHex } from '../../core/bytes.js';
+import { EXIT, hasCode, rethrowIfBug, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { showId } from '../../core/model/ids.js';
+import { joinTexts, say, type UserText } from '../../core/phrase.js';
+import { groupBy } from '../../core/collections.js';
+import { stateAtMomentSync } from '../../repo/past/api.js';
+import { momentOfState, type TagMove, type TagState } from '../../repo/tags/api.js';
+import {
+  commitExactFiles,
+  differingPaths,
+  exactFilesOf,
+  type ExactFiles,
+} from '../../tree/commit/exactFiles.js';
+import { isBelowAnyFolder, matchesPathFilter, parentPath } from '../../tree/paths/names.js';
+import { OUTCOME_TEXTS, type ServerResult } from '../delivery/rollout.js';
+import { labelsAmong } from '../delivery/serverLabels.js';
+import { endingOfWait, type WaitResult } from '../delivery/verdict.js';
+import { ConsensusClient } from '../group/client.js';
+import { movedMeanwhile, moveTag } from '../history/moveTag.js';
+import { waitInCopy } from '../history/waitForServers.js';
+import { catchUpFully } from '../remotes/catchUp.js';
+import { unwrittenText } from '../results/committed.js';
+import { countWithNoun, firstFew } from '../results/counted.js';
+import { namesInProse } from '../results/inWords.js';
+import { workCopyAfterClaimCheck } from '../strong/commitLevel.js';
+import { notice, warnEvenIfQuiet, type Context } from '../workspace/context.js';
+import { ResultWithExitCode } from '../workspace/outcome.js';
+import type { Repository } from '../workspace/repository.js';
+import {
+  labelOfRelease,
+  messageWithRecord,
+  releaseLabel,
+  Releases,
+  type GoodRelease,
+  type MoveRecord,
+} from './releases.js';
+import { LOCK_FILE, DeployTurn } from './turn.js';
+
+export const PATHS_NAMED_MAX = 10;
+/** A move whose outcome was unknown can still arrive, and so beat the first try to go back. */
+const RETURN_TRIES = 3;
+
+export interface DeployOptions {
+  /** In the order of a release. The last one is production. */
+  readonly tags: readonly string[];
+  /** For each tag. 0 waits for no server. */
+  readonly waitMs: number;
+  readonly maxLagMs: number | null;
+  readonly timeoutMs: number;
+  /** The token of a claim under which the command runs. */
+  readonly token: number | undefined;
+}
+
+export interface DeployedTag {
+  readonly name: string;
+  /** The id of the state that the tag names now. Null if there is no such tag. */
+  readonly state: string | null;
+  /** Null if somebody has tagged that state by hand. */
+  readonly build: string | null;
+  /** True only if a wait has shown that the servers have that state. */
+  readonly delivered: boolean;
+  /** Absent unless wn has waited for that state. */
+  readonly servers?: readonly ServerResult[];
+}
+
+export interface DeployResult {
+  readonly build: string;
+  readonly tags: readonly DeployedTag[];
+  /** The files outside of the build's folder that differ between the two states. */
+  readonly otherChanges: readonly string[];
+}
+
+/** A build that is to leave the workspace's folder again. */
+export interface ShippedFolder {
+  readonly build: string;
+  readonly folder: string;
+  /** Computing a state takes time, which a job must first spend on its tags. */
+  readonly files: () => ExactFiles;
+}
+
+export class Deployment {
+  readonly releases: Releases;
+  readonly run: string;
+  otherChanges: readonly string[] = [];
+  /** The tags of this run's moves, also of those whose outcome is unknown. */
+  readonly moved = new Set<string>();
+  /** Where each tag was when this run got its turn, so that another person's move shows. */
+  private readonly movesAtStart: ReadonlyMap<string, TagMove | undefined>;
+  private readonly waits = new Map<string, Pick<DeployedTag, 'delivered' | 'servers'>>();
+
+  private constructor(
+    readonly group: ConsensusClient,
+    readonly turn: DeployTurn,
+    readonly options: DeployOptions,
+  ) {
+    const { replica } = group.repository;
+    this.releases = new Releases(replica, options.tags.at(-1)!);
+    this.run = toHex(replica.ports.rng.bytes(8));
+    const tags = new Set([...options.tags, ...this.releases.tagsInUse()]);
+    this.movesAtStart = new Map([...tags].map((tag) => [tag, this.releases.newestMove(tag)]));
+  }
+
+  /** Runs `work` under the claim, in a copy that has all moves so far. */
+  static async inTurn<Result>(
+    context: Context,
+    repository: Repository,
+    options: DeployOptions,
+    work: (deployment: Deployment) => Promise<Result>,
+  ): Promise<Result> {
+    const group = new ConsensusClient(context, repository);
+    // Otherwise a closed pipe would end the job between two moves.
+    context.interruption.ignoreClosedOutput();
+    const turn = await DeployTurn.take(group, options.token, options.timeoutMs);
+    try {
+      for (const line of await catchUpFully(turn.stoppable, repository, options.timeoutMs))
+        await notice(context, line);
+      await group.refresh(options.timeoutMs);
+      await group.updateFiles();
+      await repository.flush();
+      turn.requireGoingOn();
+      return await work(new Deployment(group, turn, options));
+    } finally {
+      await turn.end();
+    }
+  }
+
+  /** The given tags, and others that earlier releases have used. Production comes first. */
+  get allTags(): readonly string[] {
+    return [...new Set([...this.options.tags.toReversed(), ...this.movesAtStart.keys()])];
+  }
+
+  report(text: UserText): Promise<void> {
+    return notice(this.group.context, text);
+  }
+
+  /** Makes a strong move. Throws `conflict` if somebody else has moved the tag during this run. */
+  async move(tag: string, state: TagState, title: string, record: MoveRecord): Promise<void> {
+    const { context, repository } = this.group;
+    this.turn.requireClaim();
+    if (this.isMovedByOthers(tag)) throw this.movedError(tag);
+    const { token } = this.turn;
+    const message = messageWithRecord(title, record);
+    const request = { name: tag, state, message, force: true, strong: true, expected: undefined };
+    this.waits.delete(tag);
+    try {
+      await moveTag(context, repository, { ...request, token, timeout: this.options.timeoutMs });
+      this.moved.add(tag);
+    } catch (error) {
+      if (hasCode(error, 'unknown_outcome')) this.moved.add(tag);
+      throw this.isMovedByOthers(tag) ? this.movedError(tag) : error;
+    }
+  }
+
+  /** Moves a tag back to a good release. Throws as `move` does. */
+  async returnTag(tag: string, to: GoodRelease, why: string): Promise<void> {
+    const { run, options } = this;
+    const { build, origin, move } = to;
+    const record = { step: 'return', run, tags: options.tags, build, origin } as const;
+    const label = labelOfRelease(to);
+    for (let tries = 1; ; tries++) {
+      try {
+        await this.move(tag, move.state, `back to ${label}: ${why}`, record);
+        return await this.report(`moved ${tag} back to ${label}`);
+      } catch (error) {
+        const mayRepeat = hasCode(error, 'conflict') && !this.isMovedByOthers(tag);
+        if (!mayRepeat || tries === RETURN_TRIES) throw error;
+      }
+    }
+  }
+
+  /** The tags that a killed job has left at its build. */
+  leftovers(): ReadonlyMap<string, ShippedFolder> {
+    return new Map(
+      this.allTags.flatMap((tag) => {
+        const left = this.releases.leftover(tag);
+        return left === null ? [] : [[tag, this.shippedFolder(left.record, left.move.state)]];
+      }),
+    );
+  }
+
+  shippedFolder({ build, folder }: Omit<ShippedFolder, 'files'>, state: TagState): ShippedFolder {
+    return { build, folder, files: () => this.filesOf(state, folder) };
+  }
+
+  /**
+   * Commits the good release's files, so that the next move by hand doesn't ship the build. A file that
+   * somebody has changed since the build stays. So this is safe to repeat.
+   */
+  async returnFolder({ build, folder, files }: ShippedFolder, to: GoodRelease): Promise<void> {
+    const { replica } = this.group.repository;
+    const good = this.filesOf(to.move.state, folder);
+    const present = exactFilesOf(replica, folder);
+    const edited = differingPaths(files(), present);
+    const kept = new Set(edited);
+    for (const path of edited.filter((each) => present.has(each)))
+      for (let at = parentPath(path); at !== ''; at = parentPath(at)) kept.add(at);
+    const noFolders = new Set(edited.filter((path) => present.get(path)?.type !== 'folder'));
+    const paths = differingPaths(present, good).filter(
+      (path) => !kept.has(path) && !isBelowAnyFolder(path, noFolders),
+    );
+    await this.commitFolder(folder, good, paths, `take build ${build} out of ${folder}`);
+  }
+
+  /** Commits and sends the wanted files at these paths. */
+  async commitFolder(
+    folder: string,
+    wanted: ExactFiles,
+    paths: readonly string[],
+    message: string,
+  ): Promise<void> {
+    if (paths.length === 0) return;
+    const { context, repository } = this.group;
+    const claim = { token: this.turn.token, timeout: this.options.timeoutMs };
+    this.turn.requireClaim();
+    const work = await workCopyAfterClaimCheck(context, repository, claim, this.group);
+    const { materialised } = await commitExactFiles(work, wanted, paths, message);
+    await repository.flush();
+    await this.turn.handIn();
+    const count = paths.filter((path) => wanted.get(path)?.type !== 'folder').length;
+    await this.report(`committed ${countWithNoun(count, 'change')} in ${folder}: ${message}`);
+    for (const skipped of materialised?.unwritten ?? [])
+      await warnEvenIfQuiet(context, say`warning: in this copy, ${unwrittenText(skipped)}`);
+  }
+
+  filesOf(state: TagState, folder = ''): ExactFiles {
+    const { replica } = this.group.repository;
+    const moment = momentOfState(replica, state, this.releases.production);
+    return exactFilesOf(stateAtMomentSync(replica, moment), folder);
+  }
+
+  /** A tag covers the whole workspace, so a move also changes these files on the servers. */
+  async nameOtherChanges(
+    from: ExactFiles,
+    to: ExactFiles,
+    folder: string,
+    what: string,
+  ): Promise<void> {
+    const isFile = (path: string): boolean => (to.get(path) ?? from.get(path))?.type !== 'folder';
+    this.otherChanges = differingPaths(from, to).filter(
+      (path) => isFile(path) && path !== LOCK_FILE && !matchesPathFilter(path, [folder]),
+    );
+    if (this.otherChanges.length === 0) return;
+    const names = firstFew(this.otherChanges, PATHS_NAMED_MAX);
+    await warnEvenIfQuiet(this.group.context, `${what} outside of ${folder}: ${names}`);
+  }
+
+  /** Sends the tag's move, and waits. Returns why its servers lack it, or null. */
+  async waitFor(tag: string): Promise<WnError | null> {
+    const { waitMs } = this.options;
+    const waited = await syncAndWait(this.turn.stoppable, this.group.repository, tag, this.options);
+    if (this.isMovedByOthers(tag)) return this.movedError(tag);
+    if (waitMs === 0) return null;
+    const ending = endingOfWait(tag, {}, waited);
+    const servers = waited.answer?.servers ?? [];
+    this.waits.set(tag, { servers, delivered: !(ending instanceof ResultWithExitCode) });
+    const having = servers.filter(({ status }) => status === 'delivered').length;
+    await this.report(`${tag}: ${having} of ${servers.length} servers have it`);
+    for (const line of serverLines(servers)) await warnEvenIfQuiet(this.group.context, `  ${line}`);
+    return ending instanceof ResultWithExitCode ? new WnError(ending.code, ending.message!) : null;
+  }
+
+  /** Waits for each tag, and returns the first failure. A signal ends the waits. */
+  async waitForAll(tags: readonly string[]): Promise<WnError | null> {
+    let first: WnError | null = null;
+    for (const tag of tags) {
+      const failure = await this.waitFor(tag).catch(rethrowIfBug);
+      first ??= failure;
+      if (this.turn.stoppable.interruption.signal.aborted) break;
+    }
+    return first;
+  }
+
+  result(build: string): DeployResult {
+    const names = new Set([
+      ...this.options.tags,
+      ...this.allTags.filter((tag) => this.moved.has(tag)),
+    ]);
+    const tags = [...names].map((name): DeployedTag => {
+      const move = this.releases.newestMove(name);
+      const state = move?.state ? showId(move.state.id) : null;
+      const waited = this.isMovedByOthers(name) ? undefined : this.waits.get(name);
+      return {
+        name,
+        state,
+        build: this.releases.recordOf(move)?.build ?? null,
+        delivered: false,
+        ...waited,
+      };
+    });
+    return { build, tags, otherChanges: this.otherChanges };
+  }
+
+  /** The command's error. Its hint says what each tag names now. */
+  failure({ code, wording, details }: WnError, build: string, next?: UserText): WnError {
+    const result = this.result(build);
+    const hint = joinTexts([tagsText(result, this.moved), next ?? wording.hint ?? []].flat(), '; ');
+    return new WnError(code, wording.message, { hint, details, result });
+  }
+
+  /** For a run that couldn't move its tags back. */
+  stuck(cause: WnError, build: string): WnError {
+    const undo = wn('deploy', { undo: build, tag: this.options.tags });
+    const code = cause.exit === EXIT.conflict ? cause.code : 'no_quorum';
+    const error = new WnError(code, `build ${build} couldn’t be taken back: ${cause.message}`);
+    return this.failure(error, build, say`to take it back: ${undo}`);
+  }
+
+  /** Throws `conflict` if somebody else has moved one of the given tags during this run. */
+  requireOwnMoves(): void {
+    const moved = this.options.tags.find((tag) => this.isMovedByOthers(tag));
+    if (moved !== undefined) throw this.movedError(moved);
+  }
+
+  private movedError(tag: string): WnError {
+    const { message } = movedMeanwhile(this.group.repository.replica, tag);
+    return new WnError('conflict', `${message} meanwhile, so wn leaves that tag as it is`);
+  }
+
+  isMovedByOthers(tag: string): boolean {
+    const now = this.releases.newestMove(tag);
+    const isKnown = !this.movesAtStart.has(tag) || now?.hlc === this.movesAtStart.get(tag)?.hlc;
+    return !isKnown && this.releases.recordOf(now)?.run !== this.run;
+  }
+}
+
+/** Syncs at least once, and until the servers have answered the tag's newest move. */
+export function syncAndWait(
+  context: Context,
+  repository: Repository,
+  tag: string,
+  { waitMs, maxLagMs, timeoutMs }: DeployOptions,
+): Promise<WaitResult> {
+  return waitInCopy(context, repository, { name: tag, commit: null, waitMs, maxLagMs, timeoutMs });
+}
+
+/** One line for each server that lacks the release. */
+function serverLines(servers: readonly ServerResult[]): readonly string[] {
+  const labelOf = labelsAmong(servers);
+  return servers.flatMap((server) => {
+    const { status, outcome } = server;
+    if (status === 'delivered') return [];
+    const said = outcome === null ? 'no answer yet' : OUTCOME_TEXTS[outcome];
+    return `${labelOf(server)}: ${status === 'silent' ? 'silent, so not awaited' : said}`;
+  });
+}
+
+/** Such as `canary and live name build 41, and the servers have it`. Omits the servers of tags outside `moved`. */
+export function tagsText({ tags }: DeployResult, moved?: ReadonlySet<string>): string {
+  const stateText = ({ state, build }: DeployedTag): string =>
+    state === null ? 'nothing' : releaseLabel(build, state);
+  const serversText = ({ name, servers, delivered }: DeployedTag): string => {
+    if (servers === undefined)
+      return moved?.has(name) === false ? '' : ', and wn hasn’t waited for the servers';
+    if (!delivered) return ', but not all servers have it';
+    const skipped = servers.filter(({ status }) => status === 'silent').length;
+    return `, and the servers have it${skipped === 0 ? '' : `, except for ${skipped} silent`}`;
+  };
+  const groups = groupBy(tags, (tag) => stateText(tag) + serversText(tag));
+  const texts = [...groups].map(([text, same]) => {
+    const names = namesInProse(
+      same.map(({ name }) => name),
+      same.length,
+    );
+    return `${names} ${same.length === 1 ? 'names' : 'name'} ${text}`;
+  });
+  return texts.join('; ');
+}

@@ -1,0 +1,206 @@
+/** Releases a build to the servers, or takes one back. */
+import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
+import { tokenFromFlagOrEnv, tokenInWorkspace } from '../app/claims/token.js';
+import { Build } from '../app/deploy/build.js';
+import { tagsText, type DeployOptions, type DeployResult } from '../app/deploy/deployment.js';
+import { releaseBuild } from '../app/deploy/release.js';
+import { finishTagOf } from '../app/deploy/releases.js';
+import { LOCK_FILE } from '../app/deploy/turn.js';
+import { undoBuild } from '../app/deploy/undo.js';
+import { checkTagName } from '../app/history/tagStates.js';
+import { requireRightToTag, runnerOfTicket } from '../app/runner/identity.js';
+import { withTemporaryCopy } from '../app/runner/open.js';
+import { pathFromTop } from '../app/runnerHost/reading.js';
+import type { Context } from '../app/workspace/context.js';
+import { GuardedCommand } from '../app/workspace/guardedCommand.js';
+import type { Repository } from '../app/workspace/repository.js';
+import { timeoutFlag } from '../cli/options/groupFlags.js';
+import { ticketFlags } from '../cli/options/ticketFlags.js';
+import { asTyped, wn } from '../core/hints/commandLine.js';
+import { say, type UserText } from '../core/phrase.js';
+import { matchesPathFilter } from '../tree/paths/names.js';
+
+const RELEASE_FLAGS = ['to', 'build', 'test', 'secret'];
+const BUILD_NAME = /^[^\p{C}]{1,100}$/u;
+
+type Work = (
+  context: Context,
+  repository: Repository,
+  options: DeployOptions,
+) => Promise<DeployResult>;
+
+export default class Deploy extends WnCommand<typeof Deploy, DeployResult> {
+  static override readonly summary = 'Release a build to your servers, or take one back';
+  static override readonly purpose = 'sync';
+  static override readonly description =
+    'wn makes a folder of the workspace equal to your build, and commits it. Then it moves each tag to ' +
+    'that state, waits for the servers that follow the tag, and runs your test. The last tag is production.\n\n' +
+    'If a server or the test fails, wn moves the tags back to the last good release, and exits with 3. ' +
+    'It does the same if time runs out, and exits with 4, or if the job is cancelled, and exits with 130. ' +
+    'If a tag can’t go back, wn exits with 13, and prints the command to run later.\n\n' +
+    'Git’s ignore rules and the limits for new files don’t apply. wn refuses an empty build, a secret, a link ' +
+    'that leads out of the build, and a file that a .wnignore names. It exits with 4 if a tag has no server. ' +
+    'It exits with 14 for open conflicts or uncommitted changes, if somebody else moves a tag meanwhile, ' +
+    'and if the names are numbers and production has a higher one.\n\n' +
+    'With --undo, wn moves the tags back to the release before that build. It reads the workspace’s history, ' +
+    'so it works on any machine, and you can repeat it. If production has a later release, wn changes nothing, ' +
+    'and exits with 14.\n\n' +
+    'One job deploys at a time: wn claims deploy.md, and waits up to ten minutes for that. The moves are strong, ' +
+    'so from then on wn tag needs most voters for these tags, too.';
+  static override readonly args = {
+    dir: Args.string({ description: 'The folder with the build.' }),
+  };
+  static override readonly flags = {
+    to: Flags.string({
+      helpValue: 'FOLDER',
+      description: 'The folder of the workspace that gets the build. It loses all other files.',
+    }),
+    build: Flags.string({
+      helpValue: 'NAME',
+      description: 'The build’s name, such as its number.',
+    }),
+    undo: Flags.string({
+      helpValue: 'NAME',
+      exclusive: RELEASE_FLAGS,
+      description: 'Take this build back.',
+    }),
+    tag: Flags.string({
+      multiple: true,
+      helpValue: 'TAG',
+      description: 'A tag that servers follow. Give one for each stage, in order. Default: live.',
+    }),
+    test: Flags.string({
+      helpValue: 'COMMAND',
+      description: 'A shell command that must succeed after each tag. WN_TAG names the tag.',
+    }),
+    secret: Flags.string({
+      multiple: true,
+      helpValue: 'PATH',
+      description: 'Ship this file or folder of the build although it looks like a secret.',
+    }),
+    wait: Flags.duration({
+      default: 5 * 60_000,
+      description: 'Wait this long for the servers of each tag (5m). With 0, wait for none.',
+    }),
+    'max-lag': Flags.duration({
+      description:
+        'Don’t wait for servers that have been silent for this long. Choose more than their interval, and at least 1m.',
+    }),
+    timeout: timeoutFlag,
+    ...ticketFlags,
+  };
+  static override readonly examples = [
+    'wn deploy dist --to site --build 42',
+    'wn deploy dist --to site --build "$BUILD" --tag canary --tag live --test ./smoke.sh --ticket env:WN_TICKET',
+    'wn deploy --undo 42 --tag canary --tag live --ticket env:WN_TICKET',
+  ];
+  static override readonly reports = true;
+  static override readonly hasFinalResult = true;
+  static override readonly result =
+    '{build, tags: [{name, state, build, delivered, servers?: as in wn tag --show}], otherChanges: [path]}; also after a failed release';
+
+  protected async execute(): Promise<DeployResult> {
+    const { dir } = this.args;
+    const { to, build: name, undo } = this.flags;
+    const tags = this.checkedTags();
+    if (undo !== undefined) {
+      if (dir !== undefined) throw usageError(`one word too many: ${dir}`, 'name only the build');
+      checkBuildName(undo);
+      return this.inCopy(tags, (context, copy, options) => undoBuild(context, copy, undo, options));
+    }
+    if (dir === undefined || to === undefined || name === undefined) {
+      const line = wn('deploy', [asTyped(dir ?? 'DIR')], {
+        to: to ?? 'FOLDER',
+        build: name ?? 'NAME',
+      });
+      throw usageError(
+        'a release needs the build’s folder, --to and --build',
+        say`such as: ${line}`,
+      );
+    }
+    checkBuildName(name);
+    const order = { name, build: await this.readBuild(dir, to), startTest: this.testStarter() };
+    return this.inCopy(tags, (context, copy, options) =>
+      releaseBuild(context, copy, order, options),
+    );
+  }
+
+  private checkedTags(): readonly string[] {
+    const { tag: tags = ['live'] } = this.flags;
+    for (const tag of [...tags, finishTagOf(tags.at(-1)!)])
+      checkTagName(tag, this.context.clock.wallMs());
+    const twice = tags.find((tag, at) => tags.indexOf(tag) < at);
+    if (twice !== undefined)
+      throw usageError(`the tag ${twice} is given twice`, 'give each tag once');
+    return tags;
+  }
+
+  private async readBuild(dir: string, to: string): Promise<Build> {
+    if (dir === '') throw usageError('the build’s folder is empty text', 'is a variable not set?');
+    const repository = this.flags.ticket === undefined ? await this.repository() : null;
+    const folder = repository === null ? pathFromTop(to) : repository.newPath(to);
+    if (folder === '' || matchesPathFilter(folder, [LOCK_FILE])) {
+      const what = folder === '' ? 'the whole workspace' : LOCK_FILE;
+      throw usageError(
+        `the build would replace ${what}`,
+        'name a folder for it, such as: --to site',
+      );
+    }
+    const source = { dir, folder, secrets: this.flags.secret ?? [] };
+    return new Build(this.context, source, repository?.location.root);
+  }
+
+  /** The test runs in the user's folder, also if the workspace is a temporary copy. */
+  private testStarter(): ((tag: string) => GuardedCommand) | null {
+    const { context } = this;
+    const { test: line } = this.flags;
+    if (line === undefined) return null;
+    if (line.trim() === '') throw usageError('--test is empty', 'is a variable not set?');
+    const command = { line, input: new Uint8Array() };
+    return (tag) =>
+      new GuardedCommand(context, command, { WN_TAG: tag }, { getsSignalsOfWn: true });
+  }
+
+  private async inCopy(tags: readonly string[], work: Work): Promise<DeployResult> {
+    const { context, flags } = this;
+    const { wait: waitMs, 'max-lag': maxLagMs = null, timeout: timeoutMs } = flags;
+    const options = { tags, waitMs, maxLagMs, timeoutMs };
+    if (flags.ticket === undefined) {
+      const repository = await this.flushedRepository();
+      const token = tokenFromFlagOrEnv(context, repository, undefined);
+      return work(context, repository, { ...options, token });
+    }
+    const runner = await runnerOfTicket(context, flags.ticket, flags.as);
+    requireRightToTag(runner, true);
+    const token = tokenInWorkspace(context, runner.ticket.ws, undefined);
+    return withTemporaryCopy(context, runner, (inCopy, repository) =>
+      work(inCopy, repository, { ...options, token }),
+    );
+  }
+
+  /** After a failure, the error says what the tags name, so that this is the last line. */
+  override text(
+    ...[ending]: Parameters<WnCommand<typeof Deploy, DeployResult>['text']>
+  ): TextOutput {
+    return super.text(
+      ending.failure && this.flags?.get === undefined ? { exit: ending.exit } : ending,
+    );
+  }
+
+  protected render(result: DeployResult, out: TextOutput): void {
+    out.prose(tagsText(result));
+  }
+}
+
+function checkBuildName(name: string): void {
+  if (BUILD_NAME.test(name) && name.trim() === name) return;
+  if (name === '') throw usageError('the build’s name is empty', 'is a variable not set?');
+  throw usageError(
+    `not a name for a build: ${name}`,
+    'use up to 100 characters in one line, such as its number',
+  );
+}
+
+function usageError(message: string, hint: UserText): WnError {
+  return new WnError('usage', message, { safe: 'nothing was changed', hint });
+}

@@ -1,0 +1,153 @@
+/**
+ * Commits given files without a scan, so no ignore rule or guard applies, and the copy needs no files
+ * on disk. Contents are stored whole: a merge of two builds would be neither of them.
+ */
+import type { NodeId } from '../../core/model/ids.js';
+import { ATTRIBUTE, type NodeType, type Op } from '../../core/model/op.js';
+import { commandName } from '../../core/hints/commandName.js';
+import type { Value } from '../../crdt/value.js';
+import { encodeBlobRef } from '../../repo/blobs/api.js';
+import type { OpSink } from '../../repo/draft.js';
+import type { FoldedState } from '../../repo/past/api.js';
+import type { Replica } from '../../repo/replica.js';
+import type { ViewEntry } from '../../repo/view.js';
+import { registerOverwriteOp, registerWriteOp } from '../fields/fieldOps.js';
+import { addOpsUnlessOwned } from '../fields/owned.js';
+import { baseName, isBelowAnyFolder, parentPath } from '../paths/names.js';
+import { wholeContentValue } from '../scan/readContent.js';
+import { renderNode } from '../text/renderFile.js';
+import { fileFactsOf, type FileFacts } from '../text/taggedFiles.js';
+import { deleteOps, foldersFor } from './edit.js';
+import type { CommitOutcome, WorkCopy } from './workCopy.js';
+
+export interface ExactFile extends FileFacts {
+  /** Returns the value of the body, and stores its blob if it needs one. Absent for a folder. */
+  readonly store?: (replica: Replica) => Promise<Value>;
+}
+
+/** By path. A folder comes before its entries. */
+export type ExactFiles = ReadonlyMap<string, ExactFile>;
+
+/** What is below `folder` in a state, without that folder itself. */
+export function exactFilesOf(state: FoldedState, folder: string): ExactFiles {
+  const isFolder = folder === '' || state.view.entry(folder)?.type === 'folder';
+  return new Map(
+    Array.from(isFolder ? state.view.walk(folder) : [], (entry) => [
+      entry.path,
+      {
+        ...fileFactsOf(state, entry),
+        ...(entry.type !== 'folder' && { store: (replica) => bodyOf(replica, state, entry) }),
+      } satisfies ExactFile,
+    ]),
+  );
+}
+
+/** A blob is only named, so its chunks needn't be in this copy. */
+async function bodyOf(
+  replica: Replica,
+  state: FoldedState,
+  { node, path }: ViewEntry,
+): Promise<Value> {
+  const content = state.view.content(node);
+  if (content.kind === 'blob') return encodeBlobRef(content.ref) as Value;
+  if (content.kind === 'link') return content.target;
+  const shown = renderNode(state, node, path);
+  const pieces = shown?.type === 'file' ? Array.from(shown.pieces(), (each) => each.slice()) : [];
+  return (await wholeContentValue(replica, Buffer.concat(pieces))) as Value;
+}
+
+export function isSameFile(a: FileFacts | undefined, b: FileFacts | undefined): boolean {
+  return (
+    a?.type === b?.type &&
+    a?.hash === b?.hash &&
+    a?.isExecutable === b?.isExecutable &&
+    a?.isPrivate === b?.isPrivate
+  );
+}
+
+export function differingPaths(a: ExactFiles, b: ExactFiles): readonly string[] {
+  const paths = new Set([...a.keys(), ...b.keys()]);
+  return [...paths].filter((path) => !isSameFile(a.get(path), b.get(path))).sort();
+}
+
+/**
+ * Makes `paths` what `wanted` has there, in one change. A path that `wanted` lacks is deleted, with
+ * all below it. `paths` is sorted. Throws `conflict` if only a strong commit may change one of them.
+ */
+export async function commitExactFiles(
+  work: WorkCopy,
+  wanted: ExactFiles,
+  paths: readonly string[],
+  message: string,
+): Promise<CommitOutcome> {
+  const { replica } = work;
+  const bodies = new Map<string, Value | undefined>();
+  await replica.transact(async () => {
+    for (const path of paths) bodies.set(path, await wanted.get(path)?.store?.(replica));
+    await replica.flush(null);
+  }, work.lockTimeoutMs);
+  return work.change(message, (draft) => {
+    const writer = new ExactWriter(work, draft);
+    for (const path of paths) writer.write(path, wanted.get(path), bodies.get(path));
+  });
+}
+
+const RELEASE_FIRST = `make such files ordinary again with ${commandName('strong release')}`;
+
+class ExactWriter {
+  private readonly deleted = new Set<string>();
+  /** The folders that this draft has made or found. */
+  private readonly folders = new Map<string, NodeId>();
+
+  constructor(
+    private readonly work: WorkCopy,
+    private readonly draft: OpSink,
+  ) {}
+
+  write(path: string, file: ExactFile | undefined, body: Value | undefined): void {
+    const { replica } = this.work;
+    const entry = isBelowAnyFolder(path, this.deleted) ? null : replica.view.entry(path);
+    const stays = entry !== null && entry.type === file?.type;
+    if (entry !== null && !stays) {
+      this.add(deleteOps(replica, path));
+      this.deleted.add(path);
+    }
+    if (file === undefined) return;
+    const attributes: readonly (readonly [number, Value | undefined])[] = [
+      [ATTRIBUTE.private, file.isPrivate],
+      [ATTRIBUTE.executable, file.isExecutable],
+      [ATTRIBUTE.body, body],
+      [ATTRIBUTE.format, file.type === 'file' ? 'whole' : undefined],
+    ];
+    const nodes = stays ? entry.united : [this.create(path, file.type)];
+    for (const node of nodes) {
+      const changed = attributes.filter(([attribute, value = false]) =>
+        stays ? value !== (replica.view.attribute(node, attribute) ?? false) : value !== false,
+      );
+      this.add(
+        changed.map(([attribute, value]) =>
+          stays
+            ? registerOverwriteOp(replica, node, [attribute], value)
+            : registerWriteOp(replica, node, [attribute], value, undefined),
+        ),
+      );
+    }
+  }
+
+  private create(path: string, type: NodeType): NodeId {
+    const folder = parentPath(path);
+    const parent = this.folders.get(folder) ?? this.findOrMakeFolder(folder);
+    const node = this.draft.create(parent, baseName(path), type);
+    if (type === 'folder') this.folders.set(path, node);
+    return node;
+  }
+
+  private findOrMakeFolder(path: string): NodeId {
+    const isMissing = path !== '' && this.work.replica.view.entry(path) === null;
+    return isMissing ? this.create(path, 'folder') : foldersFor(this.work, this.draft, path);
+  }
+
+  private add(ops: readonly Op[]): void {
+    addOpsUnlessOwned(this.draft, this.work.replica, ops, RELEASE_FIRST);
+  }
+}

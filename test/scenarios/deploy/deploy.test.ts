@@ -1,0 +1,3 @@
+import { describeScenarios } from '../runner/simulated.js';
+
+describeScenarios('deploy');

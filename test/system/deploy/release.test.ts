@@ -1,0 +1,92 @@
+/**
+ * Runs “Release and roll back” of `docs/guide/ci.md` against real nginx. Each job has a fresh runner,
+ * and each test goes on from the last.
+ */
+import assert from 'node:assert/strict';
+import * as fs from 'node:fs';
+import { eventually } from '../../support/anchor.js';
+import { skip } from '../../support/skip.js';
+import { WAIT_MS } from '../support/ciJob.js';
+import { blockWith, CI_PAGE } from '../support/ciRecipes.js';
+import { NginxFleet } from '../support/nginxFleet.js';
+import { whyNoNginx } from '../support/webServer.js';
+
+/** Passes once the first server of the tag answers with the build. */
+const SMOKE_TEST = `#!/bin/sh
+[ "$WN_TAG" = canary ] && server=canary || server=web1
+until curl -s --noproxy '*' --unix-socket ../$server/site.sock localhost | grep -qx "$BUILD"; do sleep 0.1; done`;
+
+describe('wn deploy, with nginx', function () {
+  this.timeout(4 * WAIT_MS);
+  let fleet: NginxFleet;
+  let runners = 0;
+
+  const job = (build: number, words: string): string =>
+    `export BUILD=${build} WN_TICKET="$(cat ../desk/ci.ticket)"\n${blockWith(CI_PAGE, words)}`;
+
+  function releaseJob(build: number, { test = SMOKE_TEST, key = '$uri' } = {}) {
+    const runner = `runner${++runners}`;
+    fleet.writeBuild(`${runner}/dist`, build, key);
+    fleet.write(`${runner}/smoke.sh`, test);
+    return [runner, job(build, 'wn deploy dist')] as const;
+  }
+
+  const undo = (build: number, exit = 0) =>
+    fleet.run(`runner${++runners}`, job(build, 'wn deploy --undo'), exit);
+
+  before(async function () {
+    const why = whyNoNginx();
+    if (why !== null) skip(this, why);
+    await (fleet = new NginxFleet()).setUp();
+  });
+
+  after(() => fleet?.tearDown());
+
+  it('releases one build after another', async () => {
+    await fleet.run(...releaseJob(1));
+    await fleet.serves(1);
+    const { stdout } = await fleet.run(...releaseJob(2));
+    assert.equal(stdout, 'canary and live name build 2, and the servers have it\n');
+    await fleet.serves(2);
+  });
+
+  it('takes a build back whose test fails in production', async () => {
+    await fleet.run(...releaseJob(3, { test: `${SMOKE_TEST}\n[ "$WN_TAG" = canary ]` }), 3);
+    await fleet.serves(2);
+  });
+
+  it('keeps a build from production if the canary’s nginx rejects it', async () => {
+    const { stderr } = await fleet.run(...releaseJob(4, { key: '$host' }), 3);
+    assert.doesNotMatch(stderr, /moved live/);
+    await fleet.serves(2);
+  });
+
+  it('takes a build back if the job is cancelled', async () => {
+    const [runner, script] = releaseJob(5, { test: '#!/bin/sh\ntouch testing; exec sleep 600' });
+    const { child, ended } = fleet.start(runner, script);
+    await eventually(
+      'the test runs',
+      () => fs.existsSync(fleet.path(`${runner}/testing`)),
+      WAIT_MS,
+    );
+    child.kill('SIGINT');
+    const { status, stderr } = await ended;
+    assert.notEqual(status, 0);
+    assert.match(stderr, /canary names build 2, .* live names build 2/);
+    await fleet.serves(2);
+  });
+
+  it('undoes a build on a fresh runner, any number of times, and no other build', async () => {
+    await undo(1, 14);
+    await fleet.serves(2);
+    for (let times = 0; times < 2; times++) {
+      await undo(2);
+      await fleet.serves(1);
+    }
+  });
+
+  it('has never served a mix of two builds', () => {
+    assert.ok(fleet.answers.has('1 1') && fleet.answers.has('2 2'));
+    for (const answer of fleet.answers) assert.match(answer, /^([0-35]) \1$/);
+  });
+});

@@ -1,0 +1,217 @@
+/**
+ * Stops `wn deploy` at each of its steps, with a rival job and faulty servers. The judge reads the
+ * servers' files and the tags' files, never a job's result.
+ */
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { join } from 'node:path';
+import { Seeded } from '../../sim/random.js';
+import { rounds, SEED } from '../../support/seed.js';
+import { inWorld } from '../load.js';
+import type { SimCommand, SimMachine, SimWorld } from '../world.js';
+import { startSite } from './site.js';
+
+const TAGS = ['canary', 'live'];
+const SERVERS = { web0: 'canary', web1: 'live', web2: 'live' };
+const WAIT_MS = 6_000;
+/** What a job has printed last when it is stopped. A failing test leads to the last two. */
+const STEPS = [
+  '',
+  'committed',
+  'moved canary to',
+  'canary: 1 of',
+  'canary: the test',
+  'moved live to',
+  'live: 2 of',
+  'live: the test',
+  'moved canary back',
+  'out of site',
+];
+const FAULTS = ['none', 'failing', 'silent', 'slow'] as const;
+
+/** `docs` is a file in one build, and a folder in the next. */
+const filesOfBuild = (build: number): Record<string, string> => ({
+  [build % 2 === 0 ? 'docs' : 'docs/index.html']: 'Docs.\n',
+  [`js/${build}.js`]: `run(${build});\n`,
+  'index.html': `${build}\n`,
+  'vendor/dist/lib.js': 'lib();\n',
+});
+
+function filesBelow(folder: string): Record<string, string> {
+  const paths = fs.readdirSync(folder, { recursive: true, encoding: 'utf8' });
+  const files = paths.filter((path) => fs.statSync(join(folder, path)).isFile());
+  const read = (path: string) => [
+    path.replaceAll('\\', '/'),
+    fs.readFileSync(join(folder, path), 'utf8'),
+  ];
+  return Object.fromEntries(files.map(read));
+}
+
+class Pipeline {
+  readonly exits = new Set<number>();
+  readonly jobs: SimCommand[] = [];
+  readonly #servers = new Map<SimMachine, SimCommand>();
+  /** The builds whose jobs have ended with 0, or were killed after their last test. */
+  readonly #passed = new Set<number>();
+  readonly #unjudged = new Map<SimCommand, number | null>();
+  #site!: Awaited<ReturnType<typeof startSite>>;
+  #builds = 0;
+
+  constructor(
+    private readonly world: SimWorld,
+    private readonly random: Seeded,
+  ) {}
+
+  async setUp(): Promise<void> {
+    this.#site = await startSite(this.world, 1);
+    await this.#site.desk.ok('tag', 'canary');
+    for (const [name, tag] of Object.entries(SERVERS)) {
+      const web = await this.#site.addServer(name, { settings: [`receive.tag=${tag}`] });
+      this.#servers.set(web, web.start('sync', '--follow'));
+    }
+    this.release();
+    await this.until(() => this.#unjudged.size === 0);
+  }
+
+  release(test = 'sleep 1'): SimCommand {
+    const build = ++this.#builds;
+    const runner = this.world.machine(`runner${this.jobs.length}`);
+    for (const [path, text] of Object.entries(filesOfBuild(build)))
+      runner.write(`dist/${path}`, text);
+    return this.#start(build, 'dist', '--to', 'site', '--build', `${build}`, '--test', test);
+  }
+
+  #start(build: number | null, ...words: string[]): SimCommand {
+    const runner = this.world.machine(`runner${this.jobs.length}`);
+    const flags = [...TAGS.flatMap((tag) => ['--tag', tag]), '--wait', `${WAIT_MS}ms`];
+    const job = runner.start('deploy', ...words, ...flags, '--ticket', this.#site.ticket);
+    this.jobs.push(job);
+    this.#unjudged.set(job, build);
+    return job;
+  }
+
+  /** Lets time pass, and judges each job at the moment of its end. */
+  until(done: () => boolean): Promise<void> {
+    return this.world.until(() => {
+      for (const [job, build] of this.#unjudged) if (!job.isRunning) this.#judge(job, build);
+      return done();
+    });
+  }
+
+  #judge(job: SimCommand, build: number | null): void {
+    this.#unjudged.delete(job);
+    const { exit = null, result } = job.answer ?? {};
+    if (exit !== null) this.exits.add(exit);
+    if (build !== null && (exit === null ? job.output.includes('live: the test') : exit === 0))
+      this.#passed.add(build);
+    if (exit !== 0) return;
+    const listed = result.tags.flatMap(({ servers }) =>
+      servers.map(({ deviceName }) => deviceName),
+    );
+    assert.deepEqual(listed.sort(), Object.keys(SERVERS));
+    const shipped = build ?? Number(result.tags.at(-1).build);
+    for (const web of this.#servers.keys())
+      assert.deepEqual(filesBelow(join(web.folder, 'site')), filesOfBuild(shipped), web.name);
+  }
+
+  /** A silent server sleeps through the round, and a slow one for about as long as a job waits. */
+  #beginFault(fault: Fault): () => void {
+    const [web, { process }] = this.random.pick([...this.#servers]);
+    if (fault === 'failing') this.#site.setBroken(web);
+    if (fault === 'silent' || fault === 'slow') process.suspend();
+    if (fault === 'slow')
+      this.world.clock.after(this.random.int(WAIT_MS / 4, 2 * WAIT_MS), () => process.resume());
+    return () => (this.#site.setBroken(web, false), process.resume());
+  }
+
+  async play(step: string, ending: 'kill' | 'interrupt', fault: Fault): Promise<void> {
+    const { random } = this;
+    const endFault = this.#beginFault(fault);
+    const victim = this.release(fault === 'none' && /back|out of/.test(step) ? 'false' : 'sleep 1');
+    const victimBuild = this.#builds;
+    await this.world.advance(random.int(0, 300));
+    if (fault !== 'none') this.release();
+    else if (random.int(0, 2) === 0) this.release(random.pick(['sleep 1', 'false']));
+    await this.until(() => !victim.isRunning || victim.output.includes(step));
+    const events = victim.process.events + random.pick([0, random.int(1, 12), random.int(12, 80)]);
+    await this.until(() => !victim.isRunning || victim.process.events >= events);
+    if (victim.isRunning) await victim[ending]();
+    await this.until(() => this.#unjudged.size === 0);
+    endFault();
+    if (victim.answer === null) {
+      const isUndone = victim.output.includes('moved canary to') && random.bool();
+      if (isUndone) this.#start(null, '--undo', `${victimBuild}`);
+      else this.release(random.pick(['sleep 1', 'false']));
+      await this.until(() => this.#unjudged.size === 0);
+    }
+    await this.#assertOnlyPassedBuilds();
+  }
+
+  async #assertOnlyPassedBuilds(): Promise<void> {
+    const { desk } = this.#site;
+    await desk.ok('sync');
+    for (const tag of [...TAGS, 'deployed/live']) {
+      const build = Number(await desk.text('show', `${tag}:site/index.html`, '--raw'));
+      assert.ok(this.#passed.has(build), `${tag} names build ${build}`);
+    }
+  }
+
+  /** Once the servers are well, nothing that a stopped job has left may be in the way. */
+  async assertReleasable(): Promise<void> {
+    const job = this.release();
+    await this.until(() => !job.isRunning);
+    assert.equal(job.answer?.exit, 0);
+  }
+}
+
+type Fault = (typeof FAULTS)[number];
+
+/** A faulty server can keep a job from its step, so each step also has a round without one. */
+function roundsOfSeed(random: Seeded): Record<string, readonly (readonly [string, Fault])[]> {
+  const healthy = STEPS.map((step) => [step, 'none'] as const);
+  return {
+    'at each early step': healthy.slice(0, 5),
+    'at each late step': healthy.slice(5),
+    'with faulty servers': FAULTS.slice(1).map((fault) => [random.pick(STEPS), fault]),
+  };
+}
+
+describe('wn deploy leaves only passed builds', function () {
+  // After each kill, the world simulates the two minutes of the dead job's claim.
+  this.timeout(600_000);
+  const exits = new Set<number>();
+
+  for (let seed = SEED; seed < SEED + rounds(24, 2); seed++) {
+    const ending = seed % 2 === 0 ? 'kill' : 'interrupt';
+    for (const [when, plays] of Object.entries(roundsOfSeed(new Seeded(seed)))) {
+      it(`after ${ending === 'kill' ? 'a kill' : 'a signal'} ${when}, with seed ${seed}`, () =>
+        inWorld(
+          async (world) => {
+            const pipeline = new Pipeline(world, new Seeded(seed));
+            try {
+              await pipeline.setUp();
+              for (const [step, fault] of plays) await pipeline.play(step, ending, fault);
+              await pipeline.assertReleasable();
+            } catch (error) {
+              const trace = pipeline.jobs
+                .slice(-4)
+                .map(
+                  ({ argv, output, answer }) =>
+                    `$ wn ${argv.join(' ')}\n${output}[${answer?.exit ?? 'killed'}]`,
+                );
+              throw new Error(`${String(error)}\n${trace.join('\n')}`, { cause: error });
+            }
+            for (const exit of pipeline.exits) exits.add(exit);
+          },
+          { seed },
+        ));
+    }
+  }
+
+  it('and meets a success, a failure, a time-out and a cancelled job', () => {
+    assert.ok(
+      [0, 3, 4, 130].every((exit) => exits.has(exit)),
+      [...exits].join(),
+    );
+  });
+});
