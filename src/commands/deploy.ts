@@ -41,19 +41,20 @@ export default class Deploy extends WnCommand<typeof Deploy, DeployResult> {
     'Git’s ignore rules and the limits for new files don’t apply. wn refuses an empty build, a secret, a link ' +
     'that leads out of the build, and a file that a .wnignore names. It exits with 4 if a tag has no server. ' +
     'It exits with 14 for open conflicts or uncommitted changes, if somebody else moves a tag meanwhile, ' +
-    'and if the names are numbers and production has a higher one.\n\n' +
+    'and if production has a build with a higher number.\n\n' +
     'With --undo, wn moves the tags back to the release before that build. It reads the workspace’s history, ' +
     'so it works on any machine, and you can repeat it. If production has a later release, wn changes nothing, ' +
     'and exits with 14.\n\n' +
-    'One job deploys at a time: wn claims deploy.md, and waits up to ten minutes for that. The moves are strong, ' +
-    'so from then on wn tag needs most voters for these tags, too.';
+    'One job deploys at a time: wn claims deploy.md, and waits up to ten minutes for that. The consensus group decides each move, ' +
+    'so from then on wn tag, too, must reach that group to move these tags.';
   static override readonly args = {
     dir: Args.string({ description: 'The folder with the build.' }),
   };
   static override readonly flags = {
     to: Flags.string({
       helpValue: 'FOLDER',
-      description: 'The folder of the workspace that gets the build. It loses all other files.',
+      description:
+        'The folder that gets the build, and loses all other files. The path begins at the current folder, or with --ticket at the top of the workspace.',
     }),
     build: Flags.string({
       helpValue: 'NAME',

@@ -258,7 +258,10 @@ export class Deployment {
     const having = servers.filter(({ status }) => status === 'delivered').length;
     await this.report(`${tag}: ${having} of ${servers.length} servers have it`);
     for (const line of serverLines(servers)) await warnEvenIfQuiet(this.group.context, `  ${line}`);
-    return ending instanceof ResultWithExitCode ? new WnError(ending.code, ending.message!) : null;
+    if (!(ending instanceof ResultWithExitCode)) return null;
+    const isLate = ending.exit === EXIT.conditionNotMet && this.options.maxLagMs === null;
+    const hint = 'to do without servers that are switched off, add --max-lag 10m';
+    return new WnError(ending.code, ending.message!, isLate ? { hint } : {});
   }
 
   /** Waits for each tag, and returns the first failure. A signal ends the waits. */
@@ -353,7 +356,7 @@ export function tagsText({ tags }: DeployResult, moved?: ReadonlySet<string>): s
   const serversText = ({ name, servers, delivered }: DeployedTag): string => {
     if (servers === undefined)
       return moved?.has(name) === false ? '' : ', and wn hasn’t waited for the servers';
-    if (!delivered) return ', but not all servers have it';
+    if (!delivered) return ', but not all servers have confirmed it';
     const skipped = servers.filter(({ status }) => status === 'silent').length;
     return `, and the servers have it${skipped === 0 ? '' : `, except for ${skipped} silent`}`;
   };

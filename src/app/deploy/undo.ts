@@ -33,6 +33,8 @@ export function undoBuild(
     } catch (error) {
       throw deployment.stuck(rethrowIfBug(error), name);
     }
+    if (deployment.moved.size === 0)
+      await deployment.report(`no tag names build ${name} any more, so none has to move`);
     const { move, record } = undone;
     const failure = await (async () => {
       for (const shipped of [...leftovers.values(), deployment.shippedFolder(record, move.state)])
