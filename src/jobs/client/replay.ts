@@ -83,8 +83,15 @@ export async function replayJob(
     job: job.name,
     attempt: job.attempt,
     steps: toStepResults(record),
-    turn: first.state === 'done' ? { state: 'done', result: first.result } : first,
+    turn: withoutFilesAndPrints(first),
   };
+}
+
+function withoutFilesAndPrints(turn: ExecutionState): ExecutionState {
+  if (turn.state === 'done') return { state: 'done', result: turn.result };
+  if (turn.state !== 'failed') return turn;
+  const { prints: _prints, ...failure } = turn;
+  return failure;
 }
 
 /** An edited module gets the files and variables of the submitted one. */

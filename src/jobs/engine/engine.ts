@@ -89,6 +89,8 @@ export type ExecutionState =
       readonly error: { readonly name: string; readonly message: string; readonly stack?: string };
       /** The exit code of a module that ended by itself. */
       readonly exit?: number;
+      /** What it printed last, if it was ended before those prints became steps. */
+      readonly prints?: readonly Step['args'][];
     }
   /**
    * On replay, the script asked for a different step than was recorded. Both texts are for people.

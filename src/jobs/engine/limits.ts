@@ -29,8 +29,12 @@ export const ENGINE_HEARTBEAT_MS = 2_000;
 export const ENGINE_SILENT_MS_MAX = 60_000;
 /** Size of one message, which may hold a program, or the records of a long job. */
 export const ENGINE_MESSAGE_BYTES_MAX = 256 * MIB;
+/** Characters of the prints that come with a program's failure. */
+export const LAST_PRINTS_CHARS_MAX = 8 * MIB;
 
 // Compiled modules
+/** A module's output becomes a step once it has this many characters. */
+export const MODULE_PRINT_CHARS_MIN = 16 * KIB;
 /** Memory of one module in pages of 64 KiB. Scripts have a limit of their own. */
 export const MODULE_MEMORY_PAGES_MAX = 8_192;
 /** Time that a module may compute between two steps. */

@@ -55,7 +55,7 @@ export interface ClaimedJob {
 export interface JobRunner {
   run(): Promise<void>;
   /** Makes `run` end within this time. */
-  stop(withinMs: number): void;
+  stop(withinMs: number, reason: StopReason): void;
   /** The fields to write when the run has ended. `printed` is the length of its output. */
   changes(stop: StopReason | null, printed: number): Promise<FinalWrites>;
 }
@@ -175,7 +175,7 @@ export class Attempt {
   stop(stopReason: StopReason, withinMs = CLAIM_COMMAND_STOP_GRACE_MS): void {
     if (this.stopReason === null || (this.stopReason === 'timeout' && stopReason === 'cancelled'))
       this.stopReason = stopReason;
-    this.jobRun.stop(withinMs);
+    this.jobRun.stop(withinMs, this.stopReason);
   }
 
   /** Uses a timer, because a program that computes never gives control back. */

@@ -43,6 +43,7 @@ import {
   isStepSafeToRepeat,
   findStepHandler,
   needsCurrentCopy,
+  printedLine,
   type StepContext,
 } from './steps.js';
 import { WakeableSleep } from '../../core/wakeUp.js';
@@ -82,6 +83,10 @@ export class ScriptRun implements JobRunner {
    * Events to record with the next request to the group. Losing them only repeats harmless steps.
    */
   private unwritten: StepHistoryEvent[] = [];
+  /** The prints of the script's last turn that aren't in the output yet. */
+  private unprinted = new Set<Step['args']>();
+  /** True if the script was stopped for another worker to resume it. */
+  private isHandedOver = false;
   private recorder: StepRecorder | null = null;
   private program: Program | null = null;
   /** The question that the job's file shows. */
@@ -110,7 +115,8 @@ export class ScriptRun implements JobRunner {
   }
 
   /** Aborts the running commands and HTTP requests, without recording outcomes for them. */
-  stop(withinMs: number): void {
+  stop(withinMs: number, reason?: StopReason): void {
+    this.isHandedOver ||= reason === 'drained' || reason === 'lost';
     this.stopping.abort(withinMs);
     this.wakeUp.ring();
   }
@@ -164,6 +170,9 @@ export class ScriptRun implements JobRunner {
       this.stop(CLAIM_COMMAND_STOP_GRACE_MS);
       // The next attempt must not start while a command of this one still runs.
       await Promise.all(this.running.values());
+      // No record has these prints, so a worker that resumes the script prints them itself.
+      if (!this.isHandedOver)
+        for (const args of this.unprinted) this.options.print(printedLine(args));
       await execution?.close();
     }
   }
@@ -177,6 +186,7 @@ export class ScriptRun implements JobRunner {
     const draining = this.worker.context.interruption.signal;
     let turn = execution.first;
     for (;;) {
+      this.unprinted = new Set(printsOf(turn));
       if (turn.state !== 'waits') return this.endOf(turn);
       if (this.stopping.signal.aborted) return HANDED_OVER;
       this.waiting.abandon(turn.abandoned ?? []);
@@ -205,6 +215,8 @@ export class ScriptRun implements JobRunner {
         await this.append(this.ended.splice(0).map((ended) => ({ ended })));
         return HANDED_OVER;
       }
+      // The signal only interrupts a program that computes, so it must not begin to compute now.
+      if (this.stopping.signal.aborted) return HANDED_OVER;
       turn = await execution.next(seen);
     }
   }
@@ -291,6 +303,7 @@ export class ScriptRun implements JobRunner {
         if (call === 'run') await this.options.writeJobFile();
         // The claim may have ended during the fetch, and another worker may run this step by now.
         if (this.stopping.signal.aborted) return null;
+        this.unprinted.delete(args);
         return action(this.stepContext(step), args);
       };
       const done = perform().then(
@@ -444,6 +457,12 @@ const TOO_LARGE: StepError = {
   name: 'TooLarge',
   message: 'the result is too large to be recorded; write it to a file instead',
 };
+
+function printsOf(turn: ExecutionState): readonly Step['args'][] {
+  if (turn.state === 'failed') return turn.prints ?? [];
+  if (turn.state !== 'waits') return [];
+  return turn.steps.filter(({ call }) => call === 'log').map(({ args }) => args);
+}
 
 /** Fails for a result that no field can hold. The group would refuse it, and the job wouldn't end. */
 function succeeded(returned: unknown): ScriptRunOutcome {

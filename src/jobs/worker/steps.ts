@@ -59,10 +59,15 @@ const STEPS: Readonly<Record<string, StepAction>> = {
   set: setFile,
   write: writeFile,
   log: (scope, words) => {
-    scope.print(Buffer.from(`${words.map(toTextOrJson).join(' ')}\n`));
+    scope.print(printedLine(words));
     return Promise.resolve(null);
   },
 };
+
+/** What the step `log` adds to the job's output. */
+export function printedLine(words: readonly unknown[]): Uint8Array {
+  return Buffer.from(`${words.map(toTextOrJson).join(' ')}\n`);
+}
 
 /**
  * The function that carries out this kind of step. Null for a step that only waits, or is unknown.

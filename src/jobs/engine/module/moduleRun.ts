@@ -4,10 +4,16 @@
  */
 import type { Clock } from '../../../core/ports.js';
 import { findDivergence } from '../divergence.js';
-import { MODULE_COMPUTE_MS_MAX, SCRIPT_PENDING_STEPS_MAX } from '../limits.js';
+import { lastPrints } from '../lastPrints.js';
+import {
+  MODULE_COMPUTE_MS_MAX,
+  MODULE_PRINT_CHARS_MIN,
+  SCRIPT_PENDING_STEPS_MAX,
+} from '../limits.js';
 import type { RecordedStep, ExecutionInput, Step, ExecutionState } from '../engine.js';
 import type { Scratch } from '../fileContent.js';
 import { contentOfPages, storeFiles } from './pages.js';
+import { UnflushedText } from './unflushedText.js';
 import type { ModuleExit, ModuleStart, StepOutcome } from './wasiHost.js';
 
 /** A message from a module's thread. After asking for any step but `log`, the thread blocks. */
@@ -30,6 +36,11 @@ export type StartModuleThread = (
   onMessage: (message: MessageFromModule) => void,
 ) => ModuleThread;
 
+const TOO_LONG = {
+  name: 'ModuleTimeout',
+  message: `the module computed for ${MODULE_COMPUTE_MS_MAX / 60_000} minutes without a step`,
+};
+
 export class ModuleRun {
   private readonly thread: ModuleThread;
   private readonly open = new Map<number, Step>();
@@ -38,6 +49,12 @@ export class ModuleRun {
   /** The number of the step that the thread is blocked on, or 0. */
   private blocked = 0;
   private end: ExecutionState | null = null;
+  private readonly unflushed = [
+    UnflushedText.withRoomFor(MODULE_PRINT_CHARS_MIN),
+    UnflushedText.withRoomFor(MODULE_PRINT_CHARS_MIN),
+  ] as const;
+  private isDisposed = false;
+  private hasComputedTooLong = false;
   private wake: () => void = () => undefined;
 
   constructor(
@@ -47,8 +64,9 @@ export class ModuleRun {
   ) {
     const { seed, startMs } = start;
     const { files, ...program } = start.program;
+    const unflushed = [this.unflushed[0].memory, this.unflushed[1].memory] as const;
     this.thread = startThread(
-      (scratch) => ({ seed, startMs, program, files: storeFiles(scratch, files) }),
+      (scratch) => ({ seed, startMs, program, unflushed, files: storeFiles(scratch, files) }),
       (message) => this.onMessage(message),
     );
   }
@@ -67,14 +85,25 @@ export class ModuleRun {
     }
     await this.until(() => this.isBlockedOrEnded());
     const steps = [...this.open.values()];
-    if (this.end !== null && steps.length === 0) return this.end;
     const newSteps = steps.filter(({ step }) => step > this.lastReportedStep);
+    // The worker asks for no further turn of a module that it has ended.
+    if (this.end?.state === 'failed' && (this.isDisposed || steps.length === 0)) {
+      const prints = [...lastPrints(newSteps), ...this.unflushedPrints()];
+      return { ...this.end, ...(prints.length > 0 && { prints }) };
+    }
+    if (this.end !== null && steps.length === 0) return this.end;
     this.lastReportedStep = this.count;
     return { state: 'waits', steps: newSteps };
   }
 
   dispose(): void {
+    this.isDisposed = true;
     this.thread.end();
+  }
+
+  private unflushedPrints(): readonly Step['args'][] {
+    const texts = this.unflushed.map((buffer) => buffer.text()).filter((text) => text !== '');
+    return texts.map((text) => [text.replace(/\n$/, '')]);
   }
 
   private isBlockedOrEnded(): boolean {
@@ -84,9 +113,9 @@ export class ModuleRun {
   private async until(condition: () => boolean): Promise<void> {
     if (condition()) return;
     const cancel = this.clock.after(MODULE_COMPUTE_MS_MAX, () => {
+      // The thread's end is reported after its last prints.
+      this.hasComputedTooLong = true;
       this.thread.end();
-      const message = `the module computed for ${MODULE_COMPUTE_MS_MAX / 60_000} minutes without a step`;
-      this.onMessage({ error: { name: 'ModuleTimeout', message } });
     });
     while (!condition()) await new Promise<void>((resolve) => (this.wake = resolve));
     cancel();
@@ -110,7 +139,8 @@ export class ModuleRun {
   }
 
   private endOf(message: Exclude<MessageFromModule, Pick<Step, 'call'>>): ExecutionState {
-    if ('error' in message) return { state: 'failed', error: message.error };
+    if ('error' in message)
+      return { state: 'failed', error: this.hasComputedTooLong ? TOO_LONG : message.error };
     const { exit, output } = message.end;
     const files = message.end.files.map(({ content, ...file }) => ({
       ...file,

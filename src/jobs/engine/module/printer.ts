@@ -3,10 +3,10 @@
  * each print is a recorded step.
  */
 import { Fd, wasi } from '@bjorn3/browser_wasi_shim';
-import { MODULE_OUTPUT_CHARS_KEPT } from '../limits.js';
+import { MODULE_OUTPUT_CHARS_KEPT, MODULE_PRINT_CHARS_MIN } from '../limits.js';
 import { AlignedFilestat, fdstatOf } from './fileSystem.js';
+import type { UnflushedText } from './unflushedText.js';
 
-const PRINT_CHARS_MIN = 16 * 1024;
 /** Small enough for one step, even if JSON needs six characters for each. */
 const PRINT_CHARS_MAX = 80 * 1024;
 /** As JSON, the end of the output must fit into the job's result. */
@@ -17,7 +17,10 @@ export class Printer extends Fd {
   private buffered = '';
   private tail = '';
 
-  constructor(private readonly print: (text: string) => void) {
+  constructor(
+    private readonly print: (text: string) => void,
+    private readonly unflushed: UnflushedText,
+  ) {
     super();
   }
 
@@ -29,14 +32,16 @@ export class Printer extends Fd {
   }
 
   override fd_write(bytes: Uint8Array): { ret: number; nwritten: number } {
-    const bytesMax = PRINT_CHARS_MAX - PRINT_CHARS_MIN;
+    const bytesMax = PRINT_CHARS_MAX - MODULE_PRINT_CHARS_MIN;
     for (let at = 0; at < bytes.byteLength;) {
       // Ends a piece with a line if it can, because the step `log` adds a newline.
       const piece = bytes.subarray(at, at + bytesMax);
       const isLast = at + bytesMax >= bytes.byteLength;
       const length = (isLast ? 0 : piece.lastIndexOf(0x0a) + 1) || piece.byteLength;
-      this.buffered += this.decoder.decode(piece.subarray(0, length), { stream: true });
-      if (this.buffered.length >= PRINT_CHARS_MIN) this.flush();
+      const text = this.decoder.decode(piece.subarray(0, length), { stream: true });
+      this.buffered += text;
+      if (this.buffered.length >= MODULE_PRINT_CHARS_MIN) this.flush();
+      else this.unflushed.append(text);
       at += length;
     }
     return { ret: wasi.ERRNO_SUCCESS, nwritten: bytes.byteLength };
@@ -55,6 +60,7 @@ export class Printer extends Fd {
 
   flush(): void {
     if (this.buffered !== '') this.print(this.buffered.replace(/\n$/, ''));
+    this.unflushed.clear();
     this.tail = (this.tail + this.buffered).slice(-MODULE_OUTPUT_CHARS_KEPT);
     this.buffered = '';
   }

@@ -25,6 +25,7 @@ import { withMemoryLimit } from './boundMemory.js';
 import { FileDescriptor, ModuleFileSystem, type WrittenFile } from './fileSystem.js';
 import { contentOfPages, type PagedFile } from './pages.js';
 import { Printer } from './printer.js';
+import { UnflushedText } from './unflushedText.js';
 
 /** Node's type definitions lack the functions of `WebAssembly`. */
 declare const WebAssembly: {
@@ -61,6 +62,8 @@ export interface ModuleStart extends Pick<ExecutionInput, 'seed' | 'startMs'> {
   readonly program: Omit<Program, 'files'>;
   /** The module and its input files, in the scratch. */
   readonly files: ReadonlyMap<string, PagedFile>;
+  /** The memory of an `UnflushedText`, for standard output and for standard error. */
+  readonly unflushed: readonly [SharedArrayBuffer, SharedArrayBuffer];
 }
 
 /** Throws if the module isn't a program, or if it crashed. */
@@ -75,7 +78,8 @@ export async function runModule(
   const inputs = new Map([...start.files].filter(([path]) => path !== entry || isOwnInput));
   const module = await WebAssembly.compile(withMemoryLimit(bytesOf(code), MODULE_MEMORY_PAGES_MAX));
   const host = new Host(start, steps);
-  const [out, errors] = [new Printer(steps.print), new Printer(steps.print)];
+  const out = new Printer(steps.print, new UnflushedText(start.unflushed[0]));
+  const errors = new Printer(steps.print, new UnflushedText(start.unflushed[1]));
   host.flush = () => [out, errors].forEach((printer) => printer.flush());
   const system = new ModuleFileSystem(scratch, inputs, () => host.timeNs);
   const shim = new WASI(

@@ -15,6 +15,7 @@ import {
 } from '../engine.js';
 import type { Deflate } from '../../../core/ports.js';
 import { findDivergence } from '../divergence.js';
+import { lastPrints } from '../lastPrints.js';
 import {
   SCRIPT_MEMORY_BYTES_MAX,
   SCRIPT_PENDING_STEPS_MAX,
@@ -72,7 +73,7 @@ export class ScriptVm implements ScriptHooks {
     number,
     readonly [promise: JSValueHandle, reason: JSValueHandle]
   >();
-  private crash: ExecutionState | null = null;
+  private crash: (ExecutionState & { readonly state: 'failed' }) | null = null;
   /** The last step that a turn has reported. */
   private lastReportedStep = 0;
   readonly program: Program;
@@ -174,13 +175,23 @@ export class ScriptVm implements ScriptHooks {
       vm.callFunction(this.settle, vm.undefined, ...handles).dispose();
       for (const handle of handles) handle.dispose();
     });
-    return this.crash;
+    return this.crashState();
+  }
+
+  /** A crash ends the turn, so the script's last prints never become steps. */
+  private crashState(): ExecutionState | null {
+    if (this.crash === null) return null;
+    const prints = lastPrints(
+      [...this.open.values()].filter(({ step }) => step > this.lastReportedStep),
+    );
+    return { ...this.crash, ...(prints.length > 0 && { prints }) };
   }
 
   /** The state of the script once all known outcomes are delivered. */
   turn(): ExecutionState {
     if (this.crash === null && this.end !== null && 'result' in this.end) this.failUnhandled();
-    if (this.crash !== null) return this.crash;
+    const crash = this.crashState();
+    if (crash !== null) return crash;
     const { end } = this;
     const steps = [...this.open.values()].filter(({ call }) => end === null || !WAITS.has(call));
     if (steps.length > 0) {
