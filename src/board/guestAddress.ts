@@ -15,7 +15,7 @@ import { WnError } from '../core/errors.js';
 import { showId } from '../core/model/ids.js';
 import { lastEnd } from '../app/results/grantEnd.js';
 import type { BoardSignInUrls } from './serveBoard.js';
-import { wn } from '../core/hints/commandLine.js';
+import { corrected, wn } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 import { commandName } from '../core/hints/commandName.js';
 
@@ -57,7 +57,7 @@ export async function createMemberSignInUrl(
   if (ownMember(replica)?.kind !== 'person' || replica.author.may(['admin'], [])) {
     throw new WnError('usage', '--as-member is only for members who are writers or readers', {
       safe: 'nothing was changed',
-      hint: say`name the browser’s rights: ${wn('board', { at: 'URL', phone: true, act: 'write,strong' })}`,
+      hint: say`name the browser’s rights: ${corrected('board', { flags: { 'as-member': false, at, phone: true, act: 'write,strong' } })}`,
     });
   }
   const options = { key: undefined, validMs: undefined, via: undefined, file: null };

@@ -38,7 +38,13 @@ import type { Interfaces } from '@oclif/core';
 import { typedDirectory } from './locate.js';
 
 import { EXIT, rethrowIfBug } from '../core/errors.js';
-import { boundTo, printTextsIn, type Invocation, type UserText } from '../core/phrase.js';
+import {
+  boundTo,
+  printTextsIn,
+  type Invocation,
+  type TypedCommandLine,
+  type UserText,
+} from '../core/phrase.js';
 import {
   dropTokenFromHints,
   invocationOf,
@@ -65,6 +71,7 @@ import {
 import { styleFor, TextOutput, type Style } from './output.js';
 import { parseCommandLine, type ParsableCommand, type ParsedCommandLine } from './parse.js';
 import { withArgumentHint, withoutTickets } from './argumentHints.js';
+import { splitTypedLine } from './typedLine.js';
 import { printCommandOutcome } from './present.js';
 import { cutPageWarning, isCutUnseen } from './cutList.js';
 import { missingValueError, resultValueText } from './resultValue.js';
@@ -162,8 +169,14 @@ export abstract class WnCommand<Class extends DeclaredArgsAndFlags, Result> exte
    */
   override run(): Promise<CommandEnding<Result>> {
     const { context } = this;
-    const { idempotent } = this.constructor as unknown as CommandClass;
-    const { afterOutput } = (context.shared.command = { name: this.id, afterOutput: [] });
+    const { idempotent, flags } = this.constructor as unknown as CommandClass;
+    const typedLine = (): TypedCommandLine =>
+      splitTypedLine(this.argv, { ...globalFlags, ...flags });
+    const { afterOutput } = (context.shared.command = {
+      name: this.id,
+      typedLine,
+      afterOutput: [],
+    });
     const execute = (): Promise<CommandEnding<Result>> => this.#execute();
     const isWorthRepeating = ({ exit, failure }: CommandEnding<Result>): boolean =>
       idempotent &&

@@ -99,15 +99,16 @@ function locateOwn(argv: readonly string[], table: CommandTable): LocatedCommand
   const first = argv[start];
   if (first === undefined) return { id: undefined, argv };
   const second = argv[start + 1];
+  const leading = argv.slice(0, start).filter((word) => !NO_PAGER.has(word));
   const id = commandId(table, first, second);
   if (id === undefined) {
     if (table.topics.has(first) && hasFlag(argv, '--help', '-h'))
       return { id: 'help', argv: [first] };
-    throw unknownCommand(table, first, second);
+    throw unknownCommand(table, leading, argv.slice(start));
   }
   const rest = withSynonyms(id, argv.slice(start + (id === first ? 1 : 2)));
   if (start === 0) return { id, argv: rest };
-  return { id, argv: [...argv.slice(0, start).filter((word) => !NO_PAGER.has(word)), ...rest] };
+  return { id, argv: [...leading, ...rest] };
 }
 
 function withSynonyms(id: string, words: readonly string[]): readonly string[] {

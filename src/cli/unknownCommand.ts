@@ -3,21 +3,21 @@ import { WnError } from '../core/errors.js';
 import { findHelpTopic, HELP_TOPICS } from './helpTopics.js';
 import { nearestWord } from './suggest.js';
 import type { CommandTable } from './table.js';
-import { asTyped, wn, type CommandName } from '../core/hints/commandLine.js';
-import { joinTexts, say, type UserText } from '../core/phrase.js';
-import { unfinished } from '../core/hints/commandName.js';
+import { asTyped, withCommandName, wn } from '../core/hints/commandLine.js';
+import { joinTexts, say, type TypedCommandLine, type UserText } from '../core/phrase.js';
+import { splitTypedLine } from './typedLine.js';
 
-/** Words of other programs, and common aliases. */
-const OTHER_WORDS: readonly (readonly [words: string, hint: UserText])[] = [
-  ['cat', wn('show', ['PATH'])],
+/** Words of other programs, and common aliases. `sameAs` names a command that takes the same arguments. */
+const OTHER_WORDS: readonly (readonly [words: string, hint: UserText, sameAs?: string])[] = [
+  ['cat', wn('show', ['PATH']), 'show'],
   ['ci', say`to commit: ${wn('commit')}; for pipelines: ${wn('help', ['ci'])}`],
   ['co', say`to drop your edits: ${wn('restore', { discard: true }, [asTyped('PATH')])}`],
-  ['delete del remove', wn('rm', [asTyped('PATH')])],
-  ['ls', wn('list')],
-  ['move rename', wn('mv', [asTyped('FROM'), asTyped('TO')])],
-  ['st stat info', wn('status')],
-  ['save snapshot', wn('commit')],
-  ['history', wn('log')],
+  ['delete del remove', wn('rm', [asTyped('PATH')]), 'rm'],
+  ['ls', wn('list'), 'list'],
+  ['move rename', wn('mv', [asTyped('FROM'), asTyped('TO')]), 'mv'],
+  ['st stat info', wn('status'), 'status'],
+  ['save snapshot', wn('commit'), 'commit'],
+  ['history', wn('log'), 'log'],
   ['search find', say`to list the files that have a word: ${wn('list', ['WORD'])}`],
   [
     'ignore exclude',
@@ -41,10 +41,22 @@ const OTHER_WORDS: readonly (readonly [words: string, hint: UserText])[] = [
   ],
 ];
 
-export function unknownCommand(table: CommandTable, first: string, second?: string): WnError {
+/** `leading` are the global flags before the command. */
+export function unknownCommand(
+  table: CommandTable,
+  leading: readonly string[],
+  [first = '', ...rest]: readonly string[],
+): WnError {
+  const [second] = rest;
+  const typed = (words: readonly string[]): TypedCommandLine =>
+    splitTypedLine([...leading, ...words], { directory: { type: 'option', char: 'C' } });
   const below = table.below(first);
-  if (below.length === 0)
-    return new WnError('usage', `no command: ${first}`, { hint: hintFor(table, first, toRun) });
+  if (below.length === 0) {
+    const lineWith = (id: string): UserText => withCommandName(id, typed(rest));
+    const sameAs = rest.length === 0 ? undefined : findOtherWord(first)?.[2];
+    const hint = sameAs === undefined ? hintFor(table, first, lineWith) : lineWith(sameAs);
+    return new WnError('usage', `no command: ${first}`, { hint });
+  }
   const message =
     second === undefined || second.startsWith('-')
       ? `wn ${first} needs one of: ${below.join(', ')}`
@@ -53,7 +65,7 @@ export function unknownCommand(table: CommandTable, first: string, second?: stri
   const hint =
     guess === undefined
       ? say`see ${helpOn(first)}`
-      : say`did you mean ${toRun(`${first} ${guess}`)}?`;
+      : say`did you mean ${withCommandName(`${first} ${guess}`, typed(rest.slice(1)))}?`;
   return new WnError('usage', message, { hint });
 }
 
@@ -62,8 +74,8 @@ export function unknownHelp(table: CommandTable, words: string): WnError {
   return new WnError('usage', `no command: ${words}`, { hint: hintFor(table, words, helpOn) });
 }
 
-function toRun(id: string): UserText {
-  return unfinished(id as CommandName);
+function findOtherWord(word: string): (typeof OTHER_WORDS)[number] | undefined {
+  return OTHER_WORDS.find(([words]) => words.split(' ').includes(word));
 }
 
 function helpOn(words: string): UserText {
@@ -76,7 +88,7 @@ function hintFor(
   word: string,
   lineWith: (word: string) => UserText,
 ): UserText {
-  const known = OTHER_WORDS.find(([words]) => words.split(' ').includes(word));
+  const known = findOtherWord(word);
   if (known !== undefined) return known[1];
   const topic = findHelpTopic(word);
   if (topic !== undefined) {

@@ -1,5 +1,5 @@
 /** Claims a task for one owner at a time. */
-import { asTyped, wn, workspacePath } from '../core/hints/commandLine.js';
+import { asTyped, corrected, wn, workspacePath } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 import { basename } from 'node:path';
 import { Args, Flags, WnCommand, WnError, type Outcome, type TextOutput } from '../cli/command.js';
@@ -16,6 +16,8 @@ import { FILE_MESSAGES } from '../tree/history/fileMessages.js';
 import { renderFields } from '../cli/render/worknode.js';
 
 type ShownClaim = ClaimResult & Partial<TaskDetails>;
+
+const WITH_COMMAND = corrected('claim', { flags: { '--': 'COMMAND' } });
 
 export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
   static override readonly summary = 'Claim a task, so that nobody else takes it';
@@ -108,13 +110,13 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     if (this.flags.commit && this.trailing.length === 0) {
       throw new WnError('usage', '--commit needs a command', {
         safe: 'nothing was claimed',
-        hint: say`write it last: ${wn('claim', [asTyped('PATH')], { commit: true, '--': 'COMMAND' })}`,
+        hint: say`write it last: ${WITH_COMMAND}`,
       });
     }
     if (this.flags['kill-after'] !== undefined && this.trailing.length === 0) {
       throw new WnError('usage', '--kill-after needs a command', {
         safe: 'nothing was claimed',
-        hint: say`write it last: ${wn('claim', [asTyped('PATH')], { 'kill-after': '1m', '--': 'COMMAND' })}`,
+        hint: say`write it last: ${WITH_COMMAND}`,
       });
     }
     if (this.flags.ticket !== undefined) return this.claimWithoutCopy(words[0] ?? '');

@@ -15,7 +15,7 @@ import { closeRepositorySession, withInterruptSignal } from '../app/workspace/co
 import { writeSecretFile } from '../app/workspace/secretFile.js';
 import { meetingFlags } from '../cli/options/meetingFlags.js';
 import { rightFlags } from '../cli/options/rightFlags.js';
-import { elsewhere, wn } from '../core/hints/commandLine.js';
+import { corrected, elsewhere, wn } from '../core/hints/commandLine.js';
 import { EXIT, safeAndNext } from '../core/errors.js';
 import { resolveFetchAddresses } from '../app/rights/fetchAddresses.js';
 import { resolveTyped } from '../node/disk/nativePaths.js';
@@ -27,7 +27,7 @@ import { ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
 
 const OTHER_FILE = safeAndNext(
   'nothing was changed',
-  say`name another file: ${wn('pair', { out: 'FILE' })}`,
+  say`name another file: ${corrected('pair', { flags: { out: 'FILE' } })}`,
 );
 
 export default class Pair extends WnCommand<typeof Pair, PairedDevice> {

@@ -2,7 +2,7 @@
 import { Args, Flags, WnCommand, WnError, type Outcome, type TextOutput } from '../cli/command.js';
 import { closeRepositorySession } from '../app/workspace/context.js';
 import { regainRights, type RegainRightsResult } from '../app/copies/recovery.js';
-import { wn } from '../core/hints/commandLine.js';
+import { corrected, wn } from '../core/hints/commandLine.js';
 import { checkIsFolder } from '../app/copies/folderArgument.js';
 import { recoverFromAddress } from '../app/copies/recoverFromAddress.js';
 import type { JoinResult } from '../app/copies/renewal.js';
@@ -64,7 +64,7 @@ export default class Recover extends WnCommand<typeof Recover, Recovered> {
       if (!(error instanceof WnError) || error.code !== 'no_repository') throw error;
       throw new WnError('no_repository', error.wording.message, {
         safe: 'nothing was changed',
-        hint: say`run this in a copy, or fetch one from an anchor or an SSH server: ${wn('recover', { key }, ['ADDRESS'])}; an anchor prints its address when it starts`,
+        hint: say`run this in a copy, or fetch one from an anchor or an SSH server: ${corrected('recover', { args: ['ADDRESS'] })}; an anchor prints its address when it starts`,
       });
     });
   }

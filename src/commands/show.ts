@@ -35,7 +35,7 @@ import { fileContentOf } from '../tree/text/readFile.js';
 import { withFinalNewline } from '../crdt/diff/lines.js';
 import { showInPager } from '../cli/pager.js';
 import { escapeTerminalMultiline } from '../core/text/escapeTerminal.js';
-import { asTyped, shell, wn } from '../core/hints/commandLine.js';
+import { asTyped, corrected, shell, wn } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 import {
   shownCommit,
@@ -206,8 +206,9 @@ export default class Show extends HistoryCommand<typeof Show, ShowResult> {
     const { json, stdout } = this.context;
     if (!json && !stdout.isTty) return;
     const why = json ? 'bytes are no JSON' : 'bytes as they are could steer the terminal';
+    const raw = corrected('show', { flags: { json: false, get: null, raw: true } });
     throw new WnError('usage', why, {
-      hint: say`send them into a file: ${shell`${wn('show', ['PATH'], { raw: true })} > FILE`}`,
+      hint: say`send them into a file: ${shell`${raw} > FILE`}`,
     });
   }
 

@@ -13,7 +13,7 @@ import { JOB_DRAIN_MS_MAX, JOB_LEASE_MS } from '../jobs/model/limits.js';
 import { commitDeviceIntroduction } from '../repo/introduction.js';
 import { WnError } from '../core/errors.js';
 import { parseDuration } from '../tree/fields/dates.js';
-import { wn } from '../core/hints/commandLine.js';
+import { corrected } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 
 /** A worker needs about this long to hear of the jobs that are due. */
@@ -23,7 +23,7 @@ function parseIdleMs(text: string): number {
   const ms = parseDuration(text);
   if (ms >= IDLE_EXIT_MS_MIN) return ms;
   throw new WnError('usage', 'the time must be at least 1s', {
-    hint: say`no job was run; to stop after one job: ${wn('worker', { once: true })}`,
+    hint: say`no job was run; to stop after one job: ${corrected('worker', { flags: { 'idle-exit': null, once: true } })}`,
   });
 }
 

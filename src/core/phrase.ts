@@ -18,8 +18,25 @@ export interface Invocation {
   /** The command's name, such as `remote add`. */
   readonly command?: string | undefined;
   readonly flags?: RepeatedFlags | undefined;
+  /** For a hint that corrects the line. Few do, so the words are sorted only on demand. */
+  readonly typedLine?: (() => TypedCommandLine) | undefined;
   /** Hears of each printed command, so that a screen can keep it on one line. */
   readonly onCommand?: ((line: string) => void) | undefined;
+}
+
+/** The words that the user has typed besides the command's name. */
+export interface TypedCommandLine {
+  readonly parts: readonly TypedPart[];
+  /** The words after `--`. */
+  readonly trailing: readonly string[];
+}
+
+/** An argument, or a flag with its value. */
+export interface TypedPart {
+  /** The flag's long name. Null for an argument. */
+  readonly flag: string | null;
+  readonly words: readonly string[];
+  readonly value?: string;
 }
 
 /** The flags without which a hint would act as somebody else, or under other conditions. */

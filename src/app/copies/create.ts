@@ -6,7 +6,7 @@ import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:f
 import { basename, dirname, join } from 'node:path';
 import { encodeRecoveryKey } from '../../caps/recovery.js';
 import { utf8 } from '../../core/bytes.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { corrected, wn } from '../../core/hints/commandLine.js';
 import { signerFromSeed } from '../../core/model/crypto.js';
 import { WnError, safeAndNext } from '../../core/errors.js';
 import { NAME_BYTES_MAX } from '../../core/limits.js';
@@ -160,7 +160,7 @@ export function checkLocation(
   const top = existsSync(root) ? gitWorkTreeRoot(root) : gitWorkTreeRoot(dirname(root));
   if (top === root && !here) {
     throw new WnError('usage', 'this is the top of a Git work tree', {
-      hint: say`make a workspace of a folder in it (${wn('init', ['work'])}), or of all of it: ${wn('init', { here: true })}`,
+      hint: say`make a workspace of a folder in it (${wn('init', ['work'])}), or of all of it: ${corrected('init', { flags: { here: true } })}`,
     });
   }
   const git = top === null ? null : gitFolder(top);

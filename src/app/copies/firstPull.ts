@@ -1,6 +1,6 @@
 /** Fills a new copy from the first of its sources that has the workspace. */
 import { assert, WnError, rethrowIfBug } from '../../core/errors.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { corrected } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { isLastingLoginFailure } from '../../core/retry.js';
 import type { Remote } from '../../repo/config/api.js';
@@ -163,9 +163,13 @@ function noSourceError(errors: readonly WnError[]): WnError {
     errors.find(isLastingLoginFailure);
   if (answer !== undefined) return answer;
   const reasons = [...new Set(errors.map(({ message }) => message))].join('; ');
+  const viaNewAddress = corrected('join', ({ args }) => ({
+    ...(args.length === 0 && { args: ['TICKET'] }),
+    flags: { via: 'ADDRESS' },
+  }));
   return new WnError('unreachable', `none of the ticket’s addresses works: ${reasons}`, {
     safe: 'nothing was changed',
-    hint: say`try again later; if the workspace has moved, name its new address: ${wn('join', ['TICKET'], { via: 'ADDRESS' })}`,
+    hint: say`try again later; if the workspace has moved, name its new address: ${viaNewAddress}`,
     details: errors[0]?.details ?? {},
   });
 }

@@ -2,7 +2,7 @@
 import { lutimesSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { nullOn, WnError } from '../../core/errors.js';
-import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { corrected, elsewhere, wn } from '../../core/hints/commandLine.js';
 import { COMMIT_MESSAGE_BYTES_MAX } from '../../core/limits.js';
 import { printText, say, type UserText } from '../../core/phrase.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
@@ -118,7 +118,7 @@ function defaultFolder(cwd: string, from: string): string {
   if (pathInside(gitWorkTreeRoot(source) ?? source, cwd) === null) return name;
   throw new WnError('usage', 'the new workspace would be inside the Git repository', {
     safe: 'nothing was imported',
-    hint: say`name a folder for it, as in ${wn('import git', ['.', '../notes'])}`,
+    hint: say`name a folder for it, as in ${corrected('import git', { args: [from, '../notes'] })}`,
   });
 }
 

@@ -3,7 +3,7 @@ import { hasCode, WnError } from '../../core/errors.js';
 import { currentStateOf, stateAtMomentSync } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { isTagName, TAG_NAME_CHARS_MAX } from '../../core/text/tagName.js';
-import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { corrected, elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import {
   describeMoment,
@@ -46,7 +46,7 @@ export function commandForCommittedFiles(order: TagFlags): UserText {
   const attach = (value?: string | number | null) =>
     value == null ? undefined : { attached: String(value) };
   const values = { expect: attach(expect), message: attach(message), token: attach(token) };
-  return wn('tag', [name, '@'], { force, strong, ...values });
+  return corrected('tag', { args: [name, '@'], flags: { force, strong, ...values } });
 }
 
 /** For a job whose tag would have open conflicts. `command` tags the files anyway. */

@@ -14,7 +14,7 @@ import { signerFromSeed, type Signer } from '../../core/model/crypto.js';
 import { showWallTime } from '../../core/model/hlc.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { waitAtMost } from '../../core/retry.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { corrected, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { whenAborted } from '../../core/listeners.js';
 import { Multiplexer } from '../../node/net/multiplexer.js';
@@ -251,9 +251,10 @@ async function serveSessions(
 }
 
 function noWayError(failures: readonly string[], { ways, member }: PairingOptions): WnError {
+  const byRelay = corrected('pair', { flags: { relay: 'ADDRESS' } });
   const next = ways.every(({ name }) => name === 'lan')
-    ? say`${NO_INTERNET_HINT}; or name a relay with ${wn('pair', { relay: 'ADDRESS' })}`
-    : say`check the network, name a relay with ${wn('pair', { relay: 'ADDRESS' })}`;
+    ? say`${NO_INTERNET_HINT}; or name a relay with ${byRelay}`
+    : say`check the network, name a relay with ${byRelay}`;
   const why = failures.length === 0 ? '' : ` (${failures.join('; ')})`;
   const byFile = say`an invitation with ${wn('member invite', member === null ? [] : [member])}`;
   return new WnError('unreachable', `no other device can reach this one${why}`, {

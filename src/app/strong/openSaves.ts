@@ -6,7 +6,7 @@ import { pushTo } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { hlcFromMs } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
-import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { corrected, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { lastSeqAtTime, type CommitRef } from '../../repo/history/api.js';
 import { autosaveOf } from '../../repo/historyTables.js';
@@ -172,7 +172,7 @@ function unnamedError(what: string, files: readonly SavedFile[]): WnError {
 
 /** Its hint names a strong commit of `paths`, which `chosen` describes. */
 export function nameTheFilesError(what: string, chosen: string, paths: readonly string[]): WnError {
-  const line = wn('commit', { strong: true }, paths.map(workspacePath));
+  const line = corrected('commit', { args: paths.map(workspacePath), flags: { strong: true } });
   return new WnError('usage', `${what}; name the files that the group is to decide`, {
     safe: 'nothing was changed',
     hint: say`to leave all as ordinary commits: ${wn('commit')}; to have ${chosen} decided: ${line}`,

@@ -1,12 +1,13 @@
 /** Says how the user has started the running command, so that the commands in its hints work there. */
 import { resolve } from 'node:path';
-import type { Invocation, RepeatedFlags } from '../../core/phrase.js';
+import type { Invocation, RepeatedFlags, TypedCommandLine } from '../../core/phrase.js';
 
 export interface InvokedCommand {
   /** Such as `remote add`. */
   readonly name?: string | undefined;
   /** For hints to repeat. */
   flags?: RepeatedFlags;
+  readonly typedLine?: () => TypedCommandLine;
   /** The workspace that hints are about, if it isn't the one around the current folder. */
   otherFolder?: string;
 }
@@ -38,7 +39,8 @@ export function invocationToRetry(context: Context): Invocation {
   const { session, command } = shared;
   const given = { command: command?.name, flags: command?.flags, isPlain };
   if (command?.otherFolder !== undefined) return { ...given, directory: command.otherFolder };
-  return { ...given, directory, pathFromHere: session?.pathFromCurrentFolder?.bind(session) };
+  const pathFromHere = session?.pathFromCurrentFolder?.bind(session);
+  return { ...given, directory, pathFromHere, typedLine: command?.typedLine };
 }
 
 /** For a command such as `wn init DIR`, whose hints are about the workspace in that folder. */

@@ -1,7 +1,7 @@
 /** Git's flags and arguments of push and pull, as far as wn has the same idea or needs none. */
 import { WnError } from '../../core/errors.js';
 import { isTagName } from '../../core/text/tagName.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { corrected, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { currentRemotes } from '../../app/remotes/learnedRemotes.js';
 import { newestSentSeq } from '../../app/remotes/remotes.js';
@@ -60,11 +60,12 @@ export async function withoutBranchNames(
   const isIncluded = (word: string): boolean =>
     MAIN_BRANCH.test(word) || (isTagName(word) && findTag(replica, word) !== null);
   const unknown = rest.find((word) => !names.has(word) && !isIncluded(word));
+  const remotes = [first, ...rest.filter((word) => names.has(word))];
   if (unknown !== undefined && names.has(first))
     throw new WnError('not_found', `no remote is named ${unknown}`, {
-      hint: say`there are: ${[...names].join(', ')}; wn has no branches, so this covers everything: ${wn(options.mode === 'follow' ? 'sync' : options.mode, [first])}`,
+      hint: say`there are: ${[...names].join(', ')}; wn has no branches, so this covers everything: ${corrected(options.mode === 'follow' ? 'sync' : options.mode, { args: remotes })}`,
     });
-  return { ...options, remotes: [first, ...rest.filter((word) => names.has(word))] };
+  return { ...options, remotes };
 }
 
 /** For `--ff-only`. Throws `conflict` if a pull would merge changes from here with those of others. */
@@ -81,6 +82,6 @@ export async function requireFastForward(
   if (!isAhead || found.incoming.length === 0) return;
   throw new WnError('conflict', 'both sides have new commits, so the pull would merge them', {
     safe: 'nothing was changed',
-    hint: say`to look first: ${wn('sync', { 'dry-run': true })}; to merge: ${wn('pull')}`,
+    hint: say`to look first: ${wn('sync', { 'dry-run': true })}; to merge: ${corrected('pull', { flags: { 'ff-only': false } })}`,
   });
 }

@@ -21,7 +21,7 @@ import { jobExitStatus, waitForJob } from '../../jobs/client/wait.js';
 import { isWasmPath } from '../../jobs/engine/engine.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { corrected, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { ResultWithExitCode, type Outcome } from '../../app/workspace/outcome.js';
 
@@ -179,9 +179,13 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     else checkScriptPath(script);
     const isScript = script !== undefined && !isWasmPath(script);
     if (isScript && words.length + this.trailing.length > 0) {
+      const named = [...words, ...this.trailing].map((word) =>
+        word.includes('=') ? word : `NAME=${word}`,
+      );
+      const input = [...(this.flags.input ?? []), ...named];
       throw new WnError('usage', 'a script gets its values by name', {
         safe: 'nothing was submitted',
-        hint: say`write ${wn('job submit', [script], { input: 'NAME=VALUE' })}`,
+        hint: say`write ${corrected('job submit', { args: [script], flags: { input } })}`,
       });
     }
     if (!isScript && this.flags.input !== undefined) {

@@ -10,7 +10,7 @@ import { Flags, WnCommand, WnError, type Outcome, type TextOutput } from '../../
 import { VOTE_SHAPE, decisionFlags, decisionOptionsOf } from '../../cli/options/memberFlags.js';
 import { renderNotDone } from '../../cli/render/members.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { corrected } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 
 export default class MemberRecoveryKey extends WnCommand<
@@ -49,7 +49,7 @@ export default class MemberRecoveryKey extends WnCommand<
     if (flags.out === undefined) {
       throw new WnError('usage', 'the new recovery key needs a file', {
         safe: 'nothing was changed',
-        hint: say`name one outside of the workspace: ${wn('member recovery-key', { out: 'FILE' })}`,
+        hint: say`name one outside of the workspace: ${corrected('member recovery-key', { flags: { out: 'FILE' } })}`,
       });
     }
     const file = resolveTyped(context.cwd, flags.out);

@@ -2,7 +2,7 @@
  * A command of `wn` that a hint names. An unknown command or flag, or a missing argument, doesn't compile.
  * Printing it quotes its words, and makes it work in the user's folder and with the user's flags.
  */
-import { shellQuoteForScreen } from '../text/shellQuote.js';
+import { shellQuoteForScreen, shellQuoteLiteral } from '../text/shellQuote.js';
 import {
   boundTo,
   Phrase,
@@ -10,6 +10,7 @@ import {
   say,
   type Invocation,
   type Subject,
+  type TypedCommandLine,
   type UserText,
 } from '../phrase.js';
 import { SHARED_FLAGS, type Signatures } from './signatures.js';
@@ -90,6 +91,8 @@ class CommandLine extends Phrase {
     private readonly before: AnyFlags,
     private readonly args: readonly (Word | undefined)[],
     private readonly after: AnyFlags,
+    /** The arguments and flags of a corrected line, in the order in which the user has typed them. */
+    private readonly typed?: readonly Word[],
   ) {
     super();
   }
@@ -100,7 +103,10 @@ class CommandLine extends Phrase {
     const folder = own['C'] === undefined ? own['directory'] : own['C'];
     const invocation = folder === undefined ? given : {};
     const directory = (folder ?? invocation.directory) as Word | null | undefined;
-    const print = (word: Word): string => printWord(word, invocation);
+    const print = (word: Word): string =>
+      this.typed !== undefined && typeof word === 'string'
+        ? printTypedWord(word)
+        : printWord(word, invocation);
     const flagsOf = (flags: AnyFlags): readonly string[] =>
       Object.entries(flags).flatMap(([flag, value]) => printFlag(flag, value, print));
     const [before, after] = [this.before, { ...this.after, ...this.repeated(own, invocation) }];
@@ -111,10 +117,11 @@ class CommandLine extends Phrase {
     if (dashed >= 0) trailing.unshift(...args.splice(dashed));
     const line = [
       'wn',
-      ...(directory == null ? [] : ['-C', print(directory)]),
+      ...(directory == null ? [] : ['-C', printWord(directory, invocation)]),
       this.name,
       ...flagsOf(before),
       ...args,
+      ...(this.typed ?? []).map(print),
       ...flagsOf(after),
       ...(trailing.length > 0 ? ['--', ...trailing] : []),
     ].join(' ');
@@ -138,6 +145,78 @@ class CommandLine extends Phrase {
   }
 }
 
+/** What the user has typed. `valuesOf` takes a flag's long name. */
+interface TypedWords {
+  readonly args: readonly string[];
+  readonly trailing: readonly string[];
+  readonly valuesOf: (flag: string) => readonly string[];
+}
+
+interface Correction<Name extends CommandName> {
+  /** Replace the typed arguments, and the words after `--`. */
+  readonly args?: readonly Word[];
+  /** Each replaces the typed flag of that long name. Null or false removes the flag. */
+  readonly flags?: CommandFlags<Name>;
+}
+
+/**
+ * The user's whole line with a correction, as in `corrected('init', { flags: { here: true } })`. A line
+ * that lacked the other words would do something else than the user meant. If another command or the
+ * library has led here, the line has only the correction.
+ */
+export function corrected<Name extends Exclude<CommandName, ''>>(
+  name: Name,
+  correction: Correction<Name> | ((typed: TypedWords) => Correction<Name>),
+): Phrase {
+  const correct = typeof correction === 'function' ? correction : () => correction;
+  return new CorrectedLine(name, correct);
+}
+
+/** The user's line with the command `name` in place of a word that is no command. */
+export function withCommandName(name: string, typed: TypedCommandLine): Phrase {
+  return new CorrectedLine(name, () => ({}), typed);
+}
+
+class CorrectedLine extends Phrase {
+  constructor(
+    private readonly name: string,
+    private readonly correct: (typed: TypedWords) => {
+      readonly args?: readonly Word[];
+      readonly flags?: AnyFlags;
+    },
+    private readonly typed?: TypedCommandLine,
+  ) {
+    super();
+  }
+
+  print(invocation: Invocation): string {
+    const typed =
+      this.typed ?? (invocation.command === this.name ? invocation.typedLine?.() : undefined);
+    const { parts = [], trailing = [] } = typed ?? {};
+    const { args, flags = {} } = this.correct({
+      args: parts.flatMap(({ flag, words }) => (flag === null ? words : [])),
+      trailing,
+      valuesOf: (name) => parts.flatMap(({ flag, value = '' }) => (flag === name ? [value] : [])),
+    });
+    const after: Record<string, FlagValue | boolean> = { ...flags };
+    if (args === undefined) after['--'] ??= trailing;
+    const words: Word[] = [];
+    // New arguments take the place of the first typed one.
+    const newArgs = [...(args ?? [])];
+    for (const { flag, words: typedWords } of parts) {
+      if (flag === null) words.push(...(args === undefined ? typedWords : newArgs.splice(0)));
+      // `-C` is printed before the command's name, as in all hints.
+      else if (flag !== 'directory' && (flags[flag] === undefined || flags[flag] === true)) {
+        words.push(...typedWords);
+        delete after[flag];
+      }
+    }
+    // The typed line has the flags that other hints repeat.
+    const given = typed === undefined ? invocation : { ...invocation, flags: {} };
+    return new CommandLine(this.name, {}, [], after, [...words, ...newArgs]).print(given);
+  }
+}
+
 type SharedFlag = (typeof SHARED_FLAGS)[number];
 
 function printFlag(
@@ -155,12 +234,21 @@ function printFlag(
   });
 }
 
+/** CI keeps hints in its logs, so they never have a ticket. */
+const TICKET = /wn-ticket-\d+\.[\w-]{20,}/;
+
+/** A `~` that has reached wn was in quotes, and the shell must not expand it next time either. */
+function printTypedWord(word: string): string {
+  const text = word.split(TICKET).join('TICKET');
+  const printed = shellQuoteForScreen(text);
+  return printed.startsWith('~') ? shellQuoteLiteral(text) : printed;
+}
+
 function printWord(word: Word, invocation: Invocation): string {
   if (word instanceof WorkspacePath) return word.argument(invocation);
   if (word instanceof Phrase) return shellQuoteForScreen(word.print(invocation));
   const text = typeof word === 'object' ? word.asTyped : String(word);
-  // CI keeps hints in its logs.
-  if (/wn-ticket-\d+\.[\w-]{20}/.test(text)) return 'TICKET';
+  if (TICKET.test(text)) return 'TICKET';
   if (/^[A-Z]+…$/.test(text)) return text;
   return typeof word === 'object' ? pathForShell(text) : shellQuoteForScreen(text);
 }

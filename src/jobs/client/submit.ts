@@ -36,7 +36,7 @@ import { findJobOrThrow, programWord } from './findByName.js';
 import { findJob, jobPath, JOB_SPEC_FIELD } from './load.js';
 import { tokenFromFlagOrEnv } from '../../app/claims/token.js';
 import { parseDuration } from '../../tree/fields/dates.js';
-import { asTyped, wn, workspacePath } from '../../core/hints/commandLine.js';
+import { asTyped, corrected, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { howMemberGetsRight } from '../../repo/rights/api.js';
 
@@ -92,9 +92,20 @@ export function checkCommand(command: unknown): void {
 /** Throws `usage`. */
 export function checkScriptPath(path: string): void {
   if (isScriptOrWasmPath(path)) return;
+  const asCommand = corrected('job submit', ({ args: [, ...words], trailing, valuesOf }) => ({
+    args: [],
+    flags: {
+      // Only a script takes `--input`.
+      ...(valuesOf('input').length > 0 && {
+        input: null,
+        env: [...valuesOf('env'), ...valuesOf('input')],
+      }),
+      '--': [path, ...words, ...trailing],
+    },
+  }));
   throw new WnError('usage', `${path} isn't a script (.js, .mjs) or a module (.wasm)`, {
     safe: 'nothing was submitted',
-    hint: say`write a command after --: ${wn('job submit', { '--': path })}`,
+    hint: say`write a command after --: ${asCommand}`,
   });
 }
 

@@ -10,7 +10,7 @@ import { withHint, WnError, rethrowIfBug, joinHints } from '../../../core/errors
 import { commandName } from '../../../core/hints/commandName.js';
 import { showId, type DeviceId } from '../../../core/model/ids.js';
 import { shellQuoteIfNeeded } from '../../../core/text/shellQuote.js';
-import { elsewhere, wn } from '../../../core/hints/commandLine.js';
+import { corrected, elsewhere, wn } from '../../../core/hints/commandLine.js';
 import { joinTexts, say, type UserText } from '../../../core/phrase.js';
 import { realPathOf } from '../../../node/disk/nativePaths.js';
 import { uploadCommand, WN_MISSING_REASON } from '../../../node/ssh/remoteCommand.js';
@@ -149,7 +149,7 @@ function sourceLocation({ cwd }: Context, source: string, target: string): Repos
       : say`make one with ${wn('init')} if there is none`;
   throw new WnError('usage', `${source} is not the top folder of a workspace on this machine`, {
     safe: 'nothing was changed',
-    hint: say`${first}, then name its folder: ${wn('clone', ['FOLDER', target])}`,
+    hint: say`${first}, then name its folder: ${corrected('clone', { args: ['FOLDER', target] })}`,
   });
 }
 
