@@ -1,20 +1,20 @@
 /** Shows the output of a job. */
 import { Flags, WnCommand, type TextOutput } from '../../cli/command.js';
-import { isOutputIncomplete, afterCommonPrefix, readOutput } from '../../jobs/client/logs.js';
+import {
+  isOutputIncomplete,
+  OutputFollower,
+  readOutput,
+  type OutputPiece,
+} from '../../jobs/client/logs.js';
 import { findJobOrThrow } from '../../jobs/client/findByName.js';
 import { waitForOutput, watchJob } from '../../jobs/client/wait.js';
 import { isFinished } from '../../jobs/model/job.js';
 import { jobArgs } from '../../cli/options/jobControlCommand.js';
+import { renderJobOutput } from '../../cli/render/jobOutput.js';
 import { ResultWithExitCode, type Outcome } from '../../app/workspace/outcome.js';
 import { EXIT } from '../../core/errors.js';
 
-interface LogsResult {
-  readonly job: string;
-  readonly attempt: number;
-  readonly text: string;
-}
-
-export default class JobLogs extends WnCommand<typeof JobLogs, LogsResult> {
+export default class JobLogs extends WnCommand<typeof JobLogs, OutputPiece> {
   static override readonly summary = 'Show the output of a job';
   static override readonly purpose = 'tasks';
   static override readonly description =
@@ -38,7 +38,7 @@ export default class JobLogs extends WnCommand<typeof JobLogs, LogsResult> {
   static override readonly result =
     '{job, attempt, text}; with -f a line each time, of what is new';
 
-  protected async execute(): Promise<Outcome<LogsResult> | void> {
+  protected async execute(): Promise<Outcome<OutputPiece> | void> {
     const repository = await this.repository();
     const { replica } = repository;
     const { job } = findJobOrThrow(replica, this.args.job);
@@ -53,16 +53,10 @@ export default class JobLogs extends WnCommand<typeof JobLogs, LogsResult> {
       const missing = 'not all of its output is here; its worker has yet to send the rest';
       return new ResultWithExitCode(logged, EXIT.unreachable, missing);
     }
-    let [shown, told] = [attempt, ''];
+    const follower = new OutputFollower(replica, attempt, asked);
     await watchJob(this.context, repository, name, this.notice, async (found) => {
-      for (; ; [shown, told] = [shown + 1, '']) {
-        const text = readOutput(replica, name, shown);
-        if (text !== told) {
-          await this.print({ job: name, attempt: shown, text: afterCommonPrefix(told, text) });
-        }
-        told = text;
-        if (shown >= (asked ?? found.job.attempt)) break;
-      }
+      for (const piece of follower.newPieces(found)) await this.print(piece);
+      const shown = follower.attempt;
       // The job's result can arrive before the end of its output.
       return (
         (isFinished(found.job) || shown < found.job.attempt) &&
@@ -71,8 +65,7 @@ export default class JobLogs extends WnCommand<typeof JobLogs, LogsResult> {
     });
   }
 
-  protected render({ text }: LogsResult, out: TextOutput): void {
-    // Programs on Windows end their lines with CR LF, and `block` would show each CR as an escape.
-    if (text !== '') out.block(text.replaceAll('\r\n', '\n'));
+  protected render({ text }: OutputPiece, out: TextOutput): void {
+    renderJobOutput(text, out);
   }
 }

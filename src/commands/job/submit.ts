@@ -17,7 +17,8 @@ import {
   waitsForOtherJobs,
 } from '../../jobs/client/submit.js';
 import { fileHasUnsentChanges } from '../../app/remotes/remotes.js';
-import { jobExitStatus, waitForJob } from '../../jobs/client/wait.js';
+import { jobExitStatus } from '../../jobs/client/wait.js';
+import { waitAndShowOutput } from '../../cli/render/jobWait.js';
 import { isWasmPath } from '../../jobs/engine/engine.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
@@ -52,7 +53,9 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     'Both the submitting device and the worker’s device need the execute right: wn member set NAME --act ' +
     'write,strong,execute.\n\n' +
     'With --wait, wn sends the job, waits for it, and exits with the command’s exit code, or with ' +
-    '1 if it has none, or if the job can’t start because of a job in its --after. If you interrupt wn, the job goes on.';
+    '1 if it has none, or if the job can’t start because of a job in its --after. If you interrupt wn, the job goes on. ' +
+    'A terminal shows the job’s output as it comes. In a pipe, or with --json, --get or --quiet, a ' +
+    'failure prints the last 20 lines to stderr instead.';
   static override readonly args = {
     program: Args.string({
       multiple: true,
@@ -156,7 +159,8 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
       return shown();
     }
     await this.notice(shown().path);
-    const { exit, message } = await waitForJob(this.context, repository, name, this.notice);
+    const isValueAsked = this.flags.get !== undefined;
+    const { exit, message } = await waitAndShowOutput(this.context, repository, name, isValueAsked);
     return new ResultWithExitCode(shown(), exit, message, 'failed');
   }
 

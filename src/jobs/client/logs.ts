@@ -32,8 +32,36 @@ export function isOutputIncomplete(
   return readOutput(replica, job.name, attempt).length < printed;
 }
 
+export interface OutputPiece {
+  readonly job: string;
+  readonly attempt: number;
+  readonly text: string;
+}
+
+/** Reads a job's output piece by piece as it arrives, and goes on with later attempts. */
+export class OutputFollower {
+  private seen = '';
+
+  constructor(
+    private readonly replica: Replica,
+    /** The attempt that it has reached. */
+    public attempt: number,
+    private readonly lastAttempt = Infinity,
+  ) {}
+
+  /** What has arrived since the last call. */
+  *newPieces({ job }: LoadedJob): Iterable<OutputPiece> {
+    for (; ; [this.attempt, this.seen] = [this.attempt + 1, '']) {
+      const { attempt, seen } = this;
+      const text = (this.seen = readOutput(this.replica, job.name, attempt));
+      if (text !== seen) yield { job: job.name, attempt, text: afterCommonPrefix(seen, text) };
+      if (attempt >= Math.min(this.lastAttempt, job.attempt)) return;
+    }
+  }
+}
+
 /** The part of `now` that follows its common beginning with `before`. */
-export function afterCommonPrefix(before: string, now: string): string {
+function afterCommonPrefix(before: string, now: string): string {
   if (now.startsWith(before)) return now.slice(before.length);
   let same = 0;
   while (before[same] === now[same]) same++;

@@ -100,38 +100,39 @@ export interface JobExitStatus {
 
 /**
  * Waits until the job ends. Returns its exit code, or 1 if it failed without one. Ignores a result
- * unless this copy knows that its author has the `execute` right.
+ * unless this copy knows that its author has the `execute` right. Calls `onChange` whenever output
+ * may have arrived.
  */
 export async function waitForJob(
   context: Context,
   repository: Repository,
   name: string,
   warn: Warn,
+  onChange: (found: LoadedJob) => Promise<void>,
 ): Promise<JobExitStatus> {
   const { replica } = repository;
   const { clock } = context;
   let hintMs = clock.monotonicMs() + NO_WORKER_HINT_MS;
   const problems = new ProblemDeduplicator();
-  const { node, job } = await watchJob(
-    context,
-    repository,
-    name,
-    warn,
-    async ({ job, refusal }) => {
-      if (refusal === null) problems.clear(name);
-      else if (problems.isNew(name, refusal)) await warn(`${name}: ${refusal}`);
-      if (job.state !== 'queued') hintMs = Infinity;
-      if (clock.monotonicMs() > hintMs) {
-        hintMs = Infinity;
-        const { waits } = jobStatusByName(replica, name, clock.wallMs());
-        const noWorker = say`no worker has taken it yet; start one on a machine of the workspace: ${workerCommandFor(job)}`;
-        if (refusal === null)
-          await warn(say`${name}: ${waits === undefined ? noWorker : `queued (${waits})`}`);
-      }
-      return refusal === null && isFinished(job);
-    },
-  );
-  if (!(await waitForOutput(context, repository, name, job.attempt, warn))) {
+  const ended = await watchJob(context, repository, name, warn, async (found) => {
+    const { job, refusal } = found;
+    await onChange(found);
+    if (refusal === null) problems.clear(name);
+    else if (problems.isNew(name, refusal)) await warn(`${name}: ${refusal}`);
+    if (job.state !== 'queued') hintMs = Infinity;
+    if (clock.monotonicMs() > hintMs) {
+      hintMs = Infinity;
+      const { waits } = jobStatusByName(replica, name, clock.wallMs());
+      const noWorker = say`no worker has taken it yet; start one on a machine of the workspace: ${workerCommandFor(job)}`;
+      if (refusal === null)
+        await warn(say`${name}: ${waits === undefined ? noWorker : `queued (${waits})`}`);
+    }
+    return refusal === null && isFinished(job);
+  });
+  const { node, job } = ended;
+  const isWhole = await waitForOutput(context, repository, name, job.attempt, warn);
+  await onChange(ended);
+  if (!isWhole) {
     await warn(say`${name}: not all of its output is here yet: ${wn('job logs', [name])}`);
   }
   return jobExitStatus(

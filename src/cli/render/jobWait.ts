@@ -1,0 +1,63 @@
+/** Waits for a job as `wn job submit --wait` does, and shows what the job prints. */
+import { notice, warnEvenIfQuiet } from '../../app/workspace/context.js';
+import { forbidRepeating } from '../../app/workspace/repeatAction.js';
+import type { Repository } from '../../app/workspace/repository.js';
+import { EXIT } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say, type UserText } from '../../core/phrase.js';
+import { findJobOrThrow } from '../../jobs/client/findByName.js';
+import { OutputFollower, readOutput } from '../../jobs/client/logs.js';
+import { waitForJob, type JobExitStatus } from '../../jobs/client/wait.js';
+import type { CommandContext } from '../context.js';
+import { TextOutput } from '../output.js';
+import { lastLines, renderJobOutput } from './jobOutput.js';
+
+/**
+ * A terminal shows the output as it comes. Where a program may read stdout, only a failure shows
+ * output, on stderr. `isValueAsked`: the line has `--get`.
+ */
+export async function waitAndShowOutput(
+  context: CommandContext,
+  repository: Repository,
+  name: string,
+  isValueAsked: boolean,
+): Promise<JobExitStatus> {
+  const { replica } = repository;
+  const { stdout, json, quiet, inBatch } = context;
+  const isLive = stdout.isTty && !json && !quiet && !inBatch && !isValueAsked;
+  const warn = (text: UserText): Promise<void> => notice(context, text);
+  const lastAttempt = (): number => findJobOrThrow(replica, name).job.attempt;
+  const follower = new OutputFollower(replica, lastAttempt());
+  let shownAttempt = 1;
+  const status = await waitForJob(context, repository, name, warn, async (found) => {
+    for (const { attempt, text } of isLive ? follower.newPieces(found) : []) {
+      forbidRepeating(context);
+      if (attempt > shownAttempt) await warn(`${name}: attempt ${attempt}`);
+      shownAttempt = attempt;
+      await stdout.write(escaped(text));
+    }
+  });
+  // A batch, and `--json` with `--quiet`, print nothing but JSON, even if stderr is joined to it.
+  const isOnlyJson = inBatch || (json && quiet);
+  if (!isLive && !isOnlyJson && status.exit !== EXIT.done)
+    await showLastLines(context, name, readOutput(replica, name, lastAttempt()));
+  return status;
+}
+
+async function showLastLines(context: CommandContext, name: string, output: string): Promise<void> {
+  if (output === '') return;
+  const last = lastLines(output);
+  await warnEvenIfQuiet(
+    context,
+    last === output
+      ? `${name} printed:`
+      : say`the last lines that ${name} printed; for all: ${wn('job logs', [name])}`,
+  );
+  await context.stderr.write(escaped(last));
+}
+
+function escaped(text: string): string | Uint8Array {
+  const out = new TextOutput();
+  renderJobOutput(text, out);
+  return out.content();
+}
