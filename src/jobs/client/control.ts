@@ -50,6 +50,31 @@ export function listJobs(replica: Replica, nowMs: number): readonly JobStatus[] 
   return newestFirst.map((found) => toJobResult(found, explainer));
 }
 
+export interface JobTimes {
+  /** An ISO time. */
+  readonly submitted: string;
+  /** How long the last attempt took, or has taken so far. Null if that is unknown. */
+  readonly tookMs: number | null;
+  /** The worker that took the job last. Null while the job is queued. */
+  readonly worker: string | null;
+}
+
+export function jobTimes(replica: Replica, name: string, nowMs: number): JobTimes {
+  const { node, job } = findJobOrThrow(replica, name);
+  // A queued job still has the fields of its previous attempt.
+  const text = (key: string): string | null => {
+    const value = job.state === 'queued' ? null : readJobField(replica, node, key);
+    return typeof value === 'string' ? value : null;
+  };
+  const endMs = isFinished(job) ? Date.parse(text('finished') ?? '') : nowMs;
+  const tookMs = endMs - Date.parse(text('started') ?? '');
+  return {
+    submitted: new Date(job.submittedMs).toISOString(),
+    tookMs: Number.isNaN(tookMs) || hasLostWorker(job) ? null : tookMs,
+    worker: text('worker'),
+  };
+}
+
 export function jobStatusByName(replica: Replica, name: string, nowMs: number): JobStatus {
   return toJobResult(findJobOrThrow(replica, name), new WaitExplainer(replica, nowMs));
 }

@@ -1,0 +1,53 @@
+/** The list of jobs at a terminal: a row for each job, and below it what the job waits for. */
+import { visibleWidth } from '../../core/hints/wrapMessage.js';
+import { escapeTerminal } from '../../core/text/escapeTerminal.js';
+import type { JobStatus, JobTimes } from '../../jobs/client/control.js';
+import { tableLines, type OutputCell, type TextOutput } from '../output.js';
+
+const HEADINGS = ['job', 'state', 'submitted', 'took', 'queue', 'worker'];
+/** With less room than this, the commands are left out. */
+const COMMAND_COLUMNS_MIN = 10;
+
+export function renderJobList(jobs: readonly (JobStatus & JobTimes)[], out: TextOutput): void {
+  const { style } = out;
+  const rows: OutputCell[][] = [
+    HEADINGS.map((heading) => style.dim(heading)),
+    ...jobs.map(({ job, state, submitted, tookMs, queue, worker }) => [
+      style.bold(job),
+      state,
+      style.when(submitted),
+      tookMs === null ? '' : durationText(tookMs),
+      queue,
+      worker ?? '',
+    ]),
+  ];
+  const width = tableLines(rows).reduce((most, line) => Math.max(most, visibleWidth(line)), 0);
+  const room = style.isPlain ? style.columns - width - 2 : Infinity;
+  if (room >= COMMAND_COLUMNS_MIN) {
+    const commands = ['command', ...jobs.map(({ command }) => command.join(' '))];
+    for (const [at, row] of rows.entries()) row.push(style.dim(cut(commands[at]!, room)));
+  }
+  const [headings, ...lines] = tableLines(rows);
+  out.raw(`${headings}\n`);
+  for (const [at, { attempt, waits }] of jobs.entries()) {
+    out.raw(`${lines[at]}\n`);
+    const notes = [...(attempt > 1 ? [`attempt ${attempt}`] : []), ...(waits ? [waits] : [])];
+    if (notes.length > 0) out.prose`  ${notes.join('; ')}`;
+  }
+}
+
+/** `<1s`, `42s`, `3m05s`, `2h10m`, `3d04h`. */
+function durationText(ms: number): string {
+  const seconds = Math.floor(ms / 1_000);
+  const [minutes, hours] = [Math.floor(seconds / 60), Math.floor(seconds / 3_600)];
+  const padded = (count: number): string => String(count).padStart(2, '0');
+  if (minutes < 1) return seconds < 1 ? '<1s' : `${seconds}s`;
+  if (hours < 1) return `${minutes}m${padded(seconds % 60)}s`;
+  if (hours < 24) return `${hours}h${padded(minutes % 60)}m`;
+  return `${Math.floor(hours / 24)}d${padded(hours % 24)}h`;
+}
+
+function cut(text: string, columns: number): string {
+  const characters = [...escapeTerminal(text)];
+  return characters.length > columns ? `${characters.slice(0, columns - 1).join('')}…` : text;
+}
