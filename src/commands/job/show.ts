@@ -1,5 +1,6 @@
 /** Shows a job's command and progress. */
 import { WnCommand, type TextOutput } from '../../cli/command.js';
+import { printTextsIn } from '../../core/phrase.js';
 import { jobDetails, type JobDetails } from '../../jobs/client/details.js';
 import { renderJobSteps } from '../../cli/render/steps.js';
 import { jobArgs } from '../../cli/options/jobControlCommand.js';
@@ -10,7 +11,7 @@ export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {
   static override readonly description =
     'Shows what this copy knows; run wn sync for the latest state. The worker is the one that ' +
     'started the last attempt. The fields exit, reason and finished describe the last attempt ' +
-    'that ended.\n\n' +
+    'that ended. It also names each worker that was lost while it ran the job.\n\n' +
     'It names all that the job waits for. If the job can’t go on, for example because a job in its ' +
     '--after has failed, it says why.\n\n' +
     'For a script, it also shows each step of the last attempt with its result, and how long it took.';
@@ -18,7 +19,7 @@ export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {
   static override readonly examples = ['wn job show nightly --json'];
   static override readonly result =
     '{job, path, state, waits?, waitsFor, warning?, attempt, command, queue, priority, env, after, parent?, timeout?, retries, by, byName, ' +
-    'worker?, started?, finished?, exit?, reason?, result?, question?, input?, claim?, ' +
+    'worker?, lostWorkers?: [{worker, attempt}], started?, finished?, exit?, reason?, result?, question?, input?, claim?, ' +
     'steps?: [{step, call, args, started, ms?, result?, error?}], outputs: [{attempt, path}]}';
 
   protected async execute(): Promise<JobDetails> {
@@ -26,14 +27,26 @@ export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {
   }
 
   protected render(
-    { job, state, outputs, steps = [], waits: _summary, waitsFor, ...rest }: JobDetails,
+    {
+      job,
+      state,
+      outputs,
+      steps = [],
+      waits: _summary,
+      waitsFor,
+      lostWorkers = [],
+      ...rest
+    }: JobDetails,
     out: TextOutput,
   ): void {
     const { style } = out;
     out.line`${style.bold(job)}: ${state}`;
     const rows = [
       ...waitsFor.map((wait) => ['waits', out.printed(wait)] as const),
-      ...Object.entries(rest).filter(([, value]) => !isEmpty(value)),
+      ...Object.entries(printTextsIn(rest, out.invocation)).filter(([, value]) => !isEmpty(value)),
+      ...lostWorkers.map(
+        ({ worker, attempt }) => ['lost', `the worker ${worker}, in attempt ${attempt}`] as const,
+      ),
     ];
     out.table(rows.map(([key, value]) => [style.dim(key), text(value)]));
     renderJobSteps(steps, out);

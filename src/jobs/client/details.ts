@@ -6,19 +6,21 @@ import { claimAndOwnedFields, type ClaimAndOwnedFields } from '../../app/results
 import type { ConsensusClient } from '../../app/group/client.js';
 import { toJson } from '../../tree/fields/field.js';
 import { recordedSteps, type JobStepResult } from './replay.js';
+import { lostWorkers, type LostWorker } from './lostWorkers.js';
 import { outputPath } from './logs.js';
 import { WaitExplainer, workerCommandFor } from './explainWaits.js';
 import { findJobOrThrow } from './findByName.js';
 import { readJobField, submitterOf } from './load.js';
 import { jobStatusByName, type JobStatus } from './control.js';
+import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 
 export interface JobDetails extends JobStatus, Pick<JobSpec, 'env' | 'retries'> {
   readonly after: readonly string[];
   /** Each thing that the job waits for. `waits` sums up those that need more than a worker. */
   readonly waitsFor: readonly UserText[];
-  /** Present if the job has succeeded, but workers don't trust that result. */
-  readonly warning?: string;
+  /** Present if workers don't trust the job's success, or if its worker's claim has run out. */
+  readonly warning?: UserText;
   /** The job that submitted this one. */
   readonly parent?: string;
   readonly timeoutMs?: number;
@@ -26,6 +28,7 @@ export interface JobDetails extends JobStatus, Pick<JobSpec, 'env' | 'retries'> 
   readonly by: string;
   readonly byName: string | null;
   readonly worker?: unknown;
+  readonly lostWorkers?: readonly LostWorker[];
   readonly started?: unknown;
   readonly finished?: unknown;
   readonly exit?: unknown;
@@ -65,21 +68,30 @@ export async function jobDetails(
   const { claim } = claimAndOwnedFields(replica, replica.view.record(node).strong);
   const attempts = Array.from({ length: job.attempt }, (_, before) => before + 1);
   const steps = await recordedSteps(group, found);
+  const lost = await lostWorkers(group, found);
   // The job may have ended meanwhile, so its result must be as new as its status.
   const fields = RESULT_FIELDS.map((key) => [key, readJobField(replica, node, key)] as const);
   const waits = new WaitExplainer(replica, nowMs).all(found, waitsOfRunningScript(job, steps));
   const isDue = waits.length === 0 && !job.claimed && !isFinished(job);
+  // The group ends a claim only when somebody asks it, which may be long after the last worker died.
+  const isOverdue = claim !== undefined && Date.parse(claim.until) < nowMs && !isFinished(job);
+  const worker = readJobField(replica, node, 'worker');
   return {
     ...jobStatusByName(replica, job.name, nowMs),
     waitsFor: isDue ? [say`for a worker: ${workerCommandFor(job)}`] : waits,
     ...(job.state === 'succeeded' &&
       refusal !== null && { warning: `jobs that wait for this one won’t start: ${refusal}` }),
+    ...(isOverdue &&
+      typeof worker === 'string' && {
+        warning: say`the worker ${worker} may be lost, since its claim has run out; for the latest state: ${wn('sync')}`,
+      }),
     ...(job.parent !== null && { parent: job.parent.name }),
     ...{ env, after: Object.keys(after), retries, ...(timeoutMs !== null && { timeoutMs }) },
     ...{ by: device, byName: deviceName },
     ...Object.fromEntries(
       fields.flatMap(([key, value]) => (value === null ? [] : [[key, toJson(value)]])),
     ),
+    ...(lost.length > 0 && { lostWorkers: lost }),
     ...(job.script !== null && {
       input: job.script.input,
       steps,
