@@ -7,8 +7,9 @@
 //
 //   RELEASE_TOKEN: {value: Bearer abc, for: ['https://hooks.example/']}
 
-export default async function (job, { version, build = 'make dist', announce }) {
-  await job.run(build, { env: { VERSION: version } });
+export default async function (job, { version, at = 'HEAD', announce }) {
+  // The build gets a folder with exactly the files of that revision.
+  await job.submit(['make', 'dist'], { at, output: 'dist', env: { VERSION: version } });
   if (!(await job.ask(`Ship ${version}?`))) return 'not shipped';
   if (announce !== undefined) {
     await job.http.post(announce, {

@@ -293,7 +293,9 @@ export const HELP_TOPICS: readonly HelpTopic[] = [
         'desk$ wn job list',
         'desk$ wn job logs hello',
       ],
-      'Without --wait, a job leaves with the next sync.',
+      'Without --wait, a job leaves with the next sync. A build must see one version of the files, so ' +
+        'give it a fresh folder with exactly the committed ones:',
+      ['desk$ wn job submit --at HEAD --wait -- echo Building'],
     ],
   },
 ];

@@ -225,6 +225,8 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'server-place': 'what lets a server recognise its machine under a new machine id',
       'tree/followed.json':
         'the last move of the followed tag that was written, and how that ended',
+      'command-times': 'when the commands of workers ran in this folder',
+      'job-folders': 'the temporary folder in which a worker last ran a job at a state',
       'pins/': 'the large files of commits that running processes are about to make',
       'split-changes': 'where a change of several commits begins, while it is written',
       'spare.bin': 'space that `wn` frees when other programs have filled the disk',

@@ -57,7 +57,7 @@ import type {
   RunnerTagRead,
 } from './access.js';
 import type { Runner } from './identity.js';
-import { makeJobFolder } from './jobFolder.js';
+import { makeJobFolder } from '../../node/disk/jobFolder.js';
 import { fileForRunner, nodeForRunner, showForRunner } from '../runnerHost/reading.js';
 import {
   NameReservations,
@@ -82,7 +82,7 @@ export class TemporaryCopy implements RunnerAccess {
     readonly context: Context,
     readonly repository: Repository,
     private readonly runner: Runner,
-    private readonly removeFolder: () => void,
+    private readonly removeFolder: () => Promise<void>,
   ) {
     this.group = new ConsensusClient(context, repository);
   }
@@ -90,8 +90,8 @@ export class TemporaryCopy implements RunnerAccess {
   /** Throws as `wn join` does, and also if the copy isn't whole. */
   static async open(caller: Context, runner: Runner): Promise<TemporaryCopy> {
     const { home, root, remove } = await makeJobFolder();
-    const forget = caller.interruption.onInterrupt(remove);
-    const removeFolder = (): void => (forget(), remove());
+    const forget = caller.interruption.onInterrupt(() => remove());
+    const removeFolder = (): Promise<void> => (forget(), remove());
     try {
       // A new home takes its key from `rng`.
       const rng = { bytes: (count: number) => runner.seed.slice(0, count) };
@@ -106,7 +106,7 @@ export class TemporaryCopy implements RunnerAccess {
       await repository.close();
       throw error;
     } catch (error) {
-      removeFolder();
+      await removeFolder();
       throw error;
     }
   }

@@ -13,6 +13,7 @@ import { showId, type DeviceId } from '../../core/model/ids.js';
 import { FORMAT_WITH_PURGES } from '../../core/model/op.js';
 import type { Path } from '../../core/ports.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
+import { removeFoldersOfKilledWorkers } from '../../node/disk/jobFolder.js';
 import { deviceHomeFolder, upLogFile } from '../../node/home.js';
 import { commitsNewestFirst, frontierNow, type AcceptedOrder } from '../../repo/history/api.js';
 import { isRunner } from '../../repo/introduction.js';
@@ -47,6 +48,7 @@ export type ErasureReport = Exclude<ErasureState, 'erasing'>;
 export async function afterPurge(context: Context, copy: PurgedCopy, at: PurgeStep): Promise<void> {
   if (at.step === 'erasing') {
     removePurgedLogLines(context, at.names);
+    await removeFoldersOfKilledWorkers(copy.location.data);
     // Only its end clears the memory of a warm process.
     await letGoOfWorkspaces(context.env, null);
     await copy.arrivals.notePurge(at.names);

@@ -34,6 +34,8 @@ interface GuardOptions {
   readonly onOutput?: (output: Buffer) => void;
   /** Whether the command may open the terminal. By default it may, unless there is `onOutput`. */
   readonly sharesTerminal?: boolean;
+  /** Called when `ended` settles. */
+  readonly onEnd?: (() => void) | undefined;
   /** Needed for `passOn`. */
   readonly getsSignalsOfWn?: boolean;
 }
@@ -64,12 +66,14 @@ export class GuardedCommand {
     extraEnv: Readonly<Record<string, string>>,
     {
       onOutput,
+      onEnd,
       sharesTerminal = onOutput === undefined,
       getsSignalsOfWn = false,
     }: GuardOptions = {},
   ) {
     const { programs } = SYSTEM;
     this.onOutput = onOutput;
+    if (onEnd !== undefined) this.cancels.push(onEnd);
     // Under nohup, a terminal that closes must not reach the command.
     const usesTerminal = sharesTerminal && hasControllingTerminal() && !programs.isUnderNohup();
     this.hasProcessGroup = programs.hasProcessGroups && !usesTerminal;

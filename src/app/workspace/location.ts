@@ -27,6 +27,7 @@ import {
 } from '../../node/disk/durable.js';
 import { readText } from '../../node/disk/readFile.js';
 import { checkOwner } from '../../node/disk/trustedRoot.js';
+import { isInFilesOfJob } from '../../node/disk/jobFolder.js';
 import { tryLock } from '../../node/disk/lock.js';
 import { resolveTyped, pathInside, relativeWithSlashes } from '../../node/disk/nativePaths.js';
 
@@ -60,6 +61,12 @@ export function findRepository(cwd: string, env: Environment): RepositoryLocatio
     throw new WnError('no_repository', `WN_DIR names ${env['WN_DIR']}, which is no workspace`, {
       safe: 'nothing was changed',
       hint: 'give the folder of a workspace, or unset WN_DIR',
+    });
+  }
+  if (isInFilesOfJob(cwd)) {
+    throw new WnError('no_repository', 'this folder has the files of a job, and is no workspace', {
+      safe: 'nothing was changed',
+      hint: 'to commit what the job writes, submit it with --output PATH',
     });
   }
   const ofCheckout = repositoryOfCheckout(cwd, env);
@@ -204,7 +211,9 @@ function search(cwd: string): RepositoryLocation | null {
     const git = gitFolder(folder);
     const inGit = git === null ? null : locationInGitFolder(folder, git);
     if (inGit !== null && pathInside(inGit.root, cwd) !== null) return inGit;
-    if (dirname(folder) === folder) return null;
+    // A worker's TMPDIR may be in its own copy, which has other files than the job.
+    if (dirname(folder) === folder || (isInFilesOfJob(folder) && !isInFilesOfJob(dirname(folder))))
+      return null;
   }
 }
 

@@ -6,8 +6,9 @@ import { EXIT } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { findJobOrThrow } from '../../jobs/client/findByName.js';
+import { DEFAULT_QUEUE } from '../../jobs/client/load.js';
 import { OutputFollower, readOutput } from '../../jobs/client/logs.js';
-import { waitForJob, type JobExitStatus } from '../../jobs/client/wait.js';
+import { waitForJob, type JobExitStatus, type JobWaitOptions } from '../../jobs/client/wait.js';
 import type { CommandContext } from '../context.js';
 import { TextOutput } from '../output.js';
 import { lastLines, renderJobOutput } from './jobOutput.js';
@@ -29,14 +30,20 @@ export async function waitAndShowOutput(
   const lastAttempt = (): number => findJobOrThrow(replica, name).job.attempt;
   const follower = new OutputFollower(replica, lastAttempt());
   let shownAttempt = 1;
-  const status = await waitForJob(context, repository, name, warn, async (found) => {
+  const onChange: JobWaitOptions['onChange'] = async (found) => {
     for (const { attempt, text } of isLive ? follower.newPieces(found) : []) {
       forbidRepeating(context);
       if (attempt > shownAttempt) await warn(`${name}: attempt ${attempt}`);
       shownAttempt = attempt;
       await stdout.write(escaped(text));
     }
-  });
+  };
+  const leaderRefuses: JobWaitOptions['leaderRefuses'] = async (live) => {
+    const { LeaderLink } = await import('../../jobs/worker/leaderLink.js');
+    // An anchor that can't read a job takes it for one of the default queue.
+    return new LeaderLink(live, DEFAULT_QUEUE, () => undefined).leaderRefuses(name);
+  };
+  const status = await waitForJob(context, repository, name, warn, { onChange, leaderRefuses });
   // A batch, and `--json` with `--quiet`, print nothing but JSON, even if stderr is joined to it.
   const isOnlyJson = inBatch || (json && quiet);
   if (!isLive && !isOnlyJson && status.exit !== EXIT.done)

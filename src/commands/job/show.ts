@@ -18,7 +18,7 @@ export default class JobShow extends WnCommand<typeof JobShow, JobDetails> {
   static override readonly args = jobArgs;
   static override readonly examples = ['wn job show nightly --json'];
   static override readonly result =
-    '{job, path, state, waits?, waitsFor, warning?, attempt, command, queue, priority, env, after, parent?, timeout?, retries, by, byName, ' +
+    '{job, path, state, waits?, waitsFor, warning?, attempt, command, queue, priority, at?, outputPaths?, env, after, parent?, timeout?, retries, by, byName, ' +
     'worker?, lostWorkers?: [{worker, attempt}], started?, finished?, exit?, reason?, result?, question?, input?, claim?, ' +
     'steps?: [{step, call, args, started, ms?, result?, error?}], outputs: [{attempt, path}]}';
 

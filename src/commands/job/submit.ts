@@ -16,6 +16,14 @@ import {
   submitJobFile,
   waitsForOtherJobs,
 } from '../../jobs/client/submit.js';
+import { checkStateOptions, stateSpecOf } from '../../jobs/client/storedState.js';
+import { JOBS_FOLDER, type JobStateSpec } from '../../jobs/model/job.js';
+import { firstFew } from '../../app/results/counted.js';
+import { warnEvenIfQuiet } from '../../app/workspace/context.js';
+import type { Repository } from '../../app/workspace/repository.js';
+import { revisionUpTo } from '../../cli/options/revisionArgument.js';
+import { frontierNow, includesAll } from '../../repo/history/api.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
 import { fileHasUnsentChanges } from '../../app/remotes/remotes.js';
 import { jobExitStatus } from '../../jobs/client/wait.js';
 import { waitAndShowOutput } from '../../cli/render/jobWait.js';
@@ -41,6 +49,11 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     'workspace runs it in the workspace’s folder. Workers take the job with the highest priority ' +
     'first, then the oldest.\n\n' +
     'Write the command after --. No shell reads it; if you need one, write -- sh -c "…".\n\n' +
+    'With --at, each attempt gets a fresh folder with exactly the files of that revision, except ' +
+    'jobs/. Use it for builds and tests. After exit code 0, the worker commits the files that the ' +
+    'command has created or changed at each --output. It commits none, and the job fails, if one of ' +
+    'them has changed in the workspace since that revision, is a link, is ignored, or looks like a ' +
+    'secret. Workers and anchors with wn 0.7.0 don’t run such a job.\n\n' +
     'A script is a JavaScript file such as release.js. Each of its steps is recorded: if its worker ' +
     'dies, another continues after the last one. wn stores the script and its imports with the ' +
     'job, so you can edit them at once.\n\n' +
@@ -68,6 +81,14 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
       multiple: true,
       helpValue: 'K=V',
       description: 'A value for the script, which gets all of them as an object of texts.',
+    }),
+    at: Flags.revision({
+      description: 'Run the command on the files of this revision, such as HEAD or a tag.',
+    }),
+    output: Flags.string({
+      multiple: true,
+      helpValue: 'PATH',
+      description: 'With --at: commit what the command writes to this file or folder.',
     }),
     name: Flags.string({
       helpValue: 'NAME',
@@ -110,7 +131,8 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
   };
   static override readonly trailing = 'COMMAND';
   static override readonly examples = [
-    'wn job submit -- make test',
+    'wn job submit --at HEAD -- make test',
+    'wn job submit --at HEAD --output dist -- make dist',
     'wn job submit --name nightly -- ./nightly.sh',
     'wn job submit release.js --input version=1.4',
     'wn job submit resize.wasm photo.jpg',
@@ -130,7 +152,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     const { key, wait, input: inputs = [] } = this.flags;
     const name = this.flags.name ?? key ?? randomJobName(replica, command);
     let program: PackedProgram | null = null;
-    let run = commandJobSpec(replica, command, this.flags);
+    let run = commandJobSpec(replica, command, this.flags, await this.stateSpec(repository));
     if (script !== undefined) {
       const path = repository.path(script);
       const args = [...words, ...this.trailing];
@@ -164,6 +186,25 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     return new ResultWithExitCode(shown(), exit, message, 'failed');
   }
 
+  private async stateSpec(repository: Repository): Promise<JobStateSpec | null> {
+    const { at, output = [] } = this.flags;
+    if (at === undefined) return null;
+    const { replica, own } = repository;
+    await repository.flush();
+    const revision = await revisionUpTo(this.context, replica, at);
+    const paths = output.map((path) => repository.newPath(path));
+    const spec = stateSpecOf(replica, at, revision, paths);
+    const isPresent = !revision.tag && includesAll(revision.frontier, frontierNow(replica.history));
+    const changed = (isPresent ? (await own.status()).changes : [])
+      .map(({ path }) => path)
+      .filter((path) => !matchesPathFilter(path, [JOBS_FOLDER]));
+    if (changed.length > 0) {
+      const text = `warning: the job won’t get your uncommitted changes: ${firstFew(changed)}`;
+      await warnEvenIfQuiet(this.context, text);
+    }
+    return spec;
+  }
+
   private clearedResult(
     job: string,
     command: readonly string[],
@@ -181,6 +222,11 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     const [script, ...words] = this.args.program ?? [];
     if (script === undefined) checkCommand(command);
     else checkScriptPath(script);
+    const [hasState, hasOutput] = [this.flags.at !== undefined, this.flags.output !== undefined];
+    checkStateOptions({ hasState, hasOutput, isScript: script !== undefined }, [
+      '--at',
+      '--output',
+    ]);
     const isScript = script !== undefined && !isWasmPath(script);
     if (isScript && words.length + this.trailing.length > 0) {
       const named = [...words, ...this.trailing].map((word) =>

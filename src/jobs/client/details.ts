@@ -24,6 +24,9 @@ export interface JobDetails extends JobStatus, Pick<JobSpec, 'env' | 'retries'> 
   /** The job that submitted this one. */
   readonly parent?: string;
   readonly timeoutMs?: number;
+  /** The revision whose files the command gets, and the paths whose changes are committed. */
+  readonly at?: string;
+  readonly outputPaths?: readonly string[];
   /** The device that wrote the job's command. */
   readonly by: string;
   readonly byName: string | null;
@@ -85,6 +88,7 @@ export async function jobDetails(
       typeof worker === 'string' && {
         warning: say`the worker ${worker} may be lost, since its claim has run out; for the latest state: ${wn('sync')}`,
       }),
+    ...(job.at !== null && { at: job.at.revision, outputPaths: job.at.output }),
     ...(job.parent !== null && { parent: job.parent.name }),
     ...{ env, after: Object.keys(after), retries, ...(timeoutMs !== null && { timeoutMs }) },
     ...{ by: device, byName: deviceName },

@@ -18,6 +18,7 @@ import {
   type JobScriptSpec,
   type JobSpec,
   type JobState,
+  type JobStateSpec,
   type WakeCondition,
 } from '../model/job.js';
 import { commitOfStamp } from '../../repo/history/api.js';
@@ -273,6 +274,7 @@ export function answerToCurrentQuestion(replica: Replica, node: NodeId): unknown
 const NO_SPEC: JobSpec = {
   command: [],
   script: null,
+  at: null,
   env: {},
   queue: DEFAULT_QUEUE,
   priority: 0,
@@ -290,9 +292,10 @@ type FieldReader = (key: string) => FieldValue;
  */
 function parseSpec(run: ReadonlyMap<string, FieldValue>): JobSpec | null {
   const value: FieldReader = (key) => run.get(key) ?? null;
-  const script = parseScript(value);
+  const [script, at] = [parseScript(value), parseStateSpec(value)];
+  if (at === null ? run.has('exec') : script !== null) return null;
   const [command, env, after] = [
-    script === null ? value('command') : [script.name],
+    script === null ? value(at === null ? 'command' : 'exec') : [script.name],
     value('env') ?? new Map(),
     value('after') ?? new Map(),
   ];
@@ -307,6 +310,7 @@ function parseSpec(run: ReadonlyMap<string, FieldValue>): JobSpec | null {
   return {
     command,
     script,
+    at,
     ...tables,
     parent: parseParent(value('parent')),
     queue,
@@ -325,6 +329,12 @@ function parseScript(value: FieldReader): JobScriptSpec | null {
   const [name, program] = [value('script'), value('program')];
   if (typeof name !== 'string' || typeof program !== 'string') return null;
   return { name, program, input: toJson(value('input')) };
+}
+
+function parseStateSpec(value: FieldReader): JobStateSpec | null {
+  const [revision, state, output] = [value('at'), value('state'), value('output') ?? []];
+  if (typeof revision !== 'string' || typeof state !== 'string') return null;
+  return isStringList(output) ? { revision, state, output } : null;
 }
 
 function parseProgress(value: FieldReader): JobRunState {

@@ -12,7 +12,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import { asValue, type Value } from '../../core/encoding/value.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import { piecesOf } from '../engine/fileContent.js';
-import { isFinished, JOBS_FOLDER, type Job } from '../model/job.js';
+import { isFinished, JOBS_FOLDER, type Job, type JobStateSpec } from '../model/job.js';
 import { encodeBlobRef, type BlobRef } from '../../repo/blobs/api.js';
 import type { OpSink } from '../../repo/draft.js';
 import { commitDeviceIntroduction } from '../../repo/introduction.js';
@@ -141,8 +141,18 @@ export function commandJobSpec(
   replica: Replica,
   command: readonly string[],
   flags: JobSubmitFlags,
+  at: JobStateSpec | null = null,
 ): JobSpecValue {
-  return new Map<string, Value>([['command', command], ...givenSettings(replica, flags)]);
+  const settings = givenSettings(replica, flags);
+  if (at === null) return new Map<string, Value>([['command', command], ...settings]);
+  // 0.7.0 ignores unknown keys. With `command`, its workers would run the job in their own folder.
+  return new Map<string, Value>([
+    ['exec', command],
+    ['at', at.revision],
+    ...(at.output.length > 0 ? [['output', at.output] as const] : []),
+    ...settings,
+    ['state', at.state],
+  ]);
 }
 
 /** The given flags alone, without defaults. */

@@ -6,7 +6,7 @@ import type { Warn } from '../../app/claims/findCurrent.js';
 import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { EXIT, WnError, type ExitCode } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
-import { say } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { isFinished, type Job } from '../model/job.js';
 import type { Context } from '../../app/workspace/context.js';
 import { interruptedError } from '../../app/workspace/failure.js';
@@ -39,7 +39,7 @@ export async function watchJob(
   repository: Repository,
   name: string,
   warn: Warn,
-  isDone: (found: LoadedJob) => boolean | Promise<boolean>,
+  isDone: (found: LoadedJob, live: LiveWorkspace) => boolean | Promise<boolean>,
 ): Promise<LoadedJob> {
   const live = new LiveWorkspace(context, repository);
   const group = sharedConsensusClient(live);
@@ -53,7 +53,7 @@ export async function watchJob(
       () => findJobOrThrow(repository.replica, name),
       options,
     )) {
-      if (await isDone(found)) return found;
+      if (await isDone(found, live)) return found;
       const obstacle = await live.read(() => findObstacle(repository.replica, name));
       const nowMs = context.clock.monotonicMs();
       if (obstacle?.isCertain === false && problems.isNew(name, obstacle.text))
@@ -98,23 +98,36 @@ export interface JobExitStatus {
   readonly message: string;
 }
 
+export interface JobWaitOptions {
+  /** Called whenever output may have arrived. */
+  readonly onChange: (found: LoadedJob) => Promise<void>;
+  /** Asks the leading anchor whether it refuses the job. */
+  readonly leaderRefuses: (live: LiveWorkspace) => Promise<boolean>;
+}
+
+const OLD_ANCHOR = say`the leading anchor has an older wn, which offers no job with --at; update it, and the job starts: ${wn('help', ['update'])}`;
+
+function noWorkerText(job: Job): UserText {
+  const old = job.at === null ? '' : ', and one with wn 0.7.0 never will';
+  return say`no worker has taken it yet${old}; start one on a machine of the workspace: ${workerCommandFor(job)}`;
+}
+
 /**
  * Waits until the job ends. Returns its exit code, or 1 if it failed without one. Ignores a result
- * unless this copy knows that its author has the `execute` right. Calls `onChange` whenever output
- * may have arrived.
+ * unless this copy knows that its author has the `execute` right.
  */
 export async function waitForJob(
   context: Context,
   repository: Repository,
   name: string,
   warn: Warn,
-  onChange: (found: LoadedJob) => Promise<void>,
+  { onChange, leaderRefuses }: JobWaitOptions,
 ): Promise<JobExitStatus> {
   const { replica } = repository;
   const { clock } = context;
   let hintMs = clock.monotonicMs() + NO_WORKER_HINT_MS;
   const problems = new ProblemDeduplicator();
-  const ended = await watchJob(context, repository, name, warn, async (found) => {
+  const ended = await watchJob(context, repository, name, warn, async (found, live) => {
     const { job, refusal } = found;
     await onChange(found);
     if (refusal === null) problems.clear(name);
@@ -123,9 +136,13 @@ export async function waitForJob(
     if (clock.monotonicMs() > hintMs) {
       hintMs = Infinity;
       const { waits } = jobStatusByName(replica, name, clock.wallMs());
-      const noWorker = say`no worker has taken it yet; start one on a machine of the workspace: ${workerCommandFor(job)}`;
-      if (refusal === null)
-        await warn(say`${name}: ${waits === undefined ? noWorker : `queued (${waits})`}`);
+      const isAnchorOld = job.at !== null && refusal === null && (await leaderRefuses(live));
+      const why = isAnchorOld
+        ? OLD_ANCHOR
+        : waits === undefined
+          ? noWorkerText(job)
+          : `queued (${waits})`;
+      if (refusal === null) await warn(say`${name}: ${why}`);
     }
     return refusal === null && isFinished(job);
   });

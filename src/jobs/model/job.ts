@@ -44,12 +44,24 @@ export interface JobScriptSpec {
   readonly input: unknown;
 }
 
+/** The state of the files on which a command runs, in a folder of its own. */
+export interface JobStateSpec {
+  /** For people: a tag, or the id of a commit. */
+  readonly revision: string;
+  /** See `client/storedState.ts`. */
+  readonly state: string;
+  /** The files and folders whose changes the worker commits. */
+  readonly output: readonly string[];
+}
+
 /** What a job runs and with which settings, as given at its submission. */
 export interface JobSpec {
   /** The words of the command. No shell parses them. For a script, its name alone. */
   readonly command: readonly string[];
   /** Null for a command. */
   readonly script: JobScriptSpec | null;
+  /** Null for a job that runs in its worker's own folder. */
+  readonly at: JobStateSpec | null;
   readonly env: Readonly<Record<string, string>>;
   readonly queue: string;
   /** Greater values run first. */
@@ -115,6 +127,8 @@ export interface CommandOutcome {
   /** Null if the command couldn't be started. */
   readonly exit: number | null;
   readonly stop: StopReason | null;
+  /** Why the attempt has failed before or after its command. */
+  readonly fault?: string | undefined;
   /**
    * Length of the output in characters. The output may reach other devices after the result does.
    */
@@ -190,16 +204,17 @@ export function changesForCommandEnd(
 
 function stateAfterCommand(
   job: Job,
-  { exit, stop }: CommandOutcome,
+  { exit, stop, fault }: CommandOutcome,
   nowMs: number,
 ): JobFieldUpdates {
   const finished = timeText(nowMs);
   if (stop === 'cancelled')
     return { ...cancelledChanges(job, nowMs), ...(exit !== null && { exit }) };
   if (stop === 'drained') return { state: 'queued', finished, reason: 'its worker was stopped' };
-  if (exit === 0 && stop === null) return { state: 'succeeded', finished, exit };
+  if (exit === 0 && stop === null && fault === undefined)
+    return { state: 'succeeded', finished, exit };
   const failures = job.failures + 1;
-  const failure = { finished, exit, reason: failureReason({ exit, stop }), failures };
+  const failure = { finished, exit, reason: failureReason({ exit, stop, fault }), failures };
   if (failures > job.retries) return { state: 'failed', ...failure };
   return { state: 'queued', ...failure, due: timeText(nowMs + retryDelayMs(failures)) };
 }
@@ -278,9 +293,9 @@ function untilField(wake: WakeCondition | null): Value {
 const TIMEOUT_REASON = 'it took too long';
 const TIMED_OUT: ScriptRunOutcome = { end: 'failed', reason: TIMEOUT_REASON, final: false };
 
-function failureReason({ exit, stop }: Pick<CommandOutcome, 'exit' | 'stop'>): string {
+function failureReason({ exit, stop, fault }: Omit<CommandOutcome, 'printed'>): string {
   if (stop === 'timeout') return TIMEOUT_REASON;
-  return exit === null ? 'the command can’t be run' : 'the command failed';
+  return fault ?? (exit === null ? 'the command can’t be run' : 'the command failed');
 }
 
 /** Delay before the next attempt after `failures` failures. */

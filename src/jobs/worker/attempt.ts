@@ -13,6 +13,7 @@ import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
 import { toFieldValue, type FieldOrUnset } from '../../tree/fields/field.js';
 import { writeAhead } from '../../tree/write/writeAhead.js';
 import { cancelDescendants } from '../client/cancel.js';
+import { isWasmPath } from '../engine/engine.js';
 import {
   cancelsDescendants,
   changesForLateCancel,
@@ -187,7 +188,13 @@ export class Attempt {
 
   private async runToEnd(): Promise<void> {
     this.scheduleStore(STORE_OUTPUT_MS);
+    const { at, script } = this.job;
+    const { leftovers, live } = this.worker;
     try {
+      if (at === null && !isWasmPath(script?.name ?? '')) {
+        for (const line of await leftovers.prepareFolder(live))
+          this.output.add(Buffer.from(`wn: ${line}\n`));
+      }
       await this.jobRun.run();
     } finally {
       this.hasEnded = true;

@@ -1,49 +1,86 @@
 /** Runs a job's command, up to the job's time-out. */
-import { WnError } from '../../core/errors.js';
+import { join } from 'node:path';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
-import { changesForCommandEnd, type Job, type StopReason } from '../model/job.js';
+import type { LoadedJob } from '../client/load.js';
+import { changesForCommandEnd, type JobStateSpec, type StopReason } from '../model/job.js';
 import type { GuardedCommand } from '../../app/workspace/guardedCommand.js';
 import type { JobEnvAndOutput, JobRunner } from './attempt.js';
+import { AttemptFolder } from './attemptFolder.js';
+import { toShownText } from './stepArguments.js';
 import type { WorkerContext } from './workerContext.js';
 
 export class CommandRun implements JobRunner {
   private command: GuardedCommand | null = null;
-  private isStopped = false;
+  private readonly stopping = new AbortController();
   /** Null if the command couldn't be started. */
   private exit: number | null = null;
+  private fault: string | undefined;
 
   constructor(
     private readonly worker: WorkerContext,
-    private readonly job: Job,
+    private readonly found: LoadedJob,
     private readonly environment: JobEnvAndOutput,
   ) {}
 
   async run(): Promise<void> {
-    const { env, print, writeJobFile, limitTime } = this.environment;
+    const { env, writeJobFile, limitTime } = this.environment;
+    const { at, timeoutMs } = this.found.job;
     await writeJobFile();
-    const command = (this.command = this.worker.startCommand(this.job.command, env, print));
-    const cancelTimeout = limitTime(this.job.timeoutMs ?? Infinity);
+    const cancelTimeout = limitTime(timeoutMs ?? Infinity);
+    if (at === null) await this.runCommand(env).finally(cancelTimeout);
+    else await this.runAtState(at, cancelTimeout);
+  }
+
+  private async runAtState(at: JobStateSpec, cancelTimeout: () => void): Promise<void> {
+    const { worker, found } = this;
+    const { env, print } = this.environment;
+    const { signal } = this.stopping;
+    const note = (line: string): void => print(Buffer.from(`wn: ${line}\n`));
+    const folder = new AttemptFolder(worker, at, note);
     try {
-      if (this.isStopped) command.stop('SIGTERM', CLAIM_COMMAND_STOP_GRACE_MS);
+      const path = await folder.fill(signal);
+      const WN_TASK = join(worker.repository.location.root, found.path);
+      // The worker's WN_DIR would lead each wn in the folder to the worker's own copy.
+      const unset = worker.context.env['WN_DIR'] === undefined ? {} : { WN_DIR: '' };
+      if (!signal.aborted) await this.runCommand({ ...unset, ...env, PWD: path, WN_TASK }, path);
+      cancelTimeout();
+      if (this.exit === 0 && !signal.aborted) await folder.commitOutputs(found);
+    } catch (error) {
+      const { message } = rethrowIfBug(error);
+      this.fault = toShownText(
+        this.exit === null ? `its folder can’t be made: ${message}` : message,
+      );
+      if (!signal.aborted) note(this.fault);
+    } finally {
+      cancelTimeout();
+      await folder.remove();
+    }
+  }
+
+  private async runCommand(env: JobEnvAndOutput['env'], folder?: string): Promise<void> {
+    const { print } = this.environment;
+    const command = this.worker.startCommand(this.found.job.command, env, print, folder);
+    this.command = command;
+    try {
+      if (this.stopping.signal.aborted) command.stop('SIGTERM', CLAIM_COMMAND_STOP_GRACE_MS);
       this.exit = await command.ended();
     } catch (error) {
       if (!(error instanceof WnError)) throw error;
       print(Buffer.from(`${error.message}\n`));
-    } finally {
-      cancelTimeout();
     }
   }
 
   stop(withinMs: number): void {
-    this.isStopped = true;
+    this.stopping.abort();
     this.command?.stop('SIGTERM', withinMs);
   }
 
   changes(stop: StopReason | null, printed: number): ReturnType<JobRunner['changes']> {
-    const { exit, job } = this;
+    const { exit, fault } = this;
     const nowMs = this.worker.context.clock.wallMs();
     return Promise.resolve({
-      changes: changesForCommandEnd(job, { exit, stop, printed }, nowMs),
+      changes: changesForCommandEnd(this.found.job, { exit, stop, fault, printed }, nowMs),
       more: [],
     });
   }

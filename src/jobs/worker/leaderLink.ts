@@ -20,6 +20,7 @@ import { openLedger } from '../../app/workspace/ledger.js';
 import { LeaderConnection } from './leaderConnection.js';
 
 const CONNECT_MS = 5_000;
+const REFUSALS_MS = 1_000;
 /** A worker that starts during an election waits this long for its end. */
 const ELECTION_MS = 3_000;
 /**
@@ -86,6 +87,16 @@ export class LeaderLink {
     if (this.connection !== null) return this.connection;
     const why = this.fault?.message ?? 'no anchor leads';
     throw new WnError('no_quorum', `the consensus group can’t be reached: ${why}`);
+  }
+
+  /** For a process that is no worker: true if the leader says that no worker may run this job. */
+  async leaderRefuses(job: string): Promise<boolean> {
+    const [connection] = await this.firstLeader(await this.anchors());
+    if (connection === null) return false;
+    // The refusals follow the first message.
+    await sleep(this.live.context.clock, REFUSALS_MS, this.live.signal);
+    connection.close();
+    return connection.refusals.some(({ name }) => name === job);
   }
 
   /** Returns the time until the next attempt. */

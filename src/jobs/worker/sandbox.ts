@@ -1,6 +1,6 @@
 /**
  * Confines the commands of jobs with bubblewrap (`bwrap`, Linux). A command can change only the
- * workspace's files, not the repository's data. It can't see the user's home folder or the device's
+ * workspace's files, or those in its own folder, and not the repository's data. It can't see the user's home folder or the device's
  * key, and has no network unless the worker allows it.
  */
 import { existsSync } from 'node:fs';
@@ -11,8 +11,8 @@ import type { Context } from '../../app/workspace/context.js';
 import { ownDeviceFolder, type RepositoryLocation } from '../../app/workspace/location.js';
 import { execFile } from '../../node/system/childProcess.js';
 
-/** Changes a job's command into one that runs it with fewer rights. */
-export type SandboxWrapper = (command: readonly string[]) => readonly string[];
+/** Changes a job's command into one that runs it with fewer rights, in `folder` or else the workspace. */
+export type SandboxWrapper = (command: readonly string[], folder?: string) => readonly string[];
 
 export interface SandboxOptions {
   readonly network: boolean;
@@ -33,18 +33,20 @@ export async function createSandboxWrapper(
   );
   // An agent's copy has its key in the repository, and so has that of a user without a home.
   const ownKey = ownDeviceFolder(location);
-  const words = [
+  const wrap: SandboxWrapper = (command, folder = root) => [
     'bwrap',
     ...['--ro-bind', '/', '/', '--dev', '/dev', '--proc', '/proc', '--tmpfs', '/tmp'],
     ...hidden.flatMap((folder) => ['--tmpfs', folder]),
-    ...['--bind', root, root, '--ro-bind', data, data],
+    ...(folder === root ? [] : ['--ro-bind', root, root]),
+    ...['--bind', folder, folder, '--ro-bind', data, data],
     ...(existsSync(ownKey) ? ['--tmpfs', ownKey] : []),
     ...['--unshare-all', ...(network ? ['--share-net'] : [])],
-    ...['--die-with-parent', '--new-session', '--chdir', root, '--'],
+    ...['--die-with-parent', '--new-session', '--chdir', folder, '--'],
+    ...command,
   ];
-  const [program = '', ...args] = words;
+  const [program = '', ...args] = wrap(['true']);
   try {
-    await promisify(execFile)(program, [...args, 'true'], {});
+    await promisify(execFile)(program, args, {});
   } catch (cause) {
     const why = cause instanceof Error ? (cause.message.split('\n')[1] ?? cause.message) : '';
     throw new WnError('failed', `commands can't be confined here: ${why}`, {
@@ -52,5 +54,5 @@ export async function createSandboxWrapper(
       cause,
     });
   }
-  return (command) => [...words, ...command];
+  return wrap;
 }

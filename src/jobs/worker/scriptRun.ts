@@ -36,7 +36,7 @@ import { toStrongWrites } from '../client/transitions.js';
 import type { WorkerContext } from './workerContext.js';
 import { loadProgram } from '../client/program.js';
 import { emptyStepHistory, StepRecorder, loadStepHistory } from '../client/recorder.js';
-import { commitModuleOutputs } from './moduleOutputs.js';
+import { commitModuleOutputs } from './outputFiles.js';
 import {
   toStepError,
   isReadingStep,

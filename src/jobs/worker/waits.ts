@@ -2,11 +2,16 @@
  * The steps of a script that only wait: for a time, an answer, a file or another job. Each has a
  * check that tells whether the wait is over. A script in which all open steps wait needs no worker.
  */
+import { posix } from 'node:path';
+import { resolveRevisionUpTo } from '../../app/results/revision.js';
+import { whyUnsafePath } from '../../tree/paths/names.js';
+import { presentPath } from '../../tree/paths/typedPath.js';
+import { checkStateOptions, stateSpecOf } from '../client/storedState.js';
 import { nullOn, WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { shownFieldAt } from '../../crdt/registry.js';
 import { isWasmPath, moduleArguments } from '../engine/engine.js';
-import { childJobName, isFinished } from '../model/job.js';
+import { childJobName, isFinished, type JobStateSpec } from '../model/job.js';
 import type { StepRequest, BegunStep } from '../model/record.js';
 import { parseDate } from '../../tree/fields/dates.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
@@ -153,22 +158,31 @@ async function submitChildJob(
   const { context, repository } = worker;
   const { replica } = repository;
   const name = childJobName(job, step);
-  const { input: givenInput = {}, ...given } = expectObject(options, 'the options of job.submit');
+  const {
+    input: givenInput = {},
+    at,
+    output,
+    ...given
+  } = expectObject(options, 'the options of job.submit');
   const flags = expectSubmitFlags(given);
   // This copy may lack the jobs in `after`, or still have a job of this name that was deleted.
-  if (flags.after !== undefined || findJob(replica, name) !== null) await worker.catchUp();
+  if (flags.after !== undefined || at != null || findJob(replica, name) !== null)
+    await worker.catchUp();
   if (findJob(replica, name) === null) {
     const words = expectCommand(typeof what === 'string' ? [what] : what);
     const [path = '', ...args] = words;
     const isFile = args.length === 0 ? isScriptOrWasmPath(path) : isWasmPath(path);
     if (isFile && args.length > 0 && Object.keys(givenInput as object).length > 0)
       throw new WnError('invalid', 'job.submit takes a module’s arguments or an input, not both');
+    const asked = { hasState: at != null, hasOutput: output != null, isScript: isFile };
+    checkStateOptions(asked, ['the option at', 'the option output']);
+    const state = at == null ? null : await expectState(worker, at, output ?? []);
     const input = args.length === 0 ? givenInput : args;
     const call = { args: moduleArguments(input), isAfterOthers: waitsForOtherJobs(replica, flags) };
     const program = isFile ? await packProgram(repository, path, call) : null;
     const run =
       program === null
-        ? commandJobSpec(replica, words, flags)
+        ? commandJobSpec(replica, words, flags, state)
         : scriptJobSpec(replica, path, program, input, flags);
     const submission = {
       name,
@@ -189,6 +203,25 @@ async function submitChildJob(
     throw new StepFailure({ name: 'JobFailed', message });
   }
   return { name, id: child.id };
+}
+
+function expectState(
+  { context, repository, live }: WorkerContext,
+  at: unknown,
+  output: unknown,
+): Promise<JobStateSpec> {
+  const { replica, own } = repository;
+  const typed = expectText(at, 'a revision');
+  const paths = [output].flat().map((one) => {
+    const path = posix.normalize(expectText(one, 'a path')).replace(/\/$/, '');
+    const why = path === '.' ? null : whyUnsafePath(path);
+    if (why === null) return path === '.' ? '' : presentPath(own, path);
+    throw badArgumentError(`${path} is no path in the workspace: ${why}`);
+  });
+  return live.write(async () => {
+    const revision = await resolveRevisionUpTo(replica, typed, context.clock.wallMs());
+    return stateSpecOf(replica, typed, revision, paths);
+  });
 }
 
 /** Refuses options with which no worker would run the job, since the script would wait for ever. */

@@ -14,6 +14,7 @@ import { isRetryable } from '../../core/retry.js';
 import { JOB_DRAIN_MS_MAX } from '../model/limits.js';
 import { changesForStart, type Job, type JobState } from '../model/job.js';
 import type { Engine } from '../engine/engine.js';
+import { removeFoldersOfKilledWorkers } from '../../node/disk/jobFolder.js';
 import type { StatusResponse } from '../../node/net/statusServer.js';
 import type { HostPort } from '../../node/net/tcp.js';
 import { createWorkerMetrics, type WorkerMetrics } from '../../node/net/workerMetrics.js';
@@ -35,6 +36,7 @@ import { LaggingCopy } from './laggingCopy.js';
 import { LeaderLink } from './leaderLink.js';
 import { LeaderRequests } from './leaderRequests.js';
 import { LeaseRenewer } from './leaseRenewer.js';
+import { Leftovers } from './leftovers.js';
 import { OfferedJobs, REFUSED_MS } from './offeredJobs.js';
 import { markSkippedJobs } from '../client/skippedJobs.js';
 import { jobPath, readJobField, type LoadedJob } from '../client/load.js';
@@ -52,6 +54,7 @@ import { LiveWorkspace } from '../../app/live/liveWorkspace.js';
 import { ProblemDeduplicator } from '../../app/live/problemFilter.js';
 import { BackgroundRemoteSync } from '../../app/live/remoteSync.js';
 import type { SandboxWrapper } from './sandbox.js';
+import { StateFiles } from './stateFiles.js';
 import type { WorkerContext } from './workerContext.js';
 
 export interface WorkerOptions extends LeaseOptions, JobSelection {
@@ -132,6 +135,7 @@ export class Worker {
     private readonly warn: (text: UserText) => Promise<void>,
     confine: SandboxWrapper = (command) => command,
   ) {
+    const leftovers = new Leftovers(context, repository);
     const live = new LiveWorkspace(context, repository);
     this.live = live;
     const group = sharedConsensusClient(live);
@@ -149,11 +153,14 @@ export class Worker {
     this.remotes = new BackgroundRemoteSync(live, warn, {
       isPaused: (remote) => link.replaces(remote),
     });
-    const inWorkspace = { ...context, cwd: repository.location.root };
     this.forJobs = {
-      ...{ context, repository, live, group },
-      startCommand: (words, env, onOutput) =>
-        new GuardedCommand(inWorkspace, confine(words), env, { onOutput }),
+      ...{ context, repository, live, group, leftovers },
+      stateFiles: new StateFiles(live),
+      startCommand: (words, env, onOutput, folder) => {
+        const inFolder = { ...context, cwd: folder ?? repository.location.root };
+        const onEnd = folder === undefined ? leftovers.times.begin() : undefined;
+        return new GuardedCommand(inFolder, confine(words, folder), env, { onOutput, onEnd });
+      },
       catchUp: (maxAgeMs) => copy.catchUp(maxAgeMs),
       leases: new LeaseRenewer(group, options.leaseMs),
     };
@@ -171,6 +178,7 @@ export class Worker {
       slots: () => this.options.slots,
       due: () => this.link.connection?.status.due ?? this.queue.dueCount,
       waiting: () => this.link.connection?.status.waiting ?? this.queue.jobs.waitingCount,
+      unwritten: () => this.forJobs.leftovers.unwritten,
       problems: async () => countByCheck(await liveFindings(this.live), 'problem'),
     });
     this.metrics = metrics;
@@ -204,6 +212,7 @@ export class Worker {
     const { live, options, remotes } = this;
     const claims = await WorkerClaimRegistry.open(live.repository.replica);
     this.claims = claims;
+    await removeFoldersOfKilledWorkers(live.repository.location.data);
     await this.releaseOrphanedClaims();
     const unsubscribe = live.subscribe(() => {
       this.queue.markStale();
@@ -419,7 +428,7 @@ export class Worker {
       const running = new Attempt(this.forJobs, claimed, this.options, (environment) =>
         isScript
           ? this.scriptRun(claimed, environment)
-          : new CommandRun(this.forJobs, job, environment),
+          : new CommandRun(this.forJobs, begun, environment),
       );
       leases.add(claim.claim.token, node, found.path);
       const end = this.runAttempt(running);

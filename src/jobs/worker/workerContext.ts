@@ -5,17 +5,20 @@ import type { Context } from '../../app/workspace/context.js';
 import type { GuardedCommand } from '../../app/workspace/guardedCommand.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import type { LeaseRenewer } from './leaseRenewer.js';
+import type { Leftovers } from './leftovers.js';
+import type { StateFiles } from './stateFiles.js';
 
 export interface WorkerContext {
   readonly context: Context;
   readonly repository: Repository;
   readonly live: LiveWorkspace;
   readonly group: ReturnType<typeof sharedConsensusClient>;
-  /** Starts a job's command in the workspace's root, and in the sandbox if there is one. */
+  /** Starts a job's command in `folder` or else the workspace's root, and in the sandbox if there is one. */
   readonly startCommand: (
     words: readonly string[],
     env: Readonly<Record<string, string>>,
     onOutput: (bytes: Uint8Array) => void,
+    folder?: string,
   ) => GuardedCommand;
   /**
    * Call this before reading jobs or claims from the replica, which may lack them until then. It does
@@ -23,4 +26,6 @@ export interface WorkerContext {
    */
   readonly catchUp: (maxAgeMs?: number) => Promise<void>;
   readonly leases: LeaseRenewer;
+  readonly leftovers: Leftovers;
+  readonly stateFiles: StateFiles;
 }

@@ -8,6 +8,11 @@ export interface WorkerGauges {
   readonly due: () => number;
   /** Scripts that wait for an event, without a worker. */
   readonly waiting: () => number;
+  /** Files that lack a committed change. Only the first few are named. */
+  readonly unwritten: () => {
+    readonly named: readonly { readonly path: string }[];
+    readonly total: number;
+  };
   /** The number of problems under each check of `wn doctor`. */
   readonly problems: () => Promise<Readonly<Record<string, number>>>;
 }
@@ -26,6 +31,18 @@ export async function createWorkerMetrics(gauges: WorkerGauges): Promise<WorkerM
   gauge('wn_worker_slots', 'Jobs that can run at a time.', gauges.slots);
   gauge('wn_worker_jobs_due', 'Jobs that wait for a worker.', gauges.due);
   gauge('wn_worker_jobs_waiting', 'Scripts that wait for an event.', gauges.waiting);
+  const unwritten = (): number => gauges.unwritten().total;
+  gauge('wn_worker_unwritten_files', 'Files in this copy that lack a committed change.', unwritten);
+  new prometheus.Gauge({
+    name: 'wn_worker_unwritten_file',
+    help: 'The first few of those files.',
+    registers,
+    labelNames: ['path'],
+    collect() {
+      this.reset();
+      for (const { path } of gauges.unwritten().named) this.set({ path }, 1);
+    },
+  });
   new prometheus.Gauge({
     name: 'wn_worker_problems',
     help: 'What keeps this copy’s work from being sent or accepted.',

@@ -8,8 +8,10 @@ export {
   moveInOp,
   placeholderNameOfTag,
   serverListName,
+  STORED_MOMENT_CODEC,
   TAG_STATE_CODEC,
   tagOp,
+  type StoredMoment,
   type StoredMove,
   type TagState,
 } from './format.js';

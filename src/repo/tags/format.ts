@@ -28,9 +28,7 @@ export type TaggedHead = Decoded<typeof HEAD>;
 const VOID_RANGE = record('range', { log: id('log', 16), first: uint('seq'), last: uint('seq') });
 export type VoidRange = Decoded<typeof VOID_RANGE>;
 
-const STATE = record('state', {
-  /** The hash of all paths, modes and contents. */
-  id: hex('state'),
+const MOMENT_FIELDS = {
   /** The state has these commits and their past. */
   heads: list('heads', HEAD),
   /** The last included entry of the strong log that changed a file. */
@@ -39,7 +37,14 @@ const STATE = record('state', {
   voided: list('void commits', VOID_RANGE),
   /** The number of purge orders that the author had. */
   purges: uint('purges'),
-});
+};
+
+/** A moment in a form that means the same files on every copy, and at any later time. */
+export const STORED_MOMENT_CODEC = record('state', MOMENT_FIELDS);
+export type StoredMoment = Decoded<typeof STORED_MOMENT_CODEC>;
+
+/** `id` is the hash of all paths, modes and contents. */
+const STATE = record('state', { id: hex('state'), ...MOMENT_FIELDS });
 export type TagState = Decoded<typeof STATE>;
 export { STATE as TAG_STATE_CODEC };
 

@@ -12,7 +12,7 @@ import type { CommitRef } from '../history/history.js';
 import type { AcceptedOrder } from '../history/purgeOrders.js';
 import type { LaterNodes } from '../past/past.js';
 import type { ReplicaState } from '../replicaState.js';
-import { keptFilesInOp, type KeptFiles, type TagState } from './format.js';
+import { keptFilesInOp, type KeptFiles, type StoredMoment } from './format.js';
 import { hadRightToTag } from './moves.js';
 
 interface KeptRecord extends KeptFiles {
@@ -48,7 +48,7 @@ export function keepingOrders(
 /** The worknodes that replace purged files of a tagged state, whose commits `frontier` has. */
 export function replacementsIn(
   replica: ReplicaState,
-  state: TagState,
+  state: StoredMoment,
   frontier: Frontier,
 ): readonly LaterNodes[] {
   const { history } = replica;

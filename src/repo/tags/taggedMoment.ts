@@ -17,12 +17,12 @@ import { movedLogs } from '../history/movedLogs.js';
 import { voidSeqs } from '../index/commits.js';
 import { strongIndexAt, type Moment } from '../past/past.js';
 import type { ReplicaState } from '../replicaState.js';
-import type { TaggedHead, TagState, VoidRange } from './format.js';
+import type { StoredMoment, TaggedHead, VoidRange } from './format.js';
 import { replacementsIn } from './keptFiles.js';
 import { isTagCommit } from './moves.js';
 
 /** The moment must be one of today's verdicts. Throws `invalid` if this copy can't read all of it. */
-export function describeMoment(replica: ReplicaState, moment: Moment): Omit<TagState, 'id'> {
+export function describeMoment(replica: ReplicaState, moment: Moment): StoredMoment {
   const { history, purges } = replica;
   requireReadable(history, moment.frontier, 'this state');
   return {
@@ -34,7 +34,7 @@ export function describeMoment(replica: ReplicaState, moment: Moment): Omit<TagS
 }
 
 /** `what` names the state in errors. Throws `not_found` while a commit or an entry is missing. */
-export function momentOfState(replica: ReplicaState, state: TagState, what: string): Moment {
+export function momentOfState(replica: ReplicaState, state: StoredMoment, what: string): Moment {
   const { history, strong } = replica;
   const frontier = new Map<LogId, number>();
   let time = 0n;
@@ -109,7 +109,7 @@ function findHead(replica: ReplicaState, { log, seq, salt }: TaggedHead): Commit
 }
 
 /** Later entries only concern claims, so a recovery that drops them leaves the state intact. */
-function lastWritingEntry({ strong }: ReplicaState, upTo: number): TagState['entry'] {
+function lastWritingEntry({ strong }: ReplicaState, upTo: number): StoredMoment['entry'] {
   const [any] = strong.history.commits();
   for (let index = any === undefined ? 0 : upTo; index > 0; index--) {
     const request = strong.history.requestAt(index);

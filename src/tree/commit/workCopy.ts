@@ -115,6 +115,8 @@ export class WorkCopy {
    */
   commitsEachSave = false;
   keeper: ScanKeeper | null = null;
+  /** Lets a worker take part in each write of the newest state, under the lock. */
+  aroundWrite: ((input: WritePlanInput, write: Update) => Promise<MaterialiseResult>) | null = null;
   readonly hooks: WorkCopyHooks | null;
   readonly followed: FollowedTag;
   /** Counts the updates of the files, each of which may follow a new state. */
@@ -271,7 +273,8 @@ export class WorkCopy {
     this.updates += 1;
     await applyOmissions(this.replica);
     if (this.followed.name !== null) return writeTagged(input, this.followed, this.onAside);
-    const write: Update = () => writeView(input, this);
+    const writeOnce: Update = () => writeView(input, this);
+    const write: Update = () => this.aroundWrite?.(input, writeOnce) ?? writeOnce();
     return this.options.aroundUpdate?.(state, write) ?? write();
   }
 

@@ -93,6 +93,13 @@ export function findEditsInTheWay(
   return { ...found, repositories: inner.waiting };
 }
 
+export function editsAt(found: EditsInTheWay, isChosen: (path: string) => boolean): EditsInTheWay {
+  const chosen = (entries: ReadonlySet<TreeEntry>): ReadonlySet<TreeEntry> =>
+    new Set([...entries].filter(({ path }) => isChosen(path)));
+  const foreign = new Set([...found.foreign].filter(isChosen));
+  return { ...found, edited: chosen(found.edited), missing: chosen(found.missing), foreign };
+}
+
 /** Whether a path has the incoming file already. */
 function isThere({ replica, dir }: WritePlanInput, path: string, to: ViewEntry | null): boolean {
   if (to?.path !== path || to.type !== 'file' || dir.stat(path)?.kind !== 'file') return false;

@@ -1,4 +1,4 @@
-/** Commits the files that a compiled module has written. */
+/** Commits the files that a compiled module has written, or a command in a folder of its own. */
 import { WnError, rethrowIfBug, adviceOf } from '../../core/errors.js';
 import { hlcMs, stampTime } from '../../core/model/hlc.js';
 import { say, type UserText } from '../../core/phrase.js';
@@ -24,28 +24,37 @@ import type { WorkerContext } from './workerContext.js';
 import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
 import { presentPath } from '../../tree/paths/typedPath.js';
 
-interface OutputFile extends ModuleOutputFile {
+export interface OutputFile extends ModuleOutputFile {
   /** The file that the module got at this path, if it got one. */
-  readonly input: BytesOrPieces | undefined;
+  readonly input?: BytesOrPieces | undefined;
+  /** For a command: the file in the job's state. Null if there was none. */
+  readonly base?: { readonly hash: string } | null;
+  readonly executable?: boolean;
 }
 
-/**
- * Commits all of the files, and returns their paths in the workspace. Throws `invalid` and writes
- * none if one of them may not be kept.
- */
+/** Like `commitOutputFiles`. Returns the files' paths in the workspace. */
 export async function commitModuleOutputs(
-  { repository, live }: WorkerContext,
-  { node, job }: LoadedJob,
+  worker: WorkerContext,
+  found: LoadedJob,
   program: Program,
   written: readonly ModuleOutputFile[],
 ): Promise<readonly string[]> {
   const inputs = new Map(Object.entries(program.files));
   const outputs = written.map((file): OutputFile => {
-    const path = presentPath(repository.own, joinPath(program.folder ?? '', file.path));
+    const path = presentPath(worker.repository.own, joinPath(program.folder ?? '', file.path));
     return { ...file, path, input: inputs.get(file.path) };
   });
-  const paths = outputs.map(({ path }) => path);
-  if (paths.length === 0) return paths;
+  await commitOutputFiles(worker, found, outputs);
+  return outputs.map(({ path }) => path);
+}
+
+/** Throws `invalid` and commits none of the files if one of them may not be kept. */
+export async function commitOutputFiles(
+  { repository, live }: WorkerContext,
+  { node, job }: LoadedJob,
+  outputs: readonly OutputFile[],
+): Promise<void> {
+  if (outputs.length === 0) return;
   const { own, replica } = repository;
   await live.commit(async () => {
     await own.updateFiles();
@@ -62,7 +71,6 @@ export async function commitModuleOutputs(
     }
     await writeAllOrNone(repository, outputs, FILE_MESSAGES.jobOutputs(job.name));
   });
-  return paths;
 }
 
 /** Only a commit finds some reasons against a file, such as a strong field. So this can undo its writes. */
@@ -81,10 +89,11 @@ async function writeAllOrNone(
   try {
     for (const output of outputs) {
       const undo = prepareUndo(repository, output);
-      own.dir.write(output.path, piecesOf(output.data));
+      const { path, data, executable } = output;
+      own.dir.write(path, piecesOf(data), executable === undefined ? {} : { executable });
       undos.push([output, undo]);
     }
-    // The module made these files on purpose, so the size limit for new files doesn't apply.
+    // The job made these files on purpose, so the size limit for new files doesn't apply.
     await own.commit({ message, under, force: true, onRefused });
   } catch (thrown) {
     const error = rethrowIfBug(thrown);
@@ -119,7 +128,8 @@ function prepareUndo(
     const entry = replica.view.entry(path);
     const committed = entry && renderNode(replica, entry.node, path);
     if (input !== undefined && hashOfContent(input) === saved) dir.write(path, piecesOf(input));
-    else if (committed?.type === 'file') dir.write(path, committed.pieces());
+    else if (committed?.type === 'file')
+      dir.write(path, committed.pieces(), { executable: committed.executable });
   };
 }
 
@@ -127,8 +137,8 @@ function whyNoPlaceForFile({ own: { dir } }: Repository, path: string): string |
   const why = whyUnsafePath(path);
   if (why !== null) return `its name ${why}`;
   const names = splitPath(path);
-  // Otherwise a module could change a job, and the worker's signature would vouch for the change.
-  if (names[0]?.toLowerCase() === JOBS_FOLDER) return `a module may not write in ${JOBS_FOLDER}/`;
+  // Otherwise one job could change another, and the worker's signature would vouch for the change.
+  if (names[0]?.toLowerCase() === JOBS_FOLDER) return `a job may not write in ${JOBS_FOLDER}/`;
   for (let depth = 1; depth <= names.length; depth++) {
     const part = names.slice(0, depth).join('/');
     const wanted = part === path ? 'file' : 'folder';
@@ -141,10 +151,14 @@ function whyNoPlaceForFile({ own: { dir } }: Repository, path: string): string |
 /** A repeated attempt finds its own output, which is no loss. */
 function whyWorkWouldBeLost(
   { replica, own: { dir } }: Repository,
-  { path, data, isEdit, input }: OutputFile,
+  { path, data, isEdit, input, base }: OutputFile,
   submittedMs: number,
 ): string | null {
   const committed = committedHash(replica, path);
+  const isThere = replica.view.entry(path) !== null;
+  const isAsGiven = base === null ? !isThere : committed === base?.hash;
+  if (base !== undefined && !isAsGiven && committed !== hashOfContent(data))
+    return 'somebody has changed it since the job’s state';
   if (committed === null && new LocalPaths(replica.ports.storage, dir).has(path, false))
     return 'that path is ignored';
   const saved = hashOfFile(dir, path);
@@ -162,6 +176,6 @@ function whyWorkWouldBeLost(
   return null;
 }
 
-function notKept(path: string, why: UserText): WnError {
+export function notKept(path: string, why: UserText): WnError {
   return new WnError('invalid', say`its file ${path} can’t be kept: ${why}`);
 }

@@ -1,0 +1,144 @@
+/** The fresh folder in which one attempt of a job with `--at` runs. */
+import { fetchBlobs } from '../../app/remotes/oldVersions.js';
+import { openFolder } from '../../app/workspace/repository.js';
+import { hasCode, rethrowIfBug, WnError } from '../../core/errors.js';
+import { SECRET_SCAN_BYTES } from '../../core/limits.js';
+import type { FileStat, WorkDir } from '../../core/ports.js';
+import { backOffMs, sleep, type BackOff } from '../../core/retry.js';
+import { utf8 } from '../../core/bytes.js';
+import { toFileError } from '../../node/disk/faults.js';
+import {
+  makeJobFolder,
+  noteWhereJobFoldersAre,
+  type JobFolder,
+} from '../../node/disk/jobFolder.js';
+import type { StoredMoment } from '../../repo/tags/api.js';
+import { joinPath, whyUnsafePath } from '../../tree/paths/names.js';
+import { secretTest } from '../../tree/scan/secrets.js';
+import { hashOfFile } from '../../tree/text/fileBytes.js';
+import { fileHash } from '../../tree/text/renderFile.js';
+import { blockingPath } from '../../tree/write/onDisk.js';
+import type { LoadedJob } from '../client/load.js';
+import { decodeStoredState } from '../client/storedState.js';
+import type { JobStateSpec } from '../model/job.js';
+import { commitOutputFiles, notKept, type OutputFile } from './outputFiles.js';
+import type { StateListing } from './stateFiles.js';
+import type { WorkerContext } from './workerContext.js';
+
+/** The content of a large file follows its commit, and its submitter may have gone offline. */
+const ARRIVAL_MS = 10 * 60_000;
+const ASK_AGAIN: BackOff = { firstMs: 250, maxMs: 10_000 };
+
+export class AttemptFolder {
+  private made: JobFolder | null = null;
+  private listing: StateListing = new Map();
+
+  constructor(
+    private readonly worker: WorkerContext,
+    private readonly spec: JobStateSpec,
+    /** Adds a line to the job's output. */
+    private readonly note: (line: string) => void,
+  ) {}
+
+  /** Returns the folder's path. After an abort, the folder may lack files. */
+  async fill(signal: AbortSignal): Promise<string> {
+    const stored = decodeStoredState(this.spec);
+    this.listing = await this.waitForState(stored, signal);
+    noteWhereJobFoldersAre(this.worker.repository.location.data);
+    this.made = await makeJobFolder();
+    await this.worker.stateFiles.write(stored, this.listing, this.made.files, signal);
+    return this.made.files;
+  }
+
+  /** Commits all files that the command has created or changed at the job's outputs, or throws `invalid`. */
+  async commitOutputs(found: LoadedJob): Promise<void> {
+    if (this.spec.output.length === 0) return;
+    const dir = openFolder(this.worker.context, this.made!.files);
+    const changed = new Map<string, OutputFile>();
+    for (const top of this.spec.output) {
+      const why = top === '' ? null : whyUnsafePath(top);
+      if (why !== null) throw notKept(top, `its name ${why}`);
+      const above = blockingPath(dir, top, 'folder');
+      if (above !== null && above !== top) throw notKept(top, `${above} is not a folder`);
+      if (dir.stat(top) === null) this.note(`the command has left no ${top}`);
+      for (const file of this.changedFiles(dir, top)) changed.set(file.path, file);
+    }
+    const describeSecret = secretTest(dir, undefined, () => [...changed.keys()]);
+    for (const path of changed.keys()) {
+      const looksLike = describeSecret(path, dir.read(path, SECRET_SCAN_BYTES));
+      if (looksLike !== null) throw notKept(path, `it looks like ${looksLike}`);
+    }
+    // Only a current copy shows whether somebody has changed these files.
+    if (changed.size > 0) await this.worker.catchUp();
+    await commitOutputFiles(this.worker, found, [...changed.values()]);
+    for (const path of changed.keys()) this.note(`committed ${path}`);
+  }
+
+  async remove(): Promise<void> {
+    const { made } = this;
+    await made
+      ?.remove(() => sleep(this.worker.context.clock, 0))
+      .catch((error: unknown) => {
+        const { message } = rethrowIfBug(toFileError(error, made.files));
+        this.note(`its folder stays until a worker starts here again: ${message}`);
+      });
+  }
+
+  private async waitForState(stored: StoredMoment, signal: AbortSignal): Promise<StateListing> {
+    const { context, catchUp } = this.worker;
+    const untilMs = context.clock.monotonicMs() + ARRIVAL_MS;
+    for (let tries = 1; ; tries++) {
+      try {
+        return await this.listIfComplete(stored);
+      } catch (error) {
+        const isOver = signal.aborted || context.clock.monotonicMs() > untilMs;
+        if (!hasCode(error, 'not_found') || isOver) throw error;
+        if (tries === 2) this.note(`waiting, because ${error.message}`);
+        if (tries > 1) await sleep(context.clock, backOffMs(ASK_AGAIN, tries - 1, null), signal);
+        await catchUp().catch(rethrowIfBug);
+      }
+    }
+  }
+
+  private async listIfComplete(stored: StoredMoment): Promise<StateListing> {
+    const { context, repository, live, stateFiles } = this.worker;
+    const listing = await stateFiles.list(stored);
+    const large = [...listing].flatMap(([path, { blob }]) => (blob === null ? [] : { path, blob }));
+    const findMissing = (): typeof large =>
+      large.filter(({ blob }) => !repository.replica.view.holdsBlob(blob));
+    const blobs = (await live.read(findMissing)).map(({ blob }) => blob);
+    if (blobs.length === 0) return listing;
+    await fetchBlobs(context, repository, blobs, live.shared);
+    const [missing] = await live.read(findMissing);
+    if (missing === undefined) return listing;
+    throw new WnError('not_found', `the content of ${missing.path} hasn’t arrived here`);
+  }
+
+  private *changedFiles(dir: WorkDir, path: string): Generator<OutputFile> {
+    const why = path === '' ? null : whyUnsafePath(path);
+    if (why !== null) throw notKept(path, `its name ${why}`);
+    const stat = dir.stat(path);
+    if (stat?.kind === 'folder') {
+      for (const { name, kind } of (dir.list(path) ?? []).toSorted((a, b) =>
+        a.name < b.name ? -1 : 1,
+      )) {
+        if (kind === 'other')
+          throw notKept(joinPath(path, name), 'it is no regular file, or its name isn’t UTF-8');
+        yield* this.changedFiles(dir, joinPath(path, name));
+      }
+    } else if (stat !== null && !this.isAsGiven(dir, path, stat)) {
+      if (stat.kind !== 'file')
+        throw notKept(path, stat.kind === 'symlink' ? 'it is a link' : 'it is no regular file');
+      const data = { byteLength: stat.size, pieces: () => dir.readPieces(path) };
+      const base = this.listing.get(path)?.version ?? null;
+      yield { path, data, isEdit: false, executable: stat.executable, base };
+    }
+  }
+
+  private isAsGiven(dir: WorkDir, path: string, { kind, executable }: FileStat): boolean {
+    const { type, version } = this.listing.get(path) ?? {};
+    if (version === undefined || type !== kind) return false;
+    if (kind === 'symlink') return fileHash(utf8(dir.readLink(path) ?? '')) === version.hash;
+    return executable === version.isExecutable && hashOfFile(dir, path) === version.hash;
+  }
+}

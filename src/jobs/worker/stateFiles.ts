@@ -1,0 +1,184 @@
+/**
+ * Writes the files of a job's state into its folder (docs/design/job-folders.md). The contents of the
+ * last state stay in memory, where no command can change them.
+ */
+import * as fs from 'node:fs';
+import type { LiveWorkspace } from '../../app/live/liveWorkspace.js';
+import { WnError } from '../../core/errors.js';
+import type { NodeId } from '../../core/model/ids.js';
+import type { NodeType } from '../../core/model/op.js';
+import { sleep } from '../../core/retry.js';
+import { writeFully } from '../../node/disk/durable.js';
+import { toFileError } from '../../node/disk/faults.js';
+import { withUmask } from '../../node/disk/umask.js';
+import { newFileMode } from '../../node/workDir/workFile.js';
+import type { BlobRef } from '../../repo/blobs/api.js';
+import {
+  possiblyDifferingNodes,
+  stateAtMomentSync,
+  type StateAtMoment,
+} from '../../repo/past/api.js';
+import { momentOfState, type StoredMoment } from '../../repo/tags/api.js';
+import type { ViewEntry } from '../../repo/view.js';
+import { linkStaysInWorkspace, whyUnsafePath } from '../../tree/paths/names.js';
+import { renderNode, type RenderedNode } from '../../tree/text/renderFile.js';
+import { isJobsFolder } from '../client/load.js';
+import { JOBS_FOLDER } from '../model/job.js';
+
+const CACHED_BYTES_MAX = 64 * 1024 * 1024;
+const CACHED_MS = 5 * 60_000;
+/** Then the worker renews its claims, and serves its other jobs. */
+const SLICE_MS = 200;
+
+export interface StateFile {
+  readonly node: NodeId;
+  readonly type: NodeType;
+  readonly blob: BlobRef | null;
+  /** Set once the file was written. */
+  version?: { readonly hash: string; readonly isExecutable: boolean };
+  /** Absent for a blob, and beyond the limit of memory. */
+  shown?: RenderedNode | undefined;
+}
+
+/** By path. A folder comes before its entries. */
+export type StateListing = ReadonlyMap<string, StateFile>;
+
+interface CachedState {
+  readonly state: StateAtMoment;
+  readonly listing: StateListing;
+  /** Changes with a purge, a revocation, and the repair of a fork, which all change the past. */
+  readonly era: string;
+}
+
+export class StateFiles {
+  private cached: CachedState | null = null;
+  private cancelExpiry: (() => void) | undefined;
+
+  constructor(private readonly live: LiveWorkspace) {
+    live.signal.addEventListener('abort', () => this.cancelExpiry?.());
+  }
+
+  /** Throws `not_found` while this copy lacks commits of the state. */
+  list(stored: StoredMoment): Promise<StateListing> {
+    const { replica } = this.live.repository;
+    return this.live.read(() => {
+      const state = this.open(stored);
+      const era = `${replica.purges.all.length} ${replica.authority.revocations.all.length} ${replica.history.allLogs().length}`;
+      const last = this.cached?.era === era ? this.cached : null;
+      const changed = last === null ? [] : [...possiblyDifferingNodes(replica, last.state, state)];
+      const isSame = last !== null && changed.every((node) => this.isOnlyOfJobs(node));
+      const listing = isSame ? last.listing : listingOf(state, last?.listing, new Set(changed));
+      this.remember({ state, listing, era });
+      return listing;
+    });
+  }
+
+  /** `folder` must not exist yet. Nothing is synced to disk, since no attempt outlives a power cut. */
+  async write(
+    stored: StoredMoment,
+    listing: StateListing,
+    folder: string,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { clock, umask } = this.live.context;
+    const entries = listing.entries();
+    let room = CACHED_BYTES_MAX;
+    const writeSlice = (): boolean => {
+      let state: StateAtMoment | undefined;
+      for (const untilMs = clock.monotonicMs() + SLICE_MS; clock.monotonicMs() < untilMs;) {
+        const next = entries.next();
+        if (next.done === true) return false;
+        const [path, file] = next.value;
+        const shown = file.shown ?? renderNode((state ??= this.open(stored)), file.node, path);
+        if (shown === null) throw new WnError('not_found', `the content of ${path} isn’t here`);
+        writeEntry(folder, path, shown);
+        if (shown.type !== 'folder')
+          file.version = {
+            hash: shown.hash,
+            isExecutable: shown.type === 'file' && shown.executable,
+          };
+        // A blob is read through its state's view, which is valid only until the next change.
+        const isKept = file.blob === null && (room -= shown.type === 'file' ? shown.size : 0) >= 0;
+        file.shown = isKept ? (file.shown ?? withOwnBytes(shown)) : undefined;
+      }
+      return true;
+    };
+    try {
+      fs.mkdirSync(folder);
+      while (!signal.aborted && (await this.live.read(() => withUmask(umask, writeSlice))))
+        await sleep(clock, 0);
+    } catch (error) {
+      throw toFileError(error, folder);
+    }
+  }
+
+  private open(stored: StoredMoment): StateAtMoment {
+    const { replica } = this.live.repository;
+    return stateAtMomentSync(replica, momentOfState(replica, stored, 'its state'));
+  }
+
+  /** True for `jobs/`, and for a file that was made there and has never moved. */
+  private isOnlyOfJobs(node: NodeId): boolean {
+    const { replica } = this.live.repository;
+    const isUnmoved = (each: NodeId): boolean => {
+      const { created, placed } = replica.view.record(each);
+      return created?.at === placed?.at;
+    };
+    const folder = isJobsFolder(replica, node) ? node : replica.view.record(node).created?.parent;
+    return isJobsFolder(replica, folder) && isUnmoved(node) && isUnmoved(folder!);
+  }
+
+  private remember(state: CachedState): void {
+    this.cached = state;
+    this.cancelExpiry?.();
+    if (!this.live.signal.aborted)
+      this.cancelExpiry = this.live.context.clock.after(CACHED_MS, () => (this.cached = null));
+  }
+}
+
+/** Takes the files whose worknodes haven't changed from `last`. */
+function listingOf(
+  { view }: StateAtMoment,
+  last: StateListing | undefined,
+  changed: ReadonlySet<NodeId>,
+): StateListing {
+  const listing = new Map<string, StateFile>();
+  const add = ({ node, path, type }: ViewEntry): void => {
+    const why = whyUnsafePath(path);
+    if (why !== null) throw new WnError('invalid', `the name ${path} ${why}`);
+    const known = type === 'folder' || changed.has(node) ? undefined : last?.get(path);
+    listing.set(
+      path,
+      known?.node === node ? known : { node, type, blob: view.blobOf(node) ?? null },
+    );
+  };
+  for (const top of view.children('') ?? []) {
+    if (top.path === JOBS_FOLDER) continue;
+    add(top);
+    if (top.type === 'folder') for (const entry of view.walk(top.path)) add(entry);
+  }
+  return listing;
+}
+
+/** The rendered bytes may be a part of a much larger buffer. */
+function withOwnBytes(shown: RenderedNode): RenderedNode {
+  if (shown.type !== 'file') return shown;
+  const bytes = new Uint8Array(shown.read()!);
+  return { ...shown, base: null, read: () => bytes, pieces: () => [bytes] };
+}
+
+/** Fails if the name is taken, so nothing is written through a link on a disk that ignores case. */
+function writeEntry(folder: string, path: string, shown: RenderedNode): void {
+  const target = `${folder}/${path}`;
+  if (shown.type === 'folder') return fs.mkdirSync(target, shown.isPrivate ? 0o700 : 0o777);
+  if (shown.type === 'symlink') {
+    if (linkStaysInWorkspace(path, shown.target)) return fs.symlinkSync(shown.target, target);
+    throw new WnError('invalid', `${path} is a link out of the workspace`);
+  }
+  const fd = fs.openSync(target, 'wx', newFileMode(shown.isPrivate, shown.executable));
+  try {
+    for (const piece of shown.pieces()) writeFully(fd, piece);
+  } finally {
+    fs.closeSync(fd);
+  }
+}

@@ -1,0 +1,224 @@
+/** Real workers run jobs with `--at` on exactly their state, and other jobs on current files. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { AnchorProcess, eventually, textOf } from '../../support/anchor.js';
+import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
+import { InProcessDevice } from '../../support/inProcessDevice.js';
+import { finished, ROOT, startWn } from '../../support/program.js';
+import { skip } from '../../support/skip.js';
+
+const LIST = 'find . -type f | sort | xargs grep -H .';
+
+describe('a job’s files', function () {
+  this.timeout(PRODUCT_TEST_MS);
+  let top: string;
+  let anchor: AnchorProcess;
+  let desk: Device;
+  let lap: Device;
+  let host: Device;
+  let worker: { child: ReturnType<typeof startWn>; end: Promise<unknown>; log: string };
+  let jobs = 0;
+
+  function startWorker(...flags: string[]): void {
+    const env = { WN_HOME: host.home, WN_DIR: host.root, TMPDIR: join(top, 'tmp'), TOP: top };
+    const child = startWn(['worker', '--slots', '2', '--http', '127.0.0.1:0', ...flags], { env });
+    const started = (worker = { child, end: finished(child), log: '' });
+    child.stderr.on('data', (text: Buffer) => (started.log += text.toString()));
+  }
+
+  async function restartWorker(signal: NodeJS.Signals, ...flags: string[]): Promise<void> {
+    worker.child.kill(signal);
+    await worker.end;
+    startWorker(...flags);
+  }
+
+  async function commit(device: Device, files: Record<string, string>): Promise<void> {
+    await device.json(['sync']);
+    for (const [path, text] of Object.entries(files)) device.write(path, text);
+    await device.json(['sync', '-m', 'change']);
+  }
+
+  async function submit(script: string, ...flags: string[]): Promise<string> {
+    const name = `job${++jobs}`;
+    await desk.json(['job', 'submit', '--name', name, ...flags, '--', 'sh', '-ec', script]);
+    await desk.json(['sync']);
+    return name;
+  }
+
+  async function endOf(name: string) {
+    await desk.run(['job', 'logs', '-f', name]);
+    const { state, reason, attempt } = (await desk.json(['job', 'show', name])).result!;
+    return { state, reason, attempt, output: (await desk.run(['job', 'logs', name])).stdout };
+  }
+
+  const run = async (script: string, ...flags: string[]) => endOf(await submit(script, ...flags));
+  const exists = (name: string) => eventually(name, () => fs.existsSync(join(top, name)));
+  const folders = () => fs.readdirSync(join(top, 'tmp')).filter((name) => /^wn-runner/.test(name));
+  const waitFor = (name: string) => `until [ -e "$TOP/${name}" ]; do sleep 0.1; done`;
+
+  before(async () => {
+    fs.mkdirSync(join((top = scratch()), 'tmp'));
+    anchor = await AnchorProcess.start(join(top, 'anchor'));
+    [desk, lap, host] = ['desk', 'lap', 'host'].map((name) => {
+      fs.mkdirSync(join(top, name));
+      return new InProcessDevice(join(top, name), name);
+    }) as [Device, Device, Device];
+    for (const path of ['client', 'src/server']) desk.write(path, 'v1\n');
+    await desk.json(['init', '--no-recovery-key']);
+    await desk.json(['commit', '-m', 'v1']);
+    await desk.json(['anchors', 'add', anchor.address, '--timeout', '60s']);
+    const ticket = join(top, 'ticket');
+    await desk.json(['invite', '--act', 'write,strong,execute', '--out', ticket]);
+    await desk.json(['sync']);
+    for (const device of [lap, host]) await device.json(['join', ticket, device.root]);
+    startWorker();
+  });
+
+  after(async () => {
+    worker?.child.kill('SIGKILL');
+    await Promise.all([worker?.end, anchor?.stop('SIGKILL')]);
+    discard(top);
+  });
+
+  it('are those of its state, beside another state, during a sync, and after a kill', async () => {
+    const script = `touch "$TOP/$WN_JOB.$WN_ATTEMPT"; ${LIST}
+      [ $WN_ATTEMPT = 2 ] || { echo spoiled > client; rm src/server; touch litter; }
+      ${waitFor('go')}; ${LIST}`;
+    await desk.json(['tag', 'one']);
+    await commit(desk, { client: 'v2\n', 'src/server': 'v2\n', added: 'v2\n' });
+    const names = [await submit(script, '--at', 'one'), await submit(script, '--at', 'HEAD')];
+    for (const name of names) await exists(`${name}.1`);
+    await commit(lap, { client: 'v3\n' });
+    const killed = folders();
+    assert.equal(killed.length, 2);
+    await restartWorker('SIGKILL');
+    for (const name of names) await exists(`${name}.2`);
+    assert.ok(folders().every((name) => !killed.includes(name)));
+    await commit(lap, { 'src/server': 'v4\n' });
+    await eventually('the sync', () => textOf(join(host.root, 'src/server')) === 'v4\n');
+    fs.writeFileSync(join(top, 'go'), '');
+    const lists = ['./client:v1\n./src/server:v1\n', './added:v2\n./client:v2\n./src/server:v2\n'];
+    for (const [at, name] of names.entries()) {
+      const { state, attempt, output } = await endOf(name);
+      assert.deepEqual([state, attempt, output], ['succeeded', 2, lists[at]!.repeat(2)]);
+    }
+    assert.deepEqual(folders(), []);
+  });
+
+  it('have modes, links and large contents, and no trace of the job before', async () => {
+    desk.write('run.sh', '#!/bin/sh\n');
+    fs.chmodSync(join(desk.root, 'run.sh'), 0o755);
+    fs.symlinkSync('src/server', join(desk.root, 'link'));
+    desk.write('large.bin', Buffer.alloc(3_000_000, '\0x'));
+    await desk.json(['commit', '-m', 'kinds']);
+    const script = `./run.sh; readlink link; wc -c < large.bin; cat client; echo x >> client
+      [ -z "$(find . -type f -links +1)" ]; mkdir -p cache/a; chmod -R a-w cache`;
+    for (let times = 0; times < 2; times++)
+      assert.equal((await run(script, '--at', 'HEAD')).output, 'src/server\n3000000\nv3\n');
+    assert.deepEqual(folders(), []);
+  });
+
+  it('are no workspace, but the job’s own file can be read', async () => {
+    const wn = `'${process.execPath}' '${ROOT}/bin/wn.js'`;
+    const { output } = await run(`cd src; grep -c '^state: running' "$WN_TASK"; ${wn} commit`, '--at', '@');
+    assert.match(output, /^1\n.*no workspace\n.*--output PATH/);
+  });
+
+  it('are committed at its outputs, and nowhere else', async () => {
+    const script = 'mkdir -p out/a; echo new > out/a/b; cp run.sh out; echo 5 | tee client > added';
+    const ended = await run(script, '--at', 'HEAD', '--output', 'out', '--output', 'added');
+    assert.equal(ended.state, 'succeeded', ended.output);
+    await desk.json(['sync']);
+    const texts = ['out/a/b', 'added', 'client'].map((path) => textOf(join(desk.root, path)));
+    assert.deepEqual(texts, ['new\n', '5\n', 'v3\n']);
+    fs.accessSync(join(desk.root, 'out/run.sh'), fs.constants.X_OK);
+  });
+
+  for (const [why, script, at = 'HEAD'] of [
+    [/client can’t be kept: somebody has changed it/, 'echo mine > client', 'one'],
+    [/added can’t be kept: somebody has changed it/, 'echo mine > added', 'one'],
+    [/b can’t be kept: it is a link/, 'ln -s /etc/hostname b'],
+    [/\.env can’t be kept: it looks like/, 'echo KEY=1 > .env'],
+    [/may not write in jobs/, 'mkdir jobs; touch jobs/x.md'],
+    [/reserved for Git or wn/, 'mkdir .git; touch .git/config'],
+    [/the command failed/, 'exit 1'],
+  ] as const) {
+    it(`aren’t committed at all after: ${script}`, async () => {
+      const { state, reason } = await run(`echo a > a; ${script}`, '--at', at, '--output', '.');
+      assert.equal(state, 'failed');
+      assert.match(String(reason), why);
+      await desk.json(['sync']);
+      for (const { root } of [desk, host]) assert.ok(!fs.existsSync(join(root, 'a')));
+    });
+  }
+
+  it('are those that a script names for its command', async () => {
+    const step = `job.submit(['cp', 'client', 'old'], { at: 'one', output: 'old' })`;
+    await commit(desk, { 'copy.js': `export default (job) => ${step};` });
+    await desk.json(['job', 'submit', '--wait', 'copy.js']);
+    await desk.json(['sync']);
+    assert.equal(textOf(join(desk.root, 'old')), 'v1\n');
+  });
+
+    const lines = (first: string, last: string) => `${first}\n1\n2\n3\n4\n${last}\n`;
+
+    it('in the worker’s folder replace what an ended command has written, made or deleted, also after a restart', async () => {
+      await commit(desk, { 'app.conf': 'limit = 10\n', gone: 'one\n' });
+      await run('echo limit=10 > app.conf; echo mine > made; rm gone');
+      await restartWorker('SIGTERM');
+      await commit(desk, { 'app.conf': 'limit = 99\n', made: 'theirs\n', gone: 'two\n' });
+      assert.equal((await run('cat app.conf made gone')).output, 'limit = 99\ntheirs\ntwo\n');
+      const [, folder = ''] = /app\.conf and 1 more aside, in (.*)/.exec(worker.log) ?? [];
+      assert.equal(textOf(join(folder, 'app.conf')), 'limit=10\n', worker.log);
+    });
+
+    it('in the worker’s folder keep a command’s edit while it merges', async () => {
+      await commit(desk, { 'list.txt': lines('a', 'z') });
+      await run('sed -i s/a/job/ list.txt');
+      await commit(desk, { 'list.txt': lines('a', 'y') });
+      assert.equal((await run('cat list.txt')).output, lines('job', 'y'));
+      await commit(desk, { 'list.txt': lines('b', 'y') });
+      assert.equal((await run('cat list.txt')).output, lines('b', 'y'));
+    });
+
+    it('in the worker’s folder keep a person’s edit, also one that merged during a command, and name it', async () => {
+      host.write('list.txt', lines('person', 'y'));
+      const name = await submit(`touch "$TOP/begun"; ${waitFor('merged')}`);
+      await exists('begun');
+      await commit(desk, { 'list.txt': lines('b', 'x') });
+      const merged = lines('person', 'x');
+      await eventually('the merge', () => textOf(join(host.root, 'list.txt')) === merged);
+      fs.writeFileSync(join(top, 'merged'), '');
+      await endOf(name);
+      await commit(desk, { 'list.txt': lines('c', 'x') });
+      const { state, output } = await run('cat list.txt');
+      const warning = 'isn’t up to date on this worker: an uncommitted change there is in the way';
+      assert.deepEqual([state, output], ['succeeded', `wn: list.txt ${warning}\n${merged}`]);
+      const metrics = await (await fetch(/http:\S+metrics/.exec(worker.log)![0])).text();
+      assert.match(metrics, /^wn_worker_unwritten_file\{path="list.txt"\} 1$/m);
+    });
+  
+
+  it('are all that a confined command can change', async function () {
+    if (spawnSync('bwrap', ['--ro-bind', '/', '/', '--unshare-all', 'true']).status !== 0)
+      skip(this, 'bubblewrap does not work here');
+    await restartWorker('SIGTERM', '--sandbox');
+    const script = 'echo x > client; test -r "$WN_TASK"; touch "${WN_TASK%/jobs/*}/escaped"';
+    const { output } = await run(script, '--at', 'HEAD');
+    assert.match(output, /escaped.*Read-only file system/);
+  });
+
+  it('go at a purge if a kill has left them', async () => {
+    await restartWorker('SIGTERM');
+    await submit('touch "$TOP/running"; sleep 600', '--at', 'HEAD');
+    await exists('running');
+    worker.child.kill('SIGKILL');
+    await worker.end;
+    await desk.run(['purge', '--yes', 'added']);
+    assert.equal(folders().length, 1);
+    await host.run(['sync']);
+    assert.deepEqual(folders(), []);
+  });
+});
