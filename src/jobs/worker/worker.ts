@@ -170,7 +170,7 @@ export class Worker {
 
   /**
    * Serves /healthz, /readyz and /metrics over HTTP, until the worker ends. The worker is ready
-   * while it can reach the group.
+   * while it can reach the group, and until a signal tells it to take no more jobs.
    */
   async serveStatus(place: HostPort): Promise<HostPort> {
     const metrics = await createWorkerMetrics({
@@ -187,7 +187,10 @@ export class Worker {
     });
     const server = await this.context.network.serveStatus(place, {
       '/healthz': () => text(200, 'ok'),
-      '/readyz': () => (this.notReady === null ? text(200, 'ready') : text(503, this.notReady)),
+      '/readyz': () => {
+        const why = this.context.interruption.signal.aborted ? 'draining' : this.notReady;
+        return why === null ? text(200, 'ready') : text(503, why);
+      },
       '/metrics': async () => ({ status: 200, ...(await metrics.text()) }),
     });
     this.closeStatus = () => server.close();
