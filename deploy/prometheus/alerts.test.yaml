@@ -205,3 +205,62 @@ tests:
             exp_annotations:
               summary: a1 has no room for files
               repair: 'free some space there'
+
+  # Nobody serves gpu until minute 12. The other queues are empty, busy with one long job, or have
+  # jobs so short that no scrape sees one run. The anchor a2 is cut off, and has old numbers.
+  - interval: 1m
+    input_series:
+      - series: wn_group_leads{instance="a1",workspace="w"}
+        values: 1x20
+      - series: wn_jobs_due{instance="a1",workspace="w",queue="gpu"}
+        values: 1+1x11 12x8
+      - series: wn_jobs_running{instance="a1",workspace="w",queue="gpu"}
+        values: 0x11 1x8
+      - series: wn_jobs_due{instance="a1",workspace="w",queue="default"}
+        values: 0x20
+      - series: wn_jobs_running{instance="a1",workspace="w",queue="default"}
+        values: 0x20
+      - series: wn_jobs_due{instance="a1",workspace="w",queue="busy"}
+        values: 5x20
+      - series: wn_jobs_running{instance="a1",workspace="w",queue="busy"}
+        values: 1x20
+      - series: wn_jobs_due{instance="a1",workspace="w",queue="short"}
+        values: 50-1x20
+      - series: wn_jobs_running{instance="a1",workspace="w",queue="short"}
+        values: 0x20
+      - series: wn_group_leads{instance="a2",workspace="w"}
+        values: 0x20
+      - series: wn_jobs_due{instance="a2",workspace="w",queue="default"}
+        values: 3x20
+      - series: wn_jobs_running{instance="a2",workspace="w",queue="default"}
+        values: 0x20
+    alert_rule_test:
+      - { alertname: WnQueueUnserved, eval_time: 9m }
+      - { alertname: WnQueueUnserved, eval_time: 12m }
+      - { alertname: WnQueueUnserved, eval_time: 20m }
+      - alertname: WnQueueUnserved
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning, workspace: w, queue: gpu }
+            exp_annotations:
+              summary: no worker takes the jobs of the queue gpu in w
+              repair: 'start wn worker with that --queue, or read the log of its workers'
+
+  # Two anchors that count a loss give one alert, for 15 minutes. A restart of a2 is no loss.
+  - interval: 1m
+    input_series:
+      - series: wn_jobs_lost_workers_total{instance="a1",workspace="w"}
+        values: 0 0 1x23
+      - series: wn_jobs_lost_workers_total{instance="a2",workspace="w"}
+        values: 0 0 1x17 0x5
+    alert_rule_test:
+      - { alertname: WnWorkerLost, eval_time: 1m }
+      - { alertname: WnWorkerLost, eval_time: 18m }
+      - { alertname: WnWorkerLost, eval_time: 22m }
+      - alertname: WnWorkerLost
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: warning, workspace: w }
+            exp_annotations:
+              summary: jobs of w have lost their worker
+              repair: 'on a member: wn sync, then wn list jobs/ "lost>0" and wn job list'

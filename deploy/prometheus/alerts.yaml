@@ -1,5 +1,5 @@
-# Alerts for anchors. Name this file under rule_files in prometheus.yml, and scrape each anchor's
-# HTTP port in a job named wn-anchor. After a change: promtool test rules alerts.test.yaml
+# Alerts for anchors and jobs. Name this file under rule_files in prometheus.yml, and scrape each
+# anchor's HTTP port in a job named wn-anchor. After a change: promtool test rules alerts.test.yaml
 groups:
   - name: wn-anchor
     rules:
@@ -98,3 +98,25 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has no room for files'
           repair: free some space there
+
+      # A queue that is only slow runs a job now and then. A scheduler has ten minutes to start a
+      # worker. Only the leader counts, because an anchor that is cut off has old numbers.
+      - alert: WnQueueUnserved
+        expr: >-
+          max by (workspace, queue) (
+            (wn_jobs_due > 0 and max_over_time(wn_jobs_running[5m]) == 0 and resets(wn_jobs_due[5m]) == 0)
+            and on (instance, workspace) wn_group_leads == 1
+          )
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'no worker takes the jobs of the queue {{ $labels.queue }} in {{ $labels.workspace }}'
+          repair: 'start wn worker with that --queue, or read the log of its workers'
+
+      # A worker that stops after a signal hands in its jobs, and doesn't count.
+      - alert: WnWorkerLost
+        expr: max by (workspace) (increase(wn_jobs_lost_workers_total[15m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'jobs of {{ $labels.workspace }} have lost their worker'
+          repair: 'on a member: wn sync, then wn list jobs/ "lost>0" and wn job list'

@@ -189,7 +189,7 @@ function metricsOf(host: () => AnchorHost, { jobs }: AnchorOptions): Promise<Anc
     groups: () => host().voters.gauges(),
     replication: () => host().peers.gauges(),
     damage: () => host().damage.gauges(),
-    queues: () => host().voters.queueGauges(jobs),
+    jobs: () => host().voters.jobGauges(jobs),
     findings: () => host().findings.gauges(),
     space: () => host().space.gauges(),
   });

@@ -2,7 +2,7 @@
 import type { Decider } from '../../consensus/driver/decider.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import type { SecureChannel } from '../../core/ports.js';
-import type { QueueGauges } from '../../node/net/metrics.js';
+import type { JobGauges } from '../../node/net/metrics.js';
 import type { SyncStore } from '../../sync/session/store.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import type { Voter } from '../group/voter.js';
@@ -26,7 +26,7 @@ export interface WorkerCall {
 }
 
 export interface AnchorJobService {
-  queues(workspace: VotingWorkspace): Promise<readonly QueueGauges[]>;
+  gauges(workspace: VotingWorkspace): Promise<JobGauges>;
   /** Resolves when the connection has ended, or at once if this anchor doesn't lead. */
   serveWorker(workspace: VotingWorkspace, call: WorkerCall): Promise<void>;
 }

@@ -18,7 +18,7 @@ import {
   metricLabel,
   type AnchorMetrics,
   type GroupGauges,
-  type QueueGauges,
+  type JobGauges,
 } from '../../node/net/metrics.js';
 import { finishPurges, hasUnfinishedPurges, isLedgerDue } from '../../repo/upkeep/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -97,12 +97,12 @@ export class AnchorVoters {
     }));
   }
 
-  /** The queues of the workspaces in which this anchor votes, by their labels in the metrics. */
-  async queueGauges(jobs: AnchorJobService): Promise<Map<string, readonly QueueGauges[]>> {
-    const queues = new Map<string, readonly QueueGauges[]>();
+  /** The jobs of the workspaces in which this anchor votes, by their labels in the metrics. */
+  async jobGauges(jobs: AnchorJobService): Promise<Map<string, JobGauges>> {
+    const gauges = new Map<string, JobGauges>();
     for (const [workspace, voting] of [...this.running])
-      queues.set(labelOf(workspace), await jobs.queues(voting));
-    return queues;
+      gauges.set(labelOf(workspace), await jobs.gauges(voting));
+    return gauges;
   }
 
   /** True if the decisions of some workspace have forked. */

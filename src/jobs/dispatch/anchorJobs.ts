@@ -1,6 +1,6 @@
 /** What an anchor does for jobs, in each workspace in which it votes. */
 import { getOrInsert } from '../../core/collections.js';
-import type { QueueGauges } from '../../node/net/metrics.js';
+import type { JobGauges } from '../../node/net/metrics.js';
 import type {
   AnchorJobService,
   VotingWorkspace,
@@ -12,7 +12,7 @@ import { WorkerSession } from './workerSession.js';
 export class AnchorJobs implements AnchorJobService {
   private readonly dispatchers = new WeakMap<VotingWorkspace, Dispatcher>();
 
-  queues(workspace: VotingWorkspace): Promise<readonly QueueGauges[]> {
+  gauges(workspace: VotingWorkspace): Promise<JobGauges> {
     return this.dispatcherOf(workspace).gauges();
   }
 

@@ -9,7 +9,7 @@ import type { DeviceId } from '../../core/model/ids.js';
 import { semaphore } from '../../core/pool.js';
 import type { Clock } from '../../core/ports.js';
 import { pathKey } from '../../crdt/registry.js';
-import type { QueueGauges } from '../../node/net/metrics.js';
+import type { JobGauges } from '../../node/net/metrics.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
 import type { VotingWorkspace } from '../../app/servers/jobService.js';
 import { ledgerChangesAfter } from '../../app/workspace/ledgerChanges.js';
@@ -117,11 +117,14 @@ export class Dispatcher {
     );
   }
 
-  async gauges(): Promise<readonly QueueGauges[]> {
+  async gauges(): Promise<JobGauges> {
     this.isStale = true;
     await this.readChanges();
     const { jobs, counter, clock } = this;
-    return this.workspace.shared.read(() => counter.count(jobs.cache, clock.wallMs()));
+    const queues = await this.workspace.shared.read(() =>
+      counter.count(jobs.cache, clock.wallMs()),
+    );
+    return { queues, lostWorkers: jobs.lostWorkers };
   }
 
   /** Sends the worker what it has to know before its first offer. */

@@ -40,6 +40,8 @@ export type ChangedNodes = ReadonlySet<NodeId> | 'all';
 
 export class OpenJobs {
   readonly cache: OpenJobCache;
+  /** How often a job has lost its worker since the first update. */
+  lostWorkers = 0;
   /** The position in the history at which `cache` was last updated. */
   private position: ReplicaPosition | null = null;
   /** The monotonic time at which a query may find a file although nothing has changed. */
@@ -125,7 +127,9 @@ export class OpenJobs {
     const refused =
       rights.size === 0 ? [] : [...this.cache.all()].filter(({ refusal }) => refusal !== null);
     const again = [...finished, ...refused].map(({ node }) => node);
-    return new Set([...again, ...(await changedSince(replica, before))]);
+    const { nodes, lostWorkers } = await changedSince(replica, before);
+    this.lostWorkers += lostWorkers;
+    return new Set([...again, ...nodes]);
   }
 
   /** A job may have been deleted while it ran, and another submitted under its name. */
@@ -137,21 +141,37 @@ export class OpenJobs {
   }
 }
 
-/** The worknodes that commits or entries of the strong log have changed since `before`. */
-async function changedSince(replica: Replica, before: ReplicaPosition): Promise<Set<NodeId>> {
+/**
+ * The worknodes that commits or entries of the strong log have changed since `before`. Lost workers
+ * are counted from the entries, because another worker may have finished the job by now.
+ */
+async function changedSince(
+  replica: Replica,
+  before: ReplicaPosition,
+): Promise<{ readonly nodes: Set<NodeId>; readonly lostWorkers: number }> {
   const nodes = new Set(
     Array.from(commitEventsSince(replica, before.frontier), ({ node }) => node),
   );
   const last = replica.strong.index;
-  if (last <= before.strong) return nodes;
+  let lostWorkers = 0;
+  if (last <= before.strong) return { nodes, lostWorkers };
   for (const { index, outcome } of (await openLedger(replica)).effects(before.strong)) {
     if (index > last) break;
     if (outcome.outcome !== 'accepted') continue;
     for (const effect of outcome.effects) {
       if ('node' in effect && !isStepOrRenewal(effect)) nodes.add(effect.node);
     }
+    lostWorkers += countLostWorkers(replica, outcome.effects);
   }
-  return nodes;
+  return { nodes, lostWorkers };
+}
+
+/** A worker writes its result in the entry that ends its claim. A lost worker's claim just ends. */
+function countLostWorkers(replica: Replica, effects: readonly Effect[]): number {
+  if (effects.some(({ effect }) => effect === 'set')) return 0;
+  return effects.filter(
+    (one) => one.effect === 'ended' && jobNameOfNode(replica, one.node) !== null,
+  ).length;
 }
 
 function isStepOrRenewal(effect: Effect): boolean {

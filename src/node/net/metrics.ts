@@ -25,8 +25,8 @@ export interface AnchorGauges {
   readonly replication: () => Promise<readonly ReplicationGauges[]>;
   readonly damage: () => readonly DamageGauges[];
   readonly space: () => SpaceGauges;
-  /** The queues of jobs, by the label of their workspace. */
-  readonly queues: () => Promise<ReadonlyMap<string, readonly QueueGauges[]>>;
+  /** By the label of their workspace. */
+  readonly jobs: () => Promise<ReadonlyMap<string, JobGauges>>;
   /** By the label of their workspace. */
   readonly findings: () => Promise<ReadonlyMap<string, FindingCounts>>;
 }
@@ -61,6 +61,12 @@ export interface DamageGauges {
   readonly healings: number;
   /** When the slow reading last ended a pass over all data. */
   readonly readAtMs: number | null;
+}
+
+export interface JobGauges {
+  readonly queues: readonly QueueGauges[];
+  /** Not by queue: Prometheus would miss the first loss in a queue whose series begins with it. */
+  readonly lostWorkers: number;
 }
 
 export interface QueueGauges {
@@ -164,7 +170,7 @@ export async function createAnchorMetrics(gauges: AnchorGauges): Promise<AnchorM
 
 /** Creates the gauges that have a value for each workspace. Returns the function that sets them. */
 function createWorkspaceGauges(
-  prometheus: Pick<typeof import('prom-client'), 'Gauge'>,
+  prometheus: Pick<typeof import('prom-client'), 'Counter' | 'Gauge'>,
   registers: Registry[],
   gauges: AnchorGauges,
 ): () => Promise<void> {
@@ -179,13 +185,7 @@ function createWorkspaceGauges(
   const commit = gauge('wn_group_commit_index', 'Last certified entry on this anchor.');
   const leads = gauge('wn_group_leads', 'Whether this anchor leads the group.');
   const led = gauge('wn_group_has_leader', 'Whether this anchor knows the group’s leader.');
-  const due = gauge('wn_jobs_due', 'Jobs that a worker could take now.', 'queue');
-  const oldest = gauge(
-    'wn_jobs_oldest_due_seconds',
-    'Time for which the oldest of them is due.',
-    'queue',
-  );
-  const running = gauge('wn_jobs_running', 'Jobs that a worker holds.', 'queue');
+  const setJobMetrics = createJobMetrics(prometheus, registers);
   const chunks = gauge('wn_anchor_missing_chunks', 'Chunks that this anchor lacks.');
   const lag = gauge(
     'wn_anchor_peer_lag_commits',
@@ -207,11 +207,9 @@ function createWorkspaceGauges(
     new prometheus.Gauge({ name, help, registers });
   const free = ofDisk('wn_anchor_disk_free_bytes', 'Free space on the anchor’s disk.');
   const reserve = ofDisk('wn_anchor_disk_reserve_bytes', 'Free space at which large files stop.');
-  const shown = <T>(workspaces: Iterable<T>): T[] =>
-    [...workspaces].slice(0, ANCHOR_GROUP_LABELS_MAX);
 
   return async () => {
-    const queues = await gauges.queues();
+    const jobs = await gauges.jobs();
     const replication = await gauges.replication();
     const findings = await gauges.findings();
     const damage = gauges.damage().toSorted((a, b) => Number(b.isDamaged) - Number(a.isDamaged));
@@ -230,13 +228,7 @@ function createWorkspaceGauges(
       leads.set({ workspace }, Number(group.leads));
       led.set({ workspace }, Number(group.led));
     }
-    for (const [workspace, ofWorkspace] of shown(queues)) {
-      for (const { queue, ...counts } of ofWorkspace.slice(0, QUEUE_LABELS_MAX)) {
-        due.set({ workspace, queue }, counts.due);
-        oldest.set({ workspace, queue }, counts.oldestDueMs / 1_000);
-        running.set({ workspace, queue }, counts.running);
-      }
-    }
+    setJobMetrics(jobs);
     for (const { workspace, missingChunks, peers } of shown(replication)) {
       chunks.set({ workspace }, missingChunks);
       for (const { peer, lagCommits, msSinceSync } of peers) {
@@ -252,4 +244,37 @@ function createWorkspaceGauges(
       if (readAtMs !== null) read.set({ workspace }, readAtMs / 1_000);
     }
   };
+}
+
+/** Creates the metrics of jobs. Returns the function that sets them. */
+function createJobMetrics(
+  prometheus: Pick<typeof import('prom-client'), 'Counter' | 'Gauge'>,
+  registers: Registry[],
+): (jobs: ReadonlyMap<string, JobGauges>) => void {
+  const gauge = (name: string, help: string): Gauge =>
+    new prometheus.Gauge({ name, help, registers, labelNames: ['workspace', 'queue'] });
+  const due = gauge('wn_jobs_due', 'Jobs that a worker could take now.');
+  const oldest = gauge('wn_jobs_oldest_due_seconds', 'Time for which the oldest of them is due.');
+  const running = gauge('wn_jobs_running', 'Jobs that a worker holds.');
+  const lost = new prometheus.Counter({
+    name: 'wn_jobs_lost_workers_total',
+    help: 'Claims on jobs that ended without a result.',
+    registers,
+    labelNames: ['workspace'],
+  });
+  return (jobs) => {
+    for (const each of [due, oldest, running, lost]) each.reset();
+    for (const [workspace, { queues, lostWorkers }] of shown(jobs)) {
+      lost.inc({ workspace }, lostWorkers);
+      for (const { queue, ...counts } of queues.slice(0, QUEUE_LABELS_MAX)) {
+        due.set({ workspace, queue }, counts.due);
+        oldest.set({ workspace, queue }, counts.oldestDueMs / 1_000);
+        running.set({ workspace, queue }, counts.running);
+      }
+    }
+  };
+}
+
+function shown<T>(workspaces: Iterable<T>): readonly T[] {
+  return [...workspaces].slice(0, ANCHOR_GROUP_LABELS_MAX);
 }

@@ -27,13 +27,13 @@ const METRIC = /\b((?:wn|process|nodejs)_[a-z0-9_]+)\b(?!\()/g;
 async function exported(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
   const zero = (): number => 0;
   const group = { workspace: 'w', term: 1, commit: 1, leads: true, led: true };
+  const queue = { queue: 'default', due: 0, oldestDueMs: 0, running: 0 };
   const metrics = await createAnchorMetrics({
     ...{ connections: zero, following: zero, workspaces: zero },
     replication: async () => [
       { workspace: 'w', missingChunks: 1, peers: [{ peer: 'p', lagCommits: 1, msSinceSync: 1 }] },
     ],
-    queues: async () =>
-      new Map([['w', [{ queue: 'default', due: 0, oldestDueMs: 0, running: 0 }]]]),
+    jobs: async () => new Map([['w', { queues: [queue], lostWorkers: 0 }]]),
     groups: () => [group],
     space: () => ({
       ...{ freeBytes: 1, reserveBytes: 1 },
