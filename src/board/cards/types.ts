@@ -373,6 +373,13 @@ export interface JobSummary {
   readonly attempt: number;
   /** The question that the job waits on, or null. The answer may be `yes`, `no` or any text. */
   readonly question: string | null;
+  /** The name of the job that submitted this one. Null if there is none, or it was deleted. */
+  readonly parent: string | null;
+  readonly submitted: string;
+  /** The start of the last attempt. Null while the job is queued, or if it never ran. */
+  readonly started: string | null;
+  /** Null until the job has ended. */
+  readonly finished: string | null;
 }
 
 export interface JobOutputPart {

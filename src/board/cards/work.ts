@@ -1,14 +1,18 @@
 /** Lists claims and jobs for the board, and claims or releases cards for its users. */
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { nullOn } from '../../core/errors.js';
+import { showId } from '../../core/model/ids.js';
 import { claimPath, ownTokenOn, renewClaim } from '../../app/claims/claims.js';
 import { claimOn } from '../../app/group/requests/claimsHere.js';
 import type { ConsensusClient } from '../../app/group/client.js';
 import { readOutput } from '../../jobs/client/logs.js';
 import { findJobOrThrow } from '../../jobs/client/findByName.js';
-import { findJob } from '../../jobs/client/load.js';
+import { findJob, jobPath, readJobField } from '../../jobs/client/load.js';
 import { listJobs } from '../../jobs/client/control.js';
 import { recordedSteps } from '../../jobs/client/replay.js';
+import { isFinished } from '../../jobs/model/job.js';
+import { parseDate } from '../../tree/fields/dates.js';
+import type { FieldValue } from '../../tree/fields/field.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { cardFileById } from './card.js';
 import { listCardClaims } from './cardClaims.js';
@@ -25,11 +29,27 @@ export function loadClaimsAndJobs(repository: Repository): ClaimsAndJobs {
   const { replica } = repository;
   const jobs = listJobs(replica, replica.ports.clock.wallMs()).map((shown): JobSummary => {
     const { job: name, state, waits = null, command, attempt } = shown;
-    const { wake = null, woken = false } = findJob(replica, name)?.job ?? {};
+    const { node, job } = findJob(replica, name)!;
+    const { wake, woken, parent } = job;
     const question = wake === null || woken ? null : wake.question;
-    return { name, state, waits, command, attempt, question };
+    // The parent's name may belong to a newer job by now.
+    const above = parent && replica.view.entry(jobPath(parent.name));
+    return {
+      ...{ name, state, waits, command, attempt, question },
+      parent: above && showId(above.node) === parent.id ? parent.name : null,
+      submitted: new Date(job.submittedMs).toISOString(),
+      // A job that waits for its next attempt still has the times of the last one.
+      started: state === 'queued' ? null : timeOrNull(readJobField(replica, node, 'started')),
+      finished: isFinished(job) ? timeOrNull(readJobField(replica, node, 'finished')) : null,
+    };
   });
   return { claims: listCardClaims(repository), jobs };
+}
+
+/** Members can write anything into a job's fields. */
+function timeOrNull(value: FieldValue): string | null {
+  const ms = typeof value === 'string' ? parseDate(value) : null;
+  return ms === null ? null : new Date(ms).toISOString();
 }
 
 /** The output of a job's last attempt, starting at the character offset `from`. */

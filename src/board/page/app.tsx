@@ -68,7 +68,7 @@ export function App() {
       <TroubleBar />
       <div class={`views shows-${shown.view}${shown.card === '' ? '' : ' has-panel'}`}>
         {shown.view === 'board' && <BoardView pageState={shown} info={info} />}
-        {shown.view === 'work' && <ClaimsAndJobsView info={info} />}
+        {shown.view === 'work' && <ClaimsAndJobsView filter={shown.jobs} info={info} />}
         {shown.view === 'people' && (
           <PeopleView who={shown.who} mayPair={info?.rights.pair ?? false} />
         )}

@@ -19,13 +19,15 @@ export interface PageState {
   readonly search: string;
   /** The text that the devices are searched for. */
   readonly who: string;
+  /** The words that the jobs are filtered by. */
+  readonly jobs: string;
   /** Id of the open card or note, or empty. */
   readonly card: string;
   /** The heading or block of the open file that a link has led to. */
   readonly at: string;
 }
 
-const TEXT_PARTS = ['filter', 'by', 'sort', 'search', 'who', 'card', 'at'] as const;
+const TEXT_PARTS = ['filter', 'by', 'sort', 'search', 'who', 'jobs', 'card', 'at'] as const;
 
 function parameterOf(part: (typeof TEXT_PARTS)[number]): string {
   return part === 'filter' ? 'query' : part;

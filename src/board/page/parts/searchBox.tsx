@@ -7,7 +7,7 @@ import { Icon } from './icons.js';
 const TYPING_MS = 150;
 
 interface Props {
-  readonly part: 'filter' | 'search' | 'who';
+  readonly part: 'filter' | 'search' | 'who' | 'jobs';
   readonly label: string;
   readonly placeholder: string;
   /** The id of a `datalist` with suggestions. */

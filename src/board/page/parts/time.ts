@@ -45,6 +45,21 @@ export function showTimeLeft(until: string, nowMs: number): string {
   return hours > 0 ? `${hours} h${rest} left` : `${minutes} min left`;
 }
 
+/** Such as `0.4 s`, `12 s` or `1 h 20 min`. A negative time, from clocks that differ, counts as 0. */
+export function showElapsed(ms: number): string {
+  const seconds = Math.floor(ms / 1000);
+  if (seconds < 1) return `${Math.max(0, Math.floor(ms / 100)) / 10} s`;
+  const parts = [
+    [Math.floor(seconds / 86_400), 'd'],
+    [Math.floor(seconds / 3600) % 24, 'h'],
+    [Math.floor(seconds / 60) % 60, 'min'],
+    [seconds % 60, 's'],
+  ] as const;
+  const first = parts.findIndex(([count]) => count > 0);
+  const shown = parts.slice(first, first + 2).filter(([count]) => count > 0);
+  return shown.map(([count, unit]) => `${count} ${unit}`).join(' ');
+}
+
 /** The days from today to a date, by this browser's calendar. NaN for other text than a date. */
 export function daysUntil(date: string, nowMs: number): number {
   const today = new Date(nowMs);

@@ -1,4 +1,5 @@
 /** A row in the list of jobs. It expands to show the job's steps and output. */
+import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import type { JobStepSummary, JobSummary, JobOutputPart, WorkspaceInfo } from '../../api.js';
@@ -6,22 +7,22 @@ import { postAndReport } from '../data/actions.js';
 import { fetchApi } from '../data/connection.js';
 import { useQuery } from '../data/query.js';
 import { Icon } from '../parts/icons.js';
+import { showDateAndTime, showElapsed, showTimeAgo } from '../parts/time.js';
+import { useNow } from '../parts/useNow.js';
+import { STATE_LABELS } from './arrangeJobs.js';
 import { TerminalText } from './terminalText.js';
 
 const POLL_MS = 1000;
 const STEPS_SHOWN_MAX = 100;
-const STATES: Readonly<Record<JobSummary['state'], string>> = {
-  queued: 'Queued',
-  running: 'Running',
-  waiting: 'Waiting',
-  cancelling: 'Stopping',
-  succeeded: 'Succeeded',
-  failed: 'Failed',
-  cancelled: 'Cancelled',
-  quarantined: 'Put aside',
-};
 
-export function JobRow({ job, info }: { job: JobSummary; info: WorkspaceInfo | undefined }) {
+interface Props {
+  readonly job: JobSummary;
+  readonly info: WorkspaceInfo | undefined;
+  /** Shown below the row, also while it is closed. */
+  readonly children?: ComponentChildren;
+}
+
+export function JobRow({ job, info, children }: Props) {
   const [isOpen, setOpen] = useState(false);
   const { name, state, command, attempt, waits } = job;
   const isUnderWay = ['queued', 'running', 'waiting', 'cancelling'].includes(state);
@@ -46,9 +47,10 @@ export function JobRow({ job, info }: { job: JobSummary; info: WorkspaceInfo | u
           onClick={() => setOpen(!isOpen)}
         >
           <Icon name="open" />
-          <span class={`state is-${state}`}>{STATES[state]}</span>
+          <span class={`state is-${state}`}>{STATE_LABELS[state]}</span>
           <span class="job-name">{name}</span>
           <code class="cut">{command.join(' ')}</code>
+          <Times job={job} isRunning={isUnderWay && job.started !== null} />
         </button>
         {mayCancel && actionButton('Cancel', `${name} cancelled.`)}
         {!isUnderWay && info?.rights.execute && actionButton('Retry', `${name} is queued again.`)}
@@ -56,13 +58,35 @@ export function JobRow({ job, info }: { job: JobSummary; info: WorkspaceInfo | u
       {isOpen && (
         <div class="output">
           {waits !== null && <p class="soft">{showWait(waits)}</p>}
+          <p class="soft small">{showExactTimes(job)}</p>
           {attempt > 1 && <p class="soft">Attempt {attempt}</p>}
           <Steps path={path} name={name} />
           <Output path={path} name={name} isLive={isUnderWay} />
         </div>
       )}
+      {children}
     </li>
   );
+}
+
+/** How long the last attempt has taken, and how long ago the job was submitted. */
+function Times({ job, isRunning }: { job: JobSummary; isRunning: boolean }) {
+  const nowMs = useNow(isRunning ? 1000 : undefined);
+  const { submitted, started, finished } = job;
+  const endMs = isRunning ? nowMs : Date.parse(finished ?? '');
+  const ms = endMs - Date.parse(started ?? '');
+  return (
+    <span class="job-times soft small">
+      {!Number.isNaN(ms) && `${isRunning ? 'for' : 'took'} ${showElapsed(ms)} · `}
+      <time dateTime={submitted}>{showTimeAgo(submitted, nowMs)}</time>
+    </span>
+  );
+}
+
+function showExactTimes({ submitted, started, finished }: JobSummary): string {
+  return Object.entries({ Submitted: submitted, started, ended: finished })
+    .flatMap(([event, time]) => (time === null ? [] : `${event} ${showDateAndTime(time)}`))
+    .join(' · ');
 }
 
 /** Puts "Waits" before a reason such as `for an answer`. Other reasons are whole sentences. */

@@ -6,20 +6,24 @@ import { postAndReport } from '../data/actions.js';
 import { linkTo } from '../data/address.js';
 import { useQuery } from '../data/query.js';
 import { Avatar } from '../parts/person.js';
+import { SearchBox } from '../parts/searchBox.js';
 import { showTimeLeft } from '../parts/time.js';
 import { useNow } from '../parts/useNow.js';
 import { showAuthor } from '../data/format.js';
-import { JobRow } from './jobLine.js';
+import { arrangeJobs } from './arrangeJobs.js';
+import { JobList } from './jobList.js';
 
-const SHOWN_FIRST = 50;
+interface Props {
+  readonly filter: string;
+  readonly info: WorkspaceInfo | undefined;
+}
 
-export function ClaimsAndJobsView({ info }: { info: WorkspaceInfo | undefined }) {
+export function ClaimsAndJobsView({ filter, info }: Props) {
   const { data, refusal } = useQuery<ClaimsAndJobs>('work', (event) => 'work' in event);
-  const [showsAll, setShowsAll] = useState(false);
   const mayWrite = info?.rights.write ?? false;
   if (data === undefined) return <main class="page">{refusal?.message}</main>;
   const asking = data.jobs.filter(({ question }) => question !== null);
-  const jobs = showsAll ? data.jobs : data.jobs.slice(0, SHOWN_FIRST);
+  const families = arrangeJobs(data.jobs, filter);
   return (
     <main class="page">
       <h1 class="hidden">Work</h1>
@@ -45,20 +49,16 @@ export function ClaimsAndJobsView({ info }: { info: WorkspaceInfo | undefined })
       </section>
       <section aria-labelledby="jobs">
         <h2 id="jobs">Jobs</h2>
-        {data.jobs.length === 0 && (
+        {data.jobs.length === 0 ? (
           <p class="empty">
             No jobs yet. <code>wn job submit -- COMMAND</code> adds one.
           </p>
-        )}
-        <ul class="lines">
-          {jobs.map((job) => (
-            <JobRow key={job.name} job={job} info={info} />
-          ))}
-        </ul>
-        {jobs.length < data.jobs.length && (
-          <button type="button" class="link" onClick={() => setShowsAll(true)}>
-            Show all {data.jobs.length}
-          </button>
+        ) : (
+          <>
+            <SearchBox part="jobs" label="Filter the jobs" placeholder="Name, state or command" />
+            <JobList families={families} info={info} />
+            {families.length === 0 && <p class="soft">No job matches “{filter}”.</p>}
+          </>
         )}
       </section>
     </main>
