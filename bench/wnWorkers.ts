@@ -80,6 +80,8 @@ export async function startWorkers(options: WorkersOptions = {}): Promise<Worker
     'note.md': 'a note\n',
     'steps.js': SCRIPT,
   });
+  // With 1,000 workers, minutes pass without another line.
+  if (workers >= 100) console.error(`${workers} devices have joined`);
   const [{ desk }, anchor] = [group, group.anchors[0]!];
   const waiters = new Set<{ readonly state: string; left: number; readonly done: () => void }>();
   const children = startProcesses(devices, options);

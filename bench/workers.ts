@@ -123,6 +123,7 @@ async function fleet(workers: number, waitMs: number, options: WorkersOptions = 
   await peer.run(Math.min(FLEET_WARM_UP, 20 * workers));
   const cpuBefore = cpuMsOf(peer.anchor.pid);
   const started = peer.reported('running', 1).then(() => performance.now());
+  const allStarted = peer.reported('running', workers).then(() => performance.now());
   await peer.run(ROUNDS * workers, { url });
   const ms = performance.now() - (await started);
   const load = `${Math.round((100 * (cpuMsOf(peer.anchor.pid) - cpuBefore)) / ms)} % of a core`;
@@ -134,13 +135,17 @@ async function fleet(workers: number, waitMs: number, options: WorkersOptions = 
     `linear ${rate(linear)}`,
     linear / ms,
   );
+  const firstRoundMs = (await allStarted) - (await started);
+  row(`until each of these ${workers} has a job`, `${(firstRoundMs / 1_000).toFixed(1)} s`);
   row(`the anchor of these ${workers}`, `${load}, ${mb([peer.anchor.pid])}`);
   const starts: number[] = [];
   for (let n = 0; n < 21; n++) starts.push((await pause(200).then(peer.one))[0]);
   row(
     `from submitting a job to its start, with ${workers} free`,
-    `${median(starts).toFixed(0)} ms`,
+    `${median(starts).toFixed(0)} ms (slowest ${Math.max(...starts).toFixed(0)} ms)`,
   );
+  const perSecond = (1_000 * JOBS) / (await peer.run(JOBS));
+  row(`${who}, ${JOBS} jobs that don't wait`, `${perSecond.toFixed(0)}/s`);
   await peer.end();
   server.close();
 }
