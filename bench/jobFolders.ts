@@ -17,7 +17,7 @@ import { copyRealTree, writeSmallFiles } from './trees.js';
 
 const WN = join(import.meta.dirname, '../bin/wn.js');
 const RUNS = 5;
-const PLAIN_JOBS = 200;
+const PLAIN_JOBS = 40;
 
 /** A desk, an anchor, and one worker with a copy of its own. */
 class Shop {

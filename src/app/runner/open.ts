@@ -10,7 +10,7 @@ import type { Repository } from '../workspace/repository.js';
 import type { RunnerAccess } from './access.js';
 import { AnchorAccess, NeedsCopy } from './anchorAccess.js';
 import { newTicketCommand, type Runner } from './identity.js';
-import { removeFoldersOfKilledJobs } from '../../node/disk/jobFolder.js';
+import { removeFoldersOfKilledJobs } from '../../node/workDir/jobFolder.js';
 import { markingOwnRelease } from './ownRelease.js';
 import { StorageAccess } from './storageAccess.js';
 import { checkRoomForLog, TemporaryCopy } from './temporaryCopy.js';

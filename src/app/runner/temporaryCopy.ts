@@ -57,7 +57,7 @@ import type {
   RunnerTagRead,
 } from './access.js';
 import type { Runner } from './identity.js';
-import { makeJobFolder } from '../../node/disk/jobFolder.js';
+import { makeJobFolder } from '../../node/workDir/jobFolder.js';
 import { fileForRunner, nodeForRunner, showForRunner } from '../runnerHost/reading.js';
 import {
   NameReservations,

@@ -13,7 +13,7 @@ import { showId, type DeviceId } from '../../core/model/ids.js';
 import { FORMAT_WITH_PURGES } from '../../core/model/op.js';
 import type { Path } from '../../core/ports.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
-import { removeFoldersOfKilledWorkers } from '../../node/disk/jobFolder.js';
+import { removeFoldersOfKilledWorkers } from '../../node/workDir/jobFolder.js';
 import { deviceHomeFolder, upLogFile } from '../../node/home.js';
 import { commitsNewestFirst, frontierNow, type AcceptedOrder } from '../../repo/history/api.js';
 import { isRunner } from '../../repo/introduction.js';

@@ -27,7 +27,7 @@ import {
 } from '../../node/disk/durable.js';
 import { readText } from '../../node/disk/readFile.js';
 import { checkOwner } from '../../node/disk/trustedRoot.js';
-import { isInFilesOfJob } from '../../node/disk/jobFolder.js';
+import { isInFilesOfJob } from '../../node/workDir/jobFolder.js';
 import { tryLock } from '../../node/disk/lock.js';
 import { resolveTyped, pathInside, relativeWithSlashes } from '../../node/disk/nativePaths.js';
 

@@ -63,7 +63,7 @@ export interface Signatures {
   'job replay': { args: [Word, (Word | undefined)?]; switches: never; options: never };
   'job retry': { args: [Word]; switches: never; options: 'timeout' };
   'job show': { args: [Word]; switches: never; options: never };
-  'job submit': { args: [...Word[]]; switches: 'wait'; options: 'input' | 'name' | 'key' | 'queue' | 'priority' | 'after' | 'timeout' | 'retries' | 'env' };
+  'job submit': { args: [...Word[]]; switches: 'wait'; options: 'input' | 'at' | 'output' | 'name' | 'key' | 'queue' | 'priority' | 'after' | 'timeout' | 'retries' | 'env' };
   'join': { args: [(Word | undefined)?, (Word | undefined)?, (Word | undefined)?, (Word | undefined)?, (Word | undefined)?]; switches: 'fresh' | 'no-lan'; options: 'via' | 'as' | 'serve-command' | 'without' | 'config' | 'relay' };
   'leave': { args: []; switches: 'force' | 'dry-run'; options: never };
   'list': { args: [...Word[]]; switches: 'reverse' | 'deleted'; options: 'sort' | 'at' | 'limit' | 'n' | 'after' | 'fields' };

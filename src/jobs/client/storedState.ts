@@ -56,5 +56,8 @@ export function checkStateOptions(
     throw new WnError('usage', message, { safe, hint });
   }
   if (given.hasOutput && !given.hasState)
-    throw new WnError('usage', `${output} needs ${at}`, { safe, hint: 'name the revision to build, such as HEAD' });
+    throw new WnError('usage', `${output} needs ${at}`, {
+      safe,
+      hint: 'name the revision to build, such as HEAD',
+    });
 }

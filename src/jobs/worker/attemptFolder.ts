@@ -11,7 +11,7 @@ import {
   makeJobFolder,
   noteWhereJobFoldersAre,
   type JobFolder,
-} from '../../node/disk/jobFolder.js';
+} from '../../node/workDir/jobFolder.js';
 import type { StoredMoment } from '../../repo/tags/api.js';
 import { joinPath, whyUnsafePath } from '../../tree/paths/names.js';
 import { secretTest } from '../../tree/scan/secrets.js';

@@ -27,7 +27,7 @@ export interface UnwrittenFiles {
   readonly total: number;
 }
 
-export class Leftovers {
+export class CommandLeftovers {
   readonly times: CommandTimes;
   /** The files whose content hadn't arrived at the last update. */
   private incomplete: readonly string[] = [];

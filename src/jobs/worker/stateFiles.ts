@@ -30,7 +30,7 @@ const CACHED_MS = 5 * 60_000;
 /** Then the worker renews its claims, and serves its other jobs. */
 const SLICE_MS = 200;
 
-export interface StateFile {
+interface ListedFile {
   readonly node: NodeId;
   readonly type: NodeType;
   readonly blob: BlobRef | null;
@@ -41,7 +41,7 @@ export interface StateFile {
 }
 
 /** By path. A folder comes before its entries. */
-export type StateListing = ReadonlyMap<string, StateFile>;
+export type StateListing = ReadonlyMap<string, ListedFile>;
 
 interface CachedState {
   readonly state: StateAtMoment;
@@ -142,7 +142,7 @@ function listingOf(
   last: StateListing | undefined,
   changed: ReadonlySet<NodeId>,
 ): StateListing {
-  const listing = new Map<string, StateFile>();
+  const listing = new Map<string, ListedFile>();
   const add = ({ node, path, type }: ViewEntry): void => {
     const why = whyUnsafePath(path);
     if (why !== null) throw new WnError('invalid', `the name ${path} ${why}`);

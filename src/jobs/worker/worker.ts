@@ -14,7 +14,7 @@ import { isRetryable } from '../../core/retry.js';
 import { JOB_DRAIN_MS_MAX } from '../model/limits.js';
 import { changesForStart, type Job, type JobState } from '../model/job.js';
 import type { Engine } from '../engine/engine.js';
-import { removeFoldersOfKilledWorkers } from '../../node/disk/jobFolder.js';
+import { removeFoldersOfKilledWorkers } from '../../node/workDir/jobFolder.js';
 import type { StatusResponse } from '../../node/net/statusServer.js';
 import type { HostPort } from '../../node/net/tcp.js';
 import { createWorkerMetrics, type WorkerMetrics } from '../../node/net/workerMetrics.js';
@@ -36,7 +36,7 @@ import { LaggingCopy } from './laggingCopy.js';
 import { LeaderLink } from './leaderLink.js';
 import { LeaderRequests } from './leaderRequests.js';
 import { LeaseRenewer } from './leaseRenewer.js';
-import { Leftovers } from './leftovers.js';
+import { CommandLeftovers } from './leftovers.js';
 import { OfferedJobs, REFUSED_MS } from './offeredJobs.js';
 import { markSkippedJobs } from '../client/skippedJobs.js';
 import { jobPath, readJobField, type LoadedJob } from '../client/load.js';
@@ -135,7 +135,7 @@ export class Worker {
     private readonly warn: (text: UserText) => Promise<void>,
     confine: SandboxWrapper = (command) => command,
   ) {
-    const leftovers = new Leftovers(context, repository);
+    const leftovers = new CommandLeftovers(context, repository);
     const live = new LiveWorkspace(context, repository);
     this.live = live;
     const group = sharedConsensusClient(live);

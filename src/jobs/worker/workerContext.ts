@@ -5,7 +5,7 @@ import type { Context } from '../../app/workspace/context.js';
 import type { GuardedCommand } from '../../app/workspace/guardedCommand.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import type { LeaseRenewer } from './leaseRenewer.js';
-import type { Leftovers } from './leftovers.js';
+import type { CommandLeftovers } from './leftovers.js';
 import type { StateFiles } from './stateFiles.js';
 
 export interface WorkerContext {
@@ -26,6 +26,6 @@ export interface WorkerContext {
    */
   readonly catchUp: (maxAgeMs?: number) => Promise<void>;
   readonly leases: LeaseRenewer;
-  readonly leftovers: Leftovers;
+  readonly leftovers: CommandLeftovers;
   readonly stateFiles: StateFiles;
 }

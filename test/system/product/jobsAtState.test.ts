@@ -122,7 +122,11 @@ describe('a job’s files', function () {
 
   it('are no workspace, but the job’s own file can be read', async () => {
     const wn = `'${process.execPath}' '${ROOT}/bin/wn.js'`;
-    const { output } = await run(`cd src; grep -c '^state: running' "$WN_TASK"; ${wn} commit`, '--at', '@');
+    const { output } = await run(
+      `cd src; grep -c '^state: running' "$WN_TASK"; ${wn} commit`,
+      '--at',
+      '@',
+    );
     assert.match(output, /^1\n.*no workspace\n.*--output PATH/);
   });
 
@@ -162,44 +166,43 @@ describe('a job’s files', function () {
     assert.equal(textOf(join(desk.root, 'old')), 'v1\n');
   });
 
-    const lines = (first: string, last: string) => `${first}\n1\n2\n3\n4\n${last}\n`;
+  const lines = (first: string, last: string) => `${first}\n1\n2\n3\n4\n${last}\n`;
 
-    it('in the worker’s folder replace what an ended command has written, made or deleted, also after a restart', async () => {
-      await commit(desk, { 'app.conf': 'limit = 10\n', gone: 'one\n' });
-      await run('echo limit=10 > app.conf; echo mine > made; rm gone');
-      await restartWorker('SIGTERM');
-      await commit(desk, { 'app.conf': 'limit = 99\n', made: 'theirs\n', gone: 'two\n' });
-      assert.equal((await run('cat app.conf made gone')).output, 'limit = 99\ntheirs\ntwo\n');
-      const [, folder = ''] = /app\.conf and 1 more aside, in (.*)/.exec(worker.log) ?? [];
-      assert.equal(textOf(join(folder, 'app.conf')), 'limit=10\n', worker.log);
-    });
+  it('in the worker’s folder replace what an ended command has written, made or deleted, also after a restart', async () => {
+    await commit(desk, { 'app.conf': 'limit = 10\n', gone: 'one\n' });
+    await run('echo limit=10 > app.conf; echo mine > made; rm gone');
+    await restartWorker('SIGTERM');
+    await commit(desk, { 'app.conf': 'limit = 99\n', made: 'theirs\n', gone: 'two\n' });
+    assert.equal((await run('cat app.conf made gone')).output, 'limit = 99\ntheirs\ntwo\n');
+    const [, folder = ''] = /app\.conf and 1 more aside, in (.*)/.exec(worker.log) ?? [];
+    assert.equal(textOf(join(folder, 'app.conf')), 'limit=10\n', worker.log);
+  });
 
-    it('in the worker’s folder keep a command’s edit while it merges', async () => {
-      await commit(desk, { 'list.txt': lines('a', 'z') });
-      await run('sed -i s/a/job/ list.txt');
-      await commit(desk, { 'list.txt': lines('a', 'y') });
-      assert.equal((await run('cat list.txt')).output, lines('job', 'y'));
-      await commit(desk, { 'list.txt': lines('b', 'y') });
-      assert.equal((await run('cat list.txt')).output, lines('b', 'y'));
-    });
+  it('in the worker’s folder keep a command’s edit while it merges', async () => {
+    await commit(desk, { 'list.txt': lines('a', 'z') });
+    await run('sed -i s/a/job/ list.txt');
+    await commit(desk, { 'list.txt': lines('a', 'y') });
+    assert.equal((await run('cat list.txt')).output, lines('job', 'y'));
+    await commit(desk, { 'list.txt': lines('b', 'y') });
+    assert.equal((await run('cat list.txt')).output, lines('b', 'y'));
+  });
 
-    it('in the worker’s folder keep a person’s edit, also one that merged during a command, and name it', async () => {
-      host.write('list.txt', lines('person', 'y'));
-      const name = await submit(`touch "$TOP/begun"; ${waitFor('merged')}`);
-      await exists('begun');
-      await commit(desk, { 'list.txt': lines('b', 'x') });
-      const merged = lines('person', 'x');
-      await eventually('the merge', () => textOf(join(host.root, 'list.txt')) === merged);
-      fs.writeFileSync(join(top, 'merged'), '');
-      await endOf(name);
-      await commit(desk, { 'list.txt': lines('c', 'x') });
-      const { state, output } = await run('cat list.txt');
-      const warning = 'isn’t up to date on this worker: an uncommitted change there is in the way';
-      assert.deepEqual([state, output], ['succeeded', `wn: list.txt ${warning}\n${merged}`]);
-      const metrics = await (await fetch(/http:\S+metrics/.exec(worker.log)![0])).text();
-      assert.match(metrics, /^wn_worker_unwritten_file\{path="list.txt"\} 1$/m);
-    });
-  
+  it('in the worker’s folder keep a person’s edit, also one that merged during a command, and name it', async () => {
+    host.write('list.txt', lines('person', 'y'));
+    const name = await submit(`touch "$TOP/begun"; ${waitFor('merged')}`);
+    await exists('begun');
+    await commit(desk, { 'list.txt': lines('b', 'x') });
+    const merged = lines('person', 'x');
+    await eventually('the merge', () => textOf(join(host.root, 'list.txt')) === merged);
+    fs.writeFileSync(join(top, 'merged'), '');
+    await endOf(name);
+    await commit(desk, { 'list.txt': lines('c', 'x') });
+    const { state, output } = await run('cat list.txt');
+    const warning = 'isn’t up to date on this worker: an uncommitted change there is in the way';
+    assert.deepEqual([state, output], ['succeeded', `wn: list.txt ${warning}\n${merged}`]);
+    const metrics = await (await fetch(/http:\S+metrics/.exec(worker.log)![0])).text();
+    assert.match(metrics, /^wn_worker_unwritten_file\{path="list.txt"\} 1$/m);
+  });
 
   it('are all that a confined command can change', async function () {
     if (spawnSync('bwrap', ['--ro-bind', '/', '/', '--unshare-all', 'true']).status !== 0)

@@ -7,9 +7,9 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
-import { gitWorkTreeRoot } from '../workDir/gitCheckout.js';
-import { errnoOf, ignoringSystemErrors, toFileError } from './faults.js';
-import { tryLock } from './lock.js';
+import { gitWorkTreeRoot } from './gitCheckout.js';
+import { errnoOf, ignoringSystemErrors, toFileError } from '../disk/faults.js';
+import { tryLock } from '../disk/lock.js';
 
 const PREFIX = 'wn-runner-';
 const LOCK = 'job.lock';
