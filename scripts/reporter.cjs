@@ -28,7 +28,7 @@ module.exports = class Tally extends reporters.Base {
     // A tier takes minutes, and mocha reports its failures only at the end.
     runner.on(Runner.constants.EVENT_TEST_FAIL, (test, error) => {
       if (test.file) failedFiles.add(fileOf(test));
-      console.log(`FAILED ${fileOf(test)}: ${test.title}\n${error.message}`);
+      console.log(`FAILED ${fileOf(test)}: ${test.fullTitle()}\n${error.message}`);
     });
     runner.on(EVENT_TEST_END, count);
     runner.on(EVENT_HOOK_END, count);

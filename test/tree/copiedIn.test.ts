@@ -35,6 +35,26 @@ async function saveBeforeWork(world: SimWorld, folder: string) {
   return [desk, lap] as const;
 }
 
+function dateFiles(age: string): string {
+  return `find saved -exec touch -d ${age === 'old' ? '2020-01-01T00:00:00.123' : '+2seconds'} {} +`;
+}
+
+/** Puts old files and a later `.wn` over the laptop's folder, then runs the command `first`. */
+function assertRestoreUndoesNothing(folder, date, copy, first: string | null = null) {
+  return inWorld(async (world) => {
+    const [desk, lap] = await saveBeforeWork(world, folder);
+    shell(world, `${date}; cp -a ${lap.folder}/.wn saved`);
+    desk.write('newest.md', 'Work after the backup.\n');
+    await desk.ok('commit');
+    await lap.ok('sync');
+    const wanted = filesOn(desk);
+    shell(world, copy('saved', lap.folder));
+    if (first !== null) await lap.run(first);
+    await lap.ok('sync', '-m', 'restored');
+    assert.deepEqual([filesOn(desk), filesOn(lap)], [wanted, wanted]);
+  });
+}
+
 for (const [program, copy] of Object.entries(PROGRAMS))
   describe(`files that ${program} copies in`, () => {
     before(function () {
@@ -46,7 +66,7 @@ for (const [program, copy] of Object.entries(PROGRAMS))
     for (const folder of ['', 'site/'])
       for (const age of ['old', 'new']) {
         const how = `${age} files, ${folder ? 'in a subfolder' : 'at the top'}`;
-        const date = `find saved -exec touch ${age === 'old' ? '-d 2020-01-01T00:00:00.123' : '-d +2seconds'} {} +`;
+        const date = dateFiles(age);
 
         it(`are committed as they are if .wn is untouched: ${how}`, () =>
           inWorld(async (world) => {
@@ -74,19 +94,26 @@ for (const [program, copy] of Object.entries(PROGRAMS))
           }));
 
         it(`undo nobody’s work if .wn comes with them: ${how}`, () =>
-          inWorld(async (world) => {
-            const [desk, lap] = await saveBeforeWork(world, folder);
-            shell(world, `${date}; cp -a ${lap.folder}/.wn saved`);
-            desk.write('newest.md', 'Work after the backup.\n');
-            await desk.ok('commit');
-            await lap.ok('sync');
-            const wanted = filesOn(desk);
-            shell(world, copy('saved', lap.folder));
-            await lap.ok('sync', '-m', 'restored');
-            assert.deepEqual([filesOn(desk), filesOn(lap)], [wanted, wanted]);
-          }));
+          assertRestoreUndoesNothing(folder, date, copy));
       }
   });
+
+/** rsync skips a file with the same size and second, and people leave the index out of backups. */
+describe('a restore that leaves some files of .wn as they are', () => {
+  before(function () {
+    needs(this, 'Linux');
+    const missing = whyNo('rsync', '--version', 'rsync');
+    if (missing) skip(this, missing);
+  });
+
+  for (const left of ['index.mdb arrivals', '*.seg index-writes'])
+    for (const first of [null, 'status', 'push', 'reindex'])
+      it(`undoes nobody’s work: without ${left}, and ${first ?? 'sync'} first`, () => {
+        const excluded = left.replaceAll(/\S+/g, "--exclude '$&'");
+        const copy = (from, to) => `rsync -a --checksum ${excluded} ${from}/ ${to}`;
+        return assertRestoreUndoesNothing('site/', dateFiles('old'), copy, first);
+      });
+});
 
 describe('a build that replaces most files', () => {
   it('is held back by a sync without --allow-mass-change', () =>

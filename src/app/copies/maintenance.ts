@@ -21,7 +21,7 @@ import {
 } from '../../repo/upkeep/api.js';
 import { checkLogs, type LogKey, type LogProblem } from '../../repo/log/api.js';
 import type { Replica, ReplicaPorts } from '../../repo/replica.js';
-import { checkRepositoryFormat, raiseRepositoryFormat } from '../../repo/config/api.js';
+import { raiseRepositoryFormat } from '../../repo/config/api.js';
 import { beginReconcilingFiles, endReconcilingFiles } from '../../tree/commit/adoptFiles.js';
 import { isPrivateRecordDamaged, PRIVATE_RECORD_PATH } from '../../tree/private/record.js';
 import { rebuildPrivateRecord } from '../../tree/private/review.js';
@@ -32,6 +32,7 @@ import { closeRepositorySession, type Context } from '../workspace/context.js';
 import { anchorHomeOf, findRepository, type RepositoryLocation } from '../workspace/location.js';
 import {
   openCurrentRepository,
+  checkBeforeOpening,
   createDiskPorts,
   withRepositoryAt,
   type Repository,
@@ -284,7 +285,7 @@ async function unlockedPorts(
 ): Promise<ReplicaPorts> {
   await closeRepositorySession(context);
   const ports = createDiskPorts(context, location);
-  await checkRepositoryFormat(ports.storage);
+  await checkBeforeOpening(ports, location);
   return ports;
 }
 

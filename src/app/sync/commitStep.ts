@@ -99,9 +99,8 @@ export async function commitIfDue(run: SyncRun, first: SyncCommit | null): Promi
 /** The files of a restored folder may hold commits that its history lacks. Those are no edits. */
 async function pullIfRestored({ context, repository, options }: SyncRun): Promise<void> {
   const { work, replica } = repository;
-  // Also without a commit, because the exchange writes in `.wn`, which can erase the signs.
-  if (isPlaceNew(work)) await work.updateFiles();
   if (options.commit === null || options.mode === 'push') return;
+  if (isPlaceNew(work)) await work.updateFiles();
   if (!hasUnexplainedFiles(replica.ports.storage)) return;
   const { remotes, lan } = await chooseRemotes(repository, options);
   await exchangeWithRemotes(context, repository, remotes, 'pull', 'bestEffort', { lan });

@@ -55,6 +55,7 @@ import { FilelessCopy } from '../../tree/commit/filelessCopy.js';
 import { WorkCopy, type ScanGuard, type Update } from '../../tree/commit/workCopy.js';
 import type { TreeState } from '../../tree/snapshot/state.js';
 import { compareIfRestored } from '../../tree/restored/compareRestored.js';
+import { keepRestoreSign } from '../../tree/restored/placeNote.js';
 import { VoidedWork } from '../../tree/history/voidedWork.js';
 import { carryKey, restoreCarriedKey, unreachableHomeError } from './carriedKey.js';
 import { closeRepositorySession, type Context, type RepositorySession } from './context.js';
@@ -306,7 +307,7 @@ export async function openRepositoryAt(
   const home = (): string => anchorHomeOf(location) ?? deviceHomeFolder(context.env);
   const signer = deviceSigner(context, location);
   const ports = Object.assign(createDiskPorts(context, location, home), { heals, signer });
-  await checkRepositoryFormat(ports.storage);
+  await checkBeforeOpening(ports, location);
   const replica = await openReplica(ports, context.lockTimeoutMs).catch((error: unknown) => {
     const isReadOnly = hasCode(error, 'read_only', 'disk_full');
     const isOthers = hasCode(error, 'unsafe_mode') && !isWritableAsOwner(location.data);
@@ -317,6 +318,15 @@ export async function openRepositoryAt(
   // A process that lives on would run out of descriptors, and keep the drive from being ejected.
   void replica.closed.then(() => ports.storage.close());
   return repositoryFromReplica(context, location, replica);
+}
+
+/** Must come before anything is written in a copy's data. Throws if its format is too new. */
+export async function checkBeforeOpening(
+  ports: ReplicaPorts,
+  { root }: RepositoryLocation,
+): Promise<void> {
+  await checkRepositoryFormat(ports.storage);
+  await keepRestoreSign(ports, openWorkDir(root));
 }
 
 /** Opens another repository for `work`, also from a line of a batch, and closes it. */

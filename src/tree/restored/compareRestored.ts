@@ -32,11 +32,12 @@ export async function compareIfRestored(work: WorkCopy, state: TreeState): Promi
   await explainNewerFiles(input);
 }
 
-async function compare(input: RestoredFolder): Promise<void> {
+/** False if the scan fails. Then so does the one of a commit, which reports why. */
+async function compare(input: RestoredFolder): Promise<boolean> {
   const { replica, state } = input;
-  // If the scan fails, so does the one of a commit, which reports why.
-  const findings = state.entries.size === 0 ? null : orNull(() => changesOnDisk(input));
-  if (findings === null) return;
+  if (state.entries.size === 0) return true;
+  const findings = orNull(() => changesOnDisk(input));
+  if (findings === null) return false;
   await replica.flush(null);
   const older = findOlderFiles(input, findings);
   const clashing = older.edited.flatMap(
@@ -74,6 +75,7 @@ async function compare(input: RestoredFolder): Promise<void> {
         '\n  ',
       ),
     );
+  return true;
 }
 
 function changesOnDisk(input: RestoredFolder): Findings {

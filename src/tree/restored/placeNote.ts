@@ -7,8 +7,10 @@
  */
 import { utf8 } from '../../core/bytes.js';
 import { parseJson } from '../../core/encoding/json.js';
-import type { FileStat } from '../../core/ports.js';
+import { rethrowIfBug } from '../../core/errors.js';
+import type { FileStat, WorkDir } from '../../core/ports.js';
 import { readCopyIdentity } from '../../repo/config/api.js';
+import type { ReplicaPorts } from '../../repo/replica.js';
 import { statIfReadable, unlessPathFault } from '../write/onDisk.js';
 import type { WritePlanInput } from '../write/plan.js';
 
@@ -16,7 +18,10 @@ const PLACE_NOTE = 'tree/place.json';
 /** Nothing writes this file, and no copy keeps its ctime. */
 export const WITNESS = '.wn/lock';
 const WRITTEN_IN_PLACE = ['.wn/tree/journal', '.wn/index-writes'];
-const COARSEST_TICK_MS = 2_000;
+/** FAT keeps a file's mtime in steps of two seconds, and its ctime in steps of 10 ms. */
+const [FAT_MTIME_STEP_MS, FAT_CTIME_STEP_MS] = [2_000, 10];
+/** As the noted witness, it equals no real one. */
+const RESTORED = 'restored';
 
 interface PlaceNote {
   readonly witness: number | string;
@@ -26,28 +31,52 @@ interface PlaceNote {
 
 export type RestoredFolder = Pick<WritePlanInput, 'replica' | 'dir' | 'state' | 'nowMs'>;
 
-type Places = Pick<RestoredFolder, 'replica' | 'dir'>;
+interface Places {
+  readonly replica: { readonly ports: ReplicaPorts };
+  readonly dir: WorkDir;
+}
 
-/** Runs `compare` if there is a new sign of a restore. After a kill, the next call runs it again. */
-export async function onRestoreSign(places: Places, compare: () => Promise<void>): Promise<void> {
+/**
+ * Stores the sign of a restore that only the times in `.wn` show. Call it before the repository is
+ * opened: a backup often needs a new index or tree state, and writing them erases those times.
+ */
+export async function keepRestoreSign(ports: ReplicaPorts, dir: WorkDir): Promise<void> {
+  const places = { replica: { ports }, dir };
+  const noted = readNote(places);
+  if (noted === null || noted.witness === RESTORED || !isNewlyBackdated(places, noted)) return;
+  await writeNote(places, { witness: RESTORED }).catch(rethrowIfBug);
+}
+
+/** Runs `compare` if there is a new sign of a restore, and at each call until it returns true. */
+export async function onRestoreSign(
+  places: Places,
+  compare: () => Promise<boolean>,
+): Promise<void> {
   if (!isPlaceNew(places)) return;
   const { storage, placeMark } = places.replica.ports;
-  if (readNote(places) || ((await readCopyIdentity(storage))?.mark ?? placeMark) !== placeMark)
-    await compare();
-  const note: PlaceNote = { witness: witnessOf(places), backdatedMs: lastBackdatedMs(places) };
-  await storage.replace(PLACE_NOTE, utf8(JSON.stringify(note)));
+  const isUsed =
+    readNote(places) || ((await readCopyIdentity(storage))?.mark ?? placeMark) !== placeMark;
+  if (isUsed && !(await compare())) return;
+  await writeNote(places, { witness: witnessOf(places), backdatedMs: lastBackdatedMs(places) });
 }
 
 /** True if the next writer will compare the files, or at least look for the signs. */
 export function isPlaceNew(places: Places): boolean {
   const noted = readNote(places);
-  if (noted?.witness !== witnessOf(places)) return true;
+  return noted?.witness !== witnessOf(places) || isNewlyBackdated(places, noted);
+}
+
+function isNewlyBackdated(places: Places, noted: PlaceNote): boolean {
   const comparedMs = noted.backdatedMs ?? places.replica.ports.storage.modifiedMs?.(PLACE_NOTE);
   return lastBackdatedMs(places) > (comparedMs ?? 0);
 }
 
 function readNote({ replica }: Places): PlaceNote | null {
   return (parseJson(replica.ports.storage.readSync(PLACE_NOTE)) ?? null) as PlaceNote | null;
+}
+
+function writeNote({ replica }: Places, note: PlaceNote): Promise<void> {
+  return replica.ports.storage.replace(PLACE_NOTE, utf8(JSON.stringify(note)));
 }
 
 /** The repository may be outside of the folder. */
@@ -73,6 +102,6 @@ function lastBackdatedMs(places: Places): number {
 
 /** A disk with coarse times, such as FAT, rounds the mtime down, and its folders have none that counts. */
 function isBackdated({ kind, mtimeMs, ctimeMs }: FileStat): boolean {
-  if (!Number.isInteger(ctimeMs)) return mtimeMs < ctimeMs;
-  return kind === 'file' && mtimeMs < ctimeMs - COARSEST_TICK_MS;
+  if (ctimeMs % FAT_CTIME_STEP_MS !== 0) return mtimeMs < ctimeMs;
+  return kind === 'file' && mtimeMs < ctimeMs - FAT_MTIME_STEP_MS;
 }
