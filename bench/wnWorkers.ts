@@ -48,6 +48,8 @@ export interface WorkersOptions {
   readonly flags?: readonly string[];
   /** Runs all workers in so many processes (`workerLoops.cjs`). */
   readonly processes?: number;
+  /** Where the workers have their copies. By default beside the anchor's. */
+  readonly folder?: string;
 }
 
 function startProcesses(
@@ -76,10 +78,8 @@ function startProcesses(
 
 export async function startWorkers(options: WorkersOptions = {}): Promise<WorkersPeer> {
   const { workers = 1 } = options;
-  const { group, devices } = await startFleet(1, workers, {
-    'note.md': 'a note\n',
-    'steps.js': SCRIPT,
-  });
+  const files = { 'note.md': 'a note\n', 'steps.js': SCRIPT };
+  const { group, devices } = await startFleet(1, workers, files, options.folder);
   // With 1,000 workers, minutes pass without another line.
   if (workers >= 100) console.error(`${workers} devices have joined`);
   const [{ desk }, anchor] = [group, group.anchors[0]!];

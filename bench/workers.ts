@@ -4,7 +4,7 @@
  * Arguments select its parts.
  */
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -28,6 +28,7 @@ const FLEET_WARM_UP = 2_000;
 const ENDED = 10_000;
 const SLEEPING = 1_000;
 const SLOTS = 50;
+const MEMORY = '/dev/shm';
 /**
  * The jobs that each worker of a fleet runs, one after the other. The time includes the seconds
  * that the first round takes to start, so fewer rounds give a lower figure.
@@ -150,10 +151,15 @@ async function fleet(workers: number, waitMs: number, options: WorkersOptions = 
   server.close();
 }
 
+/**
+ * Real workers each have a disk. Here, each sync to the one disk would stop all workers of its process,
+ * so their copies are in memory. The anchor's stays on the disk.
+ */
 function largeFleet(workers: number, waitMs: number): Promise<void> {
+  const copies = mkdtempSync(join(existsSync(MEMORY) ? MEMORY : tmpdir(), 'wn-bench-fleet-'));
   return withEngine((socket) =>
-    fleet(workers, waitMs, { processes: 2, flags: ['--engine', socket] }),
-  );
+    fleet(workers, waitMs, { processes: 2, flags: ['--engine', socket], folder: copies }),
+  ).finally(() => rmSync(copies, { recursive: true, force: true }));
 }
 
 /** Runs scripts for a time, as a worker would whose steps take no time. Returns their number. */
@@ -227,5 +233,5 @@ try {
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }
-const PREFACE = `One anchor, and a device and a copy for each worker. The desk is the device that submits the jobs and fetches their results. The workers join as runners, so the desk's time includes making starting points. Jobs have three recorded steps, except that those of a fleet wait for one HTTP answer, ${ROUNDS} in a row on each worker's only slot. A fleet first runs some short jobs, so that V8 has compiled its code, and its time counts from the start of its first job to the end of its last. Fleets of 100 and 1,000 are the built \`wn worker\`, started many times in each of two processes, with one shared engine. Memory is resident, a worker's with its engine.`;
+const PREFACE = `One anchor, and a device and a copy for each worker. The desk is the device that submits the jobs and fetches their results. The workers join as runners, so the desk's time includes making starting points. Jobs have three recorded steps, except that those of a fleet wait for one HTTP answer, ${ROUNDS} in a row on each worker's only slot. A fleet first runs some short jobs, so that V8 has compiled its code, and its time counts from the start of its first job to the end of its last. Fleets of 100 and 1,000 are the built \`wn worker\`, started many times in each of two processes, with one shared engine and their copies in memory. Memory is resident, a worker's with its engine.`;
 if (only.length === 0) writeSection('bench:workers', PREFACE, rows);

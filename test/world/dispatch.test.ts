@@ -279,6 +279,19 @@ describe('workers of an anchor', function () {
       assert.equal(count(/\): succeeded/g), 3);
     }));
 
+  it('don’t all fetch the history when many jobs need it at once', () =>
+    inWorld(async (world) => {
+      const { ann, workers, count, submit, until } = await fleet(world, 1, 10);
+      await submit('gate', ...OWN_FILE_ONLY, '--', 'sleep', '5');
+      for (let n = 0; n < 10; n++)
+        await ann.ok('job', 'submit', '--name', `next${n}`, '--after', 'gate', '--', 'sleep', '1');
+      await ann.ok('sync');
+      await until('gate (1): succeeded');
+      await world.until(() => count(/next\d \(1\): succeeded/g) === 10, 120_000);
+      const used = workers.filter(({ stdout }) => stdout.includes('next'));
+      assert.ok(used.length <= 8, `${used.length} workers`);
+    }));
+
   it('choose jobs themselves once no anchor decides', () =>
     inWorld(async (world) => {
       const { ann, anchors, submit, until, workers } = await fleet(world, 1, 1);

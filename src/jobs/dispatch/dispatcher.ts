@@ -16,7 +16,7 @@ import { ledgerChangesAfter } from '../../app/workspace/ledgerChanges.js';
 import type { LoadedJob } from '../client/load.js';
 import { isFinished } from '../model/job.js';
 import { FileVersionTracker } from './fileVersion.js';
-import { OfferMaker } from './makeOffer.js';
+import { isSelfContained, OfferMaker } from './makeOffer.js';
 import { PING_MS, type Submission, type ToWorker } from './messages.js';
 import { OpenJobs } from './openJobs.js';
 import { QueueCounter } from './queueGauges.js';
@@ -25,6 +25,20 @@ import { TokenForecast } from './tokenForecast.js';
 
 /** If a worker hasn't claimed an offered job within this time, another worker gets it. */
 const RESERVATION_MS = 5_000;
+/**
+ * An offer that can't carry its job makes the worker fetch all that it has skipped. Only a few workers
+ * may do that at once, and they get more time. Otherwise each expired reservation would send one more
+ * worker to fetch, until the whole fleet did nothing else.
+ */
+const FETCHING_WORKERS_MAX = 8;
+const FETCHING_RESERVATION_MS = 60_000;
+/**
+ * At most so many workers are between an offer and its claim. Jobs that start together also end
+ * together, so a large fleet would otherwise wait in line for the anchor after each job.
+ */
+const STARTING_WORKERS_MAX = 32;
+/** A worker that takes longer no longer counts, so that slow ones can't hold up the others. */
+const STARTING_MS_MAX = 1_000;
 /** The interval for checking the leadership, the connections and the reservations. */
 const CHECK_MS = 250;
 /** The anchor hangs up on a worker that has missed several pings. */
@@ -68,6 +82,7 @@ interface Reservation {
   readonly found: LoadedJob;
   readonly worker: WorkerPort;
   readonly untilMs: number;
+  readonly needsFetch: boolean;
 }
 
 export class Dispatcher {
@@ -82,6 +97,8 @@ export class Dispatcher {
   private readonly workers = new Map<WorkerPort, WorkerState>();
   private readonly queues = new Map<string, Queue>();
   private readonly reservations = new Map<string, Reservation>();
+  /** The workers that have an offer and no claim yet, with the monotonic time of that offer. */
+  private readonly starting = new Map<WorkerPort, number>();
   /** The reason that the workers were told for each job that none of them may run. */
   private readonly refusals = new Map<string, string>();
   private readonly task: BackgroundTask;
@@ -155,6 +172,7 @@ export class Dispatcher {
   leave(worker: WorkerPort): void {
     const queue = this.queues.get(worker.queue);
     this.workers.delete(worker);
+    this.starting.delete(worker);
     queue?.workers.delete(worker);
     queue?.idle.delete(worker);
     if (queue?.workers.size === 0) this.queues.delete(worker.queue);
@@ -176,6 +194,11 @@ export class Dispatcher {
     this.handOut(queue);
   }
 
+  /** Call this when a worker's claim is decided, between two writes of the replica. */
+  noteStarted(worker: WorkerPort): void {
+    if (this.starting.delete(worker)) for (const queue of this.queues.values()) this.handOut(queue);
+  }
+
   rest(worker: WorkerPort): void {
     const state = this.workers.get(worker);
     if (state !== undefined) state.wanted = 0;
@@ -185,6 +208,7 @@ export class Dispatcher {
   pass(worker: WorkerPort, name: string, forMs: number): void {
     if (this.reservations.get(name)?.worker !== worker) return;
     this.workers.get(worker)?.passed.set(name, this.clock.monotonicMs() + forMs);
+    this.starting.delete(worker);
     this.release(name);
     // The submitter's right may have expired since the job was read.
     this.jobs.cache.read(name);
@@ -230,6 +254,8 @@ export class Dispatcher {
       if (!isLeading || worker.silentMs() > SILENCE_MS_MAX) worker.hangUp();
       for (const [name, untilMs] of passed) if (untilMs <= nowMs) passed.delete(name);
     }
+    for (const [worker, sinceMs] of this.starting)
+      if (sinceMs + STARTING_MS_MAX <= nowMs) this.starting.delete(worker);
     for (const [name, { untilMs }] of this.reservations) if (untilMs <= nowMs) this.release(name);
   }
 
@@ -317,20 +343,30 @@ export class Dispatcher {
 
   /** Gives each idle worker one job at a time, so that the workers share a burst of jobs. */
   private handOut(queue: Queue): void {
+    const mayOffer = (): boolean =>
+      queue.idle.size > 0 && this.starting.size < STARTING_WORKERS_MAX;
+    if (!mayOffer() || queue.due.length === 0) return;
     const skipped: LoadedJob[] = [];
-    while (queue.idle.size > 0) {
+    const fetching = new Set<WorkerPort>();
+    for (const { worker, needsFetch } of this.reservations.values())
+      if (needsFetch) fetching.add(worker);
+    while (mayOffer()) {
       const found = queue.due.pop();
       if (found === undefined) break;
       if (!this.jobs.cache.has(found)) continue;
-      const worker = this.chooseWorker(queue, found);
+      const needsFetch = !isSelfContained(found.job);
+      const isFull = needsFetch && fetching.size >= FETCHING_WORKERS_MAX;
+      const idle = isFull ? [...fetching].filter((each) => queue.idle.has(each)) : queue.idle;
+      const worker = this.chooseWorker(idle, found);
       if (worker === null) skipped.push(found);
       else this.offer(queue, worker, found);
+      if (worker !== null && needsFetch) fetching.add(worker);
     }
     for (const found of skipped.reverse()) queue.due.push(found);
   }
 
   /** Prefers the worker that suspended a script, because its copy has the script's output. */
-  private chooseWorker({ idle }: Queue, { node, job }: LoadedJob): WorkerPort | null {
+  private chooseWorker(idle: Iterable<WorkerPort>, { node, job }: LoadedJob): WorkerPort | null {
     const { authority, view } = this.workspace.shared.replica;
     const state =
       job.state === 'waiting'
@@ -359,8 +395,11 @@ export class Dispatcher {
       worker.send({ say: 'submission', submission });
     }
     worker.send({ say: 'offer', offer });
-    const untilMs = this.clock.monotonicMs() + RESERVATION_MS;
-    this.reservations.set(found.job.name, { found, worker, untilMs });
+    const needsFetch = !offer.isSelfContained;
+    const untilMs =
+      this.clock.monotonicMs() + (needsFetch ? FETCHING_RESERVATION_MS : RESERVATION_MS);
+    this.reservations.set(found.job.name, { found, worker, untilMs, needsFetch });
+    this.starting.set(worker, this.clock.monotonicMs());
     state.wanted -= 1;
     idle.delete(worker);
     if (state.wanted > 0) idle.add(worker);

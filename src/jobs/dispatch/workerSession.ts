@@ -69,7 +69,7 @@ export class WorkerSession {
       case 'store':
       case 'submit': {
         while (calls.size >= OPEN_CALLS_MAX) await Promise.race(calls);
-        const reply = message.say === 'store' ? this.store(message) : this.submit(message);
+        const reply = message.say === 'store' ? this.store(message) : this.submit(port, message);
         const wanted = message.say === 'submit' && next?.say === 'want' ? next.count : 0;
         const answered = this.answer(port, message.call, reply, wanted).finally(() =>
           calls.delete(answered),
@@ -121,7 +121,7 @@ export class WorkerSession {
     return { say: 'stored', call };
   }
 
-  private async submit(message: Message<'submit'>): Promise<ToWorker> {
+  private async submit(port: WorkerPort, message: Message<'submit'>): Promise<ToWorker> {
     const { call, requests, wantsProofs, isRecord } = message;
     const { voter, shared } = this.workspace;
     let outcomes: readonly SettledEntry[] = [];
@@ -137,7 +137,11 @@ export class WorkerSession {
         throw new WnError('unknown_outcome', 'the voter stops');
     }
     const hasClaims = outcomes.some((settled) => claimedNode(settled) !== null);
-    const tokens = hasClaims ? await shared.read(() => this.tokensOf(outcomes)) : null;
+    const start = (): ReadonlyMap<number, number> => {
+      this.dispatcher.noteStarted(port);
+      return this.tokensOf(outcomes);
+    };
+    const tokens = hasClaims ? await shared.read(start) : null;
     const answers = outcomes.map(({ index, timeMs, outcome }) => ({
       ...{ index, timeMs, outcome, token: tokens?.get(index) ?? null },
       proof: wantsProofs ? voter.ledger.latestProof(index) : null,

@@ -16,11 +16,12 @@ export interface Fleet {
 
 const JOINS_AT_ONCE = 4;
 
-/** The desk commits `files` and a first job before the workers' devices join. */
+/** The desk commits `files` and a first job before the workers' devices join, in `workersFolder`. */
 export async function startFleet(
   anchors: number,
   workers: number,
   files: Readonly<Record<string, string>>,
+  workersFolder?: string,
 ): Promise<Fleet> {
   const group = await AnchorGroup.begin(0, 0);
   const { desk, folder } = group;
@@ -41,7 +42,7 @@ export async function startFleet(
   await desk.json(['sync']);
   const names = Array.from({ length: workers }, (_, n) => `worker${n}`);
   const devices = await mapConcurrent(JOINS_AT_ONCE, names, async (name) => {
-    const device = new InProcessDevice(join(folder, name), name);
+    const device = new InProcessDevice(join(workersFolder ?? folder, name), name);
     // A runner commits nothing when it joins, so the others needn't fetch that.
     await device.in(folder).json(['join', ticket, device.root, '--as', device.name]);
     return device;
