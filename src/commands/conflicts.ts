@@ -49,6 +49,8 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'lacks the fewest changed lines. The other changes are listed as waiting, and go into the file when --resolve decides its last conflict. ' +
     'If you edit the conflict instead, they stay listed: lost takes them, and kept drops them. ' +
     'mine takes only those of this device, and theirs only the others.\n\n' +
+    'A file that the group has ever decided also shows one author’s whole version. Your choices stay in this ' +
+    'copy until its last place is decided. One commit then writes them, and all changes that wait.\n\n' +
     'With --mergetool, each file with conflicts opens in the tool that Git’s merge.tool names, and ' +
     'wn commits what you save. LOCAL is mine, and REMOTE is theirs. If the tool fails, saves ' +
     'nothing or leaves conflict markers, the file stays as it is.\n\n' +
@@ -111,7 +113,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'wn conflicts nginx.conf --tool meld',
   ];
   static override readonly result =
-    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit, copy?}], place?: {line, before, after, keptBy, lead?, tail?, keptWaits?}, reason?, waiting?: [{line, shown, value, by, byName, hlc, time, commit, copy?}], isWaiting?, isUncommitted?, hint?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items], staleSaves?: [{path, kind, added, removed, hint?}]}; with --resolve or --stale-save {commit, hlc, ops, level, resolved, remaining, wrote?, toCommit?: [path], commitWith?: [command], …} as in wn commit; with a merge tool also unresolved?: [{path, why}]';
+    '{items: [{id, path, field, kind, kept, mine, theirs, lost: [{value, by, byName, hlc, time, commit, copy?}], place?: {line, before, after, keptBy, lead?, tail?, keptWaits?}, reason?, waiting?: [{line, shown, value, by, byName, hlc, time, commit, copy?}], isWaiting?, isUncommitted?, isDecided?, needsStrong?, hint?, late?: {claim, token, next, commits}}], total, next, typedOver?: [like items], staleSaves?: [{path, kind, added, removed, hint?}]}; with --resolve or --stale-save {commit, hlc, ops, level, resolved, remaining, wrote?, waitsForChoices?: [path], toCommit?: [path], commitWith?: [command], …} as in wn commit; with a merge tool also unresolved?: [{path, why}]';
   static override readonly paged = true;
 
   protected async execute(): Promise<Outcome<ConflictsResult>> {

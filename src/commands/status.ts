@@ -70,8 +70,8 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     'changes no file of yours and waits for no lock.\n\n' +
     'With --check, wn exits with 4 if any work waits: a change that is uncommitted, left out or ' +
     'held back, an open conflict, a commit or content that hasn’t reached the files, a strong ' +
-    'request without an answer, a right that has ended, or a remote that isn’t up to date or ' +
-    'failed at the last sync.';
+    'request without an answer, a right that has ended, or a remote that isn’t up to date, ' +
+    'still lacks a file’s content, or failed at the last sync.';
   static override readonly args = {
     path: Args.string({
       multiple: true,
@@ -103,7 +103,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     'wn status --check --max-lag 1d',
   ];
   static override readonly result =
-    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, ignored?: [{path, why}], keptBack?: [{path, why}], packages?: [{path, line}], waiting, incomplete, inUse?: [{path, why}], blocked?: [{path, hint, ignored}], disputed?: [{path, why}], without?: [folder], follows?: tag, release?: state, incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], leftOut?: [{path, kind, why, …} as refused in wn commit], conflicts, uncommittedConflicts?, disputedTogether?: {folder, paths}, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, lost?: [{file, from, entries}], remotes: [{name, url, learned?, ahead, behind, lastOkAt, lockedAt?, refusedAt?, failure?: {at, code, message, hint?, refusal?, outOfReach?}}], elsewhere?: [{name, isRemote, unwritten: [{path, why}], total, failure}], silentServers?: [{name, tag}], failedServers?: [{name, tag, release, outcome, isCurrent}], up: off|running|stopped, devices: [{device, name, connected, nearby?, remote?, through?, way, rttMs, behind, ahead, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since, isByCheck?}], typedOver, staleSaves?: [path], findings: [{kind, check, level: warning|problem, holdsWork, subject, message, repair, line}]}';
+    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, ignored?: [{path, why}], keptBack?: [{path, why}], packages?: [{path, line}], waiting, incomplete, inUse?: [{path, why}], blocked?: [{path, hint, ignored}], disputed?: [{path, why}], without?: [folder], follows?: tag, release?: state, incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], leftOut?: [{path, kind, why, …} as refused in wn commit], conflicts, uncommittedConflicts?, disputedTogether?: {folder, paths}, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, lost?: [{file, from, entries}], remotes: [{name, url, learned?, ahead, behind, lastOkAt, lockedAt?, refusedAt?, sending?: [{path, percent}], failure?: {at, code, message, hint?, refusal?, outOfReach?}}], elsewhere?: [{name, isRemote, unwritten: [{path, why}], total, failure}], silentServers?: [{name, tag}], failedServers?: [{name, tag, release, outcome, isCurrent}], up: off|running|stopped, devices: [{device, name, connected, nearby?, remote?, through?, way, rttMs, behind, ahead, sending?, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since, isByCheck?}], typedOver, staleSaves?: [path], findings: [{kind, check, level: warning|problem, holdsWork, subject, message, repair, line}]}';
 
   #diagnosis: Diagnosis | null = null;
 

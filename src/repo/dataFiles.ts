@@ -136,6 +136,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'tree/saved/':
         'uncommitted edits that a pull or a restore replaced, and notes on their versions',
       'tree/races/': 'the disputed places of uncommitted edits that have lost a race',
+      'tree/choices/': 'choices in a conflict of a strong or released text, until its last one',
       'tree/lost-commits': 'which commits of this copy have lost a race, and wait for a choice',
       'former-texts/': 'texts from before a commit was completed',
     },
@@ -218,7 +219,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'lock *.lock hooks/lock strong/lock tree/*.lock workers/':
         'always empty; the writer holds a lock on `lock`',
       'remotes/':
-        'what each remote held at the last sync, and at a dry run since; in `peers/`, the same for devices that called, and in `bases/` the vectors that those share; `NAME.storage` has the known files and keys of a storage',
+        'what each remote held at the last sync, and at a dry run since; in `peers/`, the same for devices that called, and in `bases/` the vectors that those share; `uploads/` has the content that a device has asked for and not confirmed, and `NAME.storage` the known files and keys of a storage',
       'damage/ strong/unreadable':
         'what is damaged and not healed yet: `suspects` has one path on each line, and `known` and `scrub` are JSON',
       'reports/': 'for each device, the newest reports of its servers',

@@ -19,6 +19,7 @@ import type { ForkEvidence } from './session/have.js';
 import { SyncSession } from './session/session.js';
 import type { SessionConfig } from './session/sessionConfig.js';
 import type { AdvertisedLogHead, SyncStore } from './session/store.js';
+import type { UploadProgress } from './session/openUpload.js';
 import { SilenceTimer } from '../core/silenceTimer.js';
 import { ChunkFlow } from './chunkFlow.js';
 import type { ChunkShare } from './session/chunkReservations.js';
@@ -74,6 +75,7 @@ class Drive {
   private readonly flow: ChunkFlow;
   private readonly downloads: ChunkShare | undefined;
   private readonly uploads: ChunkShare | undefined;
+  private upload: { readonly progress: UploadProgress; readonly toldMs: number } | null = null;
   private silence: SilenceTimer;
   /** The number of store operations that are running. */
   private working = 0;
@@ -123,6 +125,7 @@ class Drive {
       versions: options.versions ?? SYNC_VERSIONS,
       wantsBlobs: options.wantsBlobs ?? true,
       mayFollow: options.live !== undefined,
+      followsUpload: options.live?.upload !== undefined,
       fetching: store.sources && {
         sources: store.sources,
         isFrameArriving: () => this.activity() !== this.activityAtFrame,
@@ -227,6 +230,8 @@ class Drive {
         return store.remember(effect.peer, effect.checkpoint);
       case 'settled':
         return this.follow(effect.outcome, effect.peerHolds);
+      case 'upload':
+        return this.tellUpload(effect.upload);
       case 'end':
         return this.end(effect.outcome);
       default:
@@ -241,6 +246,11 @@ class Drive {
     if (effect.do === 'moved') live?.moved?.(effect.received, effect.acknowledged, effect.chunks);
     else if (effect.do === 'heldBack') live?.heldBack?.(effect.commits);
     else live?.peerRoom?.(effect.room);
+  }
+
+  private tellUpload(progress: UploadProgress | null): void {
+    this.upload = progress && { progress, toldMs: this.ports.clock.monotonicMs() };
+    this.options.live?.upload?.(this.session.peer!.hello.device, progress);
   }
 
   private end(outcome: SyncOutcome): void {
@@ -331,6 +341,9 @@ class Drive {
   private noteChunkProgress(): void {
     this.downloads?.noteProgress();
     this.uploads?.noteProgress();
+    const { upload } = this;
+    if (upload !== null && this.ports.clock.monotonicMs() >= upload.toldMs + TICK_MS)
+      this.tellUpload(upload.progress);
   }
 
   /** Ends the session if `step` throws. */

@@ -9,6 +9,7 @@ import type { ForkEvidence } from './session/have.js';
 import type { SessionOptions } from './session/sessionConfig.js';
 import type { AdvertisedLogHead } from './session/store.js';
 import type { Confirmation } from './session/vouching.js';
+import type { UploadProgress } from './session/openUpload.js';
 import type { PeerRoom } from './session/roomNotices.js';
 
 export interface SyncClockAndRng {
@@ -72,6 +73,11 @@ export interface FollowHooks {
   readonly confirmed?: (confirmation: Confirmation) => void;
   /** Called when the files that the peer has no room for change. */
   readonly peerRoom?: (room: PeerRoom | null) => void;
+  /**
+   * Called when the peer asks for chunks, every second while they leave, and with null once it has
+   * confirmed them. It can't be used with `confirming`.
+   */
+  readonly upload?: ((peer: DeviceId, upload: UploadProgress | null) => void) | undefined;
   /** Called when the number of commits from here that wait at the peer changes. It begins at 0. */
   readonly heldBack?: (commits: number) => void;
 }

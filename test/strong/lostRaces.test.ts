@@ -301,3 +301,62 @@ describe('lost races in random histories', () => {
     assert.ok(totals.races >= 8 && totals.decisions >= 15, JSON.stringify(totals));
   });
 });
+
+describe('a run that also commits, between any two steps of strong work', () => {
+  const STEPS_OF_BEN = ['open', 'type', 'save', 'decide', 'decide', 'commit', 'commit', 'release'];
+
+  /** Returns what wn has asked or refused. `between` runs after each step. */
+  function play(seed: number, between: (ben: SimMachine) => Promise<unknown>): Promise<string[]> {
+    return inWorld(async (world) => {
+      const [ann, ben] = [world.machine('desk'), world.machine('ben')];
+      await shareFolder(world, 'folder', [ben]);
+      const random = new Seeded(seed);
+      const path = random.pick(['room.md', 'duties.txt', 'run.sh'] as const);
+      ann.write(path, FILES[path]);
+      await ann.ok('commit', '--strong');
+      await ben.ok('sync');
+      const asked: string[] = [];
+      let buffer = ben.read(path);
+      for (let step = 1; step <= 24; step++) {
+        const typeInto = (text: string): string =>
+          text.replace(random.pick([...slotsOf(text).values()].slice(-4)), `v${step}x`);
+        const action = random.pick(STEPS_OF_BEN);
+        if (action === 'open') buffer = ben.read(path);
+        if (action === 'type' || action === 'save') ben.write(path, (buffer = typeInto(buffer)));
+        if (action === 'release' || action === 'decide') await ann.run('status');
+        if (action === 'release') await ann.ok('strong', 'release', path);
+        if (action === 'release' || action === 'decide') {
+          ann.write(path, typeInto(ann.read(path)));
+          await ann.ok('commit', '--strong', path);
+        }
+        if (action === 'commit') {
+          const { exit, failure, notices } = await ben.run('commit', '--strong', path);
+          asked.push(`${step}: ${exit} ${/v\d+x/.test(notices) ? 'named' : ''}`);
+          if (failure?.hint?.includes('--stale-save'))
+            await ben.ok('conflicts', path, '--stale-save', 'restore');
+          else if (exit === 14)
+            await ben.run('conflicts', path, '--resolve', random.pick(['mine', 'theirs']));
+        }
+        await between(ben);
+        await world.advance(10_000);
+      }
+      return asked;
+    });
+  }
+
+  const RUNS_THAT_COMMIT = [
+    (ben: SimMachine) => ben.run('schedule', 'run', '--commit'),
+    async (ben: SimMachine) => {
+      const { command } = await ben.serve('up', '--foreground', '--listen', '127.0.0.1:5000');
+      await ben.world.advance(5_000);
+      await command.stop();
+    },
+  ];
+
+  for (let round = 0; round < rounds(40, 4); round++) {
+    it(`changes no question and no refusal, with seed ${SEED + round}`, async () => {
+      const expected = await play(SEED + round, (ben) => ben.run('schedule', 'run'));
+      assert.deepEqual(await play(SEED + round, RUNS_THAT_COMMIT[round % 2]!), expected);
+    });
+  }
+});

@@ -164,3 +164,46 @@ describe('a large file', function () {
       assert.ok(leftMs > 0 && leftMs <= 12_000, JSON.stringify(failure));
     }));
 });
+
+describe('the status while a large file is on its way', () => {
+  it('names the file until the anchor has confirmed it, also after wn up has ended', () =>
+    inWorld(async (world) => {
+      const { ann } = await setUp(world, 2);
+      await ann.ok('config', 'up.bytesPerSecondMax', '50KB');
+      await commitVideo(ann);
+      const check = async (...flags: string[]) =>
+        (await ann.run('status', '--check', ...flags)).exit;
+      const first = await up(ann);
+      await world.advance(15_000);
+      const { remotes } = await ann.ok('status');
+      const [{ path, percent }] = remotes.flatMap(({ sending = [] }: Json) => sending);
+      assert.ok(path === 'video.mp4' && percent > 0 && percent < 100, `${path} ${percent}`);
+      assert.equal(remotes.find(({ sending }: Json) => sending).ahead, 0);
+      assert.deepEqual([await check(), await check('--max-lag', '1h')], [4, 0]);
+      await first.command.kill();
+      await ann.ok('pull');
+      assert.equal(await check(), 4);
+      assert.match(await ann.text('status'), /video\.mp4 \(\d+% sent\)/);
+      await up(ann);
+      await world.advance(90_000);
+      assert.equal(await check(), 0);
+    }));
+
+  it('is in order once a sync has sent the rest', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await setUp(world, 2);
+      await ann.ok('config', 'up.bytesPerSecondMax', '50KB');
+      await commitVideo(ann);
+      const { command } = await up(ann);
+      await world.advance(10_000);
+      await command.kill();
+      await ben.run('sync');
+      assert.ok(!has(ben, 'video.mp4'));
+      assert.equal(
+        (await ann.run('status', '--check')).result.remotes.some(({ sending }: Json) => sending),
+        true,
+      );
+      await ann.ok('sync');
+      assert.ok((await ann.ok('status')).remotes.every(({ sending }: Json) => !sending));
+    }));
+});

@@ -57,6 +57,8 @@ export interface ResolvedResult extends CommitCommandResult {
   readonly toCommit?: readonly string[];
   /** The commands that commit them, one for each commit that had lost. */
   readonly commitWith?: readonly UserText[];
+  /** The files that get the choice only once their other places are decided, too. */
+  readonly waitsForChoices?: readonly string[];
   /** The typed value that has replaced the versions. */
   readonly wrote?: string;
   /** Parts of late work that were changed again since, and stay. */

@@ -1,14 +1,13 @@
 /** The conflicts between commits, which every device lists. A choice is a commit. */
 import { nonEmpty } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
-import { stampLog, type Stamp } from '../../core/model/hlc.js';
-import type { DeviceId } from '../../core/model/ids.js';
+import type { Stamp } from '../../core/model/hlc.js';
+import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
-import { readLostNotes } from '../../tree/commit/lostNotes.js';
 import { rivalWrites } from '../../tree/conflicts/authorsSide.js';
 import type { Conflict } from '../../tree/conflicts/conflicts.js';
-import { withoutDisputed } from '../../tree/conflicts/disputes.js';
+import { authorOfWrite } from '../../tree/conflicts/chooseSide.js';
 import { resolveConflicts } from '../../tree/conflicts/resolve.js';
 import { commitResult, notUndonePartResult } from '../results/committed.js';
 import { conflictFieldName, conflictResult, type ConflictResult } from '../results/conflict.js';
@@ -25,28 +24,27 @@ import { listOpenConflicts } from '../trouble/openConflicts.js';
 export const SHARED_CONFLICTS: ConflictSource<SourceConflict<ConflictResult>> = {
   async list(request) {
     const { replica } = request.repository;
-    const authorsOf = (stamps: readonly Stamp[]): DeviceId[] =>
-      stamps.map((at) => authorAt(request, at));
     const under = request.path ? [request.path] : undefined;
-    const { shared: conflicts } = await listOpenConflicts(request.repository, under);
-    const reopened = [...readLostNotes(replica).values()].filter(({ isReopened }) => isReopened);
-    const unanswered = new Set(withoutDisputed(replica, conflicts, reopened));
+    const { shared, decided } = await listOpenConflicts(request.repository, under);
     const waiting = await waitingCommit(request.repository, request.path);
-    return conflicts.filter(matcherOf(request)).map((conflict) => {
+    return [...shared, ...decided].filter(matcherOf(request)).map((conflict) => {
+      const authorsOf = (stamps: readonly Stamp[]): DeviceId[] =>
+        stamps.map((at) => authorOfWrite(replica, conflict.node, at));
       const { shown, hidden } = rivalWrites(replica, conflict);
       const authors = { shown: authorsOf(shown), hidden: authorsOf(hidden) };
       const commit = waiting?.files.includes(conflict.path)
         ? waiting.command
         : wn('commit', { strong: true }, [workspacePath(conflict.path)]);
-      const hint = !unanswered.has(conflict) && { hint: say`to commit your choice: ${commit}` };
-      return { result: { ...conflictResult(replica, conflict), ...hint }, authors };
+      const next = { isDecided: true, hint: say`to commit your choice: ${commit}` } as const;
+      const result = conflictResult(replica, conflict);
+      return { result: decided.includes(conflict) ? { ...result, ...next } : result, authors };
     });
   },
 
   async choose(request, listed, answer) {
     const { context, repository, path, flags } = request;
     // A commit from here would lack the other files and the conditions of the one that has lost.
-    const isAnswered = listed.every(({ result }) => result.hint !== undefined);
+    const isAnswered = listed.every(({ result }) => result.isDecided);
     const waiting = isAnswered && (await waitingCommit(repository, path));
     if (waiting) {
       throw new WnError(
@@ -60,7 +58,11 @@ export const SHARED_CONFLICTS: ConflictSource<SourceConflict<ConflictResult>> = 
     }
     const choice =
       answer.take === 'author'
-        ? { ...answer, hasWritten: (at: Stamp) => answer.isAuthor(authorAt(request, at)) }
+        ? {
+            ...answer,
+            hasWritten: (node: NodeId, at: Stamp) =>
+              answer.isAuthor(authorOfWrite(repository.replica, node, at)),
+          }
         : answer;
     const committer = committerOf(context, repository, flags);
     const outcome = await resolveConflicts(
@@ -69,16 +71,20 @@ export const SHARED_CONFLICTS: ConflictSource<SourceConflict<ConflictResult>> = 
       committer,
       flags.strong ? committerOf(context, repository, { ...flags, strong: false }) : committer,
     );
-    const { resolved, remaining } = outcome;
+    const { resolved, remaining, undecided: waitsForChoices } = outcome;
     const notUndone = outcome.notUndone.map(notUndonePartResult);
-    return { ...commitResult(outcome), resolved, remaining, ...nonEmpty({ notUndone }) };
+    return {
+      ...commitResult(outcome),
+      resolved,
+      remaining,
+      ...nonEmpty({ notUndone, waitsForChoices }),
+    };
   },
 };
 
 function matcherOf(request: ConflictRequest): (conflict: Conflict) => boolean {
-  return (conflict) => isSelected(request, { ...conflict, field: conflictFieldName(conflict) });
-}
-
-function authorAt({ repository }: ConflictRequest, at: Stamp): DeviceId {
-  return repository.replica.history.log(stampLog(at))?.dev ?? '';
+  // Scripts know the conflict of a whole text as that of the field `body`.
+  const fieldOf = (conflict: Conflict): string | null =>
+    conflict.kind === 'text' && conflict.whole ? 'body' : conflictFieldName(conflict);
+  return (conflict) => isSelected(request, { ...conflict, field: fieldOf(conflict) });
 }

@@ -17,6 +17,7 @@ import { readUpState, type PeerState } from '../live/upState.js';
 import { readTypedOverConflicts } from '../trouble/conflictsFile.js';
 import { readRecordedProblems } from '../trouble/notifications.js';
 import { guestDevices } from '../workspace/guest.js';
+import { unsentFilesOf, type UnsentFile } from '../remotes/openUploads.js';
 import { isWorking } from './diagnosis.js';
 
 export interface DeviceStatus {
@@ -36,6 +37,8 @@ export interface DeviceStatus {
   readonly behind: number | null;
   /** Its commits that this copy lacks. */
   readonly ahead: number | null;
+  /** Present while it is connected, and has asked for content that it hasn't confirmed. */
+  readonly sending?: readonly UnsentFile[];
   /** Null while it is connected, and if it never was. */
   readonly lastSeenAt: string | null;
   /** Its commits may also arrive through a storage or another device. */
@@ -139,11 +142,13 @@ function deviceStatuses(replica: Replica, peers: readonly PeerState[]): readonly
     .map(({ device: id, connected, way, rttMs, have, lastSeenMs, error, nearby }): DeviceStatus => {
       const { device, deviceName: name } = deviceIdAndName(replica, id);
       const lastCommit = written.get(id);
+      const sending = connected ? unsentFilesOf(replica, id) : null;
       return {
         ...{ device, name, connected, way, rttMs },
         ...(nearby && { nearby }),
         behind: have && countMissingCommits(replica, ours, have),
         ahead: have && countMissingCommits(replica, have, ours),
+        ...(sending && { sending }),
         lastSeenAt: connected || lastSeenMs === null ? null : showWallTime(lastSeenMs),
         lastCommitAt: lastCommit === undefined ? null : showTime(lastCommit),
         error,

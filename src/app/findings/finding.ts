@@ -93,6 +93,7 @@ const KINDS = {
   no_room: { check: 'remotes', level: 'problem', holdsWork: true },
   sync_failed: { check: 'remotes', level: 'problem', holdsWork: true },
   incomplete_remote: { check: 'remotes', level: 'warning', holdsWork: false },
+  unsent_content: { check: 'remotes', level: 'warning', holdsWork: true },
   unsynced: { check: 'remotes', level: 'warning', holdsWork: true },
 
   background_failed: { check: 'service', level: 'problem', holdsWork: true },

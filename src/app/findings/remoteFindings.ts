@@ -9,6 +9,7 @@ import {
   msSinceLastExchange,
 } from '../remotes/lag.js';
 import type { FullRemote } from '../remotes/noRoom.js';
+import { unsentFilesText } from '../remotes/openUploads.js';
 import type { RemoteStatus } from '../remotes/remotes.js';
 import { timeAgoText } from '../results/counted.js';
 import { finding, findingOfAdvice, type CopyFinding } from './finding.js';
@@ -48,8 +49,9 @@ export function remoteFindings(
     .filter(({ found }) => found.length > 0)
     .map(({ remote }) => standingOfRecord(remote));
   const covered = coveredRemotes([...working, ...troubled], config);
-  return all.flatMap(({ remote: { name, behind }, found }) => {
-    if (behind > 0 || !covered.has(name)) return found;
+  return all.flatMap(({ remote: { name, behind, sending, failure }, found }) => {
+    // The other anchors would get the content from this one.
+    if (behind > 0 || !covered.has(name) || (sending && !failure)) return found;
     return found
       .filter(({ kind }) => kind !== 'unsynced')
       .map((each): CopyFinding => ({ ...each, level: 'warning', holdsWork: false }));
@@ -134,6 +136,11 @@ function findingsOf(
   const lag = found.some(({ holdsWork }) => holdsWork) ? null : lagText(remote, nowMs, options);
   if (lag !== null)
     found.push(finding('unsynced', { subject, message: lag, repair: sync, line: null }));
+  if (remote.sending !== undefined) {
+    const message = say`${named(subject)} still lacks ${unsentFilesText(remote.sending)}`;
+    const unsent = finding('unsent_content', { subject, message, repair: sync, line: null });
+    found.push({ ...unsent, holdsWork: maxLagMs === undefined });
+  }
   return found;
 }
 

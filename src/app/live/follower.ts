@@ -69,6 +69,7 @@ import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
 import { omitsFolders } from '../../repo/omittedFolders.js';
 import { isUnknownMemberError } from '../../sync/session/hello.js';
 import type { PeerRoom } from '../../sync/session/roomNotices.js';
+import { forgetUploadTo, hasOpenUpload } from '../remotes/openUploads.js';
 import { noteDeclinedChunks, noteRoom } from '../remotes/noRoom.js';
 
 export const RECONNECT: BackOff = { firstMs: 500, maxMs: 30_000 };
@@ -217,6 +218,8 @@ export class RemoteFollower {
       await saveRemoteState(ports, name, have, { lastOkMs: inSyncMs, isAssumed });
       await saveSyncFailure(this.replica, name, isAssumed ? null : this.shortfall);
       if (this.peerRoom === null) await noteRoom(this.replica, name);
+      if (isAssumed && !hasOpenUpload(ports.storage, this.endpoint.device))
+        await forgetUploadTo(ports.storage, name);
     }
     const device = this.endpoint.mailbox?.device;
     if (device !== undefined) await saveRelayPeerVector(ports.storage, device, have);
@@ -323,6 +326,7 @@ export class RemoteFollower {
               if (!outcome.peerHoldsBack) this.noteHeldBack(0);
               live.sessions.update(session);
             },
+            upload: live.noteUpload,
             peerRoom: (room) => this.notePeerRoom(room),
             heldBack: (commits) => this.noteHeldBack(commits),
             moved: (received, sent, chunks) => {

@@ -26,6 +26,7 @@ import { FileUpdater, type UpdateFiles } from '../workspace/fileUpdater.js';
 import type { Repository } from '../workspace/repository.js';
 import { currentReplicaPosition, type ReplicaPosition } from './changes.js';
 import { FollowSessions } from './followSessions.js';
+import { uploadRecorder } from '../remotes/openUploads.js';
 import { LiveProblems } from './problems.js';
 import { WakeableSleep } from '../../core/wakeUp.js';
 
@@ -77,6 +78,7 @@ export class LiveWorkspace {
   readonly arrivals: LiveArrivals;
   readonly problems: LiveProblems;
   readonly sessions = new FollowSessions();
+  readonly noteUpload: ReturnType<typeof uploadRecorder>;
   private readonly closing = new AbortController();
   private readonly tasks = new Set<BackgroundTask>();
   private readonly configListeners = new Listeners();
@@ -99,6 +101,7 @@ export class LiveWorkspace {
     const { updateFiles = () => repository.own.updateFiles() } = options;
     this.shared = options.shared ?? new SharedReplica(repository.replica, clock, context.bandwidth);
     this.problems = new LiveProblems(clock);
+    this.noteUpload = uploadRecorder(repository.replica.ports.storage, (error) => this.fail(error));
     this.stopCompressing = compressWhenIdle(this.shared, (error) => this.fail(error));
     const update: UpdateFiles = async () => {
       const before = newestOwnSeq(repository.replica);

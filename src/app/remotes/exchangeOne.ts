@@ -51,6 +51,7 @@ import {
 import { updateSeedingState } from './seedingState.js';
 import { exchangeAndRepairForks } from './forkRounds.js';
 import { isUnknownMemberError } from '../../sync/session/hello.js';
+import { forgetUploadTo } from './openUploads.js';
 import { causeOfNoRoom, noteDeclinedChunks, noteRefusedCommits, noteRoom } from './noRoom.js';
 import { withPeerErasure } from './peerErasure.js';
 import { endOfOutcome, errorToRecord, type ExchangeEnd } from './exchangeEnd.js';
@@ -287,6 +288,10 @@ export async function runSession(
   const have = report.peerHave ?? [];
   await Promise.all([
     report.ok && saveRemoteState(ports, remote.name, have),
+    report.ok &&
+      mode !== 'pull' &&
+      !report.peerAwaitsChunks &&
+      forgetUploadTo(ports.storage, remote.name),
     report.ok &&
       mode !== 'pull' &&
       report.peerRoom?.isHeldHere !== true &&

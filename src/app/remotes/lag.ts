@@ -4,6 +4,7 @@ import { say, type UserText } from '../../core/phrase.js';
 import { timeAgoText, countWithNoun } from '../results/counted.js';
 import { shortTime } from '../results/authorship.js';
 import type { RemoteStatus } from './remotes.js';
+import { unsentFilesText } from './openUploads.js';
 import { newAnchorHintSuffix } from './advice.js';
 
 /**
@@ -33,6 +34,8 @@ export function remoteStatusText(remote: RemoteStatus, nowMs: number, time = sho
   }
   if (lastOkAt === null) return `${name}: never reached, ${countWithNoun(ahead, 'commit')} to send`;
   const since = timeAgoText(msSinceLastExchange(remote, nowMs));
+  if (remote.sending !== undefined)
+    return `${distanceText(remote)}; it still lacks ${unsentFilesText(remote.sending)}`;
   return ahead + behind === 0
     ? `${name}: synced ${since}`
     : `${distanceText(remote)}; last synced ${since}`;

@@ -14,7 +14,8 @@ import type { NodeOpRef } from '../../repo/indexQueries.js';
 import type { Replica } from '../../repo/replica.js';
 import { readConfig, type Remote } from '../../repo/config/api.js';
 import { countCommitsBeyond, includes, type AdvertisedLogHead } from '../../repo/history/api.js';
-import { peerCheckpointPath } from '../../sync/checkpointStore.js';
+import { unsentFilesOf, type UnsentFile } from './openUploads.js';
+import { lastDeviceAtRemote, peerCheckpointPath } from '../../sync/checkpointStore.js';
 import {
   loadRemoteState,
   readJsonCache,
@@ -50,6 +51,8 @@ export interface RemoteStatus extends Pick<Remote, 'name' | 'url' | 'learned'> {
   readonly failure?: SyncFailure;
   /** Present if the remote lacks old versions that this copy couldn't give it. Names the repair. */
   readonly lacks?: string;
+  /** Present while it has asked for content that it hasn't confirmed. See `unsentFilesOf`. */
+  readonly sending?: readonly UnsentFile[];
 }
 
 export { loadRemoteState, type SavedRemoteState };
@@ -180,6 +183,7 @@ export async function remoteStatuses(replica: Replica): Promise<readonly RemoteS
     const lockedAt = await loadMissingKeySince(replica.ports.storage, name);
     const failure = await loadSyncFailure(replica.ports.storage, name);
     const lacks = await loadRemoteLack(replica, name);
+    const sending = unsentFilesOf(replica, lastDeviceAtRemote(replica.ports.storage, name));
     statuses.push({
       name,
       url,
@@ -191,6 +195,7 @@ export async function remoteStatuses(replica: Replica): Promise<readonly RemoteS
       ...(lockedAt !== null && { lockedAt }),
       ...(failure !== null && { failure }),
       ...(lacks !== null && { lacks }),
+      ...(sending !== null && { sending }),
     });
   }
   return statuses;

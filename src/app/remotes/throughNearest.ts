@@ -3,6 +3,7 @@
  * vouches for the anchors that are in step with it. Each other anchor gets an exchange of its own
  * afterwards, and so do all of them if the first exchange leaves anything undone.
  */
+import { forgetUploadTo } from './openUploads.js';
 import { onFirstFrame } from '../../core/channels.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { isUnanswered } from '../../core/retry.js';
@@ -204,6 +205,7 @@ class AnchorExchange {
       const { sent, holds, strongIndex = 0 } = near;
       await saveRemoteState(replica.ports, name, holds ?? []).catch(rethrowIfBug);
       await saveSyncFailure(replica, name, null);
+      if (this.mode !== 'pull') await forgetUploadTo(replica.ports.storage, name);
       vouched.push({ ...NOTHING_EXCHANGED, name, sent, holds, strongIndex, through: near.name });
     }
     return [...vouched, ...(await this.exchangeUnlessSilent(left))];

@@ -9,7 +9,7 @@ import { isWaitingChange } from '../../crdt/text/clashes.js';
 import type { Value } from '../../crdt/value.js';
 import { commitOfStamp, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { chooseSide, isByThisCopy } from '../../tree/conflicts/chooseSide.js';
+import { authorOfWrite, chooseSide, isByThisCopy } from '../../tree/conflicts/chooseSide.js';
 import { sidesOfConflict } from '../../tree/conflicts/conflictSides.js';
 import type { Conflict } from '../../tree/conflicts/conflicts.js';
 import { isFileWithoutStrongState } from '../../tree/text/contentSides.js';
@@ -18,7 +18,11 @@ import { replacedEditsDecision } from '../../tree/conflicts/replacedEdits.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { joinPath } from '../../tree/paths/names.js';
 import { isMedia } from '../../tree/scan/largeFiles.js';
-import { chosenClashText, type TextClash } from '../../tree/conflicts/textClashes.js';
+import {
+  chosenClashText,
+  commitStampOf,
+  type TextClash,
+} from '../../tree/conflicts/textClashes.js';
 import {
   authorText,
   deviceAndMember,
@@ -28,7 +32,10 @@ import {
 } from './authorship.js';
 import { describeLateWork, lateWorkResult, type LateWorkResult } from './lateWork.js';
 import { fieldName, fieldValueForJson } from './operations.js';
-import type { UserText } from '../../core/phrase.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { BODY_FIELD_PATH } from '../../core/model/op.js';
+import { say, type UserText } from '../../core/phrase.js';
+import { isOwned } from '../../repo/fold/api.js';
 import { orNull } from '../../core/errors.js';
 
 export interface LosingValue extends Authorship {
@@ -71,7 +78,11 @@ export interface ConflictResult {
   readonly late?: LateWorkResult;
   /** True for a place at which an uncommitted change has lost a race. Only this copy has it. */
   readonly isUncommitted?: true;
-  /** For a number that is taken: how to draw the next one. */
+  /** True if this copy has decided it, and only the strong commit of that choice is missing. */
+  readonly isDecided?: true;
+  /** True if only a strong commit can close it. */
+  readonly needsStrong?: true;
+  /** The next step, if there is nothing to choose. For a number that is taken: how to draw the next one. */
   readonly hint?: UserText;
 }
 
@@ -138,6 +149,20 @@ export function conflictResult(replica: Replica, conflict: Conflict): ConflictRe
     ...found,
     ...(reason !== undefined && { reason }),
     ...(conflict.kind === 'text' && waitingOf(replica, conflict, sideAt)),
+    ...(conflict.kind === 'text' && conflict.whole && howToClose(replica, conflict)),
+  };
+}
+
+/** For a text that is stored as one value. No answer drops its waiting changes, so they get a hint. */
+function howToClose(
+  { view }: Replica,
+  { node, path, place }: Extract<Conflict, { kind: 'text' }>,
+): Pick<ConflictResult, 'needsStrong' | 'hint'> {
+  const strong = isOwned(view.record(node).strong, BODY_FIELD_PATH);
+  const take = wn('conflicts', [workspacePath(path)], { resolve: 'lost', strong });
+  return {
+    ...(strong && { needsStrong: true }),
+    ...(isWaitingChange(place.clash) && { hint: say`this change merges; to take it: ${take}` }),
   };
 }
 
@@ -181,7 +206,7 @@ function waitingResult(
   const { range, lost, lostBy } = change.clash;
   const { lead, tail } = restOfLine(text, range);
   const [shown, value] = [change.shown, lost].map((piece) => (lead + piece + tail).toWellFormed());
-  const author = sideAt(null, replica.history.stampOf(lostBy));
+  const author = sideAt(null, commitStampOf(replica, lostBy));
   return { ...author, line: change.line, shown: shown!, value: value! };
 }
 
@@ -229,12 +254,12 @@ function sides(replica: Replica, conflict: Conflict, sideAt: DescribeSide): Side
       const { clash, shown: kept, shownBy, line, before, after } = conflict.place;
       const text = isNote(conflict.path) ? '' : view.text(conflict.node);
       const { lead, tail } = restOfLine(text, clash.range);
-      const { value: _, ...keptBy } = sideBy(kept, shownBy);
+      const { value: _, ...keptBy } = sideAt(kept, commitStampOf(replica, shownBy));
       return {
         kept,
         mine: chosenClashText(replica, conflict.node, conflict.place, 'mine'),
         theirs: chosenClashText(replica, conflict.node, conflict.place, 'theirs'),
-        lost: [sideBy(clash.lost, clash.lostBy)],
+        lost: [sideAt(clash.lost, commitStampOf(replica, clash.lostBy))],
         place: {
           line,
           before,
@@ -304,7 +329,8 @@ function sideDescriber(replica: Replica, conflict: Conflict): DescribeSide {
   return (value, at) => {
     const copy = hasOtherCopy ? copyOf(at) : undefined;
     const commit = commitIdOf(replica, at);
-    return { value, ...authorship(replica, at), commit, ...(copy && { copy }) };
+    const author = authorOfWrite(replica, conflict.node, at);
+    return { value, ...authorship(replica, at, author), commit, ...(copy && { copy }) };
   };
 }
 

@@ -343,9 +343,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     caller: Caller,
     mode: 'answer' | 'follow',
   ): Promise<SyncReport> {
-    const { host } = this;
-    const { shared, live } = workspace;
-    const { signal, rateLimiter } = caller;
+    const [{ host }, { shared, live }, { signal, rateLimiter }] = [this, workspace, caller];
     const { clock, rng, storage } = shared.replica.ports;
     const checkpoints = new CheckpointStore(storage, peerCheckpointPath);
     const counted = { received: 0, sent: 0 };
@@ -368,6 +366,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       savePeerFiles(followed?.device ?? null, trouble),
     );
     const following: FollowHooks = {
+      upload: live?.noteUpload,
       peerRoom: (peerRoom) => live?.sessions.update(followed, { peerRoom }),
       heldBack: (heldBack) => live?.sessions.update(followed, { heldBack }),
       listen: (listener) => (live ? live.subscribe(listener) : shared.listen(listener)),

@@ -1,4 +1,5 @@
 /** What a strong commit of files does about the ordinary commits that an earlier one has overruled. */
+import { stampLog } from '../../core/model/hlc.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import { lineReplacements } from '../../crdt/merge/common/merged.js';
 import { shownFieldAt } from '../../crdt/registry.js';
@@ -7,7 +8,9 @@ import { keyOfField, type StrongDraft } from '../../tree/commit/strongDraft.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { overruledWrites } from '../../tree/fields/overruled.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
-import { overruledCommits, withLostEdit } from '../../tree/race/lostCommits.js';
+import { rivalTexts } from '../../tree/conflicts/rivalTexts.js';
+import { withRivalEdit } from '../../tree/conflicts/wholeTextPlaces.js';
+import { overruledCommits } from '../../tree/race/lostCommits.js';
 import { readLostNotes } from '../../tree/commit/lostNotes.js';
 import { deviceLabel } from '../results/authorship.js';
 
@@ -39,17 +42,18 @@ export function closeReopenedConflicts(
   }
 }
 
-/** Names the overruled edits whose conflict this draft closes, although its texts lack them. */
+/** Names the edits whose conflict this draft closes, although its texts lack them. */
 export function missingEditWarnings(work: WorkCopy, draft: StrongDraft): readonly string[] {
   const { replica } = work;
   return draft.writes.flatMap((write) => {
     if (write.action !== 'set' || write.path[0] !== ATTRIBUTE.body) return [];
     const { node, value } = write;
     if (typeof value !== 'string' || draft.isMade(node) || draft.seenBy(write)) return [];
-    return overruledCommits(replica, node).flatMap((lost) => {
-      if (lost.log === replica.author.log && readLostNotes(replica).get(node)?.isReopened)
-        return [];
-      const merged = withLostEdit(replica, work.schemaInForce(), lost, value, 'loser');
+    const overruled = new Set(overruledCommits(replica, node).map(({ log }) => log));
+    return rivalTexts(replica, node).flatMap((rival) => {
+      const log = stampLog(rival.at);
+      if (log === replica.author.log && readLostNotes(replica).get(node)?.isReopened) return [];
+      const merged = withRivalEdit(replica, node, value, rival);
       const lines = lineReplacements(value, merged).flatMap(({ range, by }) =>
         (by || value.slice(...range))
           .trim()
@@ -57,10 +61,13 @@ export function missingEditWarnings(work: WorkCopy, draft: StrongDraft): readonl
           .map((line) => `${by ? '' : 'deleting '}"${line}"`),
       );
       if (lines.length === 0) return [];
-      const author = deviceLabel(replica, replica.history.log(lost.log)?.dev ?? '');
+      const author = deviceLabel(replica, replica.history.log(log)?.dev ?? '');
       const more = lines.length > QUOTED_LINES_MAX ? ', and more' : '';
       const quoted = lines.slice(0, QUOTED_LINES_MAX).join(', ') + more;
-      return `${replica.view.pathOf(node)} lacks an edit by ${author} that has lost a race: ${quoted}; its author can still commit it`;
+      const lacks = `${replica.view.pathOf(node)} lacks an edit by ${author}`;
+      return overruled.has(log)
+        ? `${lacks} that has lost a race: ${quoted}; its author can still commit it`
+        : `${lacks}, whose conflict your commit has closed: ${quoted}`;
     });
   });
 }

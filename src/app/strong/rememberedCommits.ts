@@ -2,11 +2,9 @@
  * Remembers the strong commits that have lost a race. The group takes all of a commit or nothing, so
  * the command after the user's last choice must have all its files, its message and its conditions.
  */
-import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { adviceOf, rethrowIfBug, WnError } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
-import type { NodeId } from '../../core/model/ids.js';
 import { say, type UserText } from '../../core/phrase.js';
-import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import { changesNeedingStrong } from '../../tree/commit/boundFiles.js';
 import type { CommitOptions, CommitOutcome } from '../../tree/commit/commitTypes.js';
 import { listDisputes } from '../../tree/conflicts/disputes.js';
@@ -17,31 +15,22 @@ import {
   type SkippedPath,
 } from '../../tree/paths/names.js';
 import { reopenedPaths } from '../../tree/commit/lostNotes.js';
-import type { TreeState } from '../../tree/snapshot/state.js';
+import { PART_OF_LOST_COMMIT } from '../../tree/commit/partsOfLostCommits.js';
+import {
+  editAt,
+  openLostCommits,
+  storedLostCommits,
+  storeLostCommits,
+  type NamedFile,
+  type RememberedCommit,
+} from '../../tree/race/rememberedCommits.js';
 import { statOf } from '../../tree/write/onDisk.js';
 import type { Repository } from '../workspace/repository.js';
 import { splitExpectation } from './expectations.js';
 import { followingMoves, outermost } from './lostRaces.js';
 import { savedFilesBelow } from './openSaves.js';
 
-const STORED_AT = 'tree/commits-to-repeat.json';
 const FILES_NAMED_MAX = 10;
-
-/** `node` finds the file after a move. */
-interface NamedFile {
-  readonly path: string;
-  readonly node?: NodeId | undefined;
-}
-
-export interface RememberedCommit {
-  readonly message: string | null;
-  readonly under: readonly NamedFile[];
-  /** `file` is null for an expectation about the commit's only path. */
-  readonly expect: readonly { readonly file: NamedFile | null; readonly condition: string }[];
-  readonly token?: number | undefined;
-  /** Its disputed edits. If all are committed or dropped, a later race must not get this message. */
-  readonly edits: readonly string[];
-}
 
 export interface CommitConditions {
   /** The values of `--expect`. */
@@ -72,7 +61,7 @@ export async function rememberingLoss(
     throw error;
   });
   await readRememberedCommits(repository)
-    .then((open) => store(repository, open))
+    .then((open) => storeLostCommits(repository.replica.ports.storage, open))
     .catch(rethrowIfBug);
   return outcome;
 }
@@ -88,21 +77,24 @@ async function remember(
   const named = (path: string): NamedFile => ({ path, node: state.entries.get(path)?.node });
   const edits = new Set(disputes.map(({ path }) => editAt(state, path)));
   // Without paths, the repeated commit would also bind what the user edits meanwhile.
-  const paths = under ?? outermost(await editedPaths(repository));
+  const edited = await editedPaths(repository);
+  const paths = under ?? outermost(edited);
+  const files = edited.filter((path) => matchesPathFilter(path, under)).map(named);
   const conditions = expect.map(splitExpectation).map(({ file, condition }) => {
     return { file: file === null ? null : named(repository.path(file)), condition };
   });
   const others = (await readRememberedCommits(repository)).filter(
     (other) => !other.edits.some((edit) => edits.has(edit)),
   );
-  const lost = { message, under: paths.map(named), expect: conditions, token, edits: [...edits] };
-  await store(repository, [...others, lost]);
-}
-
-/** Names an uncommitted edit by its file, and by the version that it began from. */
-function editAt({ entries }: TreeState, path: string): string {
-  const entry = entries.get(path);
-  return entry === undefined ? path : `${entry.node} ${entry.hash}`;
+  const lost = {
+    message,
+    under: paths.map(named),
+    files,
+    expect: conditions,
+    token,
+    edits: [...edits],
+  };
+  await storeLostCommits(repository.replica.ports.storage, [...others, lost]);
 }
 
 async function editedPaths({ own, replica }: Repository): Promise<readonly string[]> {
@@ -111,25 +103,13 @@ async function editedPaths({ own, replica }: Repository): Promise<readonly strin
   return [...new Set([...paths, ...reopenedPaths(replica)])];
 }
 
-async function store({ replica }: Repository, commits: readonly RememberedCommit[]): Promise<void> {
-  const { storage } = replica.ports;
-  if (commits.length > 0) await writeJsonCache(storage, STORED_AT, { commits });
-  else if ((await storage.size(STORED_AT)) !== null) await storage.remove(STORED_AT);
-}
-
 /** Call it before a choice, which gives the edits another base. */
-export async function readRememberedCommits(
-  repository: Repository,
-): Promise<readonly RememberedCommit[]> {
-  const { own, replica } = repository;
-  const stored = await readJsonCache<{ commits: RememberedCommit[] }>(
-    replica.ports.storage,
-    STORED_AT,
-  );
-  if (stored === null) return [];
-  const state = await own.treeState();
-  const open = new Set((await editedPaths(repository)).map((path) => editAt(state, path)));
-  return stored.commits.filter(({ edits }) => edits.some((edit) => open.has(edit)));
+export async function readRememberedCommits({
+  own,
+  replica,
+}: Repository): Promise<readonly RememberedCommit[]> {
+  if (storedLostCommits(replica.ports.storage).length === 0) return [];
+  return openLostCommits({ replica, dir: own.dir, state: await own.treeState() });
 }
 
 /** The lost commit of a file at `top`, if all its places are decided. */
@@ -180,10 +160,11 @@ export async function withWaitingCommit(
   return leftOut.map((each) => {
     const command = disputed.has(each.path) ? undefined : commitOf.get(each.path);
     const entry = command === undefined ? null : replica.view.entry(each.path);
-    if (command === undefined || entry === null || replica.view.record(entry.node).strong === null)
+    const isBound = entry !== null && replica.view.record(entry.node).strong !== null;
+    if (command === undefined || !(isBound || adviceOf(each.why).message === PART_OF_LOST_COMMIT))
       return ofOthers.get(each.path) ?? each;
     return skippedPath(each.path, {
-      message: 'is part of a strong commit that has lost a race',
+      message: PART_OF_LOST_COMMIT,
       repair: say`to repeat that commit: ${command}`,
     });
   });
@@ -212,7 +193,8 @@ export async function commitsToRepeat(
       ? { ...commit, edits: paths.map((path) => editAt(state, path)) }
       : commit;
   });
-  if (JSON.stringify(renewed) !== JSON.stringify(lost)) await store(repository, renewed);
+  if (JSON.stringify(renewed) !== JSON.stringify(lost))
+    await storeLostCommits(repository.replica.ports.storage, renewed);
 
   const known = new Set(lost.flatMap((commit) => within(commit, decided)));
   const rest = edited.filter((path) => decided.has(path) && !left.has(path) && !known.has(path));

@@ -90,6 +90,9 @@ interface StrongPlan {
 }
 
 export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
+  /** Lets autosaves go on. They must know by then if the commit has lost, or they would send its parts. */
+  private endDeciding: (() => void) | null = null;
+
   constructor(
     private readonly group: ConsensusClient,
     private readonly options: StrongCommitOptions,
@@ -110,7 +113,12 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
     const hasConditions = this.options.token !== undefined || this.options.expect.length > 0;
     return repository.replica.blobs.pins.during(() =>
       withMovesFirst(repository, options, hasConditions, (rest) =>
-        rememberingLoss(repository, rest, this.options, () => this.mergeAndCommit(rest)),
+        rememberingLoss(repository, rest, this.options, () => this.mergeAndCommit(rest)).finally(
+          () => {
+            this.endDeciding?.();
+            this.endDeciding = null;
+          },
+        ),
       ),
     );
   }
@@ -168,25 +176,21 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
     const draft = this.newDraft();
     const overruled = await overruledByForce(this.group, options);
     let [saves, lastSeq] = [NO_SAVES, -1];
-    let endDeciding = null as (() => void) | null;
     try {
       const plan = await this.group.write(async () => {
         const refused = await own.plan(draft, options, async () => {
           saves = await addSavesToDraft(replica, draft, options);
           closeReopenedConflicts(replica, draft, options.under);
           lastSeq = newestOwnSeq(replica);
-          if (draft.size > 0) endDeciding = await beginDeciding(replica.ports.storage);
+          if (draft.size > 0) this.endDeciding ??= await beginDeciding(replica.ports.storage);
         });
         return { refused, ...this.guard(draft, saves), warnsOfAnyNumber: true };
       });
       const missing = options.keepsLostSaves ? [] : missingEditWarnings(own, draft);
       await refuseRenamed(repository, draft, options);
       const commitNow = followingMoves(replica, options);
-      const saved = options.force ? saves.files.map(({ path }) => path) : [];
-      const takenBack = await watchDecidedLines(repository, options, [
-        ...overruled.paths,
-        ...saved,
-      ]);
+      const saved = options.force ? saves.files : [];
+      const takenBack = await watchDecidedLines(repository, options, overruled.paths, saved);
       const outcome = await this.send(options.message, draft, plan).catch(
         async (error: unknown) => {
           if (!isLostRace(replica, error, plan)) throw error;
@@ -216,8 +220,6 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
     } catch (error) {
       if (error instanceof LostSaveError) await refuseTakenSave(this.group, error);
       throw error;
-    } finally {
-      endDeciding?.();
     }
   }
 

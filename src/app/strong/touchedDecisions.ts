@@ -11,6 +11,7 @@ import { matchesPathFilter } from '../../tree/paths/names.js';
 import { fieldReader, type RaceRules } from '../../tree/race/mergeRace.js';
 import {
   compareWithDecisions,
+  editsOfDeletedLines,
   removedLines,
   type DecidedLines,
 } from '../../tree/text/decidedLines.js';
@@ -21,6 +22,8 @@ import { renderFieldsIntoText } from '../../tree/text/renderFields.js';
 import { replacedBasesOfAnyAge } from '../../tree/text/staleSave.js';
 import { mergeAsCommit, withMineAtClashes } from '../../tree/race/textPlaces.js';
 import { raceRulesOf } from '../../tree/write/racedFile.js';
+import { stateOfAuthor } from '../../tree/race/lostCommits.js';
+import type { SavedFile } from './openSaves.js';
 import type { Repository } from '../workspace/repository.js';
 
 const ADJACENT_NAMED_MAX = 10;
@@ -102,15 +105,18 @@ function loweredFields(rules: RaceRules, current: string, saved: string): readon
 }
 
 /**
- * Call it before a commit is sent, and its result once the group has accepted. `forced` are the files
- * that only `--force` lets through.
+ * Call it before a commit is sent, and its result once the group has accepted. Only `--force` lets the
+ * files `lacking` through, and the edits of `forcedSaves`.
  */
 export async function watchDecidedLines(
   repository: Repository,
   { under, restored }: CommitOptions,
-  forced: readonly string[],
+  lacking: readonly string[],
+  forcedSaves: readonly SavedFile[],
 ): Promise<() => readonly string[]> {
   const { own, replica } = repository;
+  const forced = [...lacking, ...forcedSaves.map(({ path }) => path)];
+  const firstSaves = new Map(forcedSaves.map(({ node, saves }) => [node, saves[0]]));
   const [state, isForced] = [await own.treeState(), new Set(forced)];
   const compared = restored ? [] : await compareSaves(repository, under);
   const saves = new Map(compared.map((save) => [save.path, save]));
@@ -123,7 +129,11 @@ export async function watchDecidedLines(
     if (node === undefined || type === 'folder' || replica.view.record(node).strong === null)
       return [];
     const entry = isForced.has(path) ? state.entryOf(node) : undefined;
-    return [{ node, path, text: textOf(node), opened: entry && textOfEntry(replica, entry) }];
+    const save = firstSaves.get(node);
+    const opened = save
+      ? fileContentOf(stateOfAuthor(replica, save, save.seq - 1), node, path)?.text
+      : entry && textOfEntry(replica, entry);
+    return [{ node, path, text: textOf(node), opened }];
   });
   return () =>
     before.flatMap(({ node, path, text, opened }) => {
@@ -132,10 +142,9 @@ export async function watchDecidedLines(
         return now === text ? [] : warningsOfSave(save!, own.schemaInForce().isLog(path));
       if (text === null || now === null) return [`--force has replaced the decided ${path}`];
       const { undeleted } = compareWithDecisions(opened ?? text, text, now);
-      return takenBack('--force', path, removedLines(text, now), [
-        ...undeleted,
-        ...(save?.undeleted ?? []),
-      ]);
+      const edited = editsOfDeletedLines(opened ?? text, text, now);
+      const restoredLines = new Set([...undeleted, ...edited, ...(save?.undeleted ?? [])]);
+      return takenBack('--force', path, removedLines(text, now), [...restoredLines]);
     });
 }
 

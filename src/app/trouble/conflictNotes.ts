@@ -34,7 +34,15 @@ export interface ConflictNote {
 export function noteOf(replica: Replica, each: Conflict): ConflictNote {
   const conflict = conflictResult(replica, each);
   const { id, kind, field, lost } = conflict;
-  const key = keyOf([id, kind, field, lost.map(({ by, hlc, value }) => [by, hlc, value])]);
+  // One commit may have made the same change at several places of a whole text.
+  const place = each.kind === 'text' && each.whole ? [conflict.kept, each.place.clash.nth] : [];
+  const key = keyOf([
+    id,
+    kind,
+    field,
+    lost.map(({ by, hlc, value }) => [by, hlc, value]),
+    ...place,
+  ]);
   return { key, node: each.node, conflict };
 }
 

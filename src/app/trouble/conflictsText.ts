@@ -191,7 +191,7 @@ function describe(conflict: ConflictResult): Description {
   }
 }
 
-function describeWaiting({ kept, lost, place }: ConflictResult): Description {
+function describeWaiting({ kept, lost, place, hint }: ConflictResult): Description {
   return {
     paragraphs: lost.flatMap((side) => [
       `A change by ${author(side)} has waited since this file had a conflict. It replaces:`,
@@ -199,7 +199,10 @@ function describeWaiting({ kept, lost, place }: ConflictResult): Description {
       'by:',
       block(inItsLine(place, side.value)),
     ]),
-    choices: { keep: 'Drop the change', other: 'Put it into the file' },
+    choices: {
+      ...(hint === undefined && { keep: 'Drop the change' }),
+      other: 'Put it into the file',
+    },
   };
 }
 

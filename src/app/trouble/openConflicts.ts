@@ -1,4 +1,5 @@
 /** What is open in this copy. Each view lists these, so that none shows a lost race in another way. */
+import { readLostNotes } from '../../tree/commit/lostNotes.js';
 import { listConflicts, type Conflict } from '../../tree/conflicts/conflicts.js';
 import {
   listCommittedDisputes,
@@ -13,6 +14,11 @@ export interface OpenConflicts {
   readonly races: readonly RaceDispute[];
 }
 
+export interface ConflictsOfCopy extends OpenConflicts {
+  /** Shared conflicts whose places this copy has all decided. They wait for its strong commit. */
+  readonly decided: readonly Conflict[];
+}
+
 export async function listRaces(
   { own }: Repository,
   under?: readonly string[],
@@ -23,8 +29,11 @@ export async function listRaces(
 export async function listOpenConflicts(
   repository: Repository,
   under?: readonly string[],
-): Promise<OpenConflicts> {
+): Promise<ConflictsOfCopy> {
   const { replica } = repository;
   const races = await listRaces(repository, under);
-  return { shared: withoutDisputed(replica, listConflicts(replica, under), races), races };
+  const all = withoutDisputed(replica, listConflicts(replica, under), races);
+  const reopened = [...readLostNotes(replica).values()].filter(({ isReopened }) => isReopened);
+  const shared = new Set(withoutDisputed(replica, all, reopened));
+  return { shared: [...shared], races, decided: all.filter((each) => !shared.has(each)) };
 }

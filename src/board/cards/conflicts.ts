@@ -19,6 +19,7 @@ import {
 } from '../../app/results/conflict.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import { sideOf, type ConflictNote } from '../../app/trouble/conflictNotes.js';
+import { keyOf } from '../../app/trouble/questions.js';
 import type { BoardSession } from './session.js';
 import { filesChangedBy } from './history.js';
 import type {
@@ -103,8 +104,10 @@ export async function resolveConflict(
 function conflictKey(conflict: Conflict): string {
   switch (conflict.kind) {
     case 'text': {
-      const { keptBy, lostBy } = conflict.place.clash;
-      return ['text', ...[keptBy, lostBy].map(({ log, seq, index }) => [log, seq, index])].join();
+      const { keptBy, lostBy, lost, nth } = conflict.place.clash;
+      const ops = [keptBy, lostBy].map(({ log, seq, index }) => [log, seq, index]);
+      // Two commits may clash at several places.
+      return ['text', ...ops, keyOf([lost, conflict.place.shown, nth])].join();
     }
     case 'field':
     case 'type':

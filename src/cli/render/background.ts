@@ -3,6 +3,7 @@ import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { countWithNoun, firstFew, timeAgoText } from '../../app/results/counted.js';
 import type { BackgroundStatus, DeviceStatus } from '../../app/findings/backgroundStatus.js';
 import { NAMES_SHOWN } from '../../app/findings/mergeEqual.js';
+import { unsentFilesText } from '../../app/remotes/openUploads.js';
 import { groupBy } from '../../core/collections.js';
 import type { TextOutput } from '../output.js';
 import { wn } from '../../core/hints/commandLine.js';
@@ -60,7 +61,7 @@ function wayText({ connected, nearby, through, way, rttMs }: DeviceStatus): stri
 }
 
 function stateText(
-  { behind, ahead, lastSeenAt, lastCommitAt, error, nearby, through }: DeviceStatus,
+  { behind, ahead, lastSeenAt, lastCommitAt, error, nearby, through, sending }: DeviceStatus,
   nowMs: number,
 ): string {
   if (nearby) return 'in the local network';
@@ -69,7 +70,8 @@ function stateText(
   const isHeardLater =
     behind === null || (lastSeenAt !== null && (lastCommitAt ?? '') > lastSeenAt);
   const parts = [
-    behind === 0 && ahead === 0 && 'up to date',
+    behind === 0 && ahead === 0 && !sending && 'up to date',
+    sending && `lacks ${unsentFilesText(sending)}`,
     behind !== null && behind > 0 && `${countWithNoun(behind, 'commit')} behind`,
     ahead !== null && ahead > 0 && `${countWithNoun(ahead, 'commit')} ahead`,
     behind === null && lastSeenAt === null && 'never reached',

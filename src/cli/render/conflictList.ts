@@ -20,9 +20,12 @@ import { renderNextPageHint } from './pages.js';
 import { renderStaleSaveList } from './staleSaves.js';
 
 export function renderResolved(result: ResolvedResult, out: TextOutput): void {
-  const { toCommit } = result;
-  if (toCommit === undefined && (result.resolved > 0 || result.unresolved === undefined))
+  const { toCommit, waitsForChoices = [] } = result;
+  const isKeptHere = toCommit !== undefined || (waitsForChoices.length > 0 && result.ops === 0);
+  if (!isKeptHere && (result.resolved > 0 || result.unresolved === undefined))
     renderCommitted(result, out);
+  for (const path of waitsForChoices)
+    out.prose`${out.style.path(path)} gets your choice when you have decided its other places`;
   for (const { path, why } of result.unresolved ?? [])
     out.line`${out.style.yellow('!')} ${path}: ${why}`;
   renderNotUndone(result.notUndone ?? [], out);
@@ -48,7 +51,8 @@ export function renderConflictList(
     out.line`${countWithNoun(total, 'conflict')}. wn keeps both sides until you choose.`;
   for (const [at, item] of items.entries()) {
     if (style.isPlain) out.line();
-    if (style.isPlain && item.late === undefined) {
+    if (item.isDecided) out.prose`${style.bold(style.path(item.path))}: ${item.hint ?? ''}`;
+    else if (style.isPlain && item.late === undefined) {
       renderConflictVersions(item, out);
       renderConflictChoices(item, items, out);
       renderWaiting(item, out);
@@ -56,7 +60,7 @@ export function renderConflictList(
       renderPlace(item, out);
       renderWaiting(item, out);
       const next = items[at + 1];
-      if (item.isWaiting && !(next?.isWaiting && next.path === item.path)) {
+      if (item.isWaiting && !item.hint && !(next?.isWaiting && next.path === item.path)) {
         renderChoice('to take what waits', item.path, { resolve: 'lost' }, out);
         renderChoice('to drop it', item.path, { resolve: 'kept' }, out);
       }

@@ -54,9 +54,10 @@ export function renderConflictChoices(
   listed: readonly ConflictResult[],
   out: TextOutput,
 ): void {
-  const { kind, path, place, field, isWaiting } = conflict;
+  const { kind, path, place, field, isWaiting, needsStrong: strong } = conflict;
   const only = { line: place?.line, field: place === undefined && kind !== 'body' ? field : null };
-  const command = (resolve: string) => wn('conflicts', [workspacePath(path)], { ...only, resolve });
+  const command = (resolve: string) =>
+    wn('conflicts', [workspacePath(path)], { ...only, resolve, strong });
   const first = place?.keptWaits ? 'To take the change that waits here' : 'To keep the first';
   const [keep, other] = CHOICES[kind] ?? [first, 'To take the other'];
   const isAlsoDecided = (each: ConflictResult): boolean =>

@@ -12,6 +12,7 @@ import { countWithNoun } from '../../app/results/counted.js';
 import { namesInProse } from '../../app/results/inWords.js';
 import { groupBy } from '../../core/collections.js';
 import type { TextOutput } from '../output.js';
+import { unsentFilesText } from '../../app/remotes/openUploads.js';
 import { unsentText } from '../../app/remotes/unsentWork.js';
 import { orNull } from '../../core/errors.js';
 import { parseAddressOfKind } from '../../app/remotes/connect/address.js';
@@ -78,6 +79,10 @@ export function renderRemoteSummary(
   }
   const distanceOf = ({ ahead, behind, lastOkAt }: RemoteStatus): string =>
     lastOkAt === null ? 'never' : `${ahead} ${behind}`;
+  for (const remote of status.remotes)
+    if (remote.sending !== undefined)
+      out.prose`Still to send to ${nameWithHost(remote)}: ${unsentFilesText(remote.sending)}.`;
+  const isSending = status.remotes.some(({ sending }) => sending !== undefined);
   for (const group of groupBy(working, distanceOf).values()) {
     const { ahead, behind } = group[0]!;
     const names = namesOf(group);
@@ -87,8 +92,8 @@ export function renderRemoteSummary(
       ...(behind > 0 ? [`${countWithNoun(behind, 'commit')} to receive from`] : []),
     ].join(', and ');
     if (oldest === undefined) out.prose`Not synced with ${names} yet.`;
-    else if (todo === '') out.prose`In sync with ${names}, as of ${when(oldest)}.`;
-    else out.prose`${todo} ${names}. Last sync: ${when(oldest)}.`;
+    else if (todo !== '') out.prose`${todo} ${names}. Last sync: ${when(oldest)}.`;
+    else if (!isSending) out.prose`In sync with ${names}, as of ${when(oldest)}.`;
   }
   for (const group of groupBy(failing, causeOf).values()) {
     const { refusedAt, lockedAt, failure } = group[0]!;
@@ -114,8 +119,8 @@ export function renderNextSteps(
   if (failing.some(({ refusedAt, lockedAt }) => (refusedAt ?? lockedAt) === undefined))
     out.nextStep('To find the repair', wn('doctor'));
   if (status.up === 'running') return;
-  const isLagging = ({ ahead, behind, lastOkAt }: RemoteStatus): boolean =>
-    ahead + behind > 0 || lastOkAt === null;
+  const isLagging = ({ ahead, behind, lastOkAt, sending }: RemoteStatus): boolean =>
+    ahead + behind > 0 || lastOkAt === null || sending !== undefined;
   if (!hasChangesToCommit(status)) {
     if (working.some(isLagging)) out.nextStep('To sync', wn('sync'));
     else if (status.findings.some((each) => each.holdsWork && explains(diagnosis, each)))

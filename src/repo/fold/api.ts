@@ -48,3 +48,4 @@ export {
   type StrongField,
   type StrongNode,
 } from './strong.js';
+export { entryMarkAt } from './seen.js';

@@ -16,6 +16,8 @@ export class ChunkQueue {
   /** The first of those chunks. */
   readonly absentHashes = new Set<string>();
   length = 0;
+  /** Gets each chunk that leaves the queue. */
+  onNext: ((hash: string) => void) | null = null;
   private readonly wants: string[][] = [];
 
   constructor(
@@ -41,6 +43,7 @@ export class ChunkQueue {
     if (hash === undefined) return null;
     if (this.wants[0]?.length === 0) this.wants.shift();
     this.length -= 1;
+    this.onNext?.(hash);
     const isLeft = this.isDeclined(hash) || this.share?.leaves(hash) === true;
     const [packed = null] = packBlobs(isLeft ? NO_CHUNKS : this.store, [hash]);
     if (packed?.blobs !== 0 || isLeft) return packed;

@@ -20,6 +20,7 @@ import type {
 import type { ErasureState } from '../../repo/purge/api.js';
 import type { PeerDamage } from './damageNotices.js';
 import type { Confirmation, Vouch } from './vouching.js';
+import type { UploadProgress } from './openUpload.js';
 import type { PeerRoom } from './roomNotices.js';
 
 /** Events of the strong log's part of a session (`strong.ts`). */
@@ -110,6 +111,8 @@ export type SyncEffect =
   | { readonly do: 'peerRoom'; readonly room: PeerRoom | null }
   /** While following, the number of commits from here that wait at the peer has changed. */
   | { readonly do: 'heldBack'; readonly commits: number }
+  /** The peer has asked for more chunks. With null, it has confirmed all. The object keeps changing. */
+  | { readonly do: 'upload'; readonly upload: UploadProgress | null }
   /** Always the last effect: send the remaining frames, then close. */
   | { readonly do: 'end'; readonly outcome: SyncOutcome };
 

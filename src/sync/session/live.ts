@@ -25,7 +25,8 @@ import { refusalError, REPAIRING_TEXT } from './refusal.js';
 import { lastSeqOf } from './commitSources.js';
 import type { CommitFetcher } from './fetcher.js';
 import { newestHeadOf, OfferedCommits, type PeerAnnounceRule } from './offers.js';
-import { Confirmations } from './vouching.js';
+import { OpenUpload } from './openUpload.js';
+import { Confirmations, type Confirmation } from './vouching.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { isMovedEpoch } from '../../repo/history/api.js';
 import { isOrderLog } from '../../repo/purge/api.js';
@@ -57,6 +58,8 @@ export interface FollowPhaseConfig {
   /** True for a run that the peer should be getting from its hub. The offer is only a safeguard. */
   readonly mayOfferLater: (run: CommitRun) => boolean;
   readonly refusedDevices: () => readonly DeviceId[] | null;
+  /** True if the caller wants `upload` effects, and the peer knows CONFIRM. */
+  readonly followsUpload: boolean;
 }
 
 interface Unconfirmed {
@@ -68,6 +71,8 @@ interface Unconfirmed {
 
 export class FollowPhase {
   readonly confirmations: Confirmations;
+  private readonly upload: OpenUpload | null;
+  private isUploadNews = false;
   private readonly offered = new OfferedCommits();
   /** With commits in flight or on offer. A forked log is included once it was sent whole. */
   private readonly peerHolds: PeerPosition;
@@ -102,6 +107,8 @@ export class FollowPhase {
     this.reportedBlobs = incoming.blobs;
     this.acknowledged = this.reportedAcknowledged = this.commitsRead = out.commits;
     this.confirmations = new Confirmations(incoming, config.store, config.refusedDevices);
+    this.upload = config.followsUpload ? new OpenUpload(this.confirmations) : null;
+    config.chunks.onNext = (hash) => this.upload?.noteSent(hash);
     incoming.follow();
     config.fetcher?.follow(config.disputed);
   }
@@ -170,6 +177,8 @@ export class FollowPhase {
       case 'credit':
         return out.grant(message.bytes, creditMax(this.config.peer.version));
       case 'want':
+        this.upload?.noteWant(message.hashes, (hash) => this.config.store.holdsBlob(hash));
+        this.isUploadNews ||= this.upload?.isEmpty === false;
         return this.config.chunks.add(message.hashes);
       case 'stored':
         if (message.commits < this.acknowledged || message.commits > out.commits) {
@@ -183,6 +192,12 @@ export class FollowPhase {
       default:
         throw new WnError('invalid', `a message out of place: ${message.type}`);
     }
+  }
+
+  takeConfirmed(confirmation: Confirmation): readonly SyncEffect[] {
+    if (this.upload === null) return [{ do: 'noteConfirmation', confirmation }];
+    this.upload.noteConfirmed();
+    return [{ do: 'upload', upload: null }];
   }
 
   private takeOffer(logs: readonly LogHeads[]): void {
@@ -234,6 +249,8 @@ export class FollowPhase {
     if (found || incoming.storedCommits > this.confirmedStored) effects.push(this.stored());
     // After STORED, so that the peer asks for chunks that were absent before it confirms.
     effects.push(...sends(this.confirmations.frames(!this.hasNews && out.drained)));
+    if (this.isUploadNews) effects.push({ do: 'upload', upload: this.upload });
+    this.isUploadNews = false;
     return [...effects, ...this.progress()];
   }
 

@@ -337,7 +337,7 @@ export class SyncSession {
         this.waits.take(message);
         return this.live === null ? [] : this.advance();
       case 'confirmed':
-        return [{ do: 'noteConfirmation', confirmation: message }];
+        return this.live?.takeConfirmed(message) ?? [];
       default:
         if (this.live === null) return this.onExchangeMessage(halves, message);
         this.live.take(message);
@@ -496,6 +496,8 @@ export class SyncSession {
       disputed: disputedLogs(this.facts),
       repairStage: this.repairStage,
       damageStage: this.damage.stage,
+      followsUpload:
+        this.config.followsUpload === true && halves.peer.version >= FIRST_VERSION_FOR_TEAMS,
       ...this.routing.forFollowing(halves.peer),
     });
     return [

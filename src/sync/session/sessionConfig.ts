@@ -21,6 +21,8 @@ export interface SessionConfig extends SessionOptions, HandshakeConfig, RoutingC
   readonly wantsBlobs: boolean;
   /** True if the session may continue after the exchange, as with `follow`. */
   readonly mayFollow: boolean;
+  /** True if it then reports the chunks that the peer has asked for and not confirmed. */
+  readonly followsUpload?: boolean;
   /** More frames for the dialler's first flight. */
   readonly questions?: readonly Uint8Array[];
   readonly downloads?: ChunkShare | undefined;

@@ -4,6 +4,7 @@
  * - One side saved the file in another encoding, so it is stored as bytes.
  * - One side edited a value of the front matter as text, and the other side made a field of it.
  * - One side changed a field, and the other side renamed the file so that it shows no fields.
+ * - One side changed a field, and the other side saved bytes that are no text. That becomes a conflict.
  * - Both sides edited a text that the group has released, which is stored as one value.
  *
  * The result is an ordinary commit, so that older programs get it, too. If several devices make
@@ -22,19 +23,12 @@ import {
   isFileWithoutStrongState,
   resolveContentOps,
 } from '../text/contentSides.js';
-import { equalFieldsOrUnset } from '../fields/field.js';
 import { fieldOps, registerOverwriteOp } from '../fields/fieldOps.js';
 import type { Schema } from '../fields/schema.js';
 import { wholeContentValue } from '../scan/readContent.js';
 import { mergeBytes } from '../text/mergeBytes.js';
 import { parseSavedFile } from '../text/parseFile.js';
-import {
-  currentBase,
-  fieldShown,
-  fieldsShown,
-  renderDocumentAtPath,
-  renderNode,
-} from '../text/renderFile.js';
+import { currentBase, renderDocumentAtPath, renderNode } from '../text/renderFile.js';
 import type { WritePlanInput } from '../write/plan.js';
 import { isUpToDate } from '../write/upToDate.js';
 import {
@@ -45,10 +39,11 @@ import {
 import { commitKeeping, type KeepingEdit } from './keepEdited.js';
 import { replaceTextOps } from './setFields.js';
 import { forEachInSteps } from '../../core/progress.js';
-import { fromUtf8, utf8 } from '../../core/bytes.js';
-import { register } from '../../crdt/register.js';
-import { fieldState } from '../../crdt/registry.js';
-import { isOwned } from '../../repo/fold/api.js';
+import { pathKey } from '../../crdt/registry.js';
+import { mergedWholeText, openPlacesOf, wholeTextPlaces } from '../conflicts/wholeTextPlaces.js';
+import { forgetEndedChoices } from '../conflicts/placeChoices.js';
+import { overruledCommits } from '../race/lostCommits.js';
+import { conflictWithFields, hidesFieldChange } from './fieldsBehindBytes.js';
 
 /** Commits the merges of all files that wait to be written. Call it under the writer lock. */
 export async function commitFormMerges(
@@ -62,7 +57,8 @@ export async function commitFormMerges(
     const merge = formMergeOf(input, node);
     if (merge !== null) edits.set(node, merge);
   });
-  return commitKeeping(replica, signer, 'merge concurrent changes', edits);
+  await commitKeeping(replica, signer, 'merge concurrent changes', edits);
+  if (dirty.length > 0 && replica.strong.index > 0) await forgetEndedChoices(replica);
 }
 
 /**
@@ -72,17 +68,23 @@ export async function commitFormMerges(
 function formMergeOf(input: WritePlanInput, node: NodeId): KeepingEdit | null {
   const { replica, state } = input;
   const { view } = replica;
-  if (state.pathOf(node) === null || view.record(node).touches.size < 2) return null;
+  if (state.pathOf(node) === null) return null;
+  const { touches, strong } = view.record(node);
+  if (touches.size < 2 && strong === null) return null;
   const [known, path] = [state.entryOf(node), view.pathOf(node)];
   if (known?.type !== 'file' || path === null) return null;
-  const heads = replica.history.newestOf(view.record(node).touches);
-  if (heads.length < 2 || !replica.author.may(['write'], [node])) return null;
-  const isEncoded = view.attribute(node, ATTRIBUTE.encoded) === true;
-  if (isEncoded && (view.content(node).kind !== 'text' || hasContentConflict(replica, node))) {
-    return mergeOfEncodings(input, versionsAt(replica, node, path, heads));
-  }
-  if (hasRivalTexts(replica, node))
-    return mergeOfWholeTexts(input, versionsAt(replica, node, path, heads));
+  if (!replica.author.may(['write'], [node])) return null;
+  if (view.strongText(node) !== null) return mergeOfWholeTexts(input, node, path);
+  const heads = replica.history.newestOf(touches);
+  const hidesFields = hidesFieldChange(replica, node, path);
+  const isEncoded = heads.length > 1 && view.attribute(node, ATTRIBUTE.encoded) === true;
+  const merge =
+    isEncoded && (hidesFields || hasContentConflict(replica, node))
+      ? mergeOfEncodings(input, versionsAt(replica, node, path, heads))
+      : null;
+  if (merge !== null) return merge;
+  if (hidesFields) return conflictWithFields(replica, node, path);
+  if (heads.length < 2) return null;
   const hasArrived = (): boolean => known.path !== path || !isUpToDate(replica, known);
   if (!mayHideFieldEdits(replica, node, path, heads) || !hasArrived()) return null;
   return hiddenFieldEdits(replica, versionsAt(replica, node, path, heads));
@@ -99,29 +101,20 @@ function versionsAt(
   return { node, path, base: at(commonFrontier(pasts)), sides: pasts.map(at) };
 }
 
-function hasRivalTexts({ view }: Replica, node: NodeId): boolean {
-  const { fields, strong } = view.record(node);
-  if (view.strongText(node) === null || isOwned(strong, BODY_FIELD_PATH)) return false;
-  const { entries } = fieldState(fields, BODY_FIELD_PATH, register);
-  const values = new Set(entries.map(({ value }) => value));
-  return values.size > 1 && [...values].every((value) => typeof value === 'string');
-}
-
-/** Null if the texts don't merge, and their conflict stays. */
+/** Null while a place is open. Only a choice lets a log merge, since two equal merges would add up. */
 function mergeOfWholeTexts(
   { replica, schema }: WritePlanInput,
-  { node, path, base, sides }: ConcurrentVersions,
+  node: NodeId,
+  path: string,
 ): KeepingEdit | null {
-  const texts = [base, ...sides].map(({ view }) => view.strongText(node));
-  // An older conflict hides a text that no side shows. A merge of the sides would drop it.
-  const { entries } = fieldState(replica.view.record(node).fields, BODY_FIELD_PATH, register);
-  if (!entries.every(({ value }) => texts.includes(value as string, 1))) return null;
-  const merged = mergeAll(
-    path,
-    schema,
-    texts.map((text) => (text === null ? null : utf8(text))),
-  );
-  return merged && (() => [registerOverwriteOp(replica, node, BODY_FIELD_PATH, fromUtf8(merged))]);
+  const body = replica.view.record(node).strong?.fields.get(pathKey(BODY_FIELD_PATH));
+  if (body === undefined || body.released === null) return null;
+  const places = wholeTextPlaces(replica, node);
+  if (places === null || openPlacesOf(places).length > 0) return null;
+  const isChosen = Object.keys(places.choices).length > 0;
+  const isOverruled = overruledCommits(replica, node).length > 0;
+  if (!isChosen && (isOverruled || (schema.isLog(path) && !schema.isUnion(path)))) return null;
+  return () => [registerOverwriteOp(replica, node, BODY_FIELD_PATH, mergedWholeText(places))];
 }
 
 /** Merges the later versions, with the first one as their base. Null if one is missing, or they conflict. */
@@ -137,32 +130,20 @@ function mergeAll(
   );
 }
 
-/** Null if there is nothing to merge, or if the contents don't merge and their conflict stays. */
+/** Null if the contents don't merge and their conflict stays. */
 function mergeOfEncodings(
   { replica, schema }: WritePlanInput,
   { node, path, base, sides }: ConcurrentVersions,
 ): KeepingEdit | null {
-  const isListed = hasContentConflict(replica, node);
-  // Bytes also hide a field that the other side changed, which is no conflict of contents.
-  const hasNewFields = (side: FoldedState): boolean =>
-    side.view.content(node).kind === 'text' &&
-    [...fieldsShown(side, node)].some(
-      ([key, field]) => !equalFieldsOrUnset(field, fieldShown(base, node, key)),
-    );
-  if (!isFileWithoutStrongState(replica, node) || !(isListed || sides.some(hasNewFields)))
-    return null;
+  if (!isFileWithoutStrongState(replica, node)) return null;
   const files = [base, ...sides].map((version) => {
     const file = renderNode(version, node, path);
     return file?.type === 'file' ? file.read() : null;
   });
   const bytes = mergeAll(path, schema, files);
+  if (bytes === null) return null;
   const { fields, form } = currentBase(replica, node);
-  const docText = replica.view.text(node);
-  const shown = renderDocumentAtPath(docText, path, fields);
-  if (bytes === null) {
-    // Written into the text, the fields are an edit that the bytes hide, and so a conflict.
-    return isListed ? null : (draft) => replaceTextOps({ replica }, draft, node, shown.text);
-  }
+  const shown = renderDocumentAtPath(replica.view.text(node), path, fields);
   const decoded = decodeText(bytes);
   return async (draft) => {
     if (!decoded.ok) {

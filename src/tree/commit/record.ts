@@ -4,15 +4,11 @@
  * author saw, whatever has arrived since.
  */
 import type { NodeId } from '../../core/model/ids.js';
-import { ATTRIBUTE, type FieldPath, BODY_FIELD_PATH } from '../../core/model/op.js';
+import type { FieldPath } from '../../core/model/op.js';
 import { forEachInSteps } from '../../core/progress.js';
-import { savedTextRuns } from '../../crdt/diff/savedText.js';
-import { register } from '../../crdt/register.js';
-import { fieldState } from '../../crdt/registry.js';
-import type { Value } from '../../crdt/value.js';
 import type { OpSink } from '../../repo/draft.js';
 
-import { packBase, statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
+import { packBase, type TreeEntry } from '../snapshot/entry.js';
 import {
   hadSeenCurrentVersion,
   recordedFolderNode,
@@ -20,12 +16,9 @@ import {
   nodesUnitedWithEntry,
 } from '../write/conflictingDeletes.js';
 import { editedFields } from '../text/editedFields.js';
-import { editedVersion, textOfEntry } from '../text/editedBase.js';
-import { fieldOps, makeFieldOp, registerWriteOp, wholeFieldOps } from '../fields/fieldOps.js';
 import type { WritePlanInput } from '../write/plan.js';
 import type { CommitOptions } from './commitTypes.js';
-import { isReplacedWhole, readContentToCommit } from './fallbacks.js';
-import { withoutFieldEdits, type ScannedText } from './fieldsLeftOut.js';
+import { readContentToCommit } from './fallbacks.js';
 import { UnmergedFileError } from './lostRace.js';
 import {
   leaveOutDisputed,
@@ -38,53 +31,27 @@ import { nodesWithRaceNotes } from '../race/raceNotes.js';
 import { notePrivacyChanges } from './privacyChanges.js';
 import { PrivacyRecorder } from './recordPrivacy.js';
 import { refusesDamagedText, refusesFormerText } from './unusableBases.js';
-import { affectsOtherFiles } from '../write/batches.js';
-import { newTextOps } from '../text/newText.js';
-import { fileHashOfBodyValue, isUpToDate } from '../write/upToDate.js';
-import { filesWithInvalidFields, whyFrontMatterInvalid } from '../text/invalid.js';
+import { isUpToDate } from '../write/upToDate.js';
+import { filesWithInvalidFields } from '../text/invalid.js';
 import { readReplacedVersions } from '../text/staleSave.js';
 import { putBackTest } from './staleSavePolicy.js';
-import { isDatabaseFile } from '../text/fileBytes.js';
-import { writeDatabaseVersion } from './databaseVersions.js';
 import { deletedEntries, onlyMoves, withoutTakenPaths } from '../scan/leftOut.js';
 import { unchangedItem, type Findings } from '../scan/moves.js';
 import { ReplacementFinder } from './replacement.js';
 import { withReturned, type FindingsWithReturned } from './findReturned.js';
 import { recordReturned } from './recordReturned.js';
-import { withQuotedNames } from './quotedNames.js';
 import { placeOps } from './placeOps.js';
-import { addEditOps } from './restoreOps.js';
 import { fullyTrackedFolderEntries } from '../scan/listedFolders.js';
+import { keepEntry, planContent } from './recordContent.js';
+import { writePlaceChoices, type PlaceChoices } from '../conflicts/placeChoices.js';
 import { recordMerged } from './recordMerged.js';
 import { baseName, parentPath, type SkippedPath, byPath } from '../paths/names.js';
 import { whyDeleteIgnored, withStrongCommitHints, type StrongNeed } from '../fields/owned.js';
 import { supportsFields } from '../text/renderFields.js';
-import {
-  currentBase,
-  EMPTY_BASE,
-  matchesEntryHash,
-  renderDocumentAtPath,
-  withCurrentFieldTypes,
-  textWithFields,
-} from '../text/renderFile.js';
-import { withUnseenValues } from '../text/unseenValues.js';
-import { parseSavedFile } from '../text/parseFile.js';
-import {
-  contentOf,
-  isTextWrittenWhole,
-  readNewFile,
-  readOnceTest,
-  type ScannedContent,
-} from '../scan/readContent.js';
+import { currentBase } from '../text/renderFile.js';
+import { contentOf, readNewFile, readOnceTest, type ScannedContent } from '../scan/readContent.js';
 import type { ScannedItem, ScanResult } from '../scan/scan.js';
 import type { TreeStateChanges } from '../snapshot/state.js';
-import {
-  markedAsDeclared,
-  replacingRuns,
-  textOfWhole,
-  textOps,
-  textOpsVia,
-} from '../text/textOps.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 
 /**
@@ -156,6 +123,8 @@ function begin(
     put: [] as TreeEntry[],
     removed: new Set<string>(),
     late: [] as string[],
+    /** The places of whole texts that the edits decide. */
+    choices: new Map<NodeId, PlaceChoices>(),
     texts: new Set<NodeId>(),
     onDisk: new Set<NodeId>(),
   };
@@ -187,6 +156,8 @@ export async function addScanToDraft(
   for (const entry of deletedEntries(findings)) recordDelete(recording, entry, staying.has(entry));
   const { put, removed, refused, late, texts, onDisk, revived, state } = recording;
   if (!options.restored) await notePrivacyChanges(input.replica.ports.storage, state, put);
+  for (const [node, choices] of recording.choices)
+    await writePlaceChoices(input.replica.ports.storage, node, choices);
   const kept = new Set(put.map((entry) => entry.path));
   const nodeOf = (folder: string): NodeId | null => folderAt(recording, folder);
   const changed = [...put, ...found.restamped];
@@ -222,7 +193,7 @@ function recordNew(recording: RecordState, item: ScannedItem): void | Promise<vo
     recording.folders.set(path, node);
     recording.modes.addNew(node, item);
     recording.onDisk.add(node);
-    return keep(recording, item, node, null);
+    return keepEntry(recording, item, node, null);
   }
   const mayLose = draft.whole || recording.isSave;
   const taken = mayLose ? decidedFileAt(recording.replica, item) : null;
@@ -230,7 +201,7 @@ function recordNew(recording: RecordState, item: ScannedItem): void | Promise<vo
   const create = (read: ScannedItem, content: ScannedContent | null): void => {
     if (content === null) return;
     if (former?.hash === read.hash) return recordReturned(recording, read, former);
-    writeContent(recording, draft.create(parent, baseName(path), type), read, content, null);
+    planContent(recording, draft.create(parent, baseName(path), type), read, content, null)?.();
   };
   if (item.isLeftToCommit !== true)
     return Promise.resolve(readContentToCommit(recording, item, null)).then((content) =>
@@ -260,7 +231,7 @@ async function recordOverDecided(
   const isText = replica.view.content(node).kind === 'text';
   const base = isText ? packBase(currentBase(replica, node)) : null;
   const from = { path, node, type, hash: '', base, stamp: null, invalid: false };
-  if (content !== null) writeContent(recording, node, item, content, from);
+  if (content !== null) planContent(recording, node, item, content, from)?.();
 }
 
 /** Like `recordNew`, it returns no promise for a small text. */
@@ -287,9 +258,9 @@ function recordMove(
   recording.modes.addChange(from, item);
   if (item.type === 'folder') {
     recording.folders.set(item.path, node);
-    keep(recording, item, node, null);
+    keepEntry(recording, item, node, null);
   } else if (isUnchanged(item, from)) {
-    keep(recording, item, node, from.base, isInvalidAt(recording, item.path, from));
+    keepEntry(recording, item, node, from.base, isInvalidAt(recording, item.path, from));
   } else {
     const found = readContentToCommit(recording, item, node);
     if (!(found instanceof Promise)) return recordMovedContent(recording, item, from, found);
@@ -311,9 +282,9 @@ function recordMovedContent(
   // The move is recorded all the same, and the edit stays one of the same worknode.
   const isLeftOut = found === null || (recording.options.movesOnly && item.hash !== from.hash);
   if (isLeftOut || (isStrong && refusesOwned(recording, node, item.path, written())))
-    return keep(recording, unchangedItem(from, item.path), node, from.base, from.invalid);
+    return keepEntry(recording, unchangedItem(from, item.path), node, from.base, from.invalid);
   const write = (content: ScannedContent, edited: TreeEntry): void => {
-    writeContent(recording, node, item, content, edited);
+    planContent(recording, node, item, content, edited)?.();
     deleteTwins(recording, from);
   };
   if (literal || draft.whole || showsAlike(item.path, from.path)) return write(found, from);
@@ -347,7 +318,7 @@ async function recordEdit(recording: RecordState, item: ScannedItem): Promise<vo
   const { node, path } = entry;
   if (item.type === 'folder') {
     recording.modes.addChange(entry, item);
-    return keep(recording, item, node, null);
+    return keepEntry(recording, item, node, null);
   }
   // The file counts as new if the strong log deleted its worknode, since that is final. The same
   // goes for a worknode whose creating commit is pending because its time is in the future.
@@ -360,11 +331,10 @@ async function recordEdit(recording: RecordState, item: ScannedItem): Promise<vo
     throw new UnmergedFileError(recording.replica, entry);
   if (refusesFormerText(recording, entry, path) || refusesDamagedText(recording, entry)) return;
   const content = await readContentToCommit(recording, item, node);
-  if (content === null) return;
-  const rewritten = content.kind !== 'text' && item.hash !== entry.hash;
-  if (rewritten && refusesOwned(recording, node, path, [BODY_FIELD_PATH])) return;
+  const write = content && planContent(recording, node, item, content, entry);
+  if (write === null) return;
   recording.modes.addChange(entry, item);
-  writeContent(recording, node, item, content, entry);
+  write();
   deleteTwins(recording, entry);
 }
 
@@ -396,198 +366,4 @@ function recordDelete(recording: RecordState, entry: TreeEntry, stays: boolean):
   if (!isMeant && !stays) return;
   const op = stays ? 'revive' : 'delete';
   for (const node of nodesUnitedWithEntry(recording, entry)) draft.add({ op, node });
-}
-
-function keep(
-  recording: RecordState,
-  item: ScannedItem,
-  node: NodeId,
-  base: Uint8Array | null,
-  invalid = false,
-): void {
-  const { path, type, hash, stat } = item;
-  const stamp = statSignatureOf(stat, recording.nowMs);
-  const privacy = recording.modes.privacyOf(node, item);
-  recording.put.push({ path, node, type, hash, base, stamp, invalid, privacy });
-}
-
-function writeContent(
-  recording: RecordState,
-  node: NodeId,
-  item: ScannedItem,
-  content: ScannedContent,
-  from: TreeEntry | null,
-): void {
-  if (from === null) recording.modes.addNew(node, item);
-  const { executable } = item.stat;
-  const was = from === null ? false : (from.stamp?.executable ?? false);
-  if (executable !== was) setAttribute(recording, node, ATTRIBUTE.executable, executable);
-  if (content.kind === 'link') {
-    setAttribute(recording, node, ATTRIBUTE.body, content.target);
-    keep(recording, item, node, null);
-  } else if (content.kind === 'whole') {
-    const isNew = from === null || from.base !== null;
-    // A change of the mode alone doesn't choose between conflicting contents.
-    if (isNew || item.hash !== from.hash) {
-      if (!isNew && !recording.draft.whole && isDatabaseFile(recording.dir, item.path))
-        writeDatabaseVersion(recording, from, content.value as Value);
-      else setBody(recording, node, content.value as Value, from);
-    }
-    // If text edits arrived that the user hasn't seen, the file stays text, and the user's content
-    // is listed as a conflict.
-    if (isNew && !hasUnseenText(recording, node, from)) {
-      setAttribute(recording, node, ATTRIBUTE.format, 'whole');
-    }
-    const { dir, schema, replica, draft } = recording;
-    const isMarked = replica.view.attribute(node, ATTRIBUTE.encoded) === true;
-    if (content.isEncoded && !isMarked && !draft.whole) {
-      setAttribute(recording, node, ATTRIBUTE.encoded, true);
-    }
-    keep(recording, item, node, null, filesWithInvalidFields(dir, [item.path], schema).length > 0);
-    if (from === null && !affectsOtherFiles(item.path)) recording.onDisk.add(node);
-  } else if (from !== null || !writeNewText(recording, node, item, content)) {
-    writeText(recording, node, item, content, from);
-  }
-  // A time in the future is wrong, and the commit's own time is better.
-  const { mtimeMs } = item.stat;
-  if (recording.namesTimes && item.type === 'file' && mtimeMs < recording.nowMs) {
-    recording.draft.setModifiedTime?.(node, Math.max(0, Math.floor(mtimeMs)));
-  }
-}
-
-/** A short way for most new texts. Returns false, and does nothing, for the others. */
-function writeNewText(
-  recording: RecordState,
-  node: NodeId,
-  item: ScannedItem,
-  { text, form }: ScannedText,
-): boolean {
-  const { replica, schema, draft } = recording;
-  const { path } = item;
-  const isGeneral = draft.whole || recording.options.fallbacks?.has(path);
-  const made = isGeneral ? null : newTextOps(replica, node, path, text, schema);
-  if (made === null) return false;
-  if (form.eol !== EMPTY_BASE.form.eol) setAttribute(recording, node, ATTRIBUTE.eol, form.eol);
-  if (form.bom) setAttribute(recording, node, ATTRIBUTE.bom, true);
-  for (const op of made.ops) draft.add(op);
-  recording.texts.add(node);
-  const base = packBase({ heads: [], fields: made.fields, form, exact: true });
-  keep(recording, item, node, base, whyFrontMatterInvalid(path, text, schema) !== null);
-  if (!affectsOtherFiles(path)) recording.onDisk.add(node);
-  return true;
-}
-
-function writeText(
-  recording: RecordState,
-  node: NodeId,
-  found: ScannedItem,
-  saved: ScannedText,
-  from: TreeEntry | null,
-): void {
-  const { replica, schema, draft } = recording;
-  const wasWhole = from !== null && from.base === null;
-  const isValue = isTextWrittenWhole(recording, node);
-  const isReplaced = isReplacedWhole(recording, found.path, from);
-  // Without a base, the edit is one of the current version.
-  const opened = isReplaced && from !== null ? { ...from, base: null } : from;
-  const version = editedVersion(recording, found.path, node, opened, saved.text);
-  const { base, text: docText, rules } = version;
-  const projection = renderDocumentAtPath(docText, found.path, base.fields);
-  const [sent, quoted] = withQuotedNames(draft, projection, found, saved);
-  const { item, content } = withoutFieldEdits(recording.options, node, base, sent, quoted);
-  const types = withCurrentFieldTypes(replica, node, schema);
-  const read = parseSavedFile(item.path, projection, content.text, types);
-  const changes = draft.whole
-    ? wholeFieldOps(replica, node, base.fields, read.fields)
-    : withUnseenValues(
-        replica,
-        projection,
-        content.text,
-        fieldOps(replica, node, base.fields, read.fields),
-      );
-  const edited = read.docText !== docText;
-  const paths = changes.flatMap((op) => (op.op === 'field' ? [op.path] : []));
-  const written = edited || wasWhole ? [BODY_FIELD_PATH, ...paths] : paths;
-  if (refusesOwned(recording, node, item.path, written, from === null)) return;
-  if (written.length > 0)
-    recording.replacements?.mark(draft, from, item, projection.text, content.text);
-  const { eol, bom } = content.form;
-  if (eol !== base.form.eol) setAttribute(recording, node, ATTRIBUTE.eol, eol);
-  if (bom !== base.form.bom) setAttribute(recording, node, ATTRIBUTE.bom, bom);
-  if (wasWhole) {
-    setAttribute(recording, node, ATTRIBUTE.format, 'text');
-    setBody(recording, node, isValue ? read.docText : undefined, from);
-  }
-  if (edited && isValue && !wasWhole) {
-    draft.add(registerWriteOp(replica, node, BODY_FIELD_PATH, read.docText, docText));
-  } else if (edited && !isValue) {
-    const whole = wasWhole && !isReplaced ? textOfWhole(replica, from, content.text) : null;
-    const runsOf = isReplaced ? replacingRuns : savedTextRuns;
-    const typed = () => textOps(replica, node, base.heads, runsOf(docText, read.docText), rules);
-    const ops =
-      whole === null
-        ? markedAsDeclared(schema, item.path, typed())
-        : textOpsVia(replica, node, base.heads, [docText, whole, read.docText]);
-    addEditOps(recording, ops);
-    recording.texts.add(node);
-  }
-  addEditOps(recording, changes);
-  const next = { heads: base.heads, fields: read.shown, form: content.form };
-  // The file can lack fields that were set while its front matter didn't parse. If it was moved, it
-  // can lack later changes.
-  const exact = currentBase(replica, node).exact && matchesEntryHash(item, next, read.docText);
-  if (exact && from !== null && showsAsSaved(recording, from, item)) recording.onDisk.add(node);
-  const invalid = whyFrontMatterInvalid(item.path, content.text, schema) !== null;
-  keep(recording, item, node, packBase({ ...next, exact }), invalid);
-  // If the user reverted an uncommitted edit, the incoming changes that it blocked can be written.
-  const isTakenBack = from !== null && !edited && changes.length === 0;
-  if (isTakenBack) replica.markOutdated(node);
-}
-
-/** Whether an edited text needs no look after its commit: it is plain, and nobody else changed it. */
-function showsAsSaved(
-  { replica, late }: RecordState,
-  from: TreeEntry,
-  { path }: ScannedItem,
-): boolean {
-  const { touches, strong, shown, fields } = replica.view.record(from.node);
-  const isOwn = touches.size === 1 && touches.has(replica.author.log ?? '') && strong === null;
-  const isPlain =
-    !supportsFields(path) && !affectsOtherFiles(path) && !affectsOtherFiles(from.path);
-  return isOwn && shown && isPlain && fields.size === 0 && late.at(-1) !== path;
-}
-
-/** Whether a text has changes that weren't on disk when its file was replaced. */
-function hasUnseenText(
-  { replica, literal }: RecordState,
-  node: NodeId,
-  from: TreeEntry | null,
-): boolean {
-  const isText = from?.base != null && replica.view.content(node).kind === 'text';
-  if (!isText || literal || replica.view.record(node).strong !== null) return false;
-  return textOfEntry(replica, from) !== textWithFields(replica, node, from.path);
-}
-
-/**
- * Replaces the whole content that was on disk. A content that arrived meanwhile isn't replaced, and
- * becomes a conflict. `value` is undefined if the file is text now.
- */
-function setBody(
-  recording: RecordState,
-  node: NodeId,
-  value: Value | undefined,
-  from: TreeEntry | null,
-): void {
-  const { replica, draft } = recording;
-  const { entries } = fieldState(replica.view.record(node).fields, BODY_FIELD_PATH, register);
-  const seen = entries.find((entry) => fileHashOfBodyValue(entry.value) === from?.hash);
-  if (seen !== undefined || from === null || from.base !== null) {
-    addEditOps(recording, [registerWriteOp(replica, node, BODY_FIELD_PATH, value, seen?.value)]);
-  } else draft.add(makeFieldOp(replica, node, BODY_FIELD_PATH, register, { replaces: [], value }));
-}
-
-function setAttribute(recording: RecordState, node: NodeId, attribute: number, value: Value): void {
-  const { replica, draft } = recording;
-  const seen = replica.view.attribute(node, attribute);
-  draft.add(registerWriteOp(replica, node, [attribute], value, seen));
 }

@@ -14,6 +14,7 @@ import { forEachInSteps } from '../../core/progress.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import { whyUnsafePath } from '../paths/names.js';
 import { keptNewPathTest, readPrivateRecord } from '../private/record.js';
+import { nodesWithRaceNotes } from '../race/raceNotes.js';
 import { isIgnored } from '../scan/ruleFiles.js';
 import { isUntouched, statSignatureOf, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
@@ -76,7 +77,7 @@ export async function catchUpOutdatedIndex(replica: Replica, state: TreeState): 
 export async function repairTreeState(input: TrackedFolder): Promise<void> {
   const { replica, dir, state } = input;
   const entries = new Map<string, TreeEntry>();
-  const find = entryFinder(input, true);
+  const find = await entryFinder(input, true);
   const placed = new Set<NodeId>();
   const shown = [...filesAwaitingPurge(replica), ...replica.view.walk()];
   await forEachInSteps(replica.progress, 'comparing', shown, ({ node, path }) => {
@@ -118,7 +119,7 @@ export async function checkAfterNewIndex(input: TrackedFolder): Promise<void> {
   if (checkedNote(replica).get() !== null) return;
   const put: TreeEntry[] = [];
   if (dir.list('')?.some(({ name }) => name !== '.wn') === true) {
-    const find = entryFinder(input, state.isMissing);
+    const find = await entryFinder(input, state.isMissing);
     await forEachInSteps(replica.progress, 'comparing', replica.dirtyNodes(), (node) => {
       const path = state.pathOf(node) ?? replica.view.pathOf(node);
       const entry = path === null || path === '' ? null : find(node, path);
@@ -135,22 +136,25 @@ function isRecorded({ entries }: TreeState, { node, path, hash }: TreeEntry): bo
 }
 
 /** Returns a function that gives the entry for the file at `path`; null if it isn't the worknode's. */
-function entryFinder(
+async function entryFinder(
   input: TrackedFolder,
   isOutdated: boolean,
-): (node: NodeId, path: string) => TreeEntry | null {
+): Promise<(node: NodeId, path: string) => TreeEntry | null> {
   const { replica, dir, state } = input;
   const { storage } = replica.ports;
   const omitted = new OmittedFolders(replica);
   const isKept = keptNewPathTest(readPrivateRecord(storage).kept);
   // The files of a folder that joins were never the workspace's. `adoptFiles.ts` compares them.
   const isJoining = isReconcilingFiles(storage);
+  const raced = await nodesWithRaceNotes(storage);
   const find = (node: NodeId, path: string): TreeEntry | null => {
     const stat = whyUnsafePath(path) === null ? statOf(dir, path) : null;
     if (stat === null) return null;
     const there = state.entries.peek(path);
     if (there !== undefined && there.type !== 'folder' && isUntouched(there, stat))
       return there.node === node ? there : null;
+    // After a lost race, the file has the winner's other changes, and keeps its older entry on purpose.
+    if (there?.node === node && raced.has(node)) return there;
     if (there !== undefined && there.node !== node && !isOutdated) return null;
     const known =
       there?.node === node ? there : (state.entries.peek(state.pathOf(node) ?? '') ?? null);

@@ -10,7 +10,7 @@ import type { OpSink } from '../../repo/draft.js';
 import type { ChangeCommitter, WorkCopyWithoutCommit } from './edit.js';
 import { equalFieldsOrUnset, type FieldEdits, type FieldOrUnset } from '../fields/field.js';
 import { checkFieldEdits } from '../fields/fieldLimits.js';
-import { fieldOps, registerWriteOp, replacingOnlySeen } from '../fields/fieldOps.js';
+import { fieldOps, replacingOnlySeen } from '../fields/fieldOps.js';
 import { withQuotedHandles } from '../fields/handles.js';
 import { joinPath } from '../paths/names.js';
 import { supportsFields } from '../text/renderFields.js';
@@ -18,6 +18,7 @@ import { addOpsUnlessOwned, whyWriteIgnored } from '../fields/owned.js';
 import { fieldShown, textHeadsOf, textAt } from '../text/renderFile.js';
 import { withQuotedDates } from '../text/quotedDate.js';
 import { isTextWrittenWhole } from '../scan/readContent.js';
+import { wholeTextOps } from '../text/wholeTextWrites.js';
 import { textOps } from '../text/textOps.js';
 import { frontMatterValuesIn } from '../text/readFields.js';
 import {
@@ -159,10 +160,9 @@ export function replaceTextOps(
 ): readonly Op[] {
   const before = heads === null ? replica.view.text(node) : textAt(replica, node, heads);
   if (text === before) return [];
-  if (isTextWrittenWhole({ replica, draft }, node)) {
-    return [registerWriteOp(replica, node, BODY_FIELD_PATH, text, before)];
-  }
-  return textOps(replica, node, heads ?? textHeadsOf(replica, node), diffToTextRuns(before, text));
+  const base = heads ?? textHeadsOf(replica, node);
+  if (isTextWrittenWhole({ replica, draft }, node)) return wholeTextOps(replica, node, text, base);
+  return textOps(replica, node, base, diffToTextRuns(before, text));
 }
 
 /** A folder's fields are in its README.md. */

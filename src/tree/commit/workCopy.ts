@@ -49,6 +49,7 @@ import {
   withoutEarlierFailures,
   type MaterialiseResult,
 } from '../write/materialise.js';
+import { withoutLostCommitParts } from './partsOfLostCommits.js';
 import { permittedChanges } from './permittedChanges.js';
 import { checkDraft } from './checkDraft.js';
 import { requireMatch, withFallbacks } from './fallbacks.js';
@@ -421,7 +422,10 @@ export class WorkCopy {
     await storeOpenFileWaits(replica.ports.storage, waits, options.under);
     options.onUnsynced?.(unsynced);
     const meant = options.force ? found : (this.options.guard?.(state, found, moves) ?? found);
-    const findings = permittedChanges(this, state, { found: meant, moves }, options);
+    const permitted = permittedChanges(this, state, { found: meant, moves }, options);
+    const findings = options.automatic
+      ? await withoutLostCommitParts(places, permitted)
+      : permitted;
     const taken = await withoutMassChange(replica.ports.storage, state.entries, findings, options);
     const recorded = await addScanToDraft(this.materialiseInput(state), draft, options, taken);
     const faults = await checkDraft({ replica, dir, state }, draft, recorded);

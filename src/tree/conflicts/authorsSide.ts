@@ -1,5 +1,6 @@
 /** Finds the side of each conflict that one author wrote. */
 import type { Stamp } from '../../core/model/hlc.js';
+import type { NodeId } from '../../core/model/ids.js';
 import { groupBy } from '../../core/collections.js';
 import { isWaitingChange, rangesOverlap } from '../../crdt/text/clashes.js';
 import type { Replica } from '../../repo/replica.js';
@@ -10,7 +11,7 @@ export interface AuthorChoice {
   readonly take: 'author';
   /** The name as typed. */
   readonly text: string;
-  readonly hasWritten: (at: Stamp) => boolean;
+  readonly hasWritten: (node: NodeId, at: Stamp) => boolean;
 }
 
 /** Leaves out the changes that wait, since they come in whichever version is chosen. */
@@ -29,7 +30,10 @@ export function conflictsOfAuthor(
   const own = new Set(
     conflicts.filter((conflict) => {
       const { shown, hidden } = rivalWrites(replica, conflict);
-      return conflict.kind !== 'late' && [...shown, ...hidden].some(hasWritten);
+      return (
+        conflict.kind !== 'late' &&
+        [...shown, ...hidden].some((at) => hasWritten(conflict.node, at))
+      );
     }),
   );
   const byNode = groupBy([...own], ({ node }) => node);
@@ -47,8 +51,9 @@ export function conflictsOfAuthor(
 export function sideOfAuthor<Listed extends Conflict>(
   replica: Replica,
   conflict: Listed,
-  { hasWritten }: AuthorChoice,
+  choice: AuthorChoice,
 ): readonly [Listed, { readonly take: 'kept' | 'lost' }] {
+  const hasWritten = (at: Stamp): boolean => choice.hasWritten(conflict.node, at);
   const { hidden } = rivalWrites(replica, conflict);
   if (!hidden.some(hasWritten)) return [conflict, { take: 'kept' }];
   const ownFirst = <Write extends { readonly at: Stamp }>(writes: readonly Write[]): Write[] =>

@@ -1,6 +1,6 @@
 /** Which side of a conflict a word after `--resolve` means. */
 import { stampLog, type Stamp } from '../../core/model/hlc.js';
-import type { NodeId } from '../../core/model/ids.js';
+import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import { strongAuthor } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
 
@@ -55,7 +55,11 @@ export function isByThisCopy({ author }: Replica, at: Stamp): boolean {
   return stampLog(at) === author.continuedLog;
 }
 
-function isByThisDevice({ view, history, device }: Replica, node: NodeId, at: Stamp): boolean {
-  const author = strongAuthor(view.record(node).strong, at) ?? history.log(stampLog(at))?.dev;
-  return author === device;
+/** Empty if this copy doesn't know the write. */
+export function authorOfWrite({ view, history }: Replica, node: NodeId, at: Stamp): DeviceId {
+  return strongAuthor(view.record(node).strong, at) ?? history.log(stampLog(at))?.dev ?? '';
+}
+
+function isByThisDevice(replica: Replica, node: NodeId, at: Stamp): boolean {
+  return authorOfWrite(replica, node, at) === replica.device;
 }

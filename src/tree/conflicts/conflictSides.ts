@@ -5,7 +5,7 @@ import type { TextOpId } from '../../crdt/text/op.js';
 import { commitOfStamp, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { Conflict } from './conflicts.js';
-import type { TextClash } from './textClashes.js';
+import { commitStampOf, type TextClash } from './textClashes.js';
 
 export interface ConflictSides<Write> {
   /** The writes whose effect the files show. */
@@ -13,14 +13,12 @@ export interface ConflictSides<Write> {
   readonly hidden: readonly Write[];
 }
 
-export function sidesOfConflict(
-  { history, view }: Replica,
-  conflict: Conflict,
-): ConflictSides<Stamp> {
+export function sidesOfConflict(replica: Replica, conflict: Conflict): ConflictSides<Stamp> {
+  const { history, view } = replica;
   const stampsOf = (refs: readonly CommitRef[]): Stamp[] => refs.map((ref) => history.stampOf(ref));
   const inText = (places: readonly TextClash[] = []): ConflictSides<Stamp> => ({
-    shown: stampsOf(places.map(({ clash }) => clash.keptBy)),
-    hidden: stampsOf(places.map(({ clash }) => clash.lostBy)),
+    shown: places.map(({ clash }) => commitStampOf(replica, clash.keptBy)),
+    hidden: places.map(({ clash }) => commitStampOf(replica, clash.lostBy)),
   });
   const placing = (node: NodeId): Stamp[] => [view.record(node).placed?.at ?? []].flat();
   const { touches, deletes } = view.record(conflict.node);

@@ -5,7 +5,7 @@
  * under a claim. `resolve.ts` settles them.
  */
 import { groupBy } from '../../core/collections.js';
-import type { Stamp } from '../../core/model/hlc.js';
+import { stampLog, type Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE } from '../../core/model/op.js';
 import { shownFields, type ShownField } from '../../crdt/registry.js';
@@ -13,13 +13,16 @@ import type { Placement } from '../../crdt/tree.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
-import { groupClashesByField } from './coveredClashes.js';
+import { isWaitingChange } from '../../crdt/text/clashes.js';
+import { readLostNotes } from '../commit/lostNotes.js';
+import { wholeTextPlaces, type WholeTextPlaces } from './wholeTextPlaces.js';
+import { groupClashesByField, type FieldTextClashes } from './coveredClashes.js';
 import { contentConflictSides, isFileWithoutStrongState } from '../text/contentSides.js';
 import { waitingBehindStrongText } from '../text/hiddenWaiting.js';
 import { resolveByLatestDate } from '../fields/latestDate.js';
 import { lateConflicts, type LateConflict } from './lateWork.js';
 import { joinPath, parentPath, matchesPathFilter } from '../paths/names.js';
-import type { TextClash } from './textClashes.js';
+import { placesIn, type TextClash } from './textClashes.js';
 import { fieldsWithIgnoredWrites } from '../fields/overruled.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import { editsLostToDelete } from './deletedEdits.js';
@@ -40,7 +43,13 @@ export type Conflict = { readonly node: NodeId; readonly path: string } & (
    * A place in a text that two people changed. The last one of a file has the changes that wait.
    * If a file has only such changes, each of them is a conflict.
    */
-  | { readonly kind: 'text'; readonly place: TextClash; readonly waiting?: readonly TextClash[] }
+  | {
+      readonly kind: 'text';
+      readonly place: TextClash;
+      readonly waiting?: readonly TextClash[];
+      /** Set if the text is stored as one value. */
+      readonly whole?: WholeTextPlaces;
+    }
   | { readonly kind: 'delete'; readonly deletes: readonly CommitRef[] }
   /** Edits that a strong delete has removed, or that waited in a deleted file. `path` is the file's last path. */
   | { readonly kind: 'edit'; readonly edits: readonly Stamp[] }
@@ -124,15 +133,42 @@ function* inWorknode(replica: Replica, node: NodeId, path: string): Iterable<Con
 
 function* inContentOf(replica: Replica, node: NodeId, path: string): Iterable<Conflict> {
   const { open, covered } = groupClashesByField(replica, node, path);
-  const waiting = waitingChanges(replica, node);
-  for (const place of open.length > 0 ? open : waiting)
-    yield {
-      node,
-      path,
-      kind: 'text',
-      place,
-      ...(place === open.at(-1) && waiting.length > 0 && { waiting }),
-    };
+  yield* inText({ node, path }, open, waitingChanges(replica, node));
+  const inFields = [...inFieldsOf(replica, node, path, covered)];
+  const whole = inFields.some(({ kind }) => kind === 'body') ? placesToList(replica, node) : null;
+  if (whole === null) return yield* inFields;
+  const disputed = placesIn(replica, whole, (clash) => !isWaitingChange(clash));
+  yield* inText({ node, path, whole }, disputed, placesIn(replica, whole, isWaitingChange));
+  yield* inFields.filter(({ kind }) => kind !== 'body');
+}
+
+function inText(
+  file: Pick<Extract<Conflict, { kind: 'text' }>, 'node' | 'path' | 'whole'>,
+  open: readonly TextClash[],
+  waiting: readonly TextClash[],
+): readonly Conflict[] {
+  return (open.length > 0 ? open : waiting).map((place) => ({
+    ...file,
+    kind: 'text',
+    place,
+    ...(place === open.at(-1) && waiting.length > 0 && { waiting }),
+  }));
+}
+
+/** The loser of a race decides in the file, and `disputes.ts` lists those places. */
+function placesToList(replica: Replica, node: NodeId): WholeTextPlaces | null {
+  const whole = wholeTextPlaces(replica, node);
+  if (whole === null || whole.clashes.length === 0) return null;
+  const { log } = readLostNotes(replica).get(node) ?? {};
+  return whole.rivals.every(({ at }) => stampLog(at) === log) ? null : whole;
+}
+
+function* inFieldsOf(
+  replica: Replica,
+  node: NodeId,
+  path: string,
+  covered: ReadonlyMap<string, FieldTextClashes>,
+): Iterable<Conflict> {
   for (const shown of shownFields(replica.view.record(node).fields)) {
     if (shown.path[0] === ATTRIBUTE.replaced) continue;
     const isContent = shown.path[0] === ATTRIBUTE.body && isFileWithoutStrongState(replica, node);

@@ -12,7 +12,8 @@ import { isScalar } from '../fields/field.js';
 import { parseFrontMatterFields } from '../fields/frontMatter.js';
 import { fieldWithDateResolved } from '../fields/latestDate.js';
 import { supportsFields } from '../text/renderFields.js';
-import { stampOfTextOp, textClashes, type TextClash } from './textClashes.js';
+import { stampOfTextOp } from '../text/wholeTextWrites.js';
+import { textClashes, type TextClash } from './textClashes.js';
 
 export interface FieldTextClashes {
   readonly losers: readonly FieldLoser[];

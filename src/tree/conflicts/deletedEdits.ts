@@ -16,7 +16,7 @@ import type { CrdtName } from '../fields/field.js';
 import { fieldChangeOps } from '../fields/fieldOps.js';
 import { endWaitingOps, textWithWaiting, waitingBehindStrongText } from '../text/hiddenWaiting.js';
 import { textOps } from '../text/textOps.js';
-import { stampOfTextOp } from './textClashes.js';
+import { stampOfTextOp } from '../text/wholeTextWrites.js';
 
 /** The times of the edits that a deleted file takes with it, at most one of each log. */
 export function editsLostToDelete(replica: Replica, node: NodeId): readonly Stamp[] {

@@ -9,11 +9,12 @@ import type { Placement } from '../../crdt/tree.js';
 import { commitsOfChange, type CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { groupWriteUnseenBy } from '../commit/keepEdited.js';
+import { authorOfWrite } from './chooseSide.js';
 import { listConflicts, type Conflict } from './conflicts.js';
 import { waitingInDeletedFile } from './deletedEdits.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import { joinPath } from '../paths/names.js';
-import { stampOfTextOp } from './textClashes.js';
+import { stampOfTextOp } from '../text/wholeTextWrites.js';
 import { childUnseenByDelete } from './treeConflicts.js';
 
 export interface OverriddenChange {
@@ -86,14 +87,9 @@ function overriddenIn(
       if (at === undefined && place.clash.waiting === 'left')
         return { node, kind: 'lacking', path, wanted: path, at: other, by: other };
       if (at === undefined) return null;
-      return {
-        node,
-        kind: 'waiting',
-        path,
-        wanted: path,
-        at,
-        by: stampOfTextOp(replica, place.clash.keptBy),
-      };
+      const keptAt = stampOfTextOp(replica, place.clash.keptBy);
+      const author = authorOfWrite(replica, node, keptAt);
+      return { node, kind: 'waiting', path, wanted: path, at, by: keptAt, author };
     }
     case 'edit': {
       const waiting = waitingInDeletedFile(replica, node).toSorted();

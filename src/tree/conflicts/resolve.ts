@@ -34,7 +34,9 @@ import { crdtOfKind } from '../fields/fieldSpec.js';
 import { whyUnsafeName, baseName, joinPath, parentPath } from '../paths/names.js';
 import { addOpsUnlessOwned } from '../fields/owned.js';
 import { fieldsShown } from '../text/renderFile.js';
-import { chosenClashText } from './textClashes.js';
+import { chosenClashText, type ChosenVersion } from './textClashes.js';
+import { decideWholeText } from './decideWholeText.js';
+import { writePlaceChoices, type PlaceChoices } from './placeChoices.js';
 import { withSpaceOfPlace } from './typedText.js';
 import { decisionOps } from './waitingChanges.js';
 import { endWaitingOps } from '../text/hiddenWaiting.js';
@@ -68,6 +70,8 @@ export interface ResolveOutcome extends CommitOutcome {
   readonly remaining: number;
   /** Parts of a change that stay although it was to be undone. */
   readonly notUndone: readonly NotUndonePart[];
+  /** The files that get the choice only once their other places are decided, too. */
+  readonly undecided: readonly string[];
 }
 
 /** Settling one conflict can bring up another. */
@@ -94,6 +98,7 @@ export async function resolveConflicts(
   };
   let resolved = 0;
   let notUndone: readonly NotUndonePart[] = [];
+  const choices = new Map<NodeId, PlaceChoices>();
   const committer = matching().every(({ kind }) => kind === 'late') ? ordinary : by;
   const committed = await committer.change(FILE_MESSAGES.resolve(path, choice.take), (draft) => {
     const all = matching();
@@ -110,15 +115,19 @@ export async function resolveConflicts(
       });
     }
     // Conflicts in one text are settled in one edit, since each moves the text after it.
-    // A text that the group has decided has no such conflicts.
     const decisions = conflicts.map((conflict) =>
       choice.take === 'author'
         ? sideOfAuthor(replica, conflict, choice)
         : ([conflict, choice] as const),
     );
-    const textOps = textOpsOf(work, decisions, options);
-    refuseIfStrong(draft, path, textOps);
-    for (const op of textOps) draft.add(op);
+    for (const [node, chosen] of chosenByNode(replica, decisions)) {
+      const { conflict } = chosen[0]!;
+      const decision = textDecision(work, conflict, chosen, options);
+      if (decision.choices !== undefined) choices.set(node, decision.choices);
+      refuseIfStrong(draft, path, decision.ops);
+      const hint = strongResolutionHint(conflict, options.choice);
+      addOpsUnlessOwned(draft, replica, decision.ops, hint);
+    }
     for (const [conflict, choice] of decisions) {
       if (conflict.kind === 'edit')
         inOrdinaryCommit(draft, (sink) =>
@@ -136,6 +145,7 @@ export async function resolveConflicts(
       addOpsUnlessOwned(draft, replica, ops, strongResolutionHint(conflict, options.choice));
     }
   });
+  if (choices.size > 0) await work.transact(() => storeChoices(replica, choices));
   // Resolving can cause a new conflict: a renamed folder may reappear when its last file is
   // deleted. Applies the same choice again.
   if (
@@ -145,7 +155,17 @@ export async function resolveConflicts(
   ) {
     return { ...(await resolveConflicts(work, options, by, ordinary, rounds - 1)), resolved };
   }
-  return { ...committed, resolved, remaining: listConflicts(replica).length, notUndone };
+  const undecided = [...choices].flatMap(([node, kept]) =>
+    Object.keys(kept).length > 0 ? (replica.view.pathOf(node) ?? []) : [],
+  );
+  return { ...committed, resolved, remaining: listConflicts(replica).length, notUndone, undecided };
+}
+
+async function storeChoices(
+  { ports }: Replica,
+  choices: ReadonlyMap<NodeId, PlaceChoices>,
+): Promise<void> {
+  for (const [node, kept] of choices) await writePlaceChoices(ports.storage, node, kept);
 }
 
 /** The group decides fields, whole contents and deletes, but no places in a text, names or moves. */
@@ -260,27 +280,37 @@ function resolutionOps(
   }
 }
 
-function textOpsOf(
-  work: WorkCopyWithoutCommit,
+type ChosenInConflict = ChosenVersion & { readonly conflict: Conflict };
+
+function chosenByNode(
+  replica: Replica,
   decisions: readonly (readonly [Conflict, ConflictChoice])[],
-  { dropsWaiting = false }: ResolveRequest,
-): readonly Op[] {
-  const { replica } = work;
-  const chosen = decisions.flatMap(([conflict, choice]) => {
-    const { node, path } = conflict;
+): ReadonlyMap<NodeId, readonly ChosenInConflict[]> {
+  const chosen = decisions.flatMap(([conflict, choice]): readonly ChosenInConflict[] => {
     if (conflict.kind === 'text') {
       const version = textChosen(replica, conflict, choice);
-      return [{ node, path, place: conflict.place, version, keepsBoth: choice.take === 'both' }];
+      return [{ conflict, place: conflict.place, version, keepsBoth: choice.take === 'both' }];
     }
     // The field is rendered over this text, whichever version stays.
     const places = 'places' in conflict ? (conflict.places ?? []) : [];
-    return places.map((place) => ({ node, path, place, version: place.kept }));
+    return places.map((place) => ({ conflict, place, version: place.kept }));
   });
-  return [...groupBy(chosen, ({ node }) => node)].flatMap(([node, clashes]) => {
-    const ops = decisionOps(replica, node, clashes, dropsWaiting);
-    const byLines = work.schemaInForce().mergesByLines(clashes[0]!.path);
-    return byLines ? markedWith({ byLines }, ops) : ops;
-  });
+  return groupBy(chosen, ({ conflict }) => conflict.node);
+}
+
+/** `conflict` is any of those in the text. */
+function textDecision(
+  work: WorkCopyWithoutCommit,
+  conflict: Conflict,
+  chosen: readonly ChosenVersion[],
+  { dropsWaiting = false }: ResolveRequest,
+): { readonly ops: readonly Op[]; readonly choices?: PlaceChoices } {
+  const [{ replica }, { node, path }] = [work, conflict];
+  if (conflict.kind === 'text' && conflict.whole !== undefined)
+    return decideWholeText(replica, node, conflict.whole, chosen, dropsWaiting);
+  const ops = decisionOps(replica, node, chosen, dropsWaiting);
+  const byLines = work.schemaInForce().mergesByLines(path);
+  return { ops: byLines ? markedWith({ byLines }, ops) : ops };
 }
 
 function textChosen(

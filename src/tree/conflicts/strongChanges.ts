@@ -2,6 +2,7 @@
 import { orNull } from '../../core/errors.js';
 import { changesNeedingStrong } from '../commit/boundFiles.js';
 import type { WorkCopyWithoutCommit } from '../commit/edit.js';
+import { asPartOfLostCommit, lostCommitPartTest } from '../commit/partsOfLostCommits.js';
 import type { SkippedPath } from '../paths/names.js';
 import {
   filesForOneAnswer,
@@ -29,7 +30,12 @@ export async function strongChangesAmong(
   const paths = new Set(disputes.map(({ path }) => path));
   const disputed = leftOutAsDisputed(disputes);
   const others = changes.filter(({ path }) => !paths.has(path));
-  const needStrong = [...disputed, ...changesNeedingStrong(work, await work.treeState(), others)];
+  const state = await work.treeState();
+  const bound = changesNeedingStrong(work, state, others);
+  for (const { path } of bound) paths.add(path);
+  const isPart = await lostCommitPartTest({ replica: work.replica, dir: work.dir, state });
+  const parts = others.filter(({ path }) => !paths.has(path) && isPart?.(path) === true);
+  const needStrong = [...disputed, ...bound, ...parts.map(({ path }) => asPartOfLostCommit(path))];
   return {
     needStrong,
     disputes: countDisputes(work.replica, disputes),

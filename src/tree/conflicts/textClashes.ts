@@ -2,21 +2,31 @@
  * Clashes: places in texts that several people changed concurrently. The file shows one version,
  * and the other is listed until somebody decides. `crdt/text/versions.ts` finds them.
  */
-import { stamp, type Stamp } from '../../core/model/hlc.js';
+import type { Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Op, TextRun } from '../../core/model/op.js';
 import { countCodePoints } from '../../crdt/diff/codepoints.js';
 import type { TextOpId } from '../../crdt/text/op.js';
-import { isWaitingChange, rangesOverlap, type OpenClash } from '../../crdt/text/clashes.js';
+import {
+  isWaitingChange,
+  rangesOverlap,
+  type OpenClash,
+  type TextWithClashes,
+} from '../../crdt/text/clashes.js';
+import { STRONG_LOG_ID } from '../../repo/fold/api.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { chooseSide, isOwnWrite, type SideName } from './chooseSide.js';
 import { textHeadsOf } from '../text/renderFile.js';
 import { textOps } from '../text/textOps.js';
+import { stampOfTextOp } from '../text/wholeTextWrites.js';
+import { withTrueAuthors } from './clashAuthors.js';
 
 /** A clash and its surroundings. */
 export interface TextClash {
   readonly clash: OpenClash;
+  /** All clashes of the text. */
+  readonly all: readonly OpenClash[];
   /** The line in the document, from 1. */
   readonly line: number;
   /** The version of `clash.keptBy`. It differs from `shown` if a part of it waits. */
@@ -45,14 +55,26 @@ export function placesOfClashes(
   isWanted: (clash: OpenClash) => boolean,
 ): readonly TextClash[] {
   const { view, fold } = replica;
-  const all = fold.documents.clashes(node);
+  const stored = fold.documents.clashes(node);
+  if (!stored.some(isWanted) || view.content(node).kind !== 'text') return [];
+  if (view.strongText(node) !== null) return [];
+  const text = view.text(node);
+  return placesIn(
+    replica,
+    { text, clashes: withTrueAuthors(replica, node, text, stored) },
+    isWanted,
+  );
+}
+
+export function placesIn(
+  replica: Replica,
+  { text, clashes: all }: TextWithClashes,
+  isWanted: (clash: OpenClash) => boolean,
+): readonly TextClash[] {
   const lostAt = ({ lostBy }: OpenClash): Stamp => stampOfTextOp(replica, lostBy);
   const clashes = all
     .filter(isWanted)
     .sort((a, b) => a.range[0] - b.range[0] || (lostAt(a) < lostAt(b) ? 1 : -1));
-  if (clashes.length === 0 || view.content(node).kind !== 'text') return [];
-  if (view.strongText(node) !== null) return [];
-  const text = view.text(node);
   const held = new Map(all.filter(isWaitingChange).map((change) => [change.range.join(), change]));
   let [line, counted] = [1, 0];
   return clashes.map((clash) => {
@@ -63,6 +85,7 @@ export function placesOfClashes(
     const paired = isWaitingChange(clash) ? undefined : held.get(clash.range.join());
     return {
       clash,
+      all,
       line,
       kept: paired?.lost ?? shown,
       shown,
@@ -109,7 +132,7 @@ export function pathsClashingInCommit(
 export function chosenClashText(
   replica: Replica,
   node: NodeId,
-  { clash, kept }: TextClash,
+  { clash, all, kept }: TextClash,
   take: SideName,
 ): string {
   if (take === 'kept') return kept;
@@ -117,10 +140,7 @@ export function chosenClashText(
     rangesOverlap(other.range, clash.range) && !isWaitingChange(other);
   // A place with three versions has two clashes.
   const rivals = (): readonly Stamp[] =>
-    [
-      clash,
-      ...(isWaitingChange(clash) ? [] : replica.fold.documents.clashes(node).filter(isAtPlace)),
-    ]
+    [clash, ...(isWaitingChange(clash) ? [] : all.filter(isAtPlace))]
       .flatMap(({ keptBy, lostBy }) => [keptBy, lostBy])
       .map((op) => stampOfTextOp(replica, op));
   const hidesOwn = ({ lostBy }: OpenClash): boolean =>
@@ -131,7 +151,7 @@ export function chosenClashText(
   const isRival = (other: OpenClash): boolean => isAtPlace(other) && !hidesOwn(other);
   // After a restore, two versions of a place may be this device's. A third one is `theirs`.
   if (take === 'theirs' && clash.keptBy.log === clash.lostBy.log && hidesOwn(clash))
-    if (replica.fold.documents.clashes(node).some(isRival)) return kept;
+    if (all.some(isRival)) return kept;
   const { lost, keptOnly } = clash;
   const shown = { at: stampOfTextOp(replica, clash.keptBy), text: keptOnly ?? kept, rival: lost };
   const other = { at: stampOfTextOp(replica, clash.lostBy), text: lost, rival: shown.text };
@@ -153,8 +173,9 @@ function withoutRivalLines(both: string, chosen: string, rival: string): string 
     .join('\n');
 }
 
-export function stampOfTextOp({ history }: Replica, { log, seq, index }: TextOpId): Stamp {
-  return stamp((history.record({ log, seq })?.hlc ?? 0n) + BigInt(index), log);
+/** The stamp of an op's commit, or of its entry in the strong log. */
+export function commitStampOf(replica: Replica, op: TextOpId): Stamp {
+  return op.log === STRONG_LOG_ID ? stampOfTextOp(replica, op) : replica.history.stampOf(op);
 }
 
 export interface ChosenVersion {
@@ -168,7 +189,7 @@ export interface ChosenVersion {
  * A place with three versions has two clashes. Replacing it twice would delete the text after it, so
  * the first choice that changes the place counts. Those that keep both versions add up.
  */
-function onePerPlace(chosen: readonly ChosenVersion[]): readonly ChosenVersion[] {
+export function onePerPlace(chosen: readonly ChosenVersion[]): readonly ChosenVersion[] {
   const isUnchanged = ({ place, version }: ChosenVersion): number => Number(version === place.kept);
   const result: ChosenVersion[] = [];
   // Waiting changes never overlap, and a file may have thousands.

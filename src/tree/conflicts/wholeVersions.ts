@@ -22,7 +22,8 @@ import { asShown } from '../fields/field.js';
 import { currentBase, renderDocumentAtPath, renderNode } from '../text/renderFile.js';
 import { chooseSide } from './chooseSide.js';
 import type { Conflict } from './conflicts.js';
-import { chosenClashText, stampOfTextOp } from './textClashes.js';
+import { stampOfTextOp } from '../text/wholeTextWrites.js';
+import { chosenClashText } from './textClashes.js';
 import { piecesOf } from './versionCopies.js';
 import { apartFrom } from './waitingChanges.js';
 
@@ -63,7 +64,20 @@ export function wholeVersions(
   if (mine === null || theirs === null)
     return say`not all of its content is here; try after: ${wn('sync')}`;
   const writes = new Set(conflicts.flatMap((conflict) => writesOf(replica, conflict)));
-  return { base: baseOf(replica, file, [...writes]), mine, theirs };
+  const base = baseOfWholeText(replica, file, conflicts) ?? baseOf(replica, file, [...writes]);
+  return { base, mine, theirs };
+}
+
+function baseOfWholeText(
+  replica: Replica,
+  { node, path }: { readonly node: NodeId; readonly path: string },
+  conflicts: readonly ContentConflict[],
+): Pieces | null {
+  const [oldest] = conflicts.flatMap((each) => (each.kind === 'text' && each.whole?.rivals) || []);
+  if (oldest?.base == null) return null;
+  const { fields, form } = currentBase(replica, node);
+  const { text } = renderDocumentAtPath(oldest.base, path, fields);
+  return () => [encodeText(text, form)];
 }
 
 /** When the conflicting versions were written. The one that shows comes first. */

@@ -90,3 +90,20 @@ function diff(from: string, to: string) {
 function growthOf({ aStart, aEnd, bStart, bEnd }: Edit): number {
   return bEnd - bStart - (aEnd - aStart);
 }
+
+/** The lines of `saved` that are edits of lines which the decisions have deleted. */
+export function editsOfDeletedLines(
+  opened: string,
+  current: string,
+  saved: string,
+): readonly string[] {
+  const [theirs, mine, commit] = [diff(opened, current), diff(opened, saved), diff(current, saved)];
+  const isFresh = new Set(commit.edits.flatMap(commit.added));
+  const deleted = new Set(
+    theirs.edits.filter((edit) => growthOf(edit) < 0).flatMap(theirs.removed),
+  );
+  return mine.edits
+    .filter((edit) => mine.removed(edit).some((at) => deleted.has(at)))
+    .flatMap(mine.added)
+    .flatMap((at) => (isFresh.has(at) ? mine.after[at]!.trim() : []));
+}

@@ -77,10 +77,10 @@ export function textOfBase(
 
 /**
  * The version that was on disk when the file was opened. That is the last one, unless the `saved`
- * text looks like an old buffer and `mayPutBack` agrees. The path is then added to `late`.
+ * text looks like an old buffer and `mayPutBack` agrees.
  */
 export function editedVersion(
-  { replica, replaced, mayPutBack, late }: Opened,
+  { replica, replaced, mayPutBack }: Opened,
   path: string,
   node: NodeId,
   from: TreeEntry | null,
@@ -101,8 +101,7 @@ export function editedVersion(
       : null;
   if (opened === null)
     return { ...versionAt(current), ...olderMergeOnDisk(replica, from, current) };
-  late.push(path);
-  return versionAt(opened);
+  return { ...versionAt(opened), isLate: true };
 }
 
 interface EditedVersion {
@@ -111,6 +110,8 @@ interface EditedVersion {
   readonly text: string;
   /** Set if an older program merged the text, by these rules. */
   readonly rules?: number;
+  /** Set if it is an earlier version than the last one on disk. */
+  readonly isLate?: true;
 }
 
 /** The replaced version of which `saved` is an edit. Null if it is an edit of `current`. */
@@ -154,7 +155,6 @@ interface Opened {
   readonly replica: Replica;
   readonly replaced: ReplacedVersionsByNode;
   readonly mayPutBack: (path: string, saved: string) => boolean;
-  readonly late: string[];
 }
 
 /** After a commit, bases each changed text on the author's own last op. */

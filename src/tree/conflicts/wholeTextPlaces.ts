@@ -1,0 +1,188 @@
+/**
+ * Turns the conflict of a text that is stored as one value into places, like those of any other text.
+ * The file shows one author's whole version. So each change of the others is either a disputed place,
+ * or it waits (`crdt/text/waiting.ts`). A place that this copy has decided waits, too.
+ */
+import { utf8 } from '../../core/bytes.js';
+import type { Stamp } from '../../core/model/hlc.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { BODY_FIELD_PATH } from '../../core/model/op.js';
+import { editsBetween } from '../../crdt/diff/diff.js';
+import { applyTextReplacements, lineReplacements } from '../../crdt/merge/common/merged.js';
+import { shownFieldAt } from '../../crdt/registry.js';
+import {
+  compareClashes,
+  decides,
+  isWaitingChange,
+  movedPastNewLines,
+  rangesOverlap,
+  type OpenClash,
+  type TextWithClashes,
+} from '../../crdt/text/clashes.js';
+import type { TextOpId } from '../../crdt/text/op.js';
+import { holdingBack, replacementsAround } from '../../crdt/text/waiting.js';
+import type { Replica } from '../../repo/replica.js';
+import { committedSchema } from '../fields/committedSchema.js';
+import { mergeAsCommit, withMineAtClashes, type TextWithPlaces } from '../race/textPlaces.js';
+import { fileHash } from '../text/renderFile.js';
+import { firstWriteWith, textOpAt, wholeTextWrites } from '../text/wholeTextWrites.js';
+import { readPlaceChoices, type PlaceChoices } from './placeChoices.js';
+import { rivalTexts, type RivalText } from './rivalTexts.js';
+
+/** The text that the file shows, with the open places and the changes that wait. */
+export interface WholeTextPlaces extends TextWithClashes {
+  readonly rivals: readonly RivalText[];
+  /** This copy's choices, without those whose place is gone. */
+  readonly choices: PlaceChoices;
+}
+
+/** Null if no other text competes with the one that shows. */
+export function wholeTextPlaces(replica: Replica, node: NodeId): WholeTextPlaces | null {
+  const rivals = rivalTexts(replica, node);
+  if (rivals.length === 0) return null;
+  const all = placesAgainst(replica, node, replica.view.text(node), rivals);
+  return { ...withChoices(all, readPlaceChoices(replica.ports.storage, node)), rivals };
+}
+
+export function openPlacesOf({ clashes }: TextWithClashes): readonly OpenClash[] {
+  return clashes.filter((clash) => !isWaitingChange(clash));
+}
+
+/** The text with all changes that wait. Call it once no place is open. */
+export function mergedWholeText({ text, clashes }: TextWithClashes): string {
+  const changes = clashes.map(({ range, lost }) => ({ range, by: lost }));
+  return applyTextReplacements(text, changes);
+}
+
+/** The places after further choices, each of which has an open place and its new text. */
+export function afterChoices(
+  places: WholeTextPlaces,
+  chosen: readonly (readonly [OpenClash, string])[],
+): WholeTextPlaces {
+  const fresh = Object.fromEntries(chosen.map(([clash, text]) => [keyOf(places, clash), text]));
+  const after = withChoices(places, fresh);
+  return { ...places, ...after, choices: { ...places.choices, ...after.choices } };
+}
+
+/** This copy's choices once it has edited the shown text, which decides the edited places. */
+export function choicesByEdit(
+  replica: Replica,
+  node: NodeId,
+  before: string,
+  after: string,
+): PlaceChoices | null {
+  const places = wholeTextPlaces(replica, node);
+  if (places?.text !== before) return null;
+  const edits = editsBetween(before, after);
+  const edited = openPlacesOf(places)
+    .filter((clash) => edits.some((edit) => decides(edit, clash, before, after)))
+    .map((clash) => movedPastNewLines(clash, edits, { before, after }).range);
+  const next = placesAgainst(replica, node, after, places.rivals);
+  const decided = openPlacesOf(next)
+    .filter(({ range }) => edited.some((each) => rangesOverlap(each, range)))
+    .map((clash) => [keyOf(next, clash), after.slice(...clash.range)] as const);
+  return { ...places.choices, ...Object.fromEntries(decided) };
+}
+
+/** Changes with each version of the place, so that no choice counts for a version that it hasn't seen. */
+function keyOf({ text }: TextWithClashes, { range, lost, lostBy, nth = 0 }: OpenClash): string {
+  return fileHash(utf8(JSON.stringify([text.slice(...range), lost, lostBy.log, nth]))).slice(0, 16);
+}
+
+/** A place with three versions has two clashes, and a choice at either decides both. */
+function withChoices(
+  places: TextWithClashes,
+  stored: PlaceChoices,
+): Omit<WholeTextPlaces, 'rivals'> {
+  const { text } = places;
+  const choices: Record<string, string> = {};
+  let { clashes } = places;
+  for (const clash of openPlacesOf(places)) {
+    const key = keyOf(places, clash);
+    const chosen = stored[key];
+    if (chosen === undefined || !clashes.includes(clash)) continue;
+    choices[key] = chosen;
+    clashes = clashes.filter(({ range }) => !rangesOverlap(range, clash.range));
+    if (chosen !== text.slice(...clash.range))
+      clashes = [...clashes, { ...clash, lost: chosen, waiting: 'parked' }];
+  }
+  return { text, clashes: clashes.toSorted(compareClashes), choices };
+}
+
+/** Merges the rivals one by one, and then holds back all that `shown` lacks. */
+function placesAgainst(
+  replica: Replica,
+  node: NodeId,
+  shown: string,
+  rivals: readonly RivalText[],
+): TextWithClashes {
+  const { at } = shownFieldAt(replica.view.record(node).fields, BODY_FIELD_PATH)!;
+  const [shownBy, writes] = [textOpAt(replica, node, at), wholeTextWrites(replica, node)];
+  const authorOf = (was: string, now: string): TextOpId => {
+    const hasChange = (text: string): boolean =>
+      now.trim() === '' ? !text.includes(was) : text.includes(now);
+    const author = rivals.find(({ text, base }) => hasChange(text) && !hasChange(base ?? shown));
+    const { at: last, base } = author ?? rivals[0]!;
+    return textOpAt(replica, node, firstWriteWith(writes, last, now, base));
+  };
+  let merged: TextWithClashes = { text: shown, clashes: [] };
+  for (const rival of rivals) {
+    const { text, places } = mergeWithRival(replica, node, merged.text, rival);
+    const change = { before: merged.text, after: text };
+    const edits = merged.clashes.length === 0 ? [] : editsBetween(merged.text, text);
+    const writerOf = (last: Stamp, piece: string): TextOpId =>
+      textOpAt(replica, node, firstWriteWith(writes, last, piece, rival.base));
+    const fresh = places.map(({ range, theirs: lost }): OpenClash => {
+      const kept = text.slice(...range);
+      const keptBy = shown.includes(kept) ? writerOf(at, kept) : authorOf('', kept);
+      return { range, lost, keptBy, lostBy: writerOf(rival.at, lost) };
+    });
+    const carried = merged.clashes.map((clash) => movedPastNewLines(clash, edits, change));
+    merged = { text, clashes: [...carried, ...fresh] };
+  }
+  const undo = replacementsAround(merged.text, shown, merged.clashes);
+  const held = holdingBack(merged, undo, (was, now) => ({
+    keptBy: shownBy,
+    lostBy: authorOf(was, now),
+  }));
+  return { text: shown, clashes: numbered(held) };
+}
+
+/** `text` with all of a rival's edit, also at the disputed places. */
+export function withRivalEdit(
+  replica: Replica,
+  node: NodeId,
+  text: string,
+  rival: RivalText,
+): string {
+  const merged = mergeWithRival(replica, node, text, rival);
+  const changes = merged.places.map(({ range, theirs }) => ({ range, by: theirs }));
+  return applyTextReplacements(merged.text, changes);
+}
+
+/** The merge has the side of `text` at each place. Without a base, each difference is a place. */
+function mergeWithRival(
+  replica: Replica,
+  node: NodeId,
+  text: string,
+  { base, text: earlier }: RivalText,
+): TextWithPlaces {
+  // If the group has decided the very version that an edit began from, it contradicts the whole edit.
+  if (base === null || base === text) {
+    const changes = lineReplacements(text, earlier);
+    return { text, places: changes.map(({ range, by }) => ({ range, theirs: by })) };
+  }
+  const [path, rules] = [replica.view.pathOf(node) ?? '', committedSchema(replica)];
+  return withMineAtClashes(mergeAsCommit(path, rules, { base, earlier, later: text }));
+}
+
+/** Tells apart the places that have the same versions. */
+function numbered({ text, clashes }: TextWithClashes): readonly OpenClash[] {
+  const counts = new Map<string, number>();
+  return clashes.toSorted(compareClashes).map((clash) => {
+    const key = keyOf({ text, clashes }, clash);
+    const nth = counts.get(key) ?? 0;
+    counts.set(key, nth + 1);
+    return { ...clash, nth };
+  });
+}
