@@ -19,7 +19,7 @@ import type { ConflictResult } from '../results/conflict.js';
 import { disputeResult } from '../results/dispute.js';
 import { authorText, deviceAndMember } from '../results/authorship.js';
 import { committerOf } from '../strong/commitLevel.js';
-import type { RememberedCommit } from '../../tree/race/rememberedCommits.js';
+import type { RememberedCommit } from '../../tree/commit/rememberedCommits.js';
 import { commitsToRepeat, readRememberedCommits } from '../strong/rememberedCommits.js';
 import { takenNumberHint, takenNumbersAmong, placeOf } from '../strong/lostRaces.js';
 import { resolveDisputes } from '../strong/resolveRaces.js';

@@ -23,7 +23,7 @@ import {
   storeLostCommits,
   type NamedFile,
   type RememberedCommit,
-} from '../../tree/race/rememberedCommits.js';
+} from '../../tree/commit/rememberedCommits.js';
 import { statOf } from '../../tree/write/onDisk.js';
 import type { Repository } from '../workspace/repository.js';
 import { splitExpectation } from './expectations.js';

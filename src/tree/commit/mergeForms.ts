@@ -40,8 +40,8 @@ import { commitKeeping, type KeepingEdit } from './keepEdited.js';
 import { replaceTextOps } from './setFields.js';
 import { forEachInSteps } from '../../core/progress.js';
 import { pathKey } from '../../crdt/registry.js';
-import { mergedWholeText, openPlacesOf, wholeTextPlaces } from '../conflicts/wholeTextPlaces.js';
-import { forgetEndedChoices } from '../conflicts/placeChoices.js';
+import { mergedWholeText, openPlacesOf, wholeTextPlaces } from '../race/wholeTextPlaces.js';
+import { forgetEndedChoices } from '../race/placeChoices.js';
 import { overruledCommits } from '../race/lostCommits.js';
 import { conflictWithFields, hidesFieldChange } from './fieldsBehindBytes.js';
 

@@ -5,7 +5,7 @@
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { isAtOrBelow, skippedPath, type SkippedPath } from '../paths/names.js';
-import { openLostCommits } from '../race/rememberedCommits.js';
+import { openLostCommits } from './rememberedCommits.js';
 import { nodesWithRaceNotes } from '../race/raceNotes.js';
 import { deletedEntries, withoutDeletes } from '../scan/leftOut.js';
 import { unchangedItem, type Findings } from '../scan/moves.js';

@@ -43,7 +43,7 @@ import { recordReturned } from './recordReturned.js';
 import { placeOps } from './placeOps.js';
 import { fullyTrackedFolderEntries } from '../scan/listedFolders.js';
 import { keepEntry, planContent } from './recordContent.js';
-import { writePlaceChoices, type PlaceChoices } from '../conflicts/placeChoices.js';
+import { writePlaceChoices, type PlaceChoices } from '../race/placeChoices.js';
 import { recordMerged } from './recordMerged.js';
 import { baseName, parentPath, type SkippedPath, byPath } from '../paths/names.js';
 import { whyDeleteIgnored, withStrongCommitHints, type StrongNeed } from '../fields/owned.js';

@@ -23,7 +23,7 @@ import { isDatabaseFile } from '../text/fileBytes.js';
 import { writeDatabaseVersion } from './databaseVersions.js';
 import { withQuotedNames } from './quotedNames.js';
 import { addEditOps } from './restoreOps.js';
-import { choicesByEdit } from '../conflicts/wholeTextPlaces.js';
+import { choicesByEdit } from '../race/wholeTextPlaces.js';
 import { wholeTextOps } from '../text/wholeTextWrites.js';
 import type { RecordState } from './record.js';
 import { supportsFields } from '../text/renderFields.js';

@@ -15,7 +15,7 @@ import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { isWaitingChange } from '../../crdt/text/clashes.js';
 import { readLostNotes } from '../commit/lostNotes.js';
-import { wholeTextPlaces, type WholeTextPlaces } from './wholeTextPlaces.js';
+import { wholeTextPlaces, type WholeTextPlaces } from '../race/wholeTextPlaces.js';
 import { groupClashesByField, type FieldTextClashes } from './coveredClashes.js';
 import { contentConflictSides, isFileWithoutStrongState } from '../text/contentSides.js';
 import { waitingBehindStrongText } from '../text/hiddenWaiting.js';

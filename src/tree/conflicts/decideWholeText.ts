@@ -5,14 +5,14 @@ import { register } from '../../crdt/register.js';
 import { isWaitingChange } from '../../crdt/text/clashes.js';
 import type { Replica } from '../../repo/replica.js';
 import { resolveFieldOps } from '../fields/fieldOps.js';
-import type { PlaceChoices } from './placeChoices.js';
+import type { PlaceChoices } from '../race/placeChoices.js';
 import { onePerPlace, type ChosenVersion } from './textClashes.js';
 import {
   afterChoices,
   mergedWholeText,
   openPlacesOf,
   type WholeTextPlaces,
-} from './wholeTextPlaces.js';
+} from '../race/wholeTextPlaces.js';
 
 export interface WholeTextDecision {
   /** Empty while a place is open. */

@@ -36,7 +36,7 @@ import { addOpsUnlessOwned } from '../fields/owned.js';
 import { fieldsShown } from '../text/renderFile.js';
 import { chosenClashText, type ChosenVersion } from './textClashes.js';
 import { decideWholeText } from './decideWholeText.js';
-import { writePlaceChoices, type PlaceChoices } from './placeChoices.js';
+import { writePlaceChoices, type PlaceChoices } from '../race/placeChoices.js';
 import { withSpaceOfPlace } from './typedText.js';
 import { decisionOps } from './waitingChanges.js';
 import { endWaitingOps } from '../text/hiddenWaiting.js';

@@ -3,7 +3,7 @@ import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checke
 import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Storage } from '../../core/ports.js';
-import { readLostNotes } from '../commit/lostNotes.js';
+import { readLostNotes } from './lostNotes.js';
 import type { TreeState } from '../snapshot/state.js';
 import { compareWithDisk, statOf } from '../write/onDisk.js';
 import type { TrackedFolder } from '../write/plan.js';

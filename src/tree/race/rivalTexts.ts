@@ -5,7 +5,7 @@ import { BODY_FIELD_PATH } from '../../core/model/op.js';
 import { pathKey, shownFieldAt } from '../../crdt/registry.js';
 import type { Replica } from '../../repo/replica.js';
 import { overruledWrites } from '../fields/overruled.js';
-import { lostCommitsAmong, statesAround } from '../race/lostCommits.js';
+import { lostCommitsAmong, statesAround } from './lostCommits.js';
 import { textWithWaiting, waitingBehindStrongText } from '../text/hiddenWaiting.js';
 import { commonText, wholeTextWrites, type WholeTextWrite } from '../text/wholeTextWrites.js';
 

@@ -23,7 +23,7 @@ import type { TextOpId } from '../../crdt/text/op.js';
 import { holdingBack, replacementsAround } from '../../crdt/text/waiting.js';
 import type { Replica } from '../../repo/replica.js';
 import { committedSchema } from '../fields/committedSchema.js';
-import { mergeAsCommit, withMineAtClashes, type TextWithPlaces } from '../race/textPlaces.js';
+import { mergeAsCommit, withMineAtClashes, type TextWithPlaces } from './textPlaces.js';
 import { fileHash } from '../text/renderFile.js';
 import { firstWriteWith, textOpAt, wholeTextWrites } from '../text/wholeTextWrites.js';
 import { readPlaceChoices, type PlaceChoices } from './placeChoices.js';
