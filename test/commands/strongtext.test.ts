@@ -195,13 +195,12 @@ describe('text in files that the group decides over', function () {
         kept,
         lost.length,
       ]);
-      // The loser's copy shows only the added line.
-      const [body, same, won] = machine === lap ? [null, '', ''] : ['wn:body', 'one\ntwo\n', 's\n'];
+      // Each copy shows only the added line.
       assert.deepEqual(told, [
-        ['a.md', body, same + won, 1],
+        ['a.md', null, '', 1],
         ['b.md', 'status', 'done', 1],
       ]);
-      assert.deepEqual([items[0].lost[0].value, items[0].lost[0].byName], [`${same}w\n`, 'lap']);
+      assert.deepEqual([items[0].lost[0].value, items[0].lost[0].byName], ['w\n', 'lap']);
       assert.deepEqual([items[1].lost[0].value, items[1].lost[0].byName], ['doing', 'lap']);
     }
     const { exit, failure } = await desk.run('conflicts', 'a.md', '--resolve', 'theirs');

@@ -3,6 +3,7 @@ import { stampLog, type Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { BODY_FIELD_PATH } from '../../core/model/op.js';
 import { pathKey, shownFieldAt } from '../../crdt/registry.js';
+import { isWaitingChange, type OpenClash } from '../../crdt/text/clashes.js';
 import type { Replica } from '../../repo/replica.js';
 import { overruledWrites } from '../fields/overruled.js';
 import { lostCommitsAmong, statesAround } from './lostCommits.js';
@@ -14,6 +15,8 @@ export interface RivalText {
   readonly at: Stamp;
   /** The text that it is an edit of. Null if that isn't known. */
   readonly base: string | null;
+  /** The places of `base` whose conflict with this text was never decided. */
+  readonly disputed?: readonly OpenClash[];
 }
 
 /** Oldest first. Empty unless the file shows a whole text, and all its other versions are texts. */
@@ -65,5 +68,6 @@ function waitingTexts(replica: Replica, node: NodeId): Found {
   if (shownFieldAt(fields, BODY_FIELD_PATH)?.at !== decidedAt) return [];
   if (waitingBehindStrongText(replica, node).length === 0) return [];
   const { value, at } = textWithWaiting(replica, node)!;
-  return [{ text: value as string, at, base: fold.documents.text(node, document) }];
+  const disputed = fold.documents.clashes(node).filter((clash) => !isWaitingChange(clash));
+  return [{ text: value as string, at, base: fold.documents.text(node, document), disputed }];
 }

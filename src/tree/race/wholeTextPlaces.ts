@@ -23,7 +23,7 @@ import type { TextOpId } from '../../crdt/text/op.js';
 import { holdingBack, replacementsAround } from '../../crdt/text/waiting.js';
 import type { Replica } from '../../repo/replica.js';
 import { committedSchema } from '../fields/committedSchema.js';
-import { mergeAsCommit, withMineAtClashes, type TextWithPlaces } from './textPlaces.js';
+import { mergeAsCommit, replacePlaces, withMineAtClashes, type TextWithPlaces } from './textPlaces.js';
 import { fileHash } from '../text/renderFile.js';
 import { firstWriteWith, textOpAt, wholeTextWrites } from '../text/wholeTextWrites.js';
 import { readPlaceChoices, type PlaceChoices } from './placeChoices.js';
@@ -145,7 +145,26 @@ function placesAgainst(
     keptBy: shownBy,
     lostBy: authorOf(was, now),
   }));
-  return { text: shown, clashes: numbered(held) };
+  return { text: shown, clashes: numbered(withEarlierDisputes(held, rivals)) };
+}
+
+/** A change at a place that was disputed in its base only seems to merge. */
+function withEarlierDisputes(
+  { text, clashes }: TextWithClashes,
+  rivals: readonly RivalText[],
+): TextWithClashes {
+  const disputes = rivals.flatMap(({ base, disputed = [] }) => {
+    if (base === null || disputed.length === 0) return [];
+    const [edits, change] = [editsBetween(base, text), { before: base, after: text }];
+    return disputed.map((clash) => movedPastNewLines(clash, edits, change));
+  });
+  const open = openPlacesOf({ text, clashes });
+  const opened = clashes.map((clash): OpenClash => {
+    const { range, lost, keptBy, lostBy } = clash;
+    const overlaps = (other: OpenClash): boolean => rangesOverlap(other.range, range);
+    return disputes.some(overlaps) && !open.some(overlaps) ? { range, lost, keptBy, lostBy } : clash;
+  });
+  return { text, clashes: opened };
 }
 
 /** `text` with all of a rival's edit, also at the disputed places. */
@@ -165,15 +184,22 @@ function mergeWithRival(
   replica: Replica,
   node: NodeId,
   text: string,
-  { base, text: earlier }: RivalText,
+  { base, text: later }: RivalText,
 ): TextWithPlaces {
   // If the group has decided the very version that an edit began from, it contradicts the whole edit.
   if (base === null || base === text) {
-    const changes = lineReplacements(text, earlier);
+    const changes = lineReplacements(text, later);
     return { text, places: changes.map(({ range, by }) => ({ range, theirs: by })) };
   }
   const [path, rules] = [replica.view.pathOf(node) ?? '', committedSchema(replica)];
-  return withMineAtClashes(mergeAsCommit(path, rules, { base, earlier, later: text }));
+  // The rival is the later side, as in its author's copy. So all copies order added lines alike.
+  const merged = withMineAtClashes(mergeAsCommit(path, rules, { base, earlier: text, later }));
+  const swapped = merged.places.map(({ range, theirs }) => ({
+    range,
+    theirs: merged.text.slice(...range),
+    by: theirs,
+  }));
+  return replacePlaces(merged.text, swapped);
 }
 
 /** Tells apart the places that have the same versions. */
