@@ -53,7 +53,8 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     'jobs/. Use it for builds and tests. After exit code 0, the worker commits the files that the ' +
     'command has created or changed at each --output. It commits none, and the job fails, if one of ' +
     'them has changed in the workspace since that revision, is a link, is ignored, or looks like a ' +
-    'secret. Workers and anchors with wn 0.7.0 don’t run such a job.\n\n' +
+    'secret. It also fails if nothing is at an --output. Workers and anchors whose wn lacks --at ' +
+    'don’t run such a job.\n\n' +
     'A script is a JavaScript file such as release.js. Each of its steps is recorded: if its worker ' +
     'dies, another continues after the last one. wn stores the script and its imports with the ' +
     'job, so you can edit them at once.\n\n' +

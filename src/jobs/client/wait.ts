@@ -108,7 +108,7 @@ export interface JobWaitOptions {
 const OLD_ANCHOR = say`the leading anchor has an older wn, which offers no job with --at; update it, and the job starts: ${wn('help', ['update'])}`;
 
 function noWorkerText(job: Job): UserText {
-  const old = job.at === null ? '' : ', and one with wn 0.7.0 never will';
+  const old = job.at === null ? '' : ', and one whose wn lacks --at never will';
   return say`no worker has taken it yet${old}; start one on a machine of the workspace: ${workerCommandFor(job)}`;
 }
 

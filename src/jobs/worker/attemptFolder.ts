@@ -60,7 +60,8 @@ export class AttemptFolder {
       if (why !== null) throw notKept(top, `its name ${why}`);
       const above = blockingPath(dir, top, 'folder');
       if (above !== null && above !== top) throw notKept(top, `${above} is not a folder`);
-      if (dir.stat(top) === null) this.note(`the command has left no ${top}`);
+      if (dir.stat(top) === null)
+        throw new WnError('invalid', `the command ran in the top folder, and has left no ${top}`);
       for (const file of this.changedFiles(dir, top)) changed.set(file.path, file);
     }
     const describeSecret = secretTest(dir, undefined, () => [...changed.keys()]);

@@ -158,7 +158,7 @@ function whyWorkWouldBeLost(
   const isThere = replica.view.entry(path) !== null;
   const isAsGiven = base === null ? !isThere : committed === base?.hash;
   if (base !== undefined && !isAsGiven && committed !== hashOfContent(data))
-    return 'somebody has changed it since the job’s state';
+    return 'somebody has changed it since the job’s revision';
   if (committed === null && new LocalPaths(replica.ports.storage, dir).has(path, false))
     return 'that path is ignored';
   const saved = hashOfFile(dir, path);

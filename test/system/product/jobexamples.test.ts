@@ -64,7 +64,7 @@ describe('the examples of jobs', function () {
       copyFileSync(join(EXAMPLES, name), join(desk.root, name));
     }
     for (const name of ['make', 'convert', 'my-agent', 'nightly.sh', 'deploy.sh']) {
-      desk.write(name, '#!/bin/sh\necho "$@"\n');
+      desk.write(name, `#!/bin/sh\necho "$@"\n${name === 'make' ? 'mkdir -p dist\n' : ''}`);
       chmodSync(join(desk.root, name), 0o755);
     }
     writeFileSync(join(desk.root, 'resize.wasm'), Buffer.from(EMPTY_MODULE, 'hex'));
