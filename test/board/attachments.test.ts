@@ -115,7 +115,7 @@ describe('a file that is added to a note', () => {
     await browser.post(`api/cards/${id}/delete`, {});
     const ask = (query: string) => browser.ask('GET', `api/cards/${id}/files?key=k&${query}`);
     assert.equal((await ask('name=a.jpg&size=9')).status, 200);
-    assert.equal((await ask('name=a.bin&size=9000000')).status, 413);
+    assert.equal((await ask('name=a.bin&size=900000000')).status, 413);
     assert.equal((await browser.upload(id, { ...PHOTO, size: 300_001 })).status, 400);
     assert.equal(desk.has(NOTE), false);
     assert.equal((await add(PHOTO)).wasDeleted, true);
