@@ -91,6 +91,19 @@ describe('a lost race', () => {
       assert.equal(await RUNS['a scheduled run']!(ben), '');
     }));
 
+  it('holds later edits of a named file that a run had saved before', () =>
+    withPair(async (ann, ben) => {
+      ben.write('proxy.conf', 'proxy.conf 7070\n');
+      await RUNS['a scheduled run']!(ben);
+      ann.write('rota.md', rota('ann', 'ann'));
+      await ann.ok('commit', '--strong');
+      ben.write('rota.md', rota('free', 'ben'));
+      assert.equal((await ben.run('commit', '--strong', 'rota.md', 'proxy.conf')).exit, 14);
+      ben.write('proxy.conf', 'proxy.conf 6060\n');
+      await RUNS['a scheduled run']!(ben);
+      assert.equal(ann.read('proxy.conf'), 'proxy.conf 7070\n');
+    }));
+
   it('still stops the strong commit after the index was rebuilt', () =>
     withPair(async (ann, ben) => {
       await loseRace(ann, ben);

@@ -56,6 +56,31 @@ describe('a loser whose edit cron has committed', () => {
       }));
   }
 
+  for (const between of ['nothing', 'a strong commit']) {
+    it(`keeps each of two choices, with ${between} between them`, () =>
+      afterRace(false, async (ann, ben) => {
+        book(ann, 'ann', 'fri');
+        await ann.ok('commit', '--strong', ROTA);
+        await ben.run('sync');
+        await ben.ok('conflicts');
+        const first = await ben.run('conflicts', ROTA, '--line', '1', '--resolve', 'mine');
+        assert.match(first.notices, /now has your version at its open places/);
+        const top = between === 'nothing' ? '' : 'top\n';
+        if (top !== '') {
+          await ann.ok('sync');
+          ann.write(ROTA, top + ann.read(ROTA));
+          await ann.ok('commit', '--strong', ROTA);
+          await ben.run('sync');
+        }
+        const second = await ben.run('conflicts', ROTA, '--resolve', 'theirs');
+        assert.doesNotMatch(second.notices, /hasn’t shown you/);
+        await ben.ok(...COMMIT);
+        await ann.ok('sync');
+        assert.equal(ann.read(ROTA), top + MERGED.replace('fri: ben', 'fri: ann'));
+        for (const who of [ann, ben]) assert.deepEqual((await who.ok('conflicts')).items, []);
+      }));
+  }
+
   it('is asked about a disputed line that he has edited again', () =>
     afterRace(false, async (_ann, ben) => {
       book(ben, 'bo', 'mon');

@@ -83,6 +83,7 @@ export async function afterDisputes(
   const left = await listDisputes(repository.own);
   const { replica } = repository;
   const ready = await commitsToRepeat(repository, lost, { decided, left, token: flags.token });
+  await warnOfChangedSides(context, decided, left);
   let committed: CommitOutcome | null = null;
   for (const { options, conditions, command } of flags.strong ? ready : [])
     committed = await committerOf(context, repository, { ...flags, ...conditions })
@@ -106,6 +107,22 @@ export async function afterDisputes(
       ...nonEmpty({ commitWith: ready.map(({ command }) => command) }),
     }),
   };
+}
+
+/** The first choice brings a committed edit back into its file, also at the other places. */
+async function warnOfChangedSides(
+  context: Context,
+  decided: readonly RaceDispute[],
+  left: readonly RaceDispute[],
+): Promise<void> {
+  const reopened = new Set(decided.flatMap(({ commits, node }) => (commits ? node : [])));
+  for (const path of new Set(left.flatMap(({ node, path }) => (reopened.has(node) ? path : [])))) {
+    const list = wn('conflicts', [workspacePath(path)]);
+    await warnEvenIfQuiet(
+      context,
+      say`${path} now has your version at its open places, so "kept" means yours there; to see them: ${list}`,
+    );
+  }
 }
 
 function toGetBack({ kind, path }: RaceDispute): UserText {

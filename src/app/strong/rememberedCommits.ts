@@ -71,7 +71,7 @@ async function remember(
   { message, under }: CommitOptions,
   { expect, token }: CommitConditions,
 ): Promise<void> {
-  const { own } = repository;
+  const { own, replica } = repository;
   const [disputes, state] = [await listDisputes(own, under), await own.treeState()];
   if (disputes.length === 0) return;
   const named = (path: string): NamedFile => ({ path, node: state.entries.get(path)?.node });
@@ -79,7 +79,10 @@ async function remember(
   // Without paths, the repeated commit would also bind what the user edits meanwhile.
   const edited = await editedPaths(repository);
   const paths = under ?? outermost(edited);
-  const files = edited.filter((path) => matchesPathFilter(path, under)).map(named);
+  const saved = under === undefined ? [] : savedFilesBelow(replica, '').map(({ path }) => path);
+  const files = [...new Set([...edited, ...saved])]
+    .filter((path) => matchesPathFilter(path, under))
+    .map(named);
   const conditions = expect.map(splitExpectation).map(({ file, condition }) => {
     return { file: file === null ? null : named(repository.path(file)), condition };
   });

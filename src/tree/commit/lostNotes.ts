@@ -19,6 +19,7 @@ import {
   withLostEdit,
   type LostCommits,
 } from '../race/lostCommits.js';
+import { readRaceNote } from '../race/raceNotes.js';
 
 const NOTES_PATH = 'tree/lost-commits';
 /** What `FILE_MESSAGES.resolve` writes. */
@@ -85,6 +86,8 @@ function newlyLost({ replica, state }: WritePlanInput, node: NodeId): LostCommit
   const [body, own] = [strongBodyOf(replica, node), replica.author.log ?? ''];
   if (body?.released !== null || !replica.view.record(node).touches.has(own)) return undefined;
   if (body.ignored) return ownOverruledCommits(replica, node);
+  // The edit is in the file again, and may have the user's choices.
+  if (readRaceNote(replica.ports.storage, node) !== null) return undefined;
   // The decision that closes the conflict may arrive together with the one that opens it.
   const base = state.entryOf(node)?.base;
   if (body.index === body.taken.index || !base) return undefined;

@@ -170,6 +170,9 @@ async function asUncommitted(
   const [state, notes] = [await work.treeState(), readLostNotes(work.replica)];
   for (const { node } of files)
     if (notes.has(node) && !notes.get(node)?.isReopened) requireCommittedFile(work, state, node);
+  const wasShown = (now: RaceDispute): boolean =>
+    committed.get(now.node)?.[0]?.commits?.shown?.includes(winnerHash(now)) === true;
+  await markShown(work, (await listDisputes(work)).filter(wasShown));
   const reopened = (await listDisputes(work)).filter((now) =>
     committed.get(now.node)?.some((was) => isSamePlace(was, now)),
   );
