@@ -60,6 +60,8 @@ export class GitTreeCheckout {
     private readonly root: string,
     /** The tree of the last call of `switchTo`. */
     private readonly newestTree: string | null,
+    /** Gets each path that is made, replaced or removed. */
+    private readonly onChange: (path: string) => void,
   ) {
     this.writer = new GitFileCheckout(git, attributes);
   }
@@ -200,7 +202,7 @@ export class GitTreeCheckout {
     }
     // Removes old files first. On a case-insensitive disk, removing `a` later would delete the file
     // that was just written as `A`.
-    for (const path of before.keys()) if (!after.has(path)) remove(join(this.root, path));
+    for (const path of before.keys()) if (!after.has(path)) this.remove(path);
     for (const [path, entry] of after) {
       const old = before.get(path);
       if (old?.id === entry.id && old.kind === entry.kind) continue;
@@ -208,7 +210,7 @@ export class GitTreeCheckout {
       // Checks the disk, not the old tree. On a case-insensitive disk, a symlink `A` may occupy the
       // path of the folder `a`, and writes through it could leave the workspace.
       const isFolder = fs.lstatSync(file, { throwIfNoEntry: false })?.isDirectory() === true;
-      if (entry.kind !== 'folder' || !isFolder) remove(file);
+      if (entry.kind !== 'folder' || !isFolder) this.remove(path);
       if (entry.kind === 'folder') {
         if (!isFolder) fs.mkdirSync(file);
         await this.update(path, isFolder && old?.kind === 'folder' ? old.id : null, entry.id);
@@ -221,6 +223,12 @@ export class GitTreeCheckout {
       this.record(path, entry.id, outcome);
       if (outcome.whyMissing === undefined) this.changed.push(path);
     }
+  }
+
+  /** Also comes before each write. */
+  private remove(path: string): void {
+    fs.rmSync(join(this.root, path), { force: true, recursive: true });
+    this.onChange(path);
   }
 
   private async writeLink(file: string, { id }: GitEntry): Promise<WriteOutcome> {
@@ -248,8 +256,4 @@ function whySkipped({ name, kind }: GitEntry, path: string): string | null {
     ? 'is not valid Unicode'
     : (whyUnsafeName(name) ?? whyUnsafePath(path));
   return why === null ? null : `the name ${why}`;
-}
-
-function remove(file: string): void {
-  fs.rmSync(file, { force: true, recursive: true });
 }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
+import { Seeded } from '../../sim/random.js';
 import { whyNoGitServer } from '../../support/gitserver.js';
 import { skip } from '../../support/skip.js';
 import { workspaceOfOne, type Machine, type Workspace } from '../../commands/machine.js';
@@ -112,6 +113,47 @@ describe('a Git repository', () => {
         .map((path) => [path, fs.readFileSync(join(folder, path), 'latin1')]),
     );
   }
+
+  it('gives each commit’s tree, when files, links and folders replace each other', async () => {
+    const [from, to, out] = ['from', 'to', 'out'].map((name) => join(desk.root, name));
+    const random = new Seeded(1);
+    repository('from', { 'keep.md': 'keep\n' });
+    for (let step = 0; step < 40; step++) {
+      const names = Array.from({ length: random.int(1, 3) }, () => random.pick(['a', 'b']));
+      for (const [depth] of names.entries()) {
+        const path = join(from!, ...names.slice(0, depth + 1));
+        const isFolder = fs.lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+        if (depth === names.length - 1 || !isFolder)
+          fs.rmSync(path, { force: true, recursive: true });
+      }
+      const file = join(from!, ...names);
+      const kind = random.pick(['file', 'file', 'script', 'link', 'nothing']);
+      if (kind !== 'nothing') fs.mkdirSync(dirname(file), { recursive: true });
+      if (kind === 'link') fs.symlinkSync('target', file);
+      else if (kind !== 'nothing')
+        fs.writeFileSync(file, `${step}\n`, { mode: kind === 'script' ? 0o755 : 0o644 });
+      fs.writeFileSync(join(from!, 'keep.md'), `${step}\n`);
+      git(from!, 'add', '-A');
+      git(from!, 'commit', '-qm', `step ${step}`);
+    }
+    await desk.ok('import', 'git', from!, to!);
+    await desk.ok('-C', to!, 'export', 'git', out!);
+    assert.equal(git(out!, 'log', '--format=%T %s'), git(from!, 'log', '--format=%T %s'));
+  });
+
+  it('gives an ignored file from the commit on that drops its rule', async () => {
+    const [to, out] = ['to', 'out'].map((name) => join(desk.root, name));
+    const from = repository(
+      'from',
+      { '.gitignore': '*.log\n', 'deep/er/a.log': 'a\n', 'deep/er/b.md': 'b\n' },
+      { 'one.md': '1\n' },
+      { '.gitignore': '*.bak\n' },
+      { 'two.md': '2\n' },
+    );
+    await desk.ok('import', 'git', from, to!);
+    await desk.ok('-C', to!, 'export', 'git', out!);
+    assert.equal(git(out!, 'log', '--format=%s', '--', 'deep/er/a.log'), '.gitignore\n');
+  });
 
   it('gives only the named folder, and the commits that changed it', async () => {
     const from = repository('from', { 'pay.csv': '1' }, { 'a/docs/x.md': 'x' }, { 'pay.csv': '2' });
