@@ -78,7 +78,7 @@ export function fromCodePoints(points: Uint32Array, start = 0, end = points.leng
 
 function fromAnyCodePoints(points: Uint32Array, start: number, end: number): string {
   // In chunks, because an argument list as long as a document would overflow the stack.
-  const units = new Uint16Array(CHUNK_UNITS + 1);
+  const units = new Uint16Array(Math.max(0, Math.min(2 * (end - start), CHUNK_UNITS + 1)));
   let text = '';
   for (let i = start; i < end;) {
     let filled = 0;

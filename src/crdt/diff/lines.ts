@@ -136,21 +136,18 @@ export function lineStarts(text: string): Int32Array {
   const starts: number[] = [0];
   for (let at = text.indexOf('\n'); at !== -1; at = text.indexOf('\n', at + 1)) starts.push(at + 1);
   if (starts.at(-1) !== text.length) starts.push(text.length);
-  return Int32Array.from(starts);
+  return new Int32Array(starts);
 }
 
 /** The lines between the common beginning and the common end. */
 function commonEnds(a: string, b: string, aStarts: Int32Array, bStarts: Int32Array): DiffEdit {
   const max = Math.min(a.length, b.length);
-  let prefix = 0;
-  while (prefix < max && a.charCodeAt(prefix) === b.charCodeAt(prefix)) prefix += 1;
-  let suffix = 0;
-  while (
-    suffix < max &&
-    a.charCodeAt(a.length - 1 - suffix) === b.charCodeAt(b.length - 1 - suffix)
-  ) {
-    suffix += 1;
-  }
+  const prefix = equalLength(max, (from, to) => a.slice(from, to) === b.slice(from, to));
+  const suffix = equalLength(
+    max,
+    (from, to) =>
+      a.slice(a.length - to, a.length - from) === b.slice(b.length - to, b.length - from),
+  );
   let start = 0;
   let aEnd = aStarts.length - 1;
   let bEnd = bStarts.length - 1;
@@ -173,11 +170,23 @@ function commonEnds(a: string, b: string, aStarts: Int32Array, bStarts: Int32Arr
   return { aStart: start, aEnd, bStart: start, bEnd };
 }
 
+/** Bisects, because the engine compares two strings many times faster than a loop over their units. */
+function equalLength(max: number, isEqual: (from: number, to: number) => boolean): number {
+  let [low, high] = [0, max];
+  while (low < high) {
+    const middle = (low + high + 1) >>> 1;
+    if (isEqual(low, middle)) low = middle;
+    else high = middle - 1;
+  }
+  return low;
+}
+
 /** Numbers the lines, with equal numbers for equal lines. */
 function numberLines(text: string, starts: Int32Array, idOf: Map<string, number>): Int32Array {
-  return Int32Array.from({ length: starts.length - 1 }, (_, line) =>
-    internKey(text.slice(starts[line], starts[line + 1]), idOf),
-  );
+  const ids = new Int32Array(starts.length - 1);
+  for (let line = 0; line < ids.length; line++)
+    ids[line] = internKey(text.slice(starts[line], starts[line + 1]), idOf);
+  return ids;
 }
 
 /** Pairs of equal lines that occur once in each text: the longest series that ascends in both. */

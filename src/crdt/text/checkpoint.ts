@@ -79,6 +79,14 @@ export function linearCheckpoint(text: string, head: TextOpId): TextCheckpoint {
   };
 }
 
+/** Null unless the items are the text, as in a `linearCheckpoint`. */
+export function textOfLinearCheckpoint({ ops, floor, items }: TextCheckpoint): string | null {
+  const isAllFloor = floor.length === 1 && floor[0] === ops.length - 1;
+  const isAllShown =
+    ops.every(({ live }) => live) && items.deleted.every((ranges) => ranges.length === 0);
+  return isAllFloor && isAllShown ? items.text : null;
+}
+
 /** How the ops of a graph map to those of its next checkpoint. */
 export interface CheckpointLayout {
   /** The ops of the new floor, by their present numbers. */

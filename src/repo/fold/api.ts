@@ -1,6 +1,7 @@
 /** What other layers may use of the records of worknodes. */
 export { lostMoves } from './deletes.js';
 export { TextDocumentStore } from './documents.js';
+export type { CheckpointExtent } from '../index/textCheckpoints.js';
 export { isUnknown, lacksField, NO_FIELDS, type FieldSummary } from './fieldSummaries.js';
 export { Fold } from './fold.js';
 export { newestEditStamp, newestHiddenEditStamp, newestUnseenEditStamp } from './hiddenText.js';

@@ -8,7 +8,7 @@ import { RecentCache } from '../../core/collections.js';
 import { lastOpTime, stampedOps, type Commit } from '../../core/model/commit.js';
 import { hlcToHex, stamp, stampTime, type Stamp } from '../../core/model/hlc.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
-import { contentTimesIn } from '../../core/model/modifiedTimes.js';
+import { contentTimesIn, isModifiedTimesOp } from '../../core/model/modifiedTimes.js';
 import { ATTRIBUTE, type FieldPath, type NodeType, type Op } from '../../core/model/op.js';
 import { hasLosers } from '../../crdt/registry.js';
 import { newerPlacement, type FolderMove, type Placement } from '../../crdt/tree.js';
@@ -159,7 +159,7 @@ export class Fold {
       }
       const [isText, contentMs] = [op.op === 'text', contentMsOf(stamped)];
       const touch = { time, log: number, seq: at.seq, isText, contentMs };
-      this.touches.add(node, touch);
+      this.touches.add(node, isModifiedTimesOp(op) ? { ...touch, isTimes: true } : touch);
       const tag = indexIdOfMove(op);
       if (tag !== null) this.touches.add(tag, touch);
       if (this.node(node).document?.whiteout === true && this.documents.retired.isNamedBy(op)) {
@@ -275,7 +275,14 @@ export class Fold {
     isInText: (edit: NodeOpRef) => boolean,
   ): readonly NodeOpRef[] {
     const edited = new Set<number>();
+    const timed = new Set<number>();
+    const isOrdinary = this.node(id).strong === null;
     const isNeeded = (touch: NodeOpRef): boolean => {
+      // Likewise, only its newest list of modification times has an effect.
+      if (touch.isTimes && isOrdinary) {
+        if (timed.has(touch.log) || this.history.locate(touch)?.live !== true) return false;
+        timed.add(touch.log);
+      }
       if (!touch.isText || !isInText(touch)) return true;
       const stored = edited.has(touch.log) ? null : this.read(touch);
       if (stored?.live !== true || !isUserEdit(stored.op)) return false;

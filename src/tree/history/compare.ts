@@ -126,8 +126,16 @@ function attributesOf(side: ComparedFile | null): Attributes | null {
 
 type Contents = Pick<FileDiff, 'hunks' | 'binary'>;
 
+/** Hashes no texts of the same form, which are equal exactly if their bytes are. */
+function isSameContent(a: FileContent | null, b: FileContent | null): boolean {
+  if (a === null || b === null) return a === b;
+  const isSameForm = a.form.eol === b.form.eol && a.form.bom === b.form.bom;
+  if (a.text !== null && b.text !== null && isSameForm) return a.text === b.text;
+  return a.hash === b.hash && a.size === b.size;
+}
+
 function compareContents(before: FileContent | null, after: FileContent | null): Contents {
-  if (before?.hash === after?.hash && before?.size === after?.size) return { hunks: [] };
+  if (isSameContent(before, after)) return { hunks: [] };
   if (before?.text === null || after?.text === null) {
     return { hunks: [], binary: { from: blobOf(before), to: blobOf(after) } };
   }

@@ -23,7 +23,12 @@ import type { TextOpId } from '../../crdt/text/op.js';
 import { holdingBack, replacementsAround } from '../../crdt/text/waiting.js';
 import type { Replica } from '../../repo/replica.js';
 import { committedSchema } from '../fields/committedSchema.js';
-import { mergeAsCommit, replacePlaces, withMineAtClashes, type TextWithPlaces } from './textPlaces.js';
+import {
+  mergeAsCommit,
+  replacePlaces,
+  withMineAtClashes,
+  type TextWithPlaces,
+} from './textPlaces.js';
 import { fileHash } from '../text/renderFile.js';
 import { firstWriteWith, textOpAt, wholeTextWrites } from '../text/wholeTextWrites.js';
 import { readPlaceChoices, type PlaceChoices } from './placeChoices.js';
@@ -162,7 +167,9 @@ function withEarlierDisputes(
   const opened = clashes.map((clash): OpenClash => {
     const { range, lost, keptBy, lostBy } = clash;
     const overlaps = (other: OpenClash): boolean => rangesOverlap(other.range, range);
-    return disputes.some(overlaps) && !open.some(overlaps) ? { range, lost, keptBy, lostBy } : clash;
+    return disputes.some(overlaps) && !open.some(overlaps)
+      ? { range, lost, keptBy, lostBy }
+      : clash;
   });
   return { text, clashes: opened };
 }

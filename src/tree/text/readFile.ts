@@ -54,11 +54,31 @@ export function fileContentOf(folded: FoldedState, node: NodeId, path: string): 
       const document = { text: content.text, fields: fieldsShown(folded, node) };
       const { text } = renderDocumentAtPath(document.text, path, document.fields);
       const form = textFormOf(folded, node);
-      const bytes = encodeText(text, form);
-      const [size, hash] = [bytes.byteLength, fileHash(bytes)];
-      return { text, form, size, hash, missing: false, document };
+      return contentOfText(text, form, document);
     }
   }
+}
+
+/** Encodes and hashes the text only on demand. A diff of two texts needs neither. */
+function contentOfText(text: string, form: EolAndBom, document: DocumentWithFields): FileContent {
+  let measured: Pick<FileContent, 'size' | 'hash'> | undefined;
+  const measure = (): Pick<FileContent, 'size' | 'hash'> => {
+    if (measured !== undefined) return measured;
+    const bytes = encodeText(text, form);
+    return (measured = { size: bytes.byteLength, hash: fileHash(bytes) });
+  };
+  return {
+    text,
+    form,
+    missing: false,
+    document,
+    get size() {
+      return measure().size;
+    },
+    get hash() {
+      return measure().hash;
+    },
+  };
 }
 
 /** A file as it is on disk, or the target of a link. */

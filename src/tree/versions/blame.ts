@@ -115,8 +115,10 @@ class LineTracer {
   private suspect(commit: AnyCommit, upTo: number, more: readonly OpenLine[]): void {
     if (more.length === 0) return;
     const known = this.suspects.get(keyOfCommit(commit));
-    const all = [...(known?.lines ?? []), ...more];
-    const lines = [...new Map(all.map((open) => [open.line, open])).values()];
+    const lines =
+      known === undefined
+        ? more
+        : [...new Map([...known.lines, ...more].map((open) => [open.line, open])).values()];
     const [time, lastEntry] = [this.versions.timeOf(commit), Math.max(upTo, known?.lastEntry ?? 0)];
     this.suspects.set(keyOfCommit(commit), { commit, time, lastEntry, lines });
   }
@@ -181,10 +183,11 @@ function followLines(
   if (older === newer) return { kept: lines, changed: [] };
   const { edits } = diffByLine(older, newer);
   const [kept, changed]: [OpenLine[], OpenLine[]] = [[], []];
-  for (const { line, at } of lines) {
-    const { aEnd = 0, bEnd = 0 } = lastEditUpTo(edits, at) ?? {};
-    if (at < bEnd) changed.push({ line, at });
-    else kept.push({ line, at: at - bEnd + aEnd });
+  for (const open of lines) {
+    const edit = lastEditUpTo(edits, open.at);
+    if (edit === undefined) kept.push(open);
+    else if (open.at < edit.bEnd) changed.push(open);
+    else kept.push({ line: open.line, at: open.at - edit.bEnd + edit.aEnd });
   }
   return { kept, changed };
 }

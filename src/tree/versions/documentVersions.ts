@@ -5,13 +5,18 @@
 import { groupBy, lowerBound, RecentCache } from '../../core/collections.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
-import type { TextOpId } from '../../crdt/text/op.js';
-import { TextDocumentStore, type NodeRecord } from '../../repo/fold/api.js';
+import { compareTextOpIds, sameHeads, type TextOpId } from '../../crdt/text/op.js';
+import { TextDocumentStore, type CheckpointExtent, type NodeRecord } from '../../repo/fold/api.js';
 import { includes, type Frontier } from '../../repo/history/api.js';
 import type { NodeOpRef } from '../../repo/indexQueries.js';
 import type { ReplicaState } from '../../repo/replicaState.js';
+import { TextChains, type LinearEdit, type TextOpPlace } from './textChains.js';
 
 const OPS_CACHED_MIN = 4_096;
+/** The memory of a merge for each character of the text, and besides. */
+const [MERGE_BYTES_PER_UNIT, MERGE_BYTES] = [32, 256 * 1024];
+/** The memory for each op of the document, once it is read. */
+const TOUCH_BYTES = 256;
 
 /** The text ops of one log, oldest first. */
 interface LogEdits {
@@ -24,7 +29,13 @@ interface LogEdits {
 
 /** Each step back to an older checkpoint replays the later ops, and reading them costs the most. */
 class CachingDocumentStore extends TextDocumentStore {
-  private readonly cached = new RecentCache<string, Op>(OPS_CACHED_MIN);
+  constructor(
+    { history, fold }: ReplicaState,
+    record: NodeRecord,
+    private readonly cached: RecentCache<string, Op>,
+  ) {
+    super(history, fold.groups, undefined, () => record);
+  }
 
   override read(id: TextOpId): Op | null {
     const op = this.cached.get(keyOf(id)) ?? super.read(id);
@@ -39,17 +50,30 @@ function keyOf({ log, seq, index }: TextOpId): string {
 
 export class DocumentVersions {
   private readonly logs = new Map<LogId, LogEdits>();
+  private readonly ops = new RecentCache<string, Op>(OPS_CACHED_MIN);
   /** Apart from the replica's, so that a long history leaves memory together with this object. */
   private readonly store: CachingDocumentStore;
+  private readonly chains = new TextChains({
+    linearEdit: (op) => this.linearEdit(op),
+    mergedText: ({ log, position }) => this.merged(this.idsAt(log, position)),
+    checkpoints: () =>
+      this.store.checkpointsOf(this.node).flatMap(({ heads, size, whiteout }) => {
+        const op = whiteout ? null : this.placeOf(heads);
+        return op === null ? [] : { op, text: () => this.store.textOfCheckpoint(this.node, size) };
+      }),
+  });
+  /** Merges the ops up to one checkpoint, so that an old merge needn't replay all later ops. */
+  private window: { readonly size: number; readonly store: CachingDocumentStore } | undefined;
+  private mergeBytes = 0;
 
   constructor(
     private readonly replica: ReplicaState,
     private readonly node: NodeId,
     private readonly present: NodeRecord,
-    edits: readonly NodeOpRef[],
+    private readonly edits: readonly NodeOpRef[],
   ) {
-    const { history, fold } = replica;
-    this.store = new CachingDocumentStore(history, fold.groups, undefined, () => present);
+    const { history } = replica;
+    this.store = this.newStore();
     for (const [log, touches] of groupBy(edits, (edit) => edit.log)) {
       const unread = touches.length;
       this.logs.set(history.logOfNumber(log), { touches, unread, bases: new Map() });
@@ -57,12 +81,75 @@ export class DocumentVersions {
   }
 
   textAt(frontier: Frontier): string {
-    return this.store.textAt(this.node, this.present.document, this.headsAt(frontier));
+    return this.textOf(this.headsAt(frontier));
+  }
+
+  /** An estimate of the memory. */
+  get bytes(): number {
+    return this.chains.bytes + this.mergeBytes + TOUCH_BYTES * this.edits.length;
   }
 
   /** The text that the author of an op had after it. `position` counts the log's text ops. */
   textAfter(log: LogId, position: number): string {
-    return this.store.textAt(this.node, this.present.document, this.idsAt(log, position));
+    return this.textOf(this.idsAt(log, position));
+  }
+
+  private textOf(heads: readonly TextOpId[]): string {
+    const { document } = this.present;
+    if (document === null || heads.length === 0) return '';
+    if (sameHeads(document.heads, heads)) return this.store.text(this.node, document);
+    // After a void op, positions count text that doesn't show.
+    const op = document.whiteout ? null : this.placeOf(heads);
+    return op === null ? this.merged(heads) : this.chains.textAfter(op);
+  }
+
+  private merged(heads: readonly TextOpId[]): string {
+    const { node, store, present } = this;
+    const has = ({ last }: CheckpointExtent): boolean =>
+      heads.every((op) => last.some((end) => end.log === op.log && compareTextOpIds(op, end) <= 0));
+    const extent = present.document?.whiteout ? undefined : store.checkpointsOf(node).find(has);
+    if (extent !== undefined && extent.size !== this.window?.size)
+      this.window = { size: extent.size, store: this.newStore() };
+    const text =
+      extent === undefined
+        ? store.textAt(node, present.document, heads)
+        : this.window!.store.textUpTo(node, extent, heads);
+    this.mergeBytes = MERGE_BYTES + MERGE_BYTES_PER_UNIT * text.length;
+    return text;
+  }
+
+  private newStore(): CachingDocumentStore {
+    return new CachingDocumentStore(this.replica, this.present, this.ops);
+  }
+
+  private linearEdit({ log, position }: TextOpPlace): LinearEdit | null {
+    const op = this.opAt(log, position);
+    if (op === null || op.tombstones || (op.base?.length ?? 0) > 1) return null;
+    const { runs, base } = op;
+    if (base?.length === 0 || (base === null && position === 0)) return { runs, parent: null };
+    const [ref] = base ?? [];
+    const other = ref?.log ?? log;
+    const before = other === log ? position : Infinity;
+    const end = ref === undefined ? position : Math.min(this.countUpTo(other, ref.seq), before);
+    const [touch, own] = [this.touchAt(other, end - 1), this.touchAt(log, position)!];
+    const isNamed = touch !== undefined && touch.seq === (ref?.seq ?? touch.seq);
+    if (!isNamed || touch.time >= own.time || this.opAt(other, end - 1) === null) return null;
+    return { runs, parent: { log: other, position: end - 1 } };
+  }
+
+  private touchAt(log: LogId, position: number): NodeOpRef | undefined {
+    return this.logs.get(log)?.touches[position];
+  }
+
+  /** Null unless there is exactly one head. */
+  private placeOf(heads: readonly TextOpId[]): TextOpPlace | null {
+    if (heads.length !== 1) return null;
+    const { log, seq, index } = heads[0]!;
+    for (let position = this.countUpTo(log, seq) - 1; ; position--) {
+      const [id] = this.idsAt(log, position);
+      if (id?.seq !== seq) return null;
+      if (id.index === index) return { log, position };
+    }
   }
 
   /** The number of a log's text ops up to and including the commit `seq`. */
@@ -111,7 +198,7 @@ export class DocumentVersions {
 
   /** Empty if the log has no op at that position. */
   private idsAt(log: LogId, position: number): readonly TextOpId[] {
-    const touch = this.logs.get(log)?.touches[position];
+    const touch = this.touchAt(log, position);
     if (touch === undefined) return [];
     const { seq, time } = touch;
     const record = this.replica.history.record({ log, seq });

@@ -44,7 +44,8 @@ export class NodeVersions {
     this.present = replica.fold.node(node);
     this.strongRecords = [this.withCreation(EMPTY_NODE)];
     this.document = new DocumentVersions(replica, node, this.present, byKind.get(true) ?? []);
-    this.ops = [...liveOpsAmong(replica, byKind.get(false) ?? [])];
+    const others = (byKind.get(false) ?? []).filter(({ isTimes }) => isTimes !== true);
+    this.ops = [...liveOpsAmong(replica, others)];
     const byLog = [...groupBy(all, ({ log }) => log)];
     this.touches = new Map(byLog.map(([log, refs]) => [replica.history.logOfNumber(log), refs]));
     for (const change of this.present.strong === null ? [] : replica.strong.history.changesOf(node))

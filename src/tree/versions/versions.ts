@@ -23,6 +23,7 @@ import { lastKnownPath } from '../paths/lastPath.js';
 import { fileContentOf } from '../text/readFile.js';
 import { fieldsShown, renderDocumentAtPath } from '../text/renderFile.js';
 import { NodeVersions } from './nodeVersions.js';
+import { SizedCache } from './sizedCache.js';
 
 /** An ordinary commit, or a strong one. */
 export type AnyCommit = CommitRef | StrongEntry;
@@ -33,11 +34,17 @@ export function keyOfCommit(commit: AnyCommit): string {
 }
 
 const NODES_CACHED_MIN = 64;
+/** A walk through a history returns to its files again and again, and each return would replay one. */
+const NODES_CACHED_BYTES = 48 * 1024 * 1024;
+const NODE_BYTES = 8 * 1024;
 const PASTS_CACHED_MIN = 16;
 
 /** All commits made here must be flushed first. */
 export class Versions {
-  private readonly nodes = new RecentCache<NodeId, NodeVersions>(NODES_CACHED_MIN);
+  private readonly nodes = new SizedCache<NodeId, NodeVersions>(
+    { least: NODES_CACHED_MIN, bytesMax: NODES_CACHED_BYTES },
+    ({ document }) => NODE_BYTES + document.bytes,
+  );
   /** Diffs and blame ask for the past of one commit several times in a row. */
   private readonly pasts = new RecentCache<string, CommitMoment>(PASTS_CACHED_MIN);
   /** The block that was last read of each log. */
