@@ -164,7 +164,7 @@ await take('board-notes', { ...DESKTOP, viewport: { width: 1040, height: 560 } }
   await page.getByText('Keep the old site').waitFor();
   await page.mouse.move(0, 0);
 });
-await take('board-work', { ...DESKTOP, colorScheme: 'light' }, async (page) => {
+await take('board-work', { ...DESKTOP, viewport: { width: 1040, height: 560 } }, async (page) => {
   await page.getByRole('link', { name: 'Work' }).click();
   await page.getByText('Publish the new website?').waitFor();
 });
