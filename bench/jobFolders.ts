@@ -18,6 +18,8 @@ import { copyRealTree, writeSmallFiles } from './trees.js';
 const WN = join(import.meta.dirname, '../bin/wn.js');
 const RUNS = 5;
 const PLAIN_JOBS = 40;
+/** The two programs differ by less than two rounds of one do, so each goes first in turn. */
+const PLAIN_ROUNDS = 12;
 
 /** A desk, an anchor, and one worker with a copy of its own. */
 class Shop {
@@ -154,8 +156,9 @@ async function plainRows(folder: string): Promise<Row[]> {
       await shop.open();
       await shop.restartWorker();
     }
-    for (let round = 0; round < RUNS; round++)
-      for (const [at, shop] of shops.entries()) times[at]!.push(await shop.cpuMsOfJobs(PLAIN_JOBS));
+    for (let round = 0; round < PLAIN_ROUNDS; round++)
+      for (const at of round % 2 === 0 ? [0, 1] : [1, 0])
+        times[at]!.push(await shops[at]!.cpuMsOfJobs(PLAIN_JOBS));
     const [ours = 0, peer = 0] = times.map(median);
     const shown = `the last release ${peer.toFixed(1)} ms`;
     return [row('a job without `--at`', `${ours.toFixed(1)} ms`, shown, ours / peer)];
@@ -166,7 +169,7 @@ async function plainRows(folder: string): Promise<Row[]> {
 
 await measureSection(
   'bench:folders',
-  `CPU time of the worker; medians of ${RUNS}. Ours includes removing the folder.`,
+  `CPU time of the worker; medians of ${RUNS}, or of ${PLAIN_ROUNDS} without \`--at\`. Ours includes removing the folder.`,
   {
     state: (folder) => stateRows(folder, '5,000 source files', (to) => copyRealTree(to, 5_000)),
     large: (folder) => stateRows(folder, '50,000 small files', (to) => writeSmallFiles(to, 50_000)),
