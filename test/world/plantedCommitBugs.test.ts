@@ -11,7 +11,7 @@ const LINES = Array.from({ length: 50_000 }, (_, at) => `line ${at} of the log o
 const REPORT = /a bug in wn nearly changed note\.md.*please report/s;
 
 const inRecord = (pattern: string, replacement: string): PlantedFault => ({
-  file: 'tree/commit/record.ts',
+  file: 'tree/commit/recordContent.ts',
   pattern,
   replacement,
 });
@@ -19,8 +19,8 @@ const LOST_RUN = inRecord(': savedTextRuns;', ': (a, b) => savedTextRuns(a, b).s
 const LOST_FIELD = inRecord('addEditOps(recording, changes);', '');
 const LOST_LINE_ENDS = inRecord('if (eol !== base.form.eol)', 'if (false)');
 const CUT_VALUE = inRecord(
-  'BODY_FIELD_PATH, read.docText,',
-  'BODY_FIELD_PATH, read.docText.slice(0, -1),',
+  'wholeTextOps(replica, node, read.docText,',
+  'wholeTextOps(replica, node, read.docText.slice(0, -1),',
 );
 const CUT_BYTES = inRecord(
   'setBody(recording, node, content.value as Value',
