@@ -104,6 +104,20 @@ describe('a lost race', () => {
       assert.equal(ann.read('proxy.conf'), 'proxy.conf 7070\n');
     }));
 
+  it('shows the lines of the file around a place, while code lacks the winner’s other changes', () =>
+    withPair(async (ann, ben) => {
+      const code = (a: number, b: number): string => `const a = ${a};\n\nconst b = ${b};\n`;
+      ann.write('c.js', code(0, 0));
+      await ann.ok('commit', '--strong');
+      await ben.ok('sync');
+      ann.write('c.js', code(1, 1));
+      await ann.ok('commit', '--strong');
+      ben.write('c.js', code(2, 0));
+      assert.equal((await ben.run('commit', '--strong')).exit, 14);
+      assert.equal(ben.read('c.js'), code(2, 0));
+      assert.equal((await ben.ok('conflicts')).items[0]!.place!.after, 'const b = 0;');
+    }));
+
   it('still stops the strong commit after the index was rebuilt', () =>
     withPair(async (ann, ben) => {
       await loseRace(ann, ben);

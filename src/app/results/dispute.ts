@@ -6,7 +6,6 @@ import { LOST_A_RACE } from '../../tree/commit/lostRace.js';
 import { showId } from '../../core/model/ids.js';
 import { isNote } from '../../crdt/merge/cautious/fileKinds.js';
 import type { Replica } from '../../repo/replica.js';
-import { linesAround } from '../../tree/conflicts/textClashes.js';
 import { toJson, type FieldOrUnset } from '../../tree/fields/field.js';
 import { winnerOf, type RaceDispute } from '../../tree/conflicts/disputes.js';
 import type { TextRace } from '../../tree/race/mergeRace.js';
@@ -54,12 +53,13 @@ export function disputeResult(replica: Replica, dispute: RaceDispute): ConflictR
 function locationOf({
   path,
   line,
+  around,
   file,
   place: { range },
 }: Extract<RaceDispute, { kind: 'text' }>) {
   const { text } = file.note.race as TextRace;
   const { lead, tail } = restOfLine(isNote(path) ? '' : text, range);
-  return { line, ...linesAround(text, range), ...(lead && { lead }), ...(tail && { tail }) };
+  return { line, ...around, ...(lead && { lead }), ...(tail && { tail }) };
 }
 
 function sidesOf(dispute: RaceDispute): readonly [mine: unknown, theirs: unknown] {

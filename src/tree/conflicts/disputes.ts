@@ -38,6 +38,7 @@ import { matchesPathFilter } from '../paths/names.js';
 import type { LostCommits } from '../race/lostCommits.js';
 import { readLostNotes, type LostNote } from '../commit/lostNotes.js';
 import { filesAround, withEditOnDisk } from './reopenEdits.js';
+import { linesAround, type TextClash } from './textClashes.js';
 import { followPlaces } from '../race/textPlaces.js';
 
 /** The kinds are named like those of a `Conflict`. */
@@ -49,7 +50,12 @@ export type RaceDispute = {
   /** True for a committed change that merges, and only waits for a strong commit. */
   readonly isUndisputed?: boolean;
 } & (
-  | ({ readonly kind: 'text'; readonly place: TextPlace; readonly line: number } & InFile)
+  | ({
+      readonly kind: 'text';
+      readonly place: TextPlace;
+      readonly line: number;
+      readonly around: Pick<TextClash, 'before' | 'after'>;
+    } & InFile)
   | ({
       readonly kind: 'field';
       readonly name: string;
@@ -221,7 +227,7 @@ function disputesOfEdit(input: DisputeInput, known: TreeEntry): readonly RaceDis
   return disputesInText(input, known, file, race, plainTextOf(mine.bytes) ?? race.text);
 }
 
-/** The line numbers are those of `text`. */
+/** The line numbers, and the lines around each place, are those of `text`. */
 function disputesInText(
   input: DisputeInput,
   known: TreeEntry,
@@ -241,11 +247,12 @@ function disputesInText(
     return { node, path, kind: 'field', file, name, ...sides };
   });
   let [line, counted] = [1, 0];
-  const places = followPlaces(race, text).flatMap(({ range: [start], members }) => {
+  const places = followPlaces(race, text).flatMap(({ range, members }) => {
+    const [start] = range;
     line += text.slice(counted, start).split('\n').length - 1;
     counted = start;
     return members.filter(isOpen).map((place): RaceDispute => {
-      return { node, path, kind: 'text', file, place, line };
+      return { node, path, kind: 'text', file, place, line, around: linesAround(text, range) };
     });
   });
   return [...fields, ...places];
