@@ -26,7 +26,7 @@ export function read(path: string): string {
 
 /** The file as it should be; the one that is there where only ids, times and sizes differ. */
 export async function renewed(path: string): Promise<string> {
-  if (path !== PAIRING_PICTURE) return replay(read(path));
+  if (path !== PAIRING_PICTURE) return replay(join(ROOT, path));
   const drawn = picture('Two devices pair and sync', await pairingScreen());
   return comparable(drawn) === comparable(read(path)) ? read(path) : drawn;
 }

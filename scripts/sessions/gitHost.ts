@@ -1,58 +1,41 @@
-/**
- * A Git host for the sessions of a page: a process that serves the repositories in a folder on this
- * machine, in the place of a host that the page names.
- */
-import { spawn, type ChildProcess } from 'node:child_process';
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+/** Stands in for the Git host that a page names: a server on one of the page's machines. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
+import { selfSigned } from '../../test/support/authority.js';
 import { gitServer } from '../../test/support/gitserver.js';
+import type { Machines } from './machines.js';
 
-const SHOWN = 'https://github.com';
-const REPOSITORY = 'me/notes-sync.git';
-const STEP_MS = 50;
-const START_MS_MAX = 30_000;
+export const GIT_HOST = 'github.com';
+/** They exist, and are empty. */
+const REPOSITORIES = ['me/notes-sync.git', 'me/app.git'];
 
-export class GitHost {
-  private constructor(
-    private readonly child: ChildProcess,
-    private readonly url: string,
-  ) {}
+export const needsGitHost = (page: string): boolean => page.includes(`https://${GIT_HOST}/me/`);
 
-  /** Blocks until the server answers, as everything that replays a session does. */
-  static start(folder: string): GitHost {
-    const file = join(folder, 'url');
-    const words = [...process.execArgv, import.meta.filename, folder];
-    const child = spawn(process.execPath, words, { stdio: 'ignore' });
-    for (let ms = 0; !existsSync(file); ms += STEP_MS) {
-      if (ms > START_MS_MAX) throw new Error('the Git server does not start');
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, STEP_MS);
-    }
-    return new GitHost(child, readFileSync(file, 'utf8'));
-  }
-
-  static isNamedIn(line: string): boolean {
-    return line.includes(SHOWN);
-  }
-
-  /** The line with this server's address. */
-  typed(line: string): string {
-    return line.replaceAll(SHOWN, this.url);
-  }
-
-  /** The output with the address of the page. */
-  shown(output: string): string {
-    return output.replaceAll(this.url, SHOWN);
-  }
-
-  stop(): void {
-    this.child.kill();
-  }
+/** Returns the variables with which programs trust the server's certificate. */
+export async function startGitHost(machines: Machines): Promise<Record<string, string>> {
+  const [command, ...args] = machines.launchers[GIT_HOST]!;
+  const program = [process.execPath, '--import', import.meta.resolve('tsx'), import.meta.filename];
+  const child = spawn(command!, [...args, ...program, machines.folder], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  await Promise.race([once(child.stdout, 'data'), once(child, 'exit')]);
+  if (child.exitCode !== null) throw new Error('the Git host doesn’t start');
+  const file = join(machines.folder, 'git.pem');
+  return { NODE_EXTRA_CA_CERTS: file, GIT_SSL_CAINFO: file };
 }
 
 if (process.argv[1] === import.meta.filename) {
   const [folder = ''] = process.argv.slice(2);
-  const server = await gitServer(folder);
-  server.create(REPOSITORY);
-  writeFileSync(join(folder, 'url.new'), server.url);
-  renameSync(join(folder, 'url.new'), join(folder, 'url'));
+  const certificate = selfSigned({ names: [GIT_HOST] });
+  writeFileSync(join(folder, 'git.pem'), certificate.cert);
+  const server = await gitServer(join(folder, 'repositories'), { certificate });
+  for (const name of REPOSITORIES) server.create(name);
+  createServer((client) => {
+    const inner = connect(Number(new URL(server.url).port), '127.0.0.1');
+    for (const socket of [client, inner]) socket.on('error', () => client.destroy());
+    client.pipe(inner).pipe(client);
+  }).listen(443, () => console.log('ready'));
 }

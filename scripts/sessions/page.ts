@@ -1,27 +1,26 @@
 /**
- * Sessions in Markdown pages: blocks marked `console`, in which a line such as `desk$ wn sync` is what somebody types on
- * the device `desk`, and the lines below are what it prints. All blocks of a page are one session.
- * A comment `<!-- desk$ COMMAND -->` prepares it with a command that the reader doesn't see.
- *
- * A page that installs `wn` must work when it is pasted from its top. So its session begins in a Git
- * checkout, its blocks marked `sh` are typed too, and each line must succeed.
+ * Types a page from its top, in one shell for each machine, and writes down what it prints. In a block
+ * marked `console`, a line such as `desk$ wn sync` is typed on the machine `desk`, and the lines below
+ * are its screen. A block marked `sh` is typed too, unless it is a script that begins with `#!`.
+ * `CONTRIBUTING.md`, "The manual's screens", has all forms.
  */
 import assert from 'node:assert/strict';
-import { stripVTControlCharacters } from 'node:util';
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { GIT_HOST, needsGitHost, startGitHost } from './gitHost.js';
+import { Machines } from './machines.js';
+import { Reader } from './reader.js';
 import { Terminal } from './terminal.js';
 
-const BLOCK = /^```(console|sh)\n(.*?)^```$/gms;
+/** A block, or a comment such as `<!-- desk$ COMMAND -->`, for what happens without the reader. */
+const STEP = /^```(console|sh)\n(?!#!)(.*?)^```$|^<!-- (\w*)\$ ([^\n]*) -->$/gms;
+const CONTINUES = /\bcontinues \[[^\]]+\]\(([\w-]+\.md)\)/;
 const INSTALLS = /^npm pack/m;
-/** With the lines of a text that it is given (`<< END`), what it prints behind it. */
-const COMMAND = /^(\w*)\$ (.*<< END\n.*?\nEND|[^\n]*)(?:\n(.*))?$/s;
-
-const PREPARATION = /^<!-- (\w*)\$ (.*) -->$/gm;
-
-const QUESTION = /\[y\/N\] /;
-
-const TOKEN = /(?<=\btoken )\d+/g;
-
+/** With the lines of a text that it is given (`<< END`), and what it prints. */
+const COMMAND = /^(\w*)\$ +([^\n]*<< ?'?END'?\n.*?\nEND|[^\n]*)(?:\n(.*))?$/s;
 const DEVICE = /(?<=^|^<!-- )\w+(?=\$ )/gm;
+/** The last line of a screen that the page has cut off. */
+const CUT = '…';
 
 /** The comment at the top of a block marked `sh` says where its lines are typed. */
 const PLACES: readonly (readonly [RegExp, string])[] = [
@@ -37,112 +36,91 @@ export function linesOfBlock(block: string): { device: string; lines: readonly s
   return { device, lines: block.split('\n').filter((line) => /^[^#]/.test(line)) };
 }
 
+/** The texts of the pages that this one continues, and its own at the end. */
+function withEarlierPages(file: string): string[] {
+  const page = readFileSync(file, 'utf8');
+  const earlier = CONTINUES.exec(page)?.[1];
+  return [...(earlier === undefined ? [] : withEarlierPages(join(dirname(file), earlier))), page];
+}
+
+function machinesOf(text: string): string[] {
+  const pasted = [...text.matchAll(STEP)].flatMap(([, kind, block = '']) =>
+    kind === 'sh' ? [linesOfBlock(block).device] : [],
+  );
+  return [...new Set(['desk', 'server', ...(text.match(DEVICE) ?? []), ...pasted])];
+}
+
 /**
  * The page with the output that its commands have today. It stays if only ids, times and sizes differ.
  * Otherwise all output is replaced, so that an id is the same wherever the page shows it.
  */
-export async function replay(page: string): Promise<string> {
-  const isPasted = INSTALLS.test(page);
-  const terminal = new Terminal(isPasted ? { installer: 'desk' } : {});
+export async function replay(file: string): Promise<string> {
+  const pages = withEarlierPages(file);
+  const [text, page] = [pages.join('\n'), pages.at(-1)!];
+  const [devices, machines] = [machinesOf(text), new Machines()];
+  let terminal: Terminal | undefined;
   try {
+    await machines.start([...devices, ...(needsGitHost(text) ? [GIT_HOST] : [])]);
+    terminal = new Terminal({
+      launchers: machines.launchers,
+      env: needsGitHost(text) ? await startGitHost(machines) : {},
+      ...(INSTALLS.test(text) && { installer: 'desk' }),
+    });
     // A server needs its home before the first line that is typed there.
-    const servers = isPasted ? ['server'] : [];
-    for (const device of new Set([...(page.match(DEVICE) ?? []), ...servers]))
-      terminal.run(device, 'true');
-    for (const [, device = '', command = ''] of page.matchAll(PREPARATION))
-      terminal.run(device || 'desk', command);
-    const tokens = new Map<string, string>();
-    const blocks: string[] = [];
+    for (const device of devices) terminal.run(device, 'true');
+    let today = '';
     const reader = new Reader(terminal);
-    for (const [whole, kind, block = ''] of page.matchAll(BLOCK)) {
-      if (kind === 'sh' && isPasted) await reader.paste(block);
-      if (kind === 'sh') blocks.push(whole);
-      else
-        blocks.push(`\`\`\`console\n${await replayBlock(terminal, block, tokens, isPasted)}\`\`\``);
-    }
-    const today = page.replace(BLOCK, () => blocks.shift()!);
+    for (const each of pages) today = await typePage(reader, each);
     return comparable(today) === comparable(page) ? page : today;
   } finally {
-    terminal.close();
+    machines.close();
+    terminal?.close();
   }
 }
 
-/** Pastes blocks marked `sh`, and carries addresses, invitations and secrets between the devices. */
-class Reader {
-  #anchor = '';
-
-  constructor(private readonly terminal: Terminal) {}
-
-  async paste(block: string): Promise<void> {
-    const { device, lines } = linesOfBlock(block);
-    for (const line of lines) {
-      if (line.endsWith('&')) {
-        const local = line.replace(/--listen .*/, '--listen 127.0.0.1:0');
-        this.#anchor = await this.terminal.serve(device, local, /wn:\/\/\w+@[\d.]+:\d+(?=\D)/);
-      } else await this.#type(device, line);
+async function typePage(reader: Reader, page: string): Promise<string> {
+  const steps: string[] = [];
+  for (const [whole, kind, block = '', device, hidden] of page.matchAll(STEP)) {
+    if (kind === 'console') steps.push(`\`\`\`console\n${await typeBlock(reader, block)}\`\`\``);
+    else {
+      if (hidden === undefined) await paste(reader, block);
+      else await reader.type(device || 'desk', hidden, '');
+      steps.push(whole);
     }
   }
+  return page.replace(STEP, () => steps.shift()!);
+}
 
-  async #type(device: string, line: string): Promise<void> {
-    const { terminal } = this;
-    const running = terminal.start(device, line.replace(/wn:\/\/KEY@\S+/, this.#anchor));
-    const answered = running.printed(QUESTION).then(
-      () => running.type('y\n'),
-      () => undefined,
-    );
-    const [screen] = await Promise.all([running.ended, answered]);
-    checkSuccess(terminal, device, line, screen);
-    const [, file, receiver] = /~\/((\w+)\.invitation)/.exec(line) ?? [];
-    if (receiver !== undefined) terminal.run(receiver, `scp ${device}:${file} .`);
+/** Also carries the invitation or the secret that a line makes to the machine that needs it. */
+async function paste(reader: Reader, block: string): Promise<void> {
+  const { device, lines } = linesOfBlock(block);
+  for (const line of lines) {
+    const screen = await reader.type(device, line, '');
+    const [, file, receiver] = /~\/((lap)\.invitation)/.exec(line) ?? [];
+    if (receiver !== undefined) await reader.type(receiver, `scp ${device}:${file} .`, '');
     if (line.includes('as WN_TICKET')) {
-      const [ticket] = /\S{100,}/.exec(stripVTControlCharacters(screen)) ?? assert.fail(screen);
-      terminal.run('ci', `export WN_TICKET='${ticket}'`);
+      const [ticket] = /\S{100,}/.exec(screen) ?? assert.fail(screen);
+      await reader.type('ci', `export WN_TICKET='${ticket}'`, '');
     }
   }
 }
 
-function checkSuccess(terminal: Terminal, device: string, line: string, screen: string): void {
-  const status = terminal.statusOf(device);
-  assert.equal(status, 0, `${device}$ ${line}\nexited with ${status}:\n${screen}`);
-}
-
-/** `tokens`: those of the claims made today, by the ones that the page shows for them. */
-async function replayBlock(
-  terminal: Terminal,
-  block: string,
-  tokens: Map<string, string>,
-  mustSucceed: boolean,
-): Promise<string> {
+async function typeBlock(reader: Reader, block: string): Promise<string> {
   let text = '';
   for (const entry of block.split(/^(?=\w*\$ )/m)) {
     const [, device = '', command = '', written = ''] = COMMAND.exec(entry.trimEnd()) ?? [];
-    const typed = command.replace(/(?<=--token )\d+/g, (token) => tokens.get(token) ?? token);
-    const screen = await type(terminal, device || 'desk', typed, written.includes('[y/N] y'));
-    if (mustSucceed) checkSuccess(terminal, device || 'desk', typed, screen);
-    const printed = stripVTControlCharacters(screen).replace(/ +$/gm, '');
-    const made = printed.match(TOKEN) ?? [];
-    for (const [at, token] of (written.match(TOKEN) ?? []).entries()) {
-      tokens.set(token, made[at] ?? token);
-    }
-    const output = printed.trimEnd();
+    const typed = reader.withCopies(command);
+    const screen = cutLike(written, await reader.type(device || 'desk', typed, written));
     const gap = entry.endsWith('\n\n') ? '\n' : '';
-    text += `${device}$ ${typed}\n${output === '' ? '' : `${output}\n`}${gap}`;
+    text += `${device}$ ${typed}\n${screen === '' ? '' : `${screen}\n`}${gap}`;
   }
   return text;
 }
 
-/** `saysYes`: the page shows a question that the reader answers with yes. */
-async function type(
-  terminal: Terminal,
-  device: string,
-  line: string,
-  saysYes: boolean,
-): Promise<string> {
-  if (!saysYes) return terminal.run(device, line);
-  const running = terminal.start(device, line);
-  await running.printed(QUESTION);
-  running.type('y\n');
-  return running.ended;
+function cutLike(written: string, screen: string): string {
+  const shown = written.split('\n');
+  if (shown.at(-1) !== CUT) return screen;
+  return [...screen.split('\n').slice(0, shown.length - 1), CUT].join('\n');
 }
 
 /** Without what differs from run to run. */

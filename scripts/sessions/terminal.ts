@@ -4,40 +4,34 @@
  * one shell. Needs bash and util-linux's `script`, which makes the terminal.
  */
 import assert from 'node:assert/strict';
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { execFileSync, spawn, type SpawnOptionsWithoutStdio } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { GitHost } from './gitHost.js';
+import { stripVTControlCharacters } from 'node:util';
+import { STAND_INS, WN } from './standIns.js';
 
-/** `.ci/install` names the program that it has installed. */
-const BIN = process.env['INSTALLED_WN'] ?? join(import.meta.dirname, '../../bin/wn.js');
 const COLUMNS = 100;
 /** Erases a line or the screen, or goes to a column. */
 const CURSOR_CODE = new RegExp(`${'\x1b'}\\[\\d*[KJG]`, 'g');
 const LINE_MS_MAX = 60_000;
 
-/** Runs a unit's command in the background, so that no session installs a service on this machine. */
-const SYSTEMCTL = `case "$*" in *start\\ wn-up*) ;; *) exit 0 ;; esac
-setsid wn up --service < /dev/null > /dev/null 2>&1 &`;
-
-/** Keeps the table in the device's home, so that no session changes this machine's crontab. */
-const CRONTAB = `touch "$HOME/.crontab"
-if [ "$1" = -l ]; then cat "$HOME/.crontab"; else cat > "$HOME/.crontab"; fi`;
-
-/** `.ci/install` runs the real one. This one only puts the program where the line asks for it. */
-const NPM = `case "$1 $3" in
-  pack*) touch wn-sync-wn-0.tgz ;;
-  'install --prefix') test -e "$5" && mkdir -p "$4/bin" && ln -s '${BIN}' "$4/bin/wn" ;;
-esac`;
+/** The end of a screen that waits for an answer. */
+const QUESTION = /[\]?:>)] $/;
+const QUESTION_MS = 200;
+const SETTLED_MS = 1_000;
 
 /** A line that is still running. */
 export interface RunningLine {
   /** Waits until the line has printed this. */
   printed(pattern: RegExp): Promise<RegExpExecArray>;
+  /** The screen, once the line has printed nothing more for a while. */
+  settled(): Promise<string>;
   type(text: string): void;
+  /** Types each of these at a question, as long as the line asks. */
+  answer(answers: readonly string[]): void;
   /** All that it has printed. */
   readonly ended: Promise<string>;
 }
@@ -50,25 +44,27 @@ export interface TerminalOptions {
   readonly installer?: string;
 }
 
+interface PreparedLine {
+  readonly command: string;
+  readonly args: readonly string[];
+  readonly options: SpawnOptionsWithoutStdio;
+}
+
 export class Terminal {
   readonly #top = mkdtempSync(join(tmpdir(), 'wn-session-'));
   /** Where each device's shell stands. */
   readonly #folders = new Map<string, string>();
-  readonly #servers: ChildProcess[] = [];
-  #gitHost: GitHost | null = null;
+  #besideCount = 0;
 
   constructor(private readonly options: TerminalOptions = {}) {
     for (const name of ['bin', 'installed', 'tmp']) mkdirSync(join(this.#top, name));
     mkdirSync(join(this.#top, 'media/usb'), { recursive: true });
     mkdirSync(join(this.#top, 'carried'));
-    symlinkSync(BIN, join(this.#top, 'installed/wn'));
-    this.#makeProgram('npm', NPM);
-    // A job with `--ticket` has a temporary WN_HOME, which a real login doesn't pass on.
-    this.#makeProgram('ssh', 'unset WN_HOME; cd "$HOMES/$1" && shift && HOME=$PWD exec sh -c "$*"');
-    this.#makeProgram('login', 'shift; exec ssh "$@"');
-    this.#makeProgram('systemctl', SYSTEMCTL);
-    this.#makeProgram('crontab', CRONTAB);
-    this.#makeProgram('scp', 'exec cp "$HOMES/${1%%:*}/${1#*:}" "$2"');
+    symlinkSync(WN, join(this.#top, 'installed/wn'));
+    for (const [name, script] of Object.entries(STAND_INS)) {
+      const text = `#!/bin/sh\nTOP='${this.#top}'\n${script}\n`;
+      writeFileSync(join(this.#top, 'bin', name), text, { mode: 0o755 });
+    }
   }
 
   /** What a line prints, with its colours. All devices reach `/media/usb` and `~/Dropbox`. */
@@ -85,38 +81,51 @@ export class Terminal {
 
   /** Like `run`, for a line that asks a question or waits for another device. */
   start(device: string, line: string): RunningLine {
-    const { command, args, options } = this.#prepare(device, line);
-    const child = spawn(command, args, { ...options, stdio: ['pipe', 'pipe', 'inherit'] });
-    let text = '';
-    let isRunning = true;
-    child.stdout.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
-    const closed = once(child, 'close').finally(() => (isRunning = false));
-    return {
-      printed: async (pattern) => {
-        while (isRunning && !pattern.test(text)) await sleep(20);
-        return pattern.exec(text) ?? assert.fail(`${line} didn't print ${pattern}: ${text}`);
-      },
-      type: (typed) => child.stdin.write(typed),
-      ended: closed.then(() => this.#finish(device, text)),
-    };
+    return this.#watch(line, this.#prepare(device, line), (text) => this.#finish(device, text));
   }
 
-  /** Runs a server until `close`. Returns the match, once the server has printed it. */
-  async serve(device: string, line: string, ready: RegExp): Promise<string> {
-    const { options } = this.#prepare(device, '');
-    const { cwd, env } = options;
-    const child = spawn('bash', ['-c', `exec ${line}`], {
-      cwd,
-      env,
-      stdio: ['ignore', 'pipe', 'pipe'],
+  /** Starts a line in a second window of the device. It has no time limit: end it with its machine. */
+  startBeside(device: string, line: string): RunningLine {
+    const prepared = this.#prepare(device, line, `beside-${++this.#besideCount}`);
+    const options = { ...prepared.options, timeout: 0 };
+    return this.#watch(line, { ...prepared, options }, (text) => this.#screenOf(text));
+  }
+
+  #watch(
+    line: string,
+    { command, args, options }: PreparedLine,
+    finish: (text: string) => string,
+  ): RunningLine {
+    const child = spawn(command, args, { ...options, stdio: ['pipe', 'pipe', 'inherit'] });
+    let [text, isRunning, printedAtMs] = ['', true, Date.now()];
+    child.stdin.on('error', () => undefined);
+    child.stdout.setEncoding('utf8').on('data', (chunk: string) => {
+      [text, printedAtMs] = [text + chunk, Date.now()];
     });
-    this.#servers.push(child);
-    let text = '';
-    for (const stream of [child.stdout, child.stderr])
-      stream.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
-    const endMs = Date.now() + LINE_MS_MAX;
-    while (child.exitCode === null && Date.now() < endMs && !ready.test(text)) await sleep(20);
-    return ready.exec(text)?.[0] ?? assert.fail(`${line} didn't print ${ready}: ${text}`);
+    const closed = once(child, 'close').finally(() => (isRunning = false));
+    const until = async (holds: () => boolean): Promise<void> => {
+      const endMs = Date.now() + LINE_MS_MAX;
+      while (isRunning && !holds() && Date.now() < endMs) await sleep(20);
+    };
+    const isQuietFor = (ms: number): boolean => Date.now() - printedAtMs > ms;
+    const answer = async (answers: readonly string[]): Promise<void> => {
+      for (const typed of answers) {
+        const from = text.length;
+        const asks = (): boolean => QUESTION.test(stripVTControlCharacters(text.slice(from)));
+        await until(() => isQuietFor(QUESTION_MS) && asks());
+        if (isRunning) child.stdin.write(`${typed === 'Enter' ? '' : typed}\n`);
+      }
+    };
+    return {
+      printed: async (pattern) => {
+        await until(() => pattern.test(text));
+        return pattern.exec(text) ?? assert.fail(`${line} didn't print ${pattern}: ${text}`);
+      },
+      settled: () => until(() => isQuietFor(SETTLED_MS)).then(() => this.#screenOf(text)),
+      type: (typed) => child.stdin.write(typed),
+      answer: (answers) => void answer(answers),
+      ended: closed.then(() => finish(text)),
+    };
   }
 
   /** The exit status of the device's last line. */
@@ -124,39 +133,31 @@ export class Terminal {
     return Number(readFileSync(join(this.#top, `line-${device}.status`), 'utf8'));
   }
 
-  #prepare(device: string, line: string) {
+  #prepare(device: string, line: string, window = `line-${device}`): PreparedLine {
     const home = join(this.#top, 'home', device);
     const cwd = this.#folders.get(device) ?? this.#makeHome(home, device);
     this.#folders.set(device, cwd);
-    const script = join(this.#top, `line-${device}`);
-    if (GitHost.isNamedIn(line)) this.#gitHost ??= GitHost.start(join(this.#top, 'host'));
+    const [script, variables] = [join(this.#top, window), join(this.#top, `line-${device}.env`)];
     const typed = line.replace(/(?<=^|\s)(?=\/(media|home)\/)/g, this.#top);
-    const meant = this.#gitHost?.typed(typed) ?? typed;
-    const before = `stty cols ${COLUMNS}; [ ! -e ${script}.env ] || . ${script}.env`;
+    const before = `stty cols ${COLUMNS}; [ ! -e ${variables} ] || . ${variables}; cd '${cwd}'; set -a`;
     const after = `echo $? > ${script}.status; pwd > ${script}.folder; export -p > ${script}.env`;
-    writeFileSync(script, `${before}\n${meant}\n${after}\n`);
+    // A line that is cut off leaves no status of its own.
+    writeFileSync(`${script}.status`, '-1');
+    writeFileSync(script, `${before}\n${typed}\n${after}\n`);
     const launcher = this.options.launchers?.[device] ?? [];
     const [command, ...args] = [...launcher, 'script', '-qec', `bash ${script}`, '/dev/null'];
-    return {
-      command,
-      args,
-      options: { cwd, env: this.#environment(home, device), timeout: LINE_MS_MAX },
-    };
+    const env = this.#environment(home, device);
+    return { command, args, options: { cwd: this.#top, env, timeout: LINE_MS_MAX } };
   }
 
   #finish(device: string, printed: string): string {
-    this.#folders.set(
-      device,
-      readFileSync(join(this.#top, `line-${device}.folder`), 'utf8').trim(),
-    );
-    const output = shown(printed).replaceAll(this.#top, '');
-    return this.#gitHost?.shown(output) ?? output;
+    const folder = readFileSync(join(this.#top, `line-${device}.folder`), 'utf8');
+    this.#folders.set(device, folder.trim());
+    return this.#screenOf(printed);
   }
 
-  /** In place of `ssh` and `scp`: the other host is the device of that name. `wn` calls `login -T HOST …`. */
-  #makeProgram(name: string, script: string): void {
-    const text = `#!/bin/sh\nHOMES='${this.#top}/home'\n${script}\n`;
-    writeFileSync(join(this.#top, 'bin', name), text, { mode: 0o755 });
+  #screenOf(printed: string): string {
+    return shown(printed).replaceAll(this.#top, '');
   }
 
   /** Returns the folder in which the device's shell begins. */
@@ -165,6 +166,8 @@ export class Terminal {
     mkdirSync(settings, { recursive: true, mode: 0o700 });
     writeFileSync(join(settings, 'device.json'), JSON.stringify({ name: device }));
     symlinkSync(join(this.#top, 'carried'), join(home, 'Dropbox'));
+    const launcher = this.options.launchers?.[device] ?? [];
+    writeFileSync(join(this.#top, `launcher-${device}`), launcher.join(' '));
     if (device !== this.options.installer) return home;
     const checkout = join(home, 'wn');
     execFileSync('git', ['init', '-q', checkout], { env: this.#environment(home, device) });
@@ -176,6 +179,7 @@ export class Terminal {
       join(this.#top, 'bin'),
       ...(device === this.options.installer ? [] : [join(this.#top, 'installed')]),
       dirname(process.execPath),
+      '/usr/local/bin',
       '/usr/bin',
       '/bin',
       '/usr/sbin',
@@ -195,8 +199,6 @@ export class Terminal {
   }
 
   close(): void {
-    this.#gitHost?.stop();
-    for (const server of this.#servers) server.kill('SIGKILL');
     rmSync(this.#top, { recursive: true, force: true, maxRetries: 3 });
   }
 }
