@@ -4,9 +4,11 @@
  */
 import { randomUUID } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
+import { setTimeout as pause } from 'node:timers/promises';
 import { openKeyValue } from '../../src/node/index/keyValue.js';
 import { loadOrCreateDeviceKey } from '../../src/node/home.js';
 import { openDiskStorage } from '../../src/node/disk/storage.js';
+import { killIfWnDies } from '../../src/node/system/watchdog.js';
 import { WnError } from '../../src/core/errors.js';
 
 const [what = '', root = ''] = process.argv.slice(2);
@@ -26,6 +28,12 @@ async function outcome(run: Promise<unknown>): Promise<unknown> {
 const bytes = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text));
 
 const roles: Readonly<Record<string, () => Promise<void>>> = {
+  /** `root` is a list of process ids. */
+  async 'watch-all-but-second'() {
+    (JSON.parse(root) as number[]).map((pid) => killIfWnDies(pid))[1]!();
+    say('watching');
+    await pause(60_000);
+  },
   /** Holds the lock for as long as it lives. */
   async 'hold-lock'() {
     const release = await openDiskStorage(root).lock('lock');

@@ -16,6 +16,7 @@ import { withUmask } from '../../node/disk/umask.js';
 import { SYSTEM } from '../../node/system/current.js';
 import { GroupWitness, type StopSignal } from '../../node/system/groupWitness.js';
 import type { GroupMember } from '../../node/system/operatingSystem.js';
+import { killIfWnDies } from '../../node/system/watchdog.js';
 import { deliverPendingSigint } from '../../node/breakOnSigint.js';
 import { hasControllingTerminal } from '../../node/tty.js';
 
@@ -53,7 +54,6 @@ export class GuardedCommand {
   private readonly hasProcessGroup: boolean;
   private child: ChildProcess | null = null;
   private readonly exit: Promise<ExitCode>;
-  private watchdog: ChildProcess | null = null;
   private readonly cancels: (() => void)[] = [];
   private isKilled = false;
   /** True once the command has ended. Processes that it left behind may then continue. */
@@ -89,7 +89,8 @@ export class GuardedCommand {
         const cancel = this.context.clock.after(LAST_OUTPUT_MS, end);
         this.child?.once('close', () => (cancel(), end()));
       });
-      if (this.child.pid !== undefined) this.watchdog = this.startWatchdog(this.child.pid);
+      const { pid } = this.child;
+      if (pid !== undefined) this.cancels.push(killIfWnDies(this.hasProcessGroup ? -pid : pid));
     });
   }
 
@@ -119,7 +120,6 @@ export class GuardedCommand {
     } finally {
       this.isOver = true;
       for (const cancel of this.cancels) cancel();
-      this.watchdog?.kill('SIGKILL');
       this.witness?.close();
       // A server that the command has started must not keep this process alive by its output.
       for (const from of [this.child?.stdout, this.child?.stderr]) (from as Socket | null)?.unref();
@@ -193,20 +193,6 @@ export class GuardedCommand {
     if (onOutput !== undefined)
       for (const from of [child.stdout, child.stderr]) from?.on('data', onOutput);
     return child;
-  }
-
-  /** Starts a process that kills the command if `wn` is killed, which closes a pipe to it. */
-  private startWatchdog(pid: number): ChildProcess | null {
-    const [program, ...args] =
-      SYSTEM.programs.watchdogCommand(this.hasProcessGroup ? -pid : pid) ?? [];
-    if (program === undefined) return null;
-    const watchdog = spawn(program, args, {
-      stdio: ['pipe', 'ignore', 'ignore'],
-      detached: true,
-    });
-    watchdog.on('error', () => undefined);
-    watchdog.unref();
-    return watchdog;
   }
 
   /** Returns false if no process could receive the signal. */

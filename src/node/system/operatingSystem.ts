@@ -163,8 +163,8 @@ export interface ProgramRules {
   /** Whether any user runs a program of this name. Null if the system doesn't show that. */
   isRunning(name: string): boolean | null;
   /**
-   * A command that kills `pid` if its standard input ends without a line. Null if the system
-   * itself ends a child with its parent.
+   * A command that reads lines of process ids, and kills those of the last line when its input ends.
+   * Null if the system itself ends a child with its parent.
    */
-  watchdogCommand(pid: number): readonly string[] | null;
+  readonly watchdogCommand: readonly string[] | null;
 }

@@ -107,7 +107,11 @@ export const POSIX: OperatingSystem = {
     guardCommand: (pid, file) => guardCommand(STATE_BY_PS, pid, file),
     // bash and zsh set this variable to the program that they start.
     isUnderNohup: () => process.env['_']?.endsWith('/nohup') === true,
-    watchdogCommand: (pid) => ['/bin/sh', '-c', 'read line || kill -KILL "$0"', String(pid)],
+    watchdogCommand: [
+      '/bin/sh',
+      '-c',
+      'while read -r line; do pids=$line; done; for pid in $pids; do kill -KILL "$pid"; done',
+    ],
   },
 };
 

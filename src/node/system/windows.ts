@@ -68,7 +68,7 @@ export const WINDOWS: OperatingSystem = {
     terminalFiles: { input: '\\\\.\\CONIN$', output: '\\\\.\\CONOUT$' },
     guardCommand: () => null,
     isUnderNohup: () => false,
-    watchdogCommand: () => null,
+    watchdogCommand: null,
   },
 };
 
