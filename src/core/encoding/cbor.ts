@@ -31,6 +31,22 @@ export function readFirstItems(bytes: Uint8Array, count: number): readonly Canon
   return new Reader(bytes, true).firstItems(count);
 }
 
+/**
+ * For a list whose item at `index` is a list, too: where each item of that one begins, and where the
+ * last one ends. Decodes and checks no item. Throws `invalid`.
+ */
+export function offsetsOfInnerItems(bytes: Uint8Array, index: number): Uint32Array {
+  const reader = new Reader(bytes, true);
+  if (reader.listLength() <= index) throw notCanonical('no such list');
+  reader.skip(index);
+  const offsets = new Uint32Array(reader.listLength() + 1);
+  for (let item = 0; item < offsets.length; item++) {
+    reader.skip(item === 0 ? 0 : 1);
+    offsets[item] = reader.at;
+  }
+  return offsets;
+}
+
 function notCanonical(why: string, cause?: unknown): WnError {
   return new WnError('invalid', `not canonical CBOR: ${why}`, { cause });
 }
@@ -71,9 +87,27 @@ class Reader {
   }
 
   firstItems(count: number): readonly Canonical[] {
-    const first = this.bytes[0] ?? 0;
-    if (first >> 5 !== 4 || this.argument(first & 31) < count) throw notCanonical('no such list');
+    if (this.listLength() < count) throw notCanonical('no such list');
     return this.list(count, 0);
+  }
+
+  /** Reads the head of a list. */
+  listLength(): number {
+    const first = this.bytes[this.at] ?? 0;
+    if (first >> 5 !== 4) throw notCanonical('no such list');
+    return this.count(this.argument(first & 31), 1, 0);
+  }
+
+  skip(values: number): void {
+    for (let left = values; left > 0; left--) {
+      const first = this.bytes[this.at];
+      if (first === undefined) throw notCanonical('cut short');
+      const [major, info] = [first >> 5, first & 31];
+      if (major === 7) this.past(1 + (info < 25 ? 0 : 1 << (info - 24)));
+      else if (major === 2 || major === 3) this.past(this.argument(info));
+      else if (major === 4 || major === 5) left += (major - 3) * Number(this.argument(info));
+      else this.argument(info);
+    }
   }
 
   /**

@@ -10,7 +10,7 @@ import {
   fromUint64,
   type Canonical,
 } from '../encoding/canonical.js';
-import { readFirstItems } from '../encoding/cbor.js';
+import { offsetsOfInnerItems, readFirstItems } from '../encoding/cbor.js';
 import { fromHex, cachedFromHex } from '../bytes.js';
 import {
   bytes,
@@ -162,6 +162,11 @@ export function decodeGroup(encoded: Uint8Array): OpGroup {
 /** A group's message. Doesn't read its ops, of which an import has thousands. */
 export function decodeGroupMessage(encoded: Uint8Array): string | null {
   return GROUP.decode([...readFirstItems(encoded, 3), []]).msg;
+}
+
+/** Where each op of a group begins, and where the last one ends. */
+export function opOffsetsInGroup(encoded: Uint8Array): Uint32Array {
+  return offsetsOfInnerItems(encoded, 3);
 }
 
 export function isMessageTooLong(message: string | null): boolean {

@@ -21,6 +21,7 @@ import {
   decodeCanonicalNoCopy,
 } from '../encoding/canonical.js';
 import { fromHex, toHex } from '../bytes.js';
+import type { Hlc } from './hlc.js';
 import { bytes, hex, id, list, nullable, record, type Codec } from '../encoding/codec.js';
 import {
   commitId,
@@ -149,6 +150,24 @@ export function decodePayload(payload: Uint8Array, place: FramePosition): Commit
     groups: groups.map((group) => group.bytes),
     sig,
   };
+}
+
+export interface FramedGroup {
+  readonly ops: number;
+  /** Null if the group is detached or sealed. */
+  readonly readable: Uint8Array | null;
+}
+
+/** Like `decodePayload`, without hashing. Null unless the commit has this time. Throws `invalid`. */
+export function groupsInPayload(payload: Uint8Array, hlc: Hlc): readonly FramedGroup[] | null {
+  const frame = asArray(decodeCanonicalNoCopy(payload, FRAME_BYTES_MAX), 'frame');
+  if (HLC_CODEC.decode(frame[0]) !== hlc) return null;
+  return asArray(frame[4], 'groups').map((entry) => {
+    const parts = asArray(entry, 'group entry');
+    const isReadable = parts.length !== 4 && GROUP_FORM_CODEC.decode(parts[0]) !== 'sealed';
+    const readable = isReadable ? asBytes(parts.at(-1), 'group') : null;
+    return { ops: asUint(parts[1], 'count of operations'), readable };
+  });
 }
 
 /** Checks for a detached group, without the hashing that `decodePayload` does. Throws `invalid`. */

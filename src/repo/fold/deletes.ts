@@ -13,7 +13,7 @@ import { commitKey, type CommitRef, type History } from '../history/history.js';
 import { opRefsOfNode } from '../index/touches.js';
 import type { Tables } from '../index/tables.js';
 import { copyNodeWith, type PlaceOp, type NodeRecord } from './node.js';
-import { readOp, type OpGroupCache } from './ops.js';
+import type { OpGroupCache } from './ops.js';
 import { isCreatedOrOwnedByStrongLog } from './strong.js';
 
 export class DeleteResolver {
@@ -199,7 +199,7 @@ export class DeleteResolver {
     for (const touch of opRefsOfNode(this.tables, id)) {
       const found = touch.isText ? null : this.history.locate(touch);
       if (found?.live !== true || !this.history.isKnownTo(found.ref, seenBy)) continue;
-      const op = readOp(this.history, this.groups, found.ref, found.index);
+      const op = this.groups.op(this.history, found.ref, found.index);
       if (op?.op === 'place') last = { parent: op.parent, name: op.name, at: last?.at ?? '' };
     }
     return last;

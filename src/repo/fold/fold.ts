@@ -45,7 +45,7 @@ import {
 } from './node.js';
 import { firstOpsOf, newFileOf, type FieldOp, type FirstOps } from './newFiles.js';
 import type { NodeOp } from './nodeOps.js';
-import { isLargeCommit, isUserEdit, nodeAffectedByOp, OpGroupCache, readOp } from './ops.js';
+import { isLargeCommit, isUserEdit, nodeAffectedByOp, OpGroupCache } from './ops.js';
 import { isUnseenByStrongDelete } from './marks.js';
 import { strongIndexSeenAt } from './seen.js';
 import {
@@ -297,7 +297,7 @@ export class Fold {
     const found = this.history.locate(touch);
     if (found === null) return null;
     const { ref, index, live } = found;
-    const op = readOp(this.history, this.groups, ref, index);
+    const op = this.groups.op(this.history, ref, index);
     return op && { op, at: stamp(touch.time, ref.log), ref, index, live };
   }
 

@@ -4,7 +4,6 @@ import type { NodeId } from '../../core/model/ids.js';
 import { isModifiedTimesOp } from '../../core/model/modifiedTimes.js';
 import type { Op } from '../../core/model/op.js';
 import type { Fold } from './fold.js';
-import { readOp } from './ops.js';
 import type { CommitRef, History } from '../history/history.js';
 import type { Tables } from '../index/tables.js';
 import { newestOpRefsOfNode, opRefsOfNode, type NodeOpRef } from '../index/touches.js';
@@ -81,7 +80,7 @@ export function* liveOpsAt(
   places: Iterable<OpLocation>,
 ): Iterable<NodeOp> {
   for (const place of places) {
-    const op = readOp(history, fold.groups, place.ref, place.index);
+    const op = fold.groups.op(history, place.ref, place.index);
     if (op !== null && !isModifiedTimesOp(op)) yield { ...place, op };
   }
 }

@@ -13,6 +13,7 @@ import { erasedGroup } from '../../core/model/purge.js';
 import type { CommitRef, History } from '../history/history.js';
 import { RecentCache } from '../../core/collections.js';
 import type { PurgeOrders } from '../history/purgeOrders.js';
+import { EncodedOps } from './encodedOps.js';
 
 const GROUPS_CACHED_MIN = 128;
 /** A larger commit is a part of a large change, whose parts together may not fit into memory. */
@@ -22,6 +23,8 @@ export class OpGroupCache {
   private readonly cached = new RecentCache<CommitId, readonly (OpGroup | null)[]>(
     GROUPS_CACHED_MIN,
   );
+
+  private readonly encoded = new RecentCache<CommitId, EncodedOps>(GROUPS_CACHED_MIN);
 
   constructor(private readonly purges?: PurgeOrders) {}
 
@@ -41,6 +44,27 @@ export class OpGroupCache {
     });
     this.cached.set(commit.id, groups);
     return groups;
+  }
+
+  /** Finds an op by its index over all groups. Null if its group isn't readable. */
+  op(history: History, at: CommitRef, index: number): Op | null {
+    const encoded = this.encodedOps(history, at);
+    if (encoded !== null) return encoded.at(index);
+    const commit = history.commit(at);
+    return opAt(commit, this.of(commit), index)?.op ?? null;
+  }
+
+  /** Null if the commit is decoded already, isn't written yet, or may have purged content. */
+  private encodedOps(history: History, at: CommitRef): EncodedOps | null {
+    const record = this.purges?.isEmpty === false ? null : history.record(at);
+    if (record === null || this.cached.get(record.id)) return null;
+    const known = this.encoded.get(record.id);
+    if (known !== undefined) return known;
+    const groups = history.writtenGroups(at.log, record);
+    if (groups === null) return null;
+    const encoded = new EncodedOps(groups);
+    this.encoded.set(record.id, encoded);
+    return encoded;
   }
 
   /** The messages of the readable groups. Decodes the ops only if a purge may have erased something. */
@@ -67,6 +91,7 @@ export class OpGroupCache {
 
   forget(): void {
     this.cached.clear();
+    this.encoded.clear();
   }
 
   /** Call this after reading a commit on a pass over many. It drops the groups of a large one. */
@@ -116,14 +141,4 @@ export function nodeAffectedByOp(commit: Commit, stamped: StampedOp): NodeId | n
 /** An op that only settles a merge isn't a user's edit, so it doesn't revive a deleted file. */
 export function isUserEdit(op: Op): boolean {
   return op.op === 'text' && (op.instead?.length ?? 0) === 0;
-}
-
-export function readOp(
-  history: History,
-  groups: OpGroupCache,
-  at: CommitRef,
-  index: number,
-): Op | null {
-  const commit = history.commit(at);
-  return opAt(commit, groups.of(commit), index)?.op ?? null;
 }

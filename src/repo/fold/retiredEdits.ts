@@ -8,7 +8,7 @@ import type { Op } from '../../core/model/op.js';
 import type { CommitRef, History } from '../history/history.js';
 import { repeatOf } from './restampedLogs.js';
 import { newestOpRefsOfNode } from '../index/touches.js';
-import { readOp, type OpGroupCache } from './ops.js';
+import type { OpGroupCache } from './ops.js';
 
 export class RetiredEdits {
   constructor(
@@ -31,7 +31,7 @@ export class RetiredEdits {
       if (time < since) break;
       const ref = { log: history.logOfNumber(number), seq };
       const record = isText && ref.log !== at.log ? history.record(ref) : null;
-      const op = record && readOp(history, groups, ref, Number(time - record.hlc));
+      const op = record && groups.op(history, ref, Number(time - record.hlc));
       if (op?.op === 'text' && op.base?.some(({ log, seq }) => log === at.log && seq >= at.seq))
         return true;
     }

@@ -17,7 +17,7 @@ import type { History } from '../history/history.js';
 import type { LogNumber } from '../index/records.js';
 import type { Key } from '../index/tables.js';
 import { insertedText } from './newFiles.js';
-import { readOp, type OpGroupCache } from './ops.js';
+import type { OpGroupCache } from './ops.js';
 
 type Piece = readonly [
   log: LogNumber,
@@ -82,7 +82,7 @@ export class StoredTexts {
     const bytes = history.partOfFrame(at, offset, length, checksum);
     if (bytes !== null) return bytes;
     // The commit isn't on disk yet, is stored in another form than was expected, or is damaged.
-    const op = readOp(history, this.groups, at, index);
+    const op = this.groups.op(history, at, index);
     return utf8(op?.op === 'text' ? String(op.runs[0]?.[1] ?? '') : '');
   }
 }

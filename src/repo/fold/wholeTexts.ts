@@ -15,7 +15,7 @@ import { decodeBlobRef, type BlobRef } from '../blobs/blobs.js';
 import type { History } from '../history/history.js';
 import { key, seqOfKey, type Tables } from '../index/tables.js';
 import { opRefsOfNode } from '../index/touches.js';
-import { readOp, type OpGroupCache } from './ops.js';
+import type { OpGroupCache } from './ops.js';
 import { STRONG_LOG_ID } from './strong.js';
 
 export class WholeTextVersions {
@@ -70,7 +70,7 @@ export class WholeTextVersions {
       return bytes === undefined ? null : Buffer.from(bytes).toString('utf8');
     }
     if (this.history.record(head) === null) return null;
-    const op = readOp(this.history, this.groups, head, head.index);
+    const op = this.groups.op(this.history, head, head.index);
     if (op?.op !== 'field') return null;
     const { value } = register.decode(op.arg, head.log);
     return typeof value === 'string' ? value : null;

@@ -6,6 +6,8 @@ import { lastOpTime, type Commit } from '../../core/model/commit.js';
 import { assert, WnError } from '../../core/errors.js';
 import {
   decodePayload,
+  groupsInPayload,
+  type FramedGroup,
   encodePayload,
   RECORD_HEAD_BYTES,
   type FramePosition,
@@ -348,6 +350,13 @@ export class History {
       });
     }
     return commit;
+  }
+
+  /** A commit's groups, without its header. Null unless the log has a commit of that time there. */
+  writtenGroups(id: LogId, { position, hlc }: CommitRecord): readonly FramedGroup[] | null {
+    const log = this.log(id);
+    if (log === null || position === NOWHERE) return null;
+    return groupsInPayload(this.store.payload(log, position), hlc);
   }
 
   /** Some bytes of a commit's frame. Null unless they are on disk and have `checksum`. */

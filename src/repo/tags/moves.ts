@@ -12,7 +12,6 @@ import { hlcMs, stampTime, type Hlc } from '../../core/model/hlc.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
 import { namePlaceholderId } from '../../core/model/strong.js';
-import { readOp } from '../fold/ops.js';
 import { indexIdOfTag } from '../fold/tagIndex.js';
 import type { CommitRef } from '../history/history.js';
 import { oldestOpRefOfNode } from '../index/touches.js';
@@ -125,7 +124,7 @@ export function* storedMoves(
       seenLogs.add(ref.log);
       continue;
     }
-    const stored = moveInOp(readOp(history, fold.groups, ref, index));
+    const stored = moveInOp(fold.groups.op(history, ref, index));
     if (stored === null || (name ?? stored.name) !== stored.name) continue;
     const author = history.log(ref.log)?.dev ?? '';
     const move = { ...stored, ref, hlc: stampTime(at), author, entry: null };

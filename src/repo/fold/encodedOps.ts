@@ -1,0 +1,32 @@
+/**
+ * Reads single ops of a stored commit. The history of one file has an op each in many commits, and
+ * hashing and decoding those commits whole would cost several times as much. The log's checksum still
+ * finds damage.
+ */
+import { readCanonical } from '../../core/encoding/cbor.js';
+import { opOffsetsInGroup } from '../../core/model/commit.js';
+import type { FramedGroup } from '../../core/model/frame.js';
+import { decodeOp, type Op } from '../../core/model/op.js';
+
+export class EncodedOps {
+  /** By group. The last offset is the end of the last op. */
+  private readonly offsets: (Uint32Array | undefined)[] = [];
+
+  constructor(private readonly groups: readonly FramedGroup[]) {}
+
+  /** `index` counts the ops of all groups. Null if the op's group isn't readable. */
+  at(index: number): Op | null {
+    let left = index;
+    for (const [at, { ops, readable }] of this.groups.entries()) {
+      if (left >= ops) left -= ops;
+      else if (readable === null) return null;
+      else {
+        const offsets = (this.offsets[at] ??= opOffsetsInGroup(readable));
+        const end = offsets[left + 1];
+        if (end === undefined) return null;
+        return decodeOp(readCanonical(readable.subarray(offsets[left], end)));
+      }
+    }
+    return null;
+  }
+}
