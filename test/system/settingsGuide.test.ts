@@ -45,6 +45,11 @@ describe('the guide to settings on servers', function () {
     }
   }
 
+  /** For the page's example site, which `product/sessions.test.ts` types. This test has its own. */
+  function leaveOut(...blocks: readonly string[]): void {
+    for (const { line } of blocks.map(blockAfter).flatMap(guideCommands)) untyped.delete(line);
+  }
+
   function writeSite(version: number): void {
     for (const folder of ['conf', 'html'])
       fs.mkdirSync(home('desk', `site/${folder}`), { recursive: true });
@@ -73,7 +78,9 @@ describe('the guide to settings on servers', function () {
 
   it('sets up three servers', async () => {
     writeSite(0);
-    await follow('## Servers');
+    leaveOut('## Servers', 'First copy the ticket', 'syncs by hand', 'The site is online');
+    leaveOut('settings with a typo', 'report to her copy');
+    await follow('### Tag the files');
     servers = SERVERS.map((name, seed) => new WebServer(hosts.get(name)!, seed + 1));
     await Promise.all(
       servers.map(async (web) => {
@@ -81,7 +88,7 @@ describe('the guide to settings on servers', function () {
         await web.startNginx();
         fs.copyFileSync(home('desk', 'ticket'), home(name, 'ticket'));
         // The first has a schedule, the second runs `wn up`, and the third does both.
-        await follow('Copy the ticket', name, name === 'web2' ? /^wn schedule/ : /^$/);
+        await follow('The next lines install', name, name === 'web2' ? /^wn schedule/ : /^$/);
       }),
     );
     await allServe(0);
@@ -114,7 +121,7 @@ describe('the guide to settings on servers', function () {
 
   it('releases, and rolls back', async () => {
     writeSite(CHANGES + 1);
-    await follow('To release');
+    await follow('To release', undefined, /^echo /);
     await allServe(CHANGES + 1);
     await follow('To roll back');
     await allServe(CHANGES);
@@ -137,7 +144,7 @@ describe('the guide to settings on servers', function () {
     await follow('## Dotfiles');
     await operator.type('web1', 'cd ~');
     fs.copyFileSync(home('desk', 'lap.invitation'), home('web1', 'lap.invitation'));
-    await follow('Copy the invitation', 'web1');
+    await follow('The laptop joins', 'web1', /^scp /);
     assert.equal(fs.readFileSync(home('web1', '.bashrc'), 'utf8'), '# of the desk\n');
     assert.equal(fs.readFileSync(home('web1', '.bashrc~'), 'utf8'), '# of the laptop\n');
     assert.equal(fs.statSync(home('web1', '.msmtprc')).mode & 0o777, 0o600);
@@ -147,7 +154,7 @@ describe('the guide to settings on servers', function () {
     const install = (name: string, script: string): void =>
       fs.writeFileSync(join(top, 'bin', name), script, { mode: 0o755 });
     // With a fixed day, the test also passes at midnight.
-    install('nightly', blockAfter('## A cron job').replaceAll('date +%F', 'echo today'));
+    install('nightly', blockAfter('The script writes').replaceAll('date +%F', 'echo today'));
     install('make-report', `#!/bin/sh\nhostname >> ${top}/reports\n`);
     const line = /^0 3 \* \* \* (.*)$/m.exec(GUIDE)![1]!.replace('/usr/local/bin/', '');
     const desk = hosts.get('desk')!;

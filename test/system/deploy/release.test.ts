@@ -11,6 +11,9 @@ import { blockWith, CI_PAGE } from '../support/ciRecipes.js';
 import { NginxFleet } from '../support/nginxFleet.js';
 import { whyNoNginx } from '../support/webServer.js';
 
+const RELEASE = blockWith(CI_PAGE, 'exec wn deploy dist');
+const UNDO = /^wn deploy --undo .*/m.exec(CI_PAGE)![0].replace(/\d+/, '"$BUILD"');
+
 /** Passes once the first server of the tag answers with the build. */
 const SMOKE_TEST = `#!/bin/sh
 [ "$WN_TAG" = canary ] && server=canary || server=web1
@@ -21,18 +24,17 @@ describe('wn deploy, with nginx', function () {
   let fleet: NginxFleet;
   let runners = 0;
 
-  const job = (build: number, words: string): string =>
-    `export BUILD=${build} WN_TICKET="$(cat ../desk/ci.ticket)"\n${blockWith(CI_PAGE, words)}`;
+  const job = (build: number, script: string): string =>
+    `export BUILD=${build} WN_TICKET="$(cat ../desk/ci.ticket)"\n${script}`;
 
   function releaseJob(build: number, { test = SMOKE_TEST, key = '$uri' } = {}) {
     const runner = `runner${++runners}`;
     fleet.writeBuild(`${runner}/dist`, build, key);
     fleet.write(`${runner}/smoke.sh`, test);
-    return [runner, job(build, 'wn deploy dist')] as const;
+    return [runner, job(build, RELEASE)] as const;
   }
 
-  const undo = (build: number, exit = 0) =>
-    fleet.run(`runner${++runners}`, job(build, 'wn deploy --undo'), exit);
+  const undo = (build: number, exit = 0) => fleet.run(`runner${++runners}`, job(build, UNDO), exit);
 
   before(async function () {
     const why = whyNoNginx();

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { ROOT } from '../../support/program.js';
 import type { Step } from './gitHubJob.js';
+import { guideCommands } from './operator.js';
 
 export const guidePage = (name: string): string =>
   readFileSync(join(ROOT, 'docs/guide', name), 'utf8');
@@ -17,7 +18,15 @@ export function blockWith(page: string, words: string): string {
   return found[0]!;
 }
 
-export const CI_PAGE = guidePage('ci.md');
+/** A test has its own folders and anchors, so it leaves out the lines that make the page's. */
+const OWN_SET_UP = /^mkdir \S+ && cd |wn:\/\/KEY@/;
+
+/** The page, with each session turned into a script: without prompts and screens. */
+export const CI_PAGE = guidePage('ci.md').replace(/(?<=^```console\n).*?(?=^```$)/gms, (session) =>
+  guideCommands(session)
+    .flatMap(({ line }) => (OWN_SET_UP.test(line) ? [] : `${line}\n`))
+    .join(''),
+);
 export const GITHUB_WORKFLOW = blockWith(CI_PAGE, 'runs-on:');
 export const GITHUB_JOB: { env: JobStep['env']; steps: Step[] } =
   parse(GITHUB_WORKFLOW).jobs.deploy;

@@ -1,4 +1,4 @@
-/** Types `docs/guide/members.md` from top to bottom. After each step, cron and CI must still work. */
+/** Types `docs/guide/members.md` for a team of ten. After each step, cron and CI must still work. */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -41,18 +41,29 @@ describe('the guide to members', () => {
   /** Types the lines of a section, with other names in place of the guide's. */
   async function follow(title: string, names: Record<string, string> = {}, only = /./) {
     const [, section = ''] = GUIDE.split(`\n## ${title}\n`);
-    const lines = [...section.split('\n## ')[0]!.matchAll(/^[\w-]+\$ .*$/gm)];
+    const lines = section.split('\n## ')[0]!.match(/^\w+\$ wn .*$/gm) ?? [];
     assert.ok(lines.length > 0, `the guide has no commands below ${title}`);
-    for (const [typed] of lines.filter(([line]) => only.test(line))) {
-      const renamed = typed.replace(/[a-z]+/g, (word) => names[word] ?? word);
+    const renamed: typeof names = { desk: 'ann', ...names };
+    for (const line of lines.filter((each) => only.test(each)))
+      await type(
+        line
+          // The world's machines share a disk, and each works in one folder.
+          .replace(/join (\S+) && cd \w+/, 'join ../$1 .')
+          .replace('~/', '../')
+          .replace(/[a-z]+/g, (word) => renamed[word] ?? word),
+      );
+  }
+
+  /** Takes lines in the guide's form. The tests add those of `docs/reference/membership.md`. */
+  async function type(...lines: readonly string[]): Promise<void> {
+    for (const typed of lines) {
       const [, machine = '', line = '', exit = '0'] =
-        /^([\w-]+)\$ +wn (.*?)(?: +# exits with (\d+).*)?$/.exec(renamed) ?? [];
-      // The world has no cron. `checkService` runs what the schedule would.
-      if (line.startsWith('schedule ')) continue;
+        /^([\w-]+)\$ +wn (.*?)(?: +# exits with (\d+).*)?$/.exec(typed) ?? [];
       const filled = line
         .replace(/KEY(?=@(\w+))/, (_, anchor: string) => anchorKeys.get(anchor)!)
         .replace(/KEY$/, () => /--key (\S+)/.exec(lastText)![1]!);
-      lastText = (await must(machine, filled, Number(exit))).text;
+      for (const command of filled.split(' && wn '))
+        lastText = (await must(machine, command, Number(exit))).text;
       if (machine === 'ci') builds += 1;
     }
   }
@@ -115,14 +126,22 @@ describe('the guide to members', () => {
   after(() => world.dispose());
 
   it('moves a workspace over, and adds anchors', async () => {
-    await follow('Begin');
+    await type(
+      'ann$ wn member init --person ann=ann,ann-lap --dry-run',
+      'ann$ wn member init --person ann=ann,ann-lap --yes',
+      'ann$ wn anchors add wn://KEY@a2:5000',
+      'ann$ wn anchors add wn://KEY@a3:5000',
+    );
     await checkService();
   });
 
   it('adds ten people with two devices each', async () => {
     for (const ben of PEOPLE) {
       await follow('Add a person', { ben });
-      await follow('Add a device of your own', { ben });
+      await type(
+        `${ben}$ wn member invite --out ../${ben}-lap.invitation`,
+        `${ben}-lap$ wn join ../${ben}-lap.invitation .`,
+      );
     }
     watched = ['jo-lap', 'ida'];
     await checkService();
@@ -133,18 +152,21 @@ describe('the guide to members', () => {
   });
 
   it('replaces a CI secret, and no build fails', async () => {
-    await follow('Add a CI system');
-    await follow('Replace a CI secret', {}, / invite /);
+    await type(
+      'ann$ wn member add deploy --ci --out ../deploy.ticket',
+      'ci$ wn set counters.md build++ --strong --ticket ../deploy.ticket',
+    );
+    await follow('Replace a CI secret', { ci: 'deploy' }, / invite /);
     secrets = ['../ci.ticket', '../deploy.ticket', '../new.ticket'];
     await checkService();
-    await follow('Replace a CI secret', {}, / set /);
+    await follow('Replace a CI secret', { ci: 'deploy' }, / set /);
     secrets = ['../ci.ticket', '../new.ticket'];
     await checkService();
     await draw('../deploy.ticket', 12);
   });
 
   it('shuts out a stolen laptop', async () => {
-    await follow('A stolen laptop');
+    await follow('A stolen laptop', { desk: 'ben', lap: 'ben-lap' });
     await checkService();
     await assertShutOut('ben-lap');
   });
@@ -152,7 +174,8 @@ describe('the guide to members', () => {
   it('changes and removes members, and keeps delivered work', async () => {
     world.machine('dan-lap').write('payroll.md', 'How to run it.\n');
     await must('dan-lap', 'sync -m payroll');
-    await follow('Change or remove a member');
+    await follow('Change or remove a member', { ben: 'dan' });
+    await type('ann$ wn member set cy --role reader --expires 30d', 'ann$ wn member remove dan');
     await checkService();
     assert.equal(world.machine('ida').read('payroll.md'), 'How to run it.\n');
     for (const machine of ['dan', 'dan-lap']) await assertShutOut(machine);
@@ -160,8 +183,18 @@ describe('the guide to members', () => {
 
   it('lets a majority of the owners remove the founder', async () => {
     await follow('Owners');
+    await type(
+      'ann$ wn member set eve --role owner # exits with 4',
+      'ben$ wn member set eve --role owner',
+    );
     await checkService();
-    await follow('Remove the founder');
+    await type(
+      'ben$ wn member remove ann # exits with 4',
+      'eve$ wn member remove ann',
+      'ben$ wn member recovery-key --out ../ben.recovery # exits with 4',
+      'eve$ wn member recovery-key --key KEY',
+      'eve$ wn member set eve --role admin',
+    );
     await checkService();
   });
 
@@ -170,12 +203,13 @@ describe('the guide to members', () => {
     for (const [at, ben] of OWNERS.slice(0, -1).entries()) {
       const fay = OWNERS[at + 1]!;
       fs.rmSync(join(world.machine(fay).folder, `../${fay}.recovery`), { force: true });
-      await follow('Hand over', { ben, fay });
+      await type(`${ben}$ wn member set ${fay} --role owner`);
+      await follow('Hand over', { desk: ben, ann: ben, ben: fay });
       await checkService();
     }
     const owners = Object.entries(await members('hal')).filter(([, role]) => /owner/.test(role));
     assert.deepEqual(owners, [['hal', 'owner 2']]);
-    await follow('Add a person', { ann: 'hal', ben: 'kim' });
+    await follow('Add a person', { desk: 'hal', ben: 'kim' });
     secrets = ['../ci.ticket', '../new.ticket'];
     await checkService();
   });
