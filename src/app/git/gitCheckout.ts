@@ -1,6 +1,7 @@
 /** Writes the trees of a Git repository to a folder, one after the other, for an import. */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { RecentCache } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { printText, type UserText } from '../../core/phrase.js';
 import { errnoOf } from '../../node/disk/faults.js';
@@ -38,6 +39,8 @@ export const OLDER_VERSIONS_MISSING = 'older versions are missing from the histo
 /** In place of an id, for a path whose name or kind rules out every version. */
 const ALL_VERSIONS = '*';
 
+const TREES_CACHED_MIN = 256;
+
 /** The ids of blobs, by path. */
 type Blobs = ReadonlyMap<string, string>;
 
@@ -52,6 +55,8 @@ export class GitTreeCheckout {
   /** The files and links that the running `switchTo` has written. */
   private changed: string[] = [];
   private newestBlobs: Blobs | null = null;
+  /** A tree is read for its attributes, as the new one of a commit, and as the old one of a later commit. */
+  private readonly trees = new RecentCache<string, readonly GitEntry[]>(TREES_CACHED_MIN);
 
   constructor(
     private readonly git: GitRepositoryReader,
@@ -172,13 +177,14 @@ export class GitTreeCheckout {
   }
 
   private async entries(tree: string | null): Promise<readonly GitEntry[]> {
-    return tree === null ? [] : this.git.readTree(tree);
+    if (tree === null) return [];
+    const entries = this.trees.get(tree) ?? (await this.git.readTree(tree));
+    this.trees.set(tree, entries);
+    return entries;
   }
 
-  private async writable(folder: string, tree: string | null): Promise<Map<string, GitEntry>> {
-    const entries = (await this.entries(tree)).map(
-      (entry) => [joinPath(folder, entry.name), entry] as const,
-    );
+  private writable(folder: string, listed: readonly GitEntry[]): Map<string, GitEntry> {
+    const entries = listed.map((entry) => [joinPath(folder, entry.name), entry] as const);
     if (entries.some(([path]) => path === '.wn')) {
       throw new WnError(
         'invalid',
@@ -193,9 +199,10 @@ export class GitTreeCheckout {
   }
 
   private async update(folder: string, from: string | null, to: string | null): Promise<void> {
-    const before = await this.writable(folder, from);
-    const after = await this.writable(folder, to);
-    for (const entry of await this.entries(to)) {
+    const [older, newer] = [await this.entries(from), await this.entries(to)];
+    const [before, changed] = [this.writable(folder, without(older, newer)), without(newer, older)];
+    const after = this.writable(folder, changed);
+    for (const entry of changed) {
       const path = joinPath(folder, entry.name);
       if (!after.has(path))
         this.record(path, ALL_VERSIONS, { whyMissing: whySkipped(entry, path)! });
@@ -205,7 +212,6 @@ export class GitTreeCheckout {
     for (const path of before.keys()) if (!after.has(path)) this.remove(path);
     for (const [path, entry] of after) {
       const old = before.get(path);
-      if (old?.id === entry.id && old.kind === entry.kind) continue;
       const file = join(this.root, path);
       // Checks the disk, not the old tree. On a case-insensitive disk, a symlink `A` may occupy the
       // path of the folder `a`, and writes through it could leave the workspace.
@@ -244,6 +250,15 @@ export class GitTreeCheckout {
       return { whyMissing: 'it is a symlink, which can’t be made here' };
     }
   }
+}
+
+/** The entries that `others` lacks, or has with another content. */
+function without(entries: readonly GitEntry[], others: readonly GitEntry[]): readonly GitEntry[] {
+  const byName = new Map(others.map((other) => [other.name, other]));
+  return entries.filter(({ name, id, kind }) => {
+    const other = byName.get(name);
+    return other?.id !== id || other.kind !== kind;
+  });
 }
 
 /** Names such as `..` and `.git` must never reach the disk. */

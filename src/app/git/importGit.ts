@@ -15,7 +15,6 @@ import {
 } from '../../node/readGit.js';
 import { gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import type { View } from '../../repo/view.js';
-import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { ScanMemory } from '../../tree/scan/scanMemory.js';
 import { isBelowAnyFolder, splitPath, type SkippedPath } from '../../tree/paths/names.js';
 import type { Context } from '../workspace/context.js';
@@ -81,21 +80,23 @@ export async function importGit(
       memory.noteChange(path),
     );
     await withRepositoryAt(context, location, async ({ own, replica }) => {
-      scanOnlyChanges(own, memory);
-      for (const [done, { commit, tree, top }] of snapshots.entries()) {
-        await replica.progress.step('importing', done, snapshots.length);
-        const written = await checkout.switchTo(tree, top);
-        dateFiles(root, written, commit, dated);
-        // The last commit reads the whole folder, in case another program has written there.
-        if (done === snapshots.length - 1) memory.clear();
-        ({ refused } = await own.commit({ message: messageOf(commit), force: true }));
-        const reasons = new Map(refused.map(({ path, why }) => [path, why]));
-        // `leftOut` judges the files of the last commit.
-        for (const path of done === snapshots.length - 1 ? [] : written) {
-          const why = reasons.get(path) ?? whyNotInView(replica.view, path, refused);
-          if (why !== null) checkout.markMissing(path, why);
+      own.keeper = { kept: { state: null }, recall: () => Promise.resolve(memory) };
+      await replica.transact(async () => {
+        for (const [done, { commit, tree, top }] of snapshots.entries()) {
+          await replica.progress.step('importing', done, snapshots.length);
+          const written = await checkout.switchTo(tree, top);
+          dateFiles(root, written, commit, dated);
+          // The last commit reads the whole folder, in case another program has written there.
+          if (done === snapshots.length - 1) memory.clear();
+          ({ refused } = await own.commit({ message: messageOf(commit), force: true }));
+          const reasons = new Map(refused.map(({ path, why }) => [path, why]));
+          // `leftOut` judges the files of the last commit.
+          for (const path of done === snapshots.length - 1 ? [] : written) {
+            const why = reasons.get(path) ?? whyNotInView(replica.view, path, refused);
+            if (why !== null) checkout.markMissing(path, why);
+          }
         }
-      }
+      });
       for await (const file of checkout.files()) files.push(file);
       refused = leftOut(files, replica.view, refused);
     });
@@ -118,13 +119,6 @@ export async function importGit(
     git.close();
     await attributes?.close();
   }
-}
-
-/** Lets each commit visit only the paths that `memory` was told about. */
-function scanOnlyChanges(own: WorkCopy, memory: ScanMemory): void {
-  // There, a write under one name can replace a file of another name.
-  if (own.dir.traits.caseInsensitive || own.dir.traits.normalises) return;
-  own.keeper = { kept: { state: null }, recall: () => Promise.resolve(memory) };
 }
 
 /** Throws `usage` inside the checkout, because the new workspace would add to its `.git`. */

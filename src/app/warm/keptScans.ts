@@ -196,11 +196,9 @@ class ChangeMonitor {
 
 /** What may change without a notification. Null if notifications may leave out ordinary changes. */
 function conditionsOf({ own, replica, location }: Repository, entries: TreeEntries): string | null {
-  const { mounts, traits } = own.dir;
+  const { mounts } = own.dir;
   if (mounts === undefined || !tryOr(false, () => SYSTEM.files.reportsChanges(location.root)))
     return null;
-  // A notification may then spell a name otherwise than its entry does.
-  if (traits.caseInsensitive || traits.normalises) return null;
   // Another disk that syncs, whether it is there or away.
   if (mounts.guard?.signature() || mounts.list([]).some(({ path }) => entries.has(path)))
     return null;

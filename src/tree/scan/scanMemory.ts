@@ -72,6 +72,8 @@ export class ScanMemory {
   /** Call this before a scan looks at anything. False if the scan can't use this memory. */
   prepare(dir: WorkDir, entries: TreeEntries): boolean {
     this.isOff ||= this.polled.size > POLLED_FILES_MAX;
+    // There, a change may come under another spelling than that of its entry.
+    this.isOff ||= dir.traits.caseInsensitive || dir.traits.normalises;
     if (entries !== this.entries) {
       this.clear();
       this.entries = entries;
