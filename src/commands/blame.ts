@@ -13,6 +13,7 @@ import { readRevisionWord } from '../cli/options/historyWords.js';
 import { revisionUpTo } from '../cli/options/revisionArgument.js';
 import { commitCells, cutToWidth, roomAfter } from '../cli/render/logLine.js';
 import { commandName } from '../core/hints/commandName.js';
+import { OldMerges } from '../tree/versions/oldMerges.js';
 
 export default class Blame extends WnCommand<typeof Blame, BlameResult> {
   static override readonly summary = 'Show who wrote each line of a file, and when';
@@ -76,7 +77,11 @@ export default class Blame extends WnCommand<typeof Blame, BlameResult> {
         hint: say`commit a new file first; for an old one, take a commit for --at from: ${wn('log', [asTyped(file)])}`,
       });
     }
-    const result = await replica.progress.interruptible(() => blame(replica, entry, moment));
+    const oldMerges = new OldMerges(replica);
+    const result = await replica.progress.interruptible(() =>
+      blame(replica, entry, moment, oldMerges),
+    );
+    await oldMerges.save();
     if (at === undefined && !this.context.json && (await work.status([path])).changes.length > 0)
       await this.notice(
         say`${styleFor(this.context).path(path)} has uncommitted changes, which aren’t shown here: ${wn('diff')}`,

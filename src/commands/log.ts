@@ -37,6 +37,7 @@ import { STRONG_LOG_ID } from '../repo/fold/api.js';
 import type { Moment } from '../repo/past/api.js';
 import type { Replica } from '../repo/replica.js';
 import type { DiffWithVersions } from '../tree/versions/commitDiffs.js';
+import { OldMerges } from '../tree/versions/oldMerges.js';
 import { revisionArgument, revisionUpTo } from '../cli/options/revisionArgument.js';
 import { wn } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
@@ -169,12 +170,16 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     if (flags['max-count'] === 0)
       return context.json ? { items: [], next: null, total: 0 } : undefined;
     const streams = (isSlow || this.#printer !== null) && !flags.graph;
-    if (!streams || context.json || context.inBatch)
-      return replica.progress.interruptible(() => this.page(replica, options));
+    if (!streams || context.json || context.inBatch) {
+      const page = await replica.progress.interruptible(() => this.page(replica, options));
+      await options.oldMerges.save();
+      return page;
+    }
     // A pager would hide the progress of a search, and take its Ctrl-C.
     const label = isSearch ? 'searching' : null;
     const [log, gaps] = [new CommitLog(replica, options), new PatchGaps(view)];
     await streamText(context, replica, label, (out) => this.renderInSteps(replica, log, gaps, out));
+    await options.oldMerges.save();
     await this.notices(gaps.warnings());
     if (log.next !== null && isCutUnseen(this.argv, context))
       await this.notice(cutListWarning(options.limit));
@@ -208,6 +213,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
       message: this.messageTest(),
       text: search,
       ignoresCase: flags['ignore-case'],
+      oldMerges: new OldMerges(replica),
       pick: this.changePicker(),
       needsChange: this.needsChange,
       authors: author && new Set(author.flatMap((name) => [...devicesOf(name)])),

@@ -7,7 +7,7 @@ import {
   encodeCanonical,
   type Canonical,
 } from '../../src/core/encoding/canonical.js';
-import { readFirstItems } from '../../src/core/encoding/cbor.js';
+import { offsetsOfInnerItems, readFirstItems } from '../../src/core/encoding/cbor.js';
 import { isWidenedFloat } from '../../src/core/encoding/cborWriter.js';
 import { WnError } from '../../src/core/errors.js';
 import { CBOR_DEPTH_MAX } from '../../src/core/limits.js';
@@ -56,6 +56,20 @@ const value = fc.letrec<{ value: Canonical }>((tie) => ({
 })).value;
 
 describe('canonical CBOR, reading', () => {
+  it('finds each item of an inner list without decoding any', () => {
+    const finds = (before: Canonical[], items: Canonical[]): void => {
+      const bytes = encodeCanonical([...before, items]);
+      const offsets = [...offsetsOfInnerItems(bytes, before.length)];
+      const found = offsets.slice(1).map((end, at) => toHex(bytes.subarray(offsets[at], end)));
+      assert.deepEqual(
+        found,
+        items.map((item) => toHex(encodeCanonical(item))),
+      );
+      assert.throws(() => offsetsOfInnerItems(bytes.subarray(0, -1), before.length), WnError);
+    };
+    fc.assert(fc.property(fc.array(value), fc.array(value, { maxLength: 30 }), finds), { seed: 1 });
+  });
+
   it('gives back every value that was encoded', () => {
     fc.assert(
       fc.property(value, (before) => {

@@ -126,6 +126,7 @@ export const THRESHOLDS = {
   'tree/text/textOps.ts': { TEXT_OP_BYTES_TARGET: [64, 2_048] },
   'tree/versions/blame.ts': { TEXTS_CACHED_MIN: FEW, SAVES_AT_ONCE_MAX: FEW },
   'tree/versions/documentVersions.ts': { OPS_CACHED_MIN: FEW },
+  'tree/versions/oldMerges.ts': { OLD_MERGES_UNITS_MAX: BYTES },
   'tree/versions/textChains.ts': { CHAINS_MAX: FEW },
   'tree/versions/textSearch.ts': { REPLAYED_OPS_MAX: FEW },
   'tree/versions/versions.ts': {
@@ -237,6 +238,7 @@ export const KEPT_REAL = {
   'no random test reaches it': {
     'core/limits.ts': 'BATCH_GROUP_LINES_MAX',
     'node/disk/publishedLink.ts': 'FSYNCS_AT_ONCE',
+    'node/workDir/jobFolder.ts': 'REMOVALS_PER_PAUSE',
     'repo/log/sealed.ts': 'BLOCKS_AT_ONCE',
   },
   'a size, an estimate or a factor, and no threshold': {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { commitsNewestFirst, frontierNow } from '../../src/repo/history/frontier.js';
 import { stateAtFrontier } from '../../src/repo/past/past.js';
+import { OldMerges } from '../../src/tree/versions/oldMerges.js';
 import { Versions } from '../../src/tree/versions/versions.js';
 import { settle } from '../simulation/agreement.js';
 import { takeStep } from '../simulation/converge.js';
@@ -27,18 +28,24 @@ describe('the earlier texts for diffs and blame', () => {
       }
       await settle(world);
       const { replica } = world.devices[0]!;
-      const versions = new Versions(replica);
-      const commits = [...commitsNewestFirst(replica.history, frontierNow(replica.history))];
-      for (const { log, seq } of [...commits, ...commits.toReversed()]) {
-        const ref = { log, seq };
-        for (const { frontier } of [versions.after(ref), versions.before(ref)]) {
-          const { fold } = stateAtFrontier(replica, frontier);
-          for (const node of versions.nodesIn(ref)) {
-            const expected = fold.documents.text(node, fold.node(node).document);
-            assert.equal(versions.of(node).document.textAt(frontier), expected);
-          }
+      const oldMerges = new OldMerges(replica);
+      compare(replica, new Versions(replica, oldMerges));
+      await oldMerges.save();
+      compare(replica, new Versions(replica, new OldMerges(replica)));
+    });
+  }
+
+  function compare(replica, versions) {
+    const commits = [...commitsNewestFirst(replica.history, frontierNow(replica.history))];
+    for (const { log, seq } of [...commits, ...commits.toReversed()]) {
+      const ref = { log, seq };
+      for (const { frontier } of [versions.after(ref), versions.before(ref)]) {
+        const { fold } = stateAtFrontier(replica, frontier);
+        for (const node of versions.nodesIn(ref)) {
+          const expected = fold.documents.text(node, fold.node(node).document);
+          assert.equal(versions.of(node).document.textAt(frontier), expected);
         }
       }
-    });
+    }
   }
 });

@@ -15,6 +15,7 @@ import { readWithHandles } from '../../tree/fields/handles.js';
 import { fieldsWithDatesResolved } from '../../tree/fields/latestDate.js';
 import { readFields } from '../../tree/text/readFields.js';
 import { blameLines, type BlamedLine } from '../../tree/versions/blame.js';
+import type { OldMerges } from '../../tree/versions/oldMerges.js';
 import { textIn, Versions, type AnyCommit } from '../../tree/versions/versions.js';
 import { commitSummary, type CommitSummary } from '../results/commit.js';
 import { strongCommitSummary } from '../results/strongCommit.js';
@@ -35,8 +36,13 @@ export interface BlameResult {
 }
 
 /** Throws `invalid` unless the file is text. All commits made here must be flushed first. */
-export function blame(replica: Replica, { node, path }: ViewEntry, moment: Moment): BlameResult {
-  const versions = new Versions(withVerdictsOf(replica, moment));
+export function blame(
+  replica: Replica,
+  { node, path }: ViewEntry,
+  moment: Moment,
+  oldMerges: OldMerges | null = null,
+): BlameResult {
+  const versions = new Versions(withVerdictsOf(replica, moment), oldMerges);
   const state = versions.stateAt(moment);
   const text = textIn(state, node);
   if (text === null) {

@@ -3,6 +3,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
 import type { DiffWithVersions } from '../../tree/versions/commitDiffs.js';
 import { TextSearch, type TextMatch } from '../../tree/versions/textSearch.js';
+import type { OldMerges } from '../../tree/versions/oldMerges.js';
 import { Versions } from '../../tree/versions/versions.js';
 import { changesOf } from './changes.js';
 import { messageOf } from '../results/commit.js';
@@ -32,6 +33,7 @@ export interface CommitLogOptions extends TimelineOptions {
   /** Only commits that added or removed this text. */
   readonly text?: string | undefined;
   readonly ignoresCase: boolean;
+  readonly oldMerges: OldMerges;
 }
 
 export interface CommitLogEntry {
@@ -117,7 +119,7 @@ export class CommitLog {
 
   /** A plain list needn't load that code. */
   private get versions(): Versions {
-    return (this.lazyVersions ??= new Versions(this.replica));
+    return (this.lazyVersions ??= new Versions(this.replica, this.options.oldMerges));
   }
 
   private messageOf(commit: TimelineCommit): string | null {

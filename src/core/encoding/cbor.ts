@@ -39,7 +39,9 @@ export function offsetsOfInnerItems(bytes: Uint8Array, index: number): Uint32Arr
   const reader = new Reader(bytes, true);
   if (reader.listLength() <= index) throw notCanonical('no such list');
   reader.skip(index);
-  const offsets = new Uint32Array(reader.listLength() + 1);
+  const count = reader.listLength();
+  if (count > bytes.byteLength) throw notCanonical('a count beyond its bytes');
+  const offsets = new Uint32Array(count + 1);
   for (let item = 0; item < offsets.length; item++) {
     reader.skip(item === 0 ? 0 : 1);
     offsets[item] = reader.at;
@@ -95,7 +97,7 @@ class Reader {
   listLength(): number {
     const first = this.bytes[this.at] ?? 0;
     if (first >> 5 !== 4) throw notCanonical('no such list');
-    return this.count(this.argument(first & 31), 1, 0);
+    return Number(this.argument(first & 31));
   }
 
   skip(values: number): void {

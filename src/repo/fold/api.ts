@@ -50,3 +50,4 @@ export {
   type StrongNode,
 } from './strong.js';
 export { entryMarkAt } from './seen.js';
+export { OLD_MERGES_NOTE } from '../index/notes.js';

@@ -2,6 +2,9 @@
 import { encodeSeq } from './records.js';
 import { key, type Key, type Tables } from './tables.js';
 
+/** Has texts that commits gave, so a new verdict on any commit drops it. */
+export const OLD_MERGES_NOTE = 'old-merges';
+
 export class IndexNote {
   private readonly at: Key;
 

@@ -10,6 +10,7 @@ import { TextDocumentStore, type CheckpointExtent, type NodeRecord } from '../..
 import { includes, type Frontier } from '../../repo/history/api.js';
 import type { NodeOpRef } from '../../repo/indexQueries.js';
 import type { ReplicaState } from '../../repo/replicaState.js';
+import type { OldMerges } from './oldMerges.js';
 import { TextChains, type LinearEdit, type TextOpPlace } from './textChains.js';
 
 const OPS_CACHED_MIN = 4_096;
@@ -71,6 +72,7 @@ export class DocumentVersions {
     private readonly node: NodeId,
     private readonly present: NodeRecord,
     private readonly edits: readonly NodeOpRef[],
+    private readonly oldMerges: OldMerges | null,
   ) {
     const { history } = replica;
     this.store = this.newStore();
@@ -104,6 +106,14 @@ export class DocumentVersions {
   }
 
   private merged(heads: readonly TextOpId[]): string {
+    const { oldMerges, present } = this;
+    // A text without a checkpoint is short, and so is its history.
+    if (oldMerges === null || present.document?.whiteout || !this.store.checkpointsOf(this.node)[0])
+      return this.merge(heads);
+    return oldMerges.textAt(present.created?.name ?? '', heads, () => this.merge(heads));
+  }
+
+  private merge(heads: readonly TextOpId[]): string {
     const { node, store, present } = this;
     const has = ({ last }: CheckpointExtent): boolean =>
       heads.every((op) => last.some((end) => end.log === op.log && compareTextOpIds(op, end) <= 0));

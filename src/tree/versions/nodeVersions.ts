@@ -20,6 +20,7 @@ import type { ReplicaState } from '../../repo/replicaState.js';
 import { strongIndexAt, type Moment } from '../../repo/past/api.js';
 import { isWriteEffect } from '../../repo/strong/api.js';
 import { DocumentVersions } from './documentVersions.js';
+import type { OldMerges } from './oldMerges.js';
 
 export class NodeVersions {
   readonly present: NodeRecord;
@@ -38,12 +39,14 @@ export class NodeVersions {
   constructor(
     private readonly replica: ReplicaState,
     private readonly node: NodeId,
+    oldMerges: OldMerges | null,
   ) {
     const all = replica.index.opRefs(node);
     const byKind = groupBy(all, ({ isText }) => isText);
     this.present = replica.fold.node(node);
     this.strongRecords = [this.withCreation(EMPTY_NODE)];
-    this.document = new DocumentVersions(replica, node, this.present, byKind.get(true) ?? []);
+    const edits = byKind.get(true) ?? [];
+    this.document = new DocumentVersions(replica, node, this.present, edits, oldMerges);
     const others = (byKind.get(false) ?? []).filter(({ isTimes }) => isTimes !== true);
     this.ops = [...liveOpsAmong(replica, others)];
     const byLog = [...groupBy(all, ({ log }) => log)];

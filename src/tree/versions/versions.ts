@@ -23,6 +23,7 @@ import { lastKnownPath } from '../paths/lastPath.js';
 import { fileContentOf } from '../text/readFile.js';
 import { fieldsShown, renderDocumentAtPath } from '../text/renderFile.js';
 import { NodeVersions } from './nodeVersions.js';
+import type { OldMerges } from './oldMerges.js';
 import { SizedCache } from './sizedCache.js';
 
 /** An ordinary commit, or a strong one. */
@@ -50,7 +51,11 @@ export class Versions {
   /** The block that was last read of each log. */
   private readonly autosaves = new Map<LogId, ReadonlyMap<number, Autosave>>();
 
-  constructor(readonly replica: ReplicaState) {}
+  /** `oldMerges` is for a walk through a long history. */
+  constructor(
+    readonly replica: ReplicaState,
+    private readonly oldMerges: OldMerges | null = null,
+  ) {}
 
   of(node: NodeId): NodeVersions {
     const known = this.nodes.get(node);
@@ -58,7 +63,7 @@ export class Versions {
     // Another process may commit while a pager waits, and may replace checkpoints of the text.
     if (known?.present.updated === updated && known.present.document?.size === document?.size)
       return known;
-    const versions = new NodeVersions(this.replica, node);
+    const versions = new NodeVersions(this.replica, node, this.oldMerges);
     this.nodes.set(node, versions);
     return versions;
   }
