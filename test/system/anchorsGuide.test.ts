@@ -17,12 +17,20 @@ import { guideCommands, Operator, type Command } from './support/operator.js';
 
 const README = fs.readFileSync(join(ROOT, 'README.md'), 'utf8');
 const GUIDE = fs.readFileSync(join(ROOT, 'docs/guide/anchors.md'), 'utf8');
-const [SET_UP = '', REPLACE = ''] = GUIDE.split(/^## (?:Replace an anchor|A damaged anchor)$/m);
+const [SET_UP = '', REPLACE = ''] = GUIDE.split(/^## (?:Replace an anchor|Next)$/m);
 const ANCHORS = ['a1', 'a2', 'a3'];
 const DEVICES = ['desk', 'lap'];
 /** Four races have each kind of change, with and without a pause. */
 const RACES = rounds(20, 4);
 const SYNC_WAIT_MS = 120_000;
+/** A job that works on the files, and so needs a copy. */
+const JOB = [
+  'echo "$WN_TICKET" | wn join - state --as ci',
+  'cd state',
+  'BUILD=$(wn set counters.md build++ --strong --get values.build)',
+  'echo passed > "build-$BUILD.txt"',
+  'wn sync -m "build $BUILD"',
+];
 
 /**
  * By default, a command waits 5 s for the group. While an anchor is replaced, a majority needs every
@@ -78,9 +86,8 @@ describe('the README, and the guide to SSH, anchors, cron and CI', function () {
   /** Each job has a new home, and the ticket from before any anchor was replaced. */
   async function runJob(): Promise<{ build: number; folder: string }> {
     const HOME = fs.mkdtempSync(fileAt('ci', 'job-'));
-    const WN_TICKET = fs.readFileSync(fileAt('desk', 'ci.ticket'), 'utf8');
-    const lines = guideCommands(SET_UP).flatMap(({ host, line }) => (host === 'ci' ? [line] : []));
-    const script = [...lines.map(patiently), 'echo "$BUILD"'].join('\n');
+    const WN_TICKET = fs.readFileSync(fileAt('desk', 'anchors.ticket'), 'utf8');
+    const script = [...JOB.map(patiently), 'echo "$BUILD"'].join('\n');
     const output = await hosts.get('ci')!.run(script, { HOME, WN_TICKET, CI: 'true' });
     return { build: Number(output.trim().split('\n').at(-1)), folder: join(HOME, 'state') };
   }
@@ -132,6 +139,7 @@ describe('the README, and the guide to SSH, anchors, cron and CI', function () {
     const typed = readmeCommands().map(({ host, line }) => `${host} ${line}`);
     const isNew = ({ host, line }: Command) => !typed.includes(`${host} ${line}`);
     await follow(guideCommands(SET_UP).filter((each) => isNew(each) || each.line === 'wn sync'));
+    await operator.type('desk', 'wn doctor');
     await operator.type('lap', 'wn up');
 
     for (let race = 0; race < RACES; race++) {
@@ -164,7 +172,7 @@ describe('the README, and the guide to SSH, anchors, cron and CI', function () {
     const allFiles = (): string[] => [...notes, ...jobs.map(({ build }) => `build-${build}.txt`)];
     for (const anchor of ANCHORS) {
       await operator.killAndWipe(anchor);
-      const replace = () => follow(guideCommands(REPLACE.replaceAll('a1', anchor)));
+      const replace = () => follow(guideCommands(REPLACE.replaceAll('a3', anchor)));
       // In usual runs, the devices and jobs work only while the first anchor is replaced.
       if (anchor !== ANCHORS[0] && !ALL_ROUNDS) {
         await replace();
@@ -184,10 +192,10 @@ describe('the README, and the guide to SSH, anchors, cron and CI', function () {
     await untilAllHave(allFiles());
 
     const builds = jobs.map(({ build }) => build).sort((a, b) => a - b);
-    // The guide's strong commit has set the counter back to 0 after the README's job.
+    // The README's job has taken 1, and the guide's strong commit 2.
     assert.deepEqual(
       builds,
-      Array.from({ length: rounds(11, 5) }, (_, index) => index + 1),
+      Array.from({ length: rounds(11, 5) }, (_, index) => index + 3),
     );
     const copies = [fileAt('lap', 'notes'), fileAt('server', 'notes'), jobs.at(-1)!.folder];
     // The page of conflicts never syncs. It also asks about saves that follow an arrival as fast as here.

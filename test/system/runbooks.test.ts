@@ -1,6 +1,6 @@
 /**
- * Causes each accident of `docs/guide/backup.md` and of the table of events in `services.md`, and types
- * the page's repair. A CI job draws a number before and after. Each test goes on from the state that
+ * Causes each accident of `docs/guide/backup.md` and `docs/reference/recovery.md`, and types the
+ * page's repair. A CI job draws a number before and after. Each test goes on from the state that
  * the previous one left.
  */
 import assert from 'node:assert/strict';
@@ -14,31 +14,29 @@ import { skip } from '../support/skip.js';
 import { snapshot } from '../world/group/counting.js';
 import { createHosts, whyNoHosts, type Host } from './support/hosts.js';
 import { Network } from './support/namespaces.js';
-import { guideCommands, Operator, type Command } from './support/operator.js';
+import { guideCommands, Operator } from './support/operator.js';
 
-const page = (name: string): string => fs.readFileSync(join(ROOT, 'docs/guide', name), 'utf8');
-const BACKUP = page('backup.md');
+const page = (name: string): string => fs.readFileSync(join(ROOT, 'docs', name), 'utf8');
+const BACKUP = page('guide/backup.md');
+const RECOVERY = page('reference/recovery.md');
 const ANCHORS = ['a1', 'a2', 'a3'];
 const START = /^a1\$ +(wn anchor --root .*)$/m.exec(BACKUP)![1]!;
 const DRAW = 'wn set counters.md build++ --strong --get values.build';
 
-/** The text below each heading of `backup.md`, by the heading's link. */
+/** The text below each heading of the two pages, by the heading's link. */
 const SECTIONS = new Map(
-  BACKUP.split(/^#+ /m).map((text) => {
+  (BACKUP + RECOVERY).split(/^#+ /m).map((text) => {
     const heading = text.slice(0, text.indexOf('\n')).toLowerCase();
     return [heading.replaceAll(' ', '-').replace(/[^\w-]/g, ''), text];
   }),
 );
 
-/** What the table of events says to do, by event. */
-const EVENTS = new Map(
-  [.../^\| event .*?\n\n/ms.exec(page('services.md'))![0].matchAll(/^\| (.*?) +\| (.*?) +\|$/gm)]
-    .slice(2)
-    .map(([, event, repair]) => [event!, repair!]),
-);
-
 const inlineCommands = (text: string): string[] =>
   [...text.matchAll(/`(wn [^`]+)`/g)].map(([, line]) => line!);
+
+/** The commands that a text tells its reader to run. */
+const stepsIn = (text: string): string[] =>
+  [...text.matchAll(/\b[Rr]un `(wn [^`]+)`/g)].map(([, line]) => line!);
 
 describe('the runbooks', function () {
   this.timeout(600_000);
@@ -50,45 +48,56 @@ describe('the runbooks', function () {
   let drawn = 0;
   /** Lines as the pages have them. */
   const typed = new Set<string>();
-  const untriedEvents = new Set(EVENTS.keys());
+  const untriedSections = new Set(
+    [...SECTIONS].flatMap(([link, text]) => (stepsIn(text).length > 0 ? [link] : [])),
+  );
 
   /** `values` fill the placeholders of the line. */
   function type(host: string, line: string, values: Record<string, string> = {}): Promise<string> {
     typed.add(line);
-    const all: Record<string, string> = { TICKET: '/media/ticket', ...values };
+    const all: Record<string, string> = { INVITATION: '/media/ticket', ...values };
     const filled = line.replace(/\b[A-Z]+\b/g, (word) => all[word] ?? word);
     return operator.type(host, filled.replace(/\/(media|mnt)\//g, `${top}/`));
   }
 
   function section(link: string): string {
-    return SECTIONS.get(link) ?? assert.fail(`backup.md has no section ${link}`);
+    return SECTIONS.get(link) ?? assert.fail(`the pages have no section ${link}`);
   }
 
-  /** Types a section's commands. A line about `a1` is typed for each of `anchors`. */
-  async function follow(link: string, anchors = ['a1']): Promise<readonly string[]> {
-    const forEach = ({ host, line }: Command): Command[] =>
-      host === 'a1' || line.includes('a1')
-        ? anchors.map((name) => ({
-            host: host.replace('a1', name),
-            line: line.replace('a1', name),
-          }))
-        : [{ host, line }];
-    const commands = guideCommands(section(link));
-    for (const { line } of commands) typed.add(line);
+  /** Types a section's blocks. `assertJobDraws` stands for the line of a CI job. */
+  async function follow(link: string, except?: RegExp): Promise<readonly string[]> {
+    untriedSections.delete(link);
     const said = [];
-    for (const { host, line } of commands.flatMap(forEach))
-      said.push(await (line.endsWith('--check') ? untilItPasses(host, line) : type(host, line)));
+    for (const { host, line } of guideCommands(section(link))) {
+      if (host === 'ci') typed.add(line);
+      else if (!except?.test(line)) said.push(await type(host, line));
+    }
     return said;
   }
 
-  /** Types the event's commands on the desk, then those of the last section that it links to. */
-  async function repair(event: string, values: Record<string, string> = {}, anchors = ['a1']) {
-    const text = EVENTS.get(event) ?? assert.fail(`services.md has no event "${event}"`);
-    untriedEvents.delete(event);
-    for (const line of inlineCommands(text))
+  function steps(link: string): string[] {
+    untriedSections.delete(link);
+    return stepsIn(section(link));
+  }
+
+  /** Types a section's steps on the desk, or on the laptop if they change a remote. */
+  async function repair(link: string, values: Record<string, string> = {}): Promise<void> {
+    for (const line of steps(link))
       await type(line.startsWith('wn remote') ? 'lap' : 'desk', line, values);
-    const link = [...text.matchAll(/\(backup\.md#(.*?)\)/g)].at(-1)?.[1];
-    if (link !== undefined) await follow(link, anchors);
+  }
+
+  async function recoverGroup(): Promise<void> {
+    const [recover, addAgain, sync] = steps('most-anchors');
+    await type('desk', recover!);
+    for (const name of ANCHORS) await type('desk', addAgain!, { ADDRESS: addressOf(name) });
+    await type('lap', sync!);
+  }
+
+  async function startRestored(name: string): Promise<void> {
+    const [restored, check] = steps('from-a-snapshot-or-a-backup');
+    await type(name, restored!, { DIR: '~/anchor' });
+    await start(name);
+    await untilItPasses('desk', check!);
   }
 
   async function untilItPasses(host: string, line: string): Promise<string> {
@@ -143,7 +152,8 @@ describe('the runbooks', function () {
     await type('desk', 'mkdir notes /media/usb /media/safe /media/store /mnt/backup');
     await type('desk', 'cd ~/notes');
     await type('desk', String.raw`printf -- '---\nbuild: 0\n---\n' > counters.md`);
-    await type('desk', 'wn init --recovery-key /media/safe/notes.recovery && wn commit -m import');
+    await type('desk', 'wn init --recovery-key ~/notes.recovery && wn commit -m import');
+    await follow('keep-the-recovery-key-safe');
     await each(ANCHORS, start);
     await add('a1');
     await inviteJobs();
@@ -162,7 +172,8 @@ describe('the runbooks', function () {
     const KEY = `did:key:${operator.keyOf('a1')}`;
     await assertJobDraws();
     await startEmpty('a1');
-    await repair('the only one is stolen', { KEY }, ANCHORS);
+    await repair('the-only-anchor-was-stolen', { KEY });
+    await recoverGroup();
     await assertRepaired('a higher one');
     await inviteJobs();
   });
@@ -181,29 +192,27 @@ describe('the runbooks', function () {
   it('bring a device back from an image', async () => {
     await type('desk', 'cp -a ~/notes ~/image && echo later > later.md && wn sync -m later');
     await type('desk', 'rm -r ~/notes && mv ~/image ~/notes');
-    await follow('its-disk-was-restored-or-cloned');
+    await repair('its-disk-was-restored-or-cloned');
     assert.equal(await type('desk', 'cat later.md'), 'later\n');
   });
 
   it('bring a lost folder back', async () => {
     await type('desk', 'cd ~');
     await type('desk', 'rm -r notes');
-    await follow('its-folder-is-lost');
-    await type('desk', 'cd ~/notes');
-    assert.equal(await type('desk', 'wn sync --quiet && cat later.md'), 'later\n');
+    await follow('a-folder-is-lost');
+    assert.equal(await type('desk', 'cat later.md'), 'later\n');
   });
 
   it('fill a storage that has lost files', async () => {
     const findSegments = `find /media/store -type f -name '*[0-9]-[0-9]*'`;
     await type('desk', `${findSegments} -delete`);
-    await follow('a-storage');
+    await repair('a-storage');
     assert.notEqual(await type('desk', findSegments), '');
     await assertJobDraws();
   });
 
   it('wait while two anchors are updated at once, and heal one that is damaged', async () => {
     await each(['a1', 'a2'], (name) => operator.kill(name, 'SIGTERM'));
-    await repair('an update');
     assert.equal(
       (
         await hosts
@@ -213,7 +222,6 @@ describe('the runbooks', function () {
       13,
     );
     await type('desk', 'echo meanwhile > later.md && wn commit -m meanwhile');
-    await repair('two of three are away');
     await type('a1', 'truncate --size 100 anchor/*/.wn/strong/log');
     await each(['a1', 'a2'], start);
     await assertRepaired();
@@ -226,7 +234,7 @@ describe('the runbooks', function () {
     await each(['a1', 'a2'], (name) => operator.kill(name));
     rollBack();
     await start('a3');
-    const repaired = repair('one is restored');
+    const repaired = startRestored('a1');
     const startLast = async (): Promise<void> => {
       await untilItPasses('a1', 'echo > /dev/tcp/127.0.0.1/5001 && echo listens');
       assert.equal((await runJob('8s')).exit, 13);
@@ -243,16 +251,17 @@ describe('the runbooks', function () {
       'mv anchor old && mkdir -m 700 anchor && cp -a old/device anchor && rm -r old',
     );
     await start('a1');
-    await repair('one logs `cannot_vote`');
+    await repair('it-logs-cannot_vote', { ADDRESS: addressOf('a1') });
     await assertRepaired();
   });
 
   it('replace an anchor that is lost, and one that is stolen', async () => {
-    const OLD = addressOf('a2');
+    const old = addressOf('a2');
     await startEmpty('a2');
-    await repair('one is lost', { OLD, ADDRESS: addressOf('a2') });
+    await add('a2');
+    await type('desk', `wn anchors remove ${old}`);
     await assertJobDraws();
-    await repair('one is stolen', { KEY: `did:key:${operator.keyOf('a3')}` });
+    await repair('it-was-stolen', { KEY: `did:key:${operator.keyOf('a3')}` });
     await startEmpty('a3');
     await add('a3');
     await assertRepaired();
@@ -260,8 +269,8 @@ describe('the runbooks', function () {
 
   it('end a fork after a rollback that nobody has reported', async () => {
     // A later test types the same repair, and `rolledBackVoters.test.ts` has the fork.
-    assert.ok(EVENTS.get('one logs `forked`')!.endsWith(EVENTS.get('two of three are lost')!));
-    if (!ALL_ROUNDS) return void untriedEvents.delete('one logs `forked`');
+    assert.match(section('after-a-rollback'), /\(#most-anchors\)/);
+    if (!ALL_ROUNDS) return;
     const rollBacks = ['a1', 'a2'].map((name) => snapshot(folderOf(name)));
     await assertJobDraws();
     drawn = Number(await type('lap', `wn sync --quiet && ${DRAW}`));
@@ -271,7 +280,7 @@ describe('the runbooks', function () {
     assert.ok(Number((await runJob()).stdout) <= drawn);
     assert.equal((await hosts.get('lap')!.attempt('wn -C notes sync')).exit, 16);
     await start('a3');
-    await repair('one logs `forked`', {}, ANCHORS);
+    await recoverGroup();
     await assertRepaired('a higher one');
   });
 
@@ -279,7 +288,7 @@ describe('the runbooks', function () {
     await operator.kill('a3', 'SIGTERM');
     await type('a3', START.replace('a1', 'a3').replaceAll('5000', '6000'));
     const NAME = /^(\S+)\s.*@a3\./m.exec(await type('lap', 'wn remote list'))![1]!;
-    await repair('one has a new address', { NAME, ADDRESS: addressOf('a3', 6000) });
+    await repair('it-has-a-new-address', { NAME, ADDRESS: addressOf('a3', 6000) });
     await assertRepaired();
   });
 
@@ -287,23 +296,26 @@ describe('the runbooks', function () {
     drawn = Number(await type('lap', DRAW));
     await assertJobDraws();
     await each(ANCHORS, startEmpty);
-    await repair('two of three are lost', {}, ANCHORS);
+    await recoverGroup();
     await assertRepaired('a higher one');
-    assert.notEqual(await type('lap', inlineCommands(section('all-anchors'))[0]!), '');
+    assert.notEqual(await type('lap', steps('void-decisions')[0]!), '');
+  });
+
+  it('go on with the one anchor that is left', async () => {
+    await each(['a1', 'a2'], (name) => operator.killAndWipe(name));
+    await follow('recover');
+    await assertRepaired('a higher one');
   });
 
   it('let a device with a new key take its copy over, and a copy join afresh', async () => {
     await type('lap', 'echo unsent > unsent.md && rm -r ~/.config/wn');
-    await type('desk', 'wn invite --act write --out TICKET && wn sync');
-    const [{ line }] = guideCommands(section('the-devices-key-is-lost')) as [Command];
-    await type('lap', line);
+    await type('desk', 'wn invite --act write --out INVITATION && wn sync');
+    await type('lap', steps('the-devices-key-is-lost')[0]!);
     assert.match(await type('lap', 'wn sync -m unsent && wn show --raw unsent.md'), /^unsent$/m);
 
-    const [, , down, afresh, revoke] = inlineCommands(
-      section('commits-wait-for-a-device-that-is-gone'),
-    );
-    await type('new', 'wn join TICKET gone && wn -C gone sync && rm -r gone ~/.config/wn');
-    await type('desk', 'rm TICKET; wn invite --out TICKET && wn sync');
+    const [down, afresh, revoke] = steps('commits-wait-for-a-device-that-is-gone');
+    await type('new', 'wn join INVITATION gone && wn -C gone sync && rm -r gone ~/.config/wn');
+    await type('desk', 'rm INVITATION; wn invite --out INVITATION && wn sync');
     for (const step of [down!, afresh!]) await type('lap', step, { FOLDER: '~/notes' });
     await type('desk', revoke!, { NAME: 'new' });
     assert.equal(await type('lap', 'cat unsent.md && ls -d .wn-former'), 'unsent\n.wn-former\n');
@@ -311,7 +323,7 @@ describe('the runbooks', function () {
   });
 
   it('fetch a copy with only the recovery key and an anchor’s address', async () => {
-    const [recover] = inlineCommands(section('when-every-device-is-lost'));
+    const [recover] = steps('every-device-is-lost-but-a-server-is-left');
     const values = { FILE: '/media/safe/notes.recovery', ADDRESS: addressOf('a1') };
     await type('new', `${recover} fetched`, values);
     assert.equal(
@@ -323,23 +335,30 @@ describe('the runbooks', function () {
   it('go on from the backup after the loss of every machine', async () => {
     await each(ANCHORS, (name) => operator.killAndWipe(name));
     await type('desk', 'rm -r /media/store');
-    await follow('when-every-device-is-lost');
-    const revoke = inlineCommands(section('when-every-device-is-lost')).at(-1)!;
-    await type('new', revoke, { NAME: 'desk' });
+    // This workspace has no list of members, and has had several devices named lap.
+    await follow('when-every-device-is-lost', /^wn member |revoke lap$/);
     await start('a1');
     await type('new', `wn anchors add ${addressOf('a1')}`);
     await inviteJobs('new');
     await assertJobDraws('a higher one');
   });
 
-  it('have no command and no event that wasn’t tried', () => {
+  it('have no command and no section that wasn’t tried', () => {
     const blocks = guideCommands(BACKUP).map(({ line }) => line);
     const isUntyped = (line: string): boolean => ![...typed].some((one) => one.includes(line));
-    // The page only refers to the output of two of these. The tests of members.md try the third.
     assert.deepEqual(
-      [...new Set([...blocks, ...inlineCommands(BACKUP)].filter(isUntyped))],
-      ['wn fsck', 'wn member invite', 'wn status'],
+      [...new Set([...blocks, ...inlineCommands(BACKUP + RECOVERY)].filter(isUntyped))],
+      [
+        // `product/sessions.test.ts` types these two, in a workspace with members.
+        'wn member invite ann --key "$(wn id --get device)" --recovery-key /media/safe/notes.recovery',
+        'wn device revoke lap',
+        // The pages only refer to the output of these, and the tests of members.md try the invitation.
+        'wn fsck',
+        'wn device list',
+        'wn member invite',
+        'wn status',
+      ],
     );
-    assert.deepEqual([...untriedEvents], []);
+    assert.deepEqual([...untriedSections], []);
   });
 });

@@ -29,8 +29,8 @@ describe('deploy/prometheus/alerts.yaml', () => {
     assert.equal(status, 0, stdout + stderr);
   });
 
-  it('has a unit test and a row in the guide for each alert', () => {
+  it('has a unit test and a row in the manual for each alert', () => {
     assert.deepEqual(alertsIn('alerts.test.yaml'), alertsIn('alerts.yaml'));
-    assert.deepEqual(alertsIn('../../docs/guide/services.md'), alertsIn('alerts.yaml'));
+    assert.deepEqual(alertsIn('../../docs/reference/operations.md'), alertsIn('alerts.yaml'));
   });
 });
