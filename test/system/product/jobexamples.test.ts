@@ -29,15 +29,17 @@ const PROJECT = join(import.meta.dirname, '../../..');
 const EXAMPLES = join(PROJECT, 'examples/jobs');
 const MODULES = readFileSync(join(PROJECT, 'docs/guide/modules.md'), 'utf8');
 const GUIDE = readFileSync(join(PROJECT, 'docs/guide/jobs.md'), 'utf8');
-const WORKERS = readFileSync(join(PROJECT, 'docs/guide/workers.md'), 'utf8');
+const WORKERS = ['guide', 'reference']
+  .map((part) => readFileSync(join(PROJECT, 'docs', part, 'workers.md'), 'utf8'))
+  .join('\n');
 /** A module whose `_start` does nothing. */
 const EMPTY_MODULE =
   '0061736d01000000010401600000030201000503010001071302066d656d6f72790200065f737461727400000a040102000b';
 
-/** The example lines of a text, without the times of a cron line and without what follows the command. */
+/** The example lines of a text, without a prompt or the times of a cron line, and without what follows the command. */
 function linesIn(text: string): string[] {
   const examples = text.matchAll(
-    /^(?:\/\/ +| +`)?(?:0 3 \* \* \* +)?wn (?:-C \S+ )?(job .*?)(?: +#.*| >.*)?$/gm,
+    /^(?:\/\/ +| +`|\w+\$ )?(?:0 3 \* \* \* +\S*)?wn (?:-C \S+ )?(job .*?)(?: +#.*| >.*| --get .*)?$/gm,
   );
   return Array.from(examples, ([, line]) => line!.replace('$(date +\\%F)', '2026-12-26'));
 }
@@ -64,11 +66,12 @@ describe('the examples of jobs', function () {
       copyFileSync(join(EXAMPLES, name), join(desk.root, name));
     }
     for (const name of ['make', 'convert', 'my-agent', 'nightly.sh', 'deploy.sh']) {
-      desk.write(name, `#!/bin/sh\necho "$@"\n${name === 'make' ? 'mkdir -p dist\n' : ''}`);
+      desk.write(name, `#!/bin/sh\necho "$@"\n${name === 'make' ? 'mkdir -p dist site\n' : ''}`);
       chmodSync(join(desk.root, name), 0o755);
     }
-    writeFileSync(join(desk.root, 'resize.wasm'), Buffer.from(EMPTY_MODULE, 'hex'));
-    for (const path of ['photo.jpg', 'photos/a.jpg', 'photos/b.jpg', 'photos/c.txt'])
+    for (const name of ['resize.wasm', 'upper.wasm'])
+      writeFileSync(join(desk.root, name), Buffer.from(EMPTY_MODULE, 'hex'));
+    for (const path of ['party.md', 'photo.jpg', 'photos/a.jpg', 'photos/b.jpg', 'photos/c.txt'])
       desk.write(path, path);
     desk.write('tasks/a.md', '---\nstatus: todo\ntitle: Write it\n---\n');
     desk.write('tasks/b.md', '---\nstatus: done\n---\n');
@@ -168,15 +171,14 @@ describe('the examples of jobs', function () {
   });
 
   it('the guide’s script and lines work', async () => {
-    desk.write(
-      'release.js',
-      /```js\n(\/\/ release\.js[^`]*(?:`[^`\n]+`[^`]*)*)```/.exec(GUIDE)![1]!,
-    );
+    desk.write('release.js', /cat > release\.js << 'END'\n(.*?\n)END\n/s.exec(GUIDE)![1]!);
     if (existsSync(join(desk.root, 'releases'))) await desk.json(['rm', 'releases']);
     const lines = linesIn(GUIDE + MODULES);
     assert.ok(lines.length >= 6);
     const jobs = new Set<string>();
     for (const line of lines) jobs.add(await type(line));
+    // `wn job logs -f` names no job.
+    jobs.delete('');
     for (const job of jobs) await resultOf(job);
     assert.ok(existsSync(join(desk.root, 'releases/1.4.md')));
   });
@@ -188,7 +190,7 @@ describe('the examples of jobs', function () {
     ]);
     const examples = [GUIDE, WORKERS, ...helps]
       .join('\n')
-      .matchAll(/(?:^ *|`|\$ |\/bin\/)wn (?:-C \S+ )?((?:worker|engine --)\b.*?)(?=`| {2}|$)/gm);
+      .matchAll(/(?:^ *|`|\$ |\/bin\/)wn (?:-C \S+ )?((?:worker|engine --)\b.*?)(?=`| {2}| &|$)/gm);
     // The sandbox needs bubblewrap, so `scripts.test.ts` runs that example.
     const lines = [...new Set(Array.from(examples, ([, line]) => line!))].filter(
       (line) => line !== 'worker --sandbox',
