@@ -141,6 +141,7 @@ async function fleet(workers: number, waitMs: number, options: WorkersOptions = 
   row(`the anchor of these ${workers}`, `${load}, ${mb([peer.anchor.pid])}`);
   const starts: number[] = [];
   for (let n = 0; n < 21; n++) starts.push((await pause(200).then(peer.one))[0]);
+  console.error(`each start, in ms: ${starts.map(Math.round).join(' ')}`);
   row(
     `from submitting a job to its start, with ${workers} free`,
     `${median(starts).toFixed(0)} ms (slowest ${Math.max(...starts).toFixed(0)} ms)`,
