@@ -18,6 +18,7 @@ export interface RecoveryKey {
 }
 
 const FIRST_LINE = 'wn-recovery-key-1';
+const BEGINNING = /(?:^|\s)wn-recovery-key-\d+$/im;
 const SAFE = 'nothing was changed';
 const RETYPE = 'compare it with the original, letter by letter';
 
@@ -37,6 +38,11 @@ export function encodeRecoveryKey({ ws, name, seed }: RecoveryKey): string {
   ].join('\n');
 }
 
+/** Also true for a key that is damaged. */
+export function isRecoveryKey(text: string): boolean {
+  return BEGINNING.test(text);
+}
+
 /**
  * Parses the file's text, or a copy from a mail or from paper. In ids and key it ignores case,
  * spaces, line ends, dashes and letters that look like digits. Throws `invalid` and
@@ -44,7 +50,7 @@ export function encodeRecoveryKey({ ws, name, seed }: RecoveryKey): string {
  */
 export function parseRecoveryKey(text: string): RecoveryKey {
   const copied = text.split(/\r\n?|\n/).map((line) => line.replace(/^[\s>]+/, '').trimEnd());
-  const begin = copied.findIndex((line) => /(?:^|\s)wn-recovery-key-\d+$/i.test(line));
+  const begin = copied.findIndex((line) => BEGINNING.test(line));
   if (begin < 0) throw notAKey();
   const lines = copied.slice(begin);
   if (lines[0]?.toLowerCase().endsWith(FIRST_LINE) !== true) {

@@ -7,7 +7,7 @@ import { WnError } from '../core/errors.js';
 import type { CommandTable } from './table.js';
 import { answerGitLine, hasGitSpellings } from './git/lookUp.js';
 import { GIT_FLAG_SYNONYMS } from './git/spellings.js';
-import { unknownCommand } from './unknownCommand.js';
+import { unknownCommand, commandOfTwinTopic } from './unknownCommand.js';
 import { hasFlag } from '../core/text/shellWords.js';
 import { resolveTyped } from '../node/disk/nativePaths.js';
 import type { UserText } from '../core/phrase.js';
@@ -127,7 +127,8 @@ function commandId(
     const pair = `${first} ${second}`;
     if (ids.has(pair)) return pair;
   }
-  return ids.has(first) ? first : undefined;
+  const isMistyped = topics.has(first) && commandOfTwinTopic(ids, first, second) !== undefined;
+  return ids.has(first) && !isMistyped ? first : undefined;
 }
 
 function countLeading(argv: readonly string[]): number {

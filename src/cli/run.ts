@@ -4,9 +4,12 @@ import type { CommandContext } from './context.js';
 import type { CommandTable } from './table.js';
 import { locateCommand, typedDirectory, type LocatedCommand } from './locate.js';
 import { notice } from '../app/workspace/context.js';
-import { rethrowIfBug } from '../core/errors.js';
+import { rethrowIfBug, orNull } from '../core/errors.js';
 import { hasFlag } from '../core/text/shellWords.js';
 import { boundTo, type Invocation, type UserText } from '../core/phrase.js';
+import { join } from 'node:path';
+import { findRepositoryOrNull } from '../app/workspace/location.js';
+import { relativeWithSlashes, resolveTyped } from '../node/disk/nativePaths.js';
 
 export type AnyCommand = WnCommand<CommandClass, unknown>;
 type RoutedLine = LocatedCommand & { readonly id: string };
@@ -41,7 +44,13 @@ export function prepareCommand(
 }
 
 function earlyInvocation(argv: readonly string[], context: CommandContext): Invocation {
-  return { directory: typedDirectory(argv) ?? context.directory };
+  const typed = typedDirectory(argv);
+  const pathFromHere = (path: string): string => {
+    const here = resolveTyped(context.cwd, typed ?? '.');
+    const root = orNull(() => findRepositoryOrNull(here, context.env))?.root;
+    return root === undefined ? path : relativeWithSlashes(here, join(root, path));
+  };
+  return { directory: typed ?? context.directory, pathFromHere };
 }
 
 function locateFor(argv: readonly string[], context: CommandContext): RoutedLine {

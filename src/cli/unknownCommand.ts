@@ -61,12 +61,23 @@ export function unknownCommand(
     second === undefined || second.startsWith('-')
       ? `wn ${first} needs one of: ${below.join(', ')}`
       : `no command: ${first} ${second}`;
-  const guess = nearestWord(second ?? '', below);
+  const near = nearestWord(second ?? '', below);
+  const guess = commandOfTwinTopic(table.ids, first, second) ?? (near && `${first} ${near}`);
   const hint =
     guess === undefined
       ? say`see ${helpOn(first)}`
-      : say`did you mean ${withCommandName(`${first} ${guess}`, typed(rest.slice(1)))}?`;
+      : say`did you mean ${withCommandName(guess, typed(rest.slice(1)))}?`;
   return new WnError('usage', message, { hint });
+}
+
+/** `anchors add` for `anchor add`, and `anchor list` for `anchors list`. */
+export function commandOfTwinTopic(
+  ids: CommandTable['ids'],
+  topic: string,
+  word: string | undefined,
+): string | undefined {
+  const id = `${topic.endsWith('s') ? topic.slice(0, -1) : `${topic}s`} ${word}`;
+  return ids.has(id) ? id : undefined;
 }
 
 /** The error of `wn help WORDS`. */

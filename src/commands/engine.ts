@@ -3,7 +3,7 @@ import { Flags, ServerCommand, WnError } from '../cli/command.js';
 import { runModuleThread, serveEngineOnStdio } from '../jobs/engineServer/serveScripts.js';
 import { showHostPort } from '../app/remotes/connect/address.js';
 import { runEngineServer } from '../jobs/engineServer/listen.js';
-import { wn } from '../core/hints/commandLine.js';
+import { wn, workspacePath } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 import { commandName } from '../core/hints/commandName.js';
 
@@ -53,7 +53,7 @@ export default class Engine extends ServerCommand<typeof Engine> {
       });
     } else {
       throw new WnError('usage', `${commandName('engine')} needs an address to listen on`, {
-        hint: say`a single worker starts its engine itself; for many: ${wn('engine', { listen: '../engine.sock' })}`,
+        hint: say`a single worker starts its engine itself; for many: ${wn('engine', { listen: workspacePath('../engine.sock') })}`,
       });
     }
   }

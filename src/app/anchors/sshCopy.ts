@@ -4,7 +4,7 @@
  */
 import type { Member } from '../../consensus/strong/types.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { uploadCommand } from '../../node/ssh/remoteCommand.js';
@@ -147,7 +147,7 @@ async function seatAt(group: ConsensusClient, remote: Remote): ReturnType<typeof
 function sameDeviceError({ name }: Remote): WnError {
   return new WnError('usage', `the copy at ${name} has the key of this device`, {
     safe: 'nothing was changed',
-    hint: say`name a copy on another machine or account, made with: ${wn('clone', ['.', 'HOST:DIR'])}`,
+    hint: say`name a copy on another machine or account, made with: ${wn('clone', [workspacePath(''), 'HOST:DIR'])}`,
   });
 }
 

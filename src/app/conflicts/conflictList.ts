@@ -30,6 +30,9 @@ import { parseAnswer, placeOfValue } from './parseAnswer.js';
 import { LOST_RACES } from './raceSource.js';
 import { STALE_SAVES, TYPED_OVER } from './saveSources.js';
 import { SHARED_CONFLICTS } from './sharedSource.js';
+import { showDevice } from '../../core/model/ids.js';
+import { notice } from '../workspace/context.js';
+import { mineAgainstOwnChange } from './presentState.js';
 
 export interface ConflictPage extends Page<ConflictResult> {
   /** Conflicts that an automatic commit has closed. Only on the last page, and absent if empty. */
@@ -90,6 +93,12 @@ export async function answerConflicts(
   const kept =
     source !== LOST_RACES && answer.take === 'mine' ? await keepLostSaves(request) : null;
   const result = kept ?? (await source.choose(request, listed, answer));
+  const conflicts = source === SHARED_CONFLICTS && answer.take === 'mine' ? listed : [];
+  const surprise = mineAgainstOwnChange(
+    conflicts.map((each) => each.result as ConflictResult),
+    showDevice(request.repository.replica.device),
+  );
+  if (surprise !== null && !request.context.json) await notice(request.context, surprise);
   if (answer.take !== 'value') return { result, where: null };
   return { result: { ...result, wrote: word }, where: placeOfValue(request, listed) };
 }

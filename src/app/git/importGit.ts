@@ -6,7 +6,7 @@ import { corrected, elsewhere, wn } from '../../core/hints/commandLine.js';
 import { COMMIT_MESSAGE_BYTES_MAX } from '../../core/limits.js';
 import { printText, say, type UserText } from '../../core/phrase.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
-import { resolveTyped, pathInside } from '../../node/disk/nativePaths.js';
+import { resolveTyped, pathInside, relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import {
   openWithIsomorphicGit,
   type GitCommit,
@@ -125,10 +125,12 @@ export async function importGit(
 function defaultFolder(cwd: string, from: string): string {
   const source = resolveTyped(cwd, from);
   const name = basename(source).replace(/\.git$/, '');
-  if (pathInside(gitWorkTreeRoot(source) ?? source, cwd) === null) return name;
+  const top = gitWorkTreeRoot(source) ?? source;
+  if (pathInside(top, cwd) === null) return name;
+  const beside = relativeWithSlashes(cwd, join(top, '../notes'));
   throw new WnError('usage', 'the new workspace would be inside the Git repository', {
     safe: 'nothing was imported',
-    hint: say`name a folder for it, as in ${corrected('import git', { args: [from, '../notes'] })}`,
+    hint: say`name a folder for it, as in ${corrected('import git', { args: [from, beside] })}`,
   });
 }
 

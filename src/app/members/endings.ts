@@ -141,7 +141,7 @@ export async function endInRoster(
   const stillListed = outcome.state === 'revoked';
   const gone = new Set([...before].filter((device) => !staying.has(device)));
   const voters = stillListed ? [] : await removeVoters(context, repository, gone);
-  const { sentTo, unsent, cutOff } = await sendEnding(context, repository, fetch);
+  const { unsent, ...delivery } = await sendEnding(context, repository, fetch);
   const quarantined = quarantineCountIfGrown(replica, voided);
   const result = {
     ...shown,
@@ -150,7 +150,7 @@ export async function endInRoster(
     ...(quarantined > 0 && { quarantined }),
     ...voidedEarlier(),
     ...repairs(),
-    ...nonEmpty({ sentTo, cutOff, unsent: gone.has(replica.device) ? [] : unsent }),
+    ...nonEmpty({ ...delivery, unsent: gone.has(replica.device) ? [] : unsent }),
   };
   return { plan, result };
 }

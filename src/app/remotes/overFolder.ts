@@ -5,7 +5,7 @@
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { unfinished } from '../../core/hints/commandName.js';
 import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { diskTimeMs } from '../../node/disk/probes.js';
 import { foldReadyPendingCommits } from '../../repo/runs.js';
@@ -162,7 +162,7 @@ export async function openFolderRemote(
   if (location === null) {
     throw new WnError('unreachable', `no workspace at ${folder}`, {
       safe: 'nothing was exchanged',
-      hint: say`is the disk there? to make a first copy on it: ${wn('clone', ['.', folder])}; if another program carries the folder to other machines: ${wn('remote add', [remote.name, `file:${folder}`])}`,
+      hint: say`is the disk there? to make a first copy on it: ${wn('clone', [workspacePath(''), folder])}; if another program carries the folder to other machines: ${wn('remote add', [remote.name, `file:${folder}`])}`,
     });
   }
   if (location.data === here.location.data) {

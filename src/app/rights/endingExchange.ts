@@ -18,6 +18,7 @@ import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { warnOfGaps } from '../remotes/shortfalls.js';
 import { isListedGap } from '../remotes/exchangeVerdict.js';
+import type { DeviceId } from '../../core/model/ids.js';
 
 const CONNECT_MS = 5_000;
 const SILENCE_MS = 10_000;
@@ -45,6 +46,8 @@ export interface EndingDelivery {
   readonly unsent: readonly string[];
   /** Copies on servers that have no right, and so never get the revocation. */
   readonly cutOff: readonly Pick<Remote, 'name' | 'url'>[];
+  /** The members that are servers, but no remote of this copy. They go on serving the device. */
+  readonly unaware: readonly string[];
 }
 
 export interface ExchangeChoice {
@@ -102,15 +105,30 @@ export async function sendEnding(
   const cutOff = replica.config.remotes
     .filter((one) => !isMember(one) && endpointOrNull(one, location.root)?.ssh)
     .map(({ name, url }) => ({ name, url }));
-  return { sentTo, unsent: unsent.map(({ name }) => name), cutOff };
+  const unaware = unawareServers(repository);
+  return { sentTo, unsent: unsent.map(({ name }) => name), cutOff, unaware };
+}
+
+function unawareServers(repository: Repository): readonly string[] {
+  const { authority, config, ports, device: own } = repository.replica;
+  const known = new Set([own, ...config.remotes.map((remote) => deviceAt(repository, remote))]);
+  const isUnaware = (device: DeviceId): boolean =>
+    !known.has(device) && authority.actingCap(device, ports.clock.wallMs()) !== null;
+  return [...authority.roster.members()]
+    .filter(({ kind, keys }) => kind === 'anchor' && keys.some(isUnaware))
+    .map(({ name }) => name);
 }
 
 /** True if the remote is a device without a right, which gets nothing from this copy. */
-function isFormerMember({ replica, location }: Repository, remote: Remote): boolean {
-  const { authority, ports } = replica;
-  const { ssh = null, device: named = null } = endpointOrNull(remote, location.root) ?? {};
-  const device = ssh === null ? named : lastDeviceAtRemote(ports.storage, remote.name);
+function isFormerMember(repository: Repository, remote: Remote): boolean {
+  const { authority, ports } = repository.replica;
+  const device = deviceAt(repository, remote);
   return device !== null && authority.actingCap(device, ports.clock.wallMs()) === null;
+}
+
+function deviceAt({ replica, location }: Repository, remote: Remote): DeviceId | null {
+  const { ssh = null, device = null } = endpointOrNull(remote, location.root) ?? {};
+  return ssh === null ? device : lastDeviceAtRemote(replica.ports.storage, remote.name);
 }
 
 async function exchange(

@@ -50,6 +50,11 @@ export function endingLines(result: RevokeResult, given: EndingWords = {}): read
       ({ name, url }) =>
         say`${name} has no right, so it never learns of this, and devices whose right has ended can still pull what it has; by hand: delete the copy at ${url}; here: ${wn('remote remove', [name])}`,
     ),
+    ...atMost(
+      result.unaware ?? [],
+      (name) =>
+        say`${name} is no remote of this copy, so it hasn’t heard of this, and still accepts the ended rights; to tell it: ${wn('remote add', [name, 'ADDRESS'])}, then: ${wn('sync')}`,
+    ),
   ];
 }
 

@@ -14,6 +14,7 @@ import { decodeSettingsFile } from '../../core/text/encodings.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
 import { readAtMost } from '../../node/disk/readFile.js';
+import { isRecoveryKey } from '../../caps/recovery.js';
 
 export interface TextArgument {
   readonly text: string;
@@ -51,7 +52,15 @@ export async function readTextArgument(
   hint: UserText,
 ): Promise<TextArgument> {
   const given = await read(context, argument, kind, hint);
-  const [other] = hasMailedLine(kind, given.text) ? [] : kindsIn(given.text);
+  if (hasMailedLine(kind, given.text)) return given;
+  if (kind === 'ticket' && isRecoveryKey(given.text)) {
+    const file = argument === '-' || given.literal ? 'FILE' : argument;
+    throw new WnError('invalid_ticket', 'this is a recovery key, not an invitation', {
+      safe: 'nothing was changed',
+      hint: say`if all your devices are lost: ${wn('recover', ['ADDRESS'], { key: file })}; otherwise make an invitation on one of them: ${elsewhere(wn('member invite', { out: 'FILE' }))}`,
+    });
+  }
+  const [other] = kindsIn(given.text);
   if (other === undefined) return given;
   const [name, use] = KINDS[other];
   throw new WnError('invalid', `this is ${name}`, { safe: 'nothing was changed', hint: use });

@@ -18,7 +18,7 @@ import { WnError } from '../../core/errors.js';
 import type { Environment } from '../../core/ports.js';
 import { gitFolder, gitWorkTreeRoot, sharedGitFolder } from '../../node/workDir/gitCheckout.js';
 import { utf8 } from '../../core/bytes.js';
-import { elsewhere, wn } from '../../core/hints/commandLine.js';
+import { elsewhere, wn, shell } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import {
   ensureFolderDurably,
@@ -72,11 +72,13 @@ export function findRepository(cwd: string, env: Environment): RepositoryLocatio
   const ofCheckout = repositoryOfCheckout(cwd, env);
   if (ofCheckout !== null) return ofCheckout;
   throw new WnError('no_repository', `no workspace at or above ${cwd}`, {
-    hint: hintWithoutRepository(cwd),
+    hint: hintWithoutRepository(cwd, env),
   });
 }
 
-function hintWithoutRepository(cwd: string): UserText {
+function hintWithoutRepository(cwd: string, env: Environment): UserText {
+  if (env['WN_TICKET'])
+    return say`WN_TICKET is set, but wn uses it only if you add --ticket env:WN_TICKET; for a command without that flag, make a copy first: ${shell`echo "$WN_TICKET" | ${wn('join', ['-', 'DIR'], { as: 'ci' })}`}`;
   const [left] = orphanedDataFolders(cwd);
   if (left !== undefined)
     return say`a removed Git worktree has left its workspace behind; to get its files: ${wn('clone', [left, 'FOLDER'])}`;

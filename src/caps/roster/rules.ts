@@ -8,7 +8,7 @@ import { hashEncoded } from '../../core/model/crypto.js';
 import { encodeCanonical } from '../../core/encoding/canonical.js';
 import { toHex } from '../../core/bytes.js';
 import type { CapId, DeviceId } from '../../core/model/ids.js';
-import { say } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import { RIGHT_BITS } from '../acts.js';
 import { isSignedByIssuer, isWithinScope } from '../attenuate.js';
 import { decodeCap, type SignedCap } from '../cap.js';
@@ -239,17 +239,22 @@ class RosterRules {
     const { draft } = this;
     checkTerms(kind, terms, draft.request);
     const number = draft.head.members + 1;
-    this.takeName(name, number);
+    this.takeName(
+      name,
+      number,
+      (other) =>
+        say`to give ${other} another ${kind === 'ci' ? 'ticket' : 'device'}: ${wn('member invite', [other])}; for somebody else, choose another name`,
+    );
     draft.changeHead({ members: number });
     const origin = { addedBy: this.actor.member, addedMs: draft.request.timeMs, removedMs: null };
     draft.put({ record: 'member', number, name, kind, terms, keys: [], ...origin });
     this.addKeys(draft.member(number)!, keys);
   }
 
-  private takeName(name: string, member: MemberNumber): void {
+  private takeName(name: string, member: MemberNumber, next?: (other: string) => UserText): void {
     const other = this.draft.memberNamed(name);
     if (other !== null && other.number !== member && other.removedMs === null)
-      throw rosterRefusal('exists', `a member is called ${other.name} already`);
+      throw rosterRefusal('exists', `a member is called ${other.name} already`, next?.(other.name));
     this.draft.put({ record: 'name', name, member });
   }
 

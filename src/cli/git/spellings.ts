@@ -4,7 +4,7 @@
  *
  * A hint must keep all work that Git's line would keep, and send nothing that Git wouldn't.
  */
-import { asTyped, shell, wn } from '../../core/hints/commandLine.js';
+import { asTyped, shell, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { commandName } from '../../core/hints/commandName.js';
 
@@ -51,7 +51,7 @@ export interface GitFlags {
 const NO_STAGING = 'wn has no staging area';
 const NO_BRANCHES = 'wn has no branches';
 const NO_REWRITING = 'wn never rewrites history';
-const TRY_IN_COPY = say`to try something in a second copy: ${wn('clone', ['.', '../copy'])}`;
+const TRY_IN_COPY = say`to try something in a second copy: ${wn('clone', [workspacePath(''), workspacePath('../copy')])}`;
 const ONE_PARENT = 'HEAD~1|HEAD~|HEAD^|@~1|@~|@^';
 const BEFORE_PULL =
   'ORIG_HEAD|ORIG_HEAD..|ORIG_HEAD..HEAD|HEAD@{1}|HEAD@{1}..|HEAD@{1}..HEAD|@{1}|@{1}..';
@@ -182,7 +182,7 @@ export const GIT_SPELLINGS: Readonly<Record<string, readonly GitSpelling[]>> = {
     {
       git: ['stash …'],
       why: 'wn has no stash',
-      hint: say`${wn('pull')} works with uncommitted edits, and keeps them; for a clean copy: ${wn('clone', ['.', '../copy'])}`,
+      hint: say`${wn('pull')} works with uncommitted edits, and keeps them; for a clean copy: ${wn('clone', [workspacePath(''), workspacePath('../copy')])}`,
     },
   ],
   Branches: [
@@ -270,7 +270,7 @@ export const GIT_SPELLINGS: Readonly<Record<string, readonly GitSpelling[]>> = {
     {
       git: ['bisect …', 'archive …'],
       why: 'wn writes a revision into a folder of its own',
-      hint: wn('restore', [asTyped('.')], { at: 'REV', to: '../old' }),
+      hint: wn('restore', [asTyped('.')], { at: 'REV', to: workspacePath('../old') }),
     },
     { git: ['difftool -y REV', 'difftool -d --tool NAME'], native: 'the same' },
     {
@@ -296,9 +296,10 @@ export const GIT_SPELLINGS: Readonly<Record<string, readonly GitSpelling[]>> = {
     { git: ['remote -v|--verbose', 'remote show [NAME]'], runs: 'remote list' },
     { git: ['remote rm NAME'], runs: 'remote remove NAME' },
     {
-      git: ['remote add NAME URL', 'remote set-url NAME URL', 'remote get-url NAME'],
-      native: 'the same',
+      git: ['remote add NAME URL'],
+      native: 'the same, but a name that is taken gets the new address',
     },
+    { git: ['remote set-url NAME URL', 'remote get-url NAME'], native: 'the same' },
     {
       git: ['remote rename OLD NEW'],
       why: 'a remote keeps its name',
@@ -389,7 +390,7 @@ export const GIT_FLAGS: readonly GitFlags[] = [
   {
     commands: 'init clone',
     flags: '--bare --mirror --shared',
-    hint: say`any copy can be the hub; to make one, run in the workspace: ${wn('clone', ['.', 'HOST:DIR'])}`,
+    hint: say`any copy can be the hub; to make one, run in the workspace: ${wn('clone', [workspacePath(''), 'HOST:DIR'])}`,
   },
   {
     commands: 'init clone',

@@ -147,11 +147,15 @@ export function topicHelp({ name, summary, blocks }: HelpTopic): string {
 export function updateHelp(version: string): string {
   const steps = list([
     ['1.', 'Read the upgrade steps in CHANGELOG.md, in the repository of wn.'],
-    ['2.', 'On each machine, install the new release: npm install -g --allow-git=root GIT-URL#TAG'],
+    [
+      '2.',
+      'On each machine, install the new version: npm install -g --prefix ~/.local --allow-git=root GIT-URL#TAG',
+    ],
     [
       '',
-      'Or run npm pack in a checkout, and install the file that it names: npm install -g ./FILE',
+      'Or run npm pack in a checkout, and install the file that it names: npm install -g --prefix ~/.local ./FILE',
     ],
+    ['', 'If wn is installed in another folder than ~/.local/bin, give that prefix.'],
     ['', 'For a copy that ssh reaches, it is enough to run here: wn clone . HOST:DIR --install'],
     ['3.', 'Restart servers and workers, and anchors one after the other.'],
     ['4.', 'Run wn sync. To see which devices still run another version: wn doctor'],

@@ -5,7 +5,7 @@ import { isPathPattern, pathMatcher } from '../../core/text/pathPattern.js';
 import type { FoldedState } from '../../repo/past/api.js';
 import { listDeletions } from '../../tree/versions/deleted.js';
 import { isPresent } from './historyWords.js';
-import { asTyped, wn } from '../../core/hints/commandLine.js';
+import { asTyped, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { DeletedFiles } from '../../app/history/deletedFiles.js';
 
@@ -59,6 +59,6 @@ export function sortCheckoutWords(
   if (rest.length > 0) return { revision: first, words: rest };
 
   throw new WnError('usage', `wn has no branches, and no file is or was at ${first}`, {
-    hint: say`if it is a revision: ${wn('restore', [asTyped('.')], { at: first, to: '../old' })}`,
+    hint: say`if it is a revision: ${wn('restore', [asTyped('.')], { at: first, to: workspacePath('../old') })}`,
   });
 }

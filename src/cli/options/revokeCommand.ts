@@ -57,7 +57,7 @@ export abstract class RevokeCommand<Class extends DeclaredArgsAndFlags> extends 
   static override readonly purpose = 'people';
   static override readonly reports = true;
   static override readonly result =
-    '{commit, hlc, member?, otherDevices?, addedTo?, unknown?, letIn?, vote?, revoked: [as in wn cap list], kept: [{device, deviceName, kind}], sameTicket?: [{device, deviceName, kind, ticket}], inviters?: [as kept], remaining?, left?: [as in wn cap list], fetched?, voids?, quarantined?, voidedEarlier?: [as in wn quarantine list], repaired?, toCheck?: [path], strong?: [{commit, time, paths}], claims?: [{path, token}], voters?: [{device, votes}], needsRecovery?, exposedRecoveryKey?, lasting?: [{time, text, undo}], logins?: [{remote, url, kind}], unreached?: [{name, why}], sentTo?, unsent?, cutOff?: [{name, url}], hasRemotes}; a dry run has dryRun, and no commit';
+    '{commit, hlc, member?, otherDevices?, addedTo?, unknown?, letIn?, vote?, revoked: [as in wn cap list], kept: [{device, deviceName, kind}], sameTicket?: [{device, deviceName, kind, ticket}], inviters?: [as kept], remaining?, left?: [as in wn cap list], fetched?, voids?, quarantined?, voidedEarlier?: [as in wn quarantine list], repaired?, toCheck?: [path], strong?: [{commit, time, paths}], claims?: [{path, token}], voters?: [{device, votes}], needsRecovery?, exposedRecoveryKey?, lasting?: [{time, text, undo}], logins?: [{remote, url, kind}], unreached?: [{name, why}], sentTo?, unsent?, cutOff?: [{name, url}], unaware?, hasRemotes}; a dry run has dryRun, and no commit';
 
   /** True if this device gives up its own rights. */
   protected readonly isOwn: boolean = false;

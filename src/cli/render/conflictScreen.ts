@@ -8,6 +8,7 @@ import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { isDataFile } from '../../crdt/merge/data/mergeData.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { lineOfFile, type Style, type TextOutput } from '../output.js';
+import { KEPT_BY_MINE } from '../../app/conflicts/presentState.js';
 
 type Author = Omit<LosingValue, 'value'>;
 
@@ -73,8 +74,9 @@ export function renderConflictChoices(
     out.nextStep('  To drop the change', command('kept'));
     return out.nextStep('  To take it', command('lost'));
   }
-  out.nextStep(`  ${keep}`, command(sideOf(conflict, true)));
-  out.nextStep(`  ${other}`, command(sideOf(conflict, false)));
+  const bySide = conflict.isUncommitted === true || !KEPT_BY_MINE.includes(kind);
+  out.nextStep(`  ${keep}`, command(bySide ? sideOf(conflict, true) : 'kept'));
+  out.nextStep(`  ${other}`, command(bySide ? sideOf(conflict, false) : 'lost'));
   if ((kind === 'body' && !conflict.isUncommitted) || (place !== undefined && !isDataFile(path)))
     out.nextStep('  To keep both', command('both'));
 }

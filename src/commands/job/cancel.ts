@@ -7,7 +7,8 @@ export default class JobCancel extends JobControlCommand {
   static override readonly description =
     'A waiting job never starts. If the job runs, its worker hears of it within about two ' +
     'seconds. The command gets SIGTERM, and SIGKILL 10 s later. Until it ends, the job’s state is ' +
-    'cancelling. If the job has already ended, nothing changes, and wn exits with 14. The message ' +
+    'cancelling. A job that was cancelled before stays so. If the job has ended in another ' +
+    'way, nothing changes, and wn exits with 14. The message ' +
     'then names the jobs that this job has submitted and that haven’t ended.\n\n' +
     'wn also cancels the jobs that this job has submitted, and those that they have submitted, ' +
     'and names them.\n\n' +

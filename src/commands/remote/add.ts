@@ -10,8 +10,12 @@ import { serveCommandFlag } from '../../cli/options/newCopy.js';
 import { addressText } from '../../cli/render/addresses.js';
 import { wn } from '../../core/hints/commandLine.js';
 import type { Remote } from '../../repo/config/api.js';
+import { say } from '../../core/phrase.js';
 
-type RemoteAddResult = Pick<Remote, 'name' | 'url'>;
+type RemoteAddResult = Pick<Remote, 'name' | 'url'> & {
+  /** The address that this one has replaced. */
+  readonly before?: string;
+};
 
 export default class RemoteAdd extends WnCommand<typeof RemoteAdd, RemoteAddResult> {
   static override readonly summary = 'Add a remote';
@@ -47,7 +51,7 @@ export default class RemoteAdd extends WnCommand<typeof RemoteAdd, RemoteAddResu
     'wn remote add desk ssh://me@desk/~/notes --serve-command ~/.local/bin/wn',
   ];
   static override readonly reports = true;
-  static override readonly result = '{name, url, warning?}';
+  static override readonly result = '{name, url, before?, warning?}';
 
   protected async execute(): Promise<RemoteAddResult> {
     const repository = await openRepositoryToHeal(this.context);
@@ -56,16 +60,23 @@ export default class RemoteAdd extends WnCommand<typeof RemoteAdd, RemoteAddResu
     const url = completeAddress(this.context, repository, this.args.url);
     const servePath = checkServeCommand(this.flags['serve-command'], url);
     prepareRemote(repository, url);
-    return withLastCopyWarning(this.context, repository.replica, name, async () => {
+    const before = repository.replica.config.remotes.find((one) => one.name === name)?.url;
+    const replaces = before !== undefined && before !== url;
+    const added = await withLastCopyWarning(this.context, repository.replica, name, async () => {
       await putRemote(repository.replica, { name, url, ...servePath });
-      return { name, url };
+      return { name, url, ...(replaces && { before }) };
     });
+    if (replaces)
+      await this.notice(
+        say`this replaces the address of ${name}; to go back to the old one: ${wn('remote set-url', [name, before])}`,
+      );
+    return added;
   }
 
-  protected render({ name, url }: RemoteAddResult, out: TextOutput): void {
+  protected render({ name, url, before }: RemoteAddResult, out: TextOutput): void {
     const { style } = out;
     if (!style.isPlain) return out.line`${style.bold(name)} is ${url}`;
-    out.prose`Added the remote ${style.bold(name)}: ${addressText(url, style)}`;
+    out.prose`${before === undefined ? 'Added' : 'Changed'} the remote ${style.bold(name)}: ${addressText(url, style)}`;
     out.nextStep('To sync with it', wn('sync', [name]));
   }
 }

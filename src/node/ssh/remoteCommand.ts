@@ -5,7 +5,7 @@
 import type { Readable } from 'node:stream';
 import { WnError } from '../../core/errors.js';
 import { shellQuote, shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
-import { shell, wn } from '../../core/hints/commandLine.js';
+import { shell, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { launched, NEEDS_NODE_TEXT, NOT_INSTALLED_TEXT } from './hostLauncher.js';
 
@@ -17,7 +17,7 @@ const REMOTE_STDOUT_BYTES_MAX = 64 * 1024 * 1024;
 export const WN_MISSING_REASON = 'wn_missing';
 export const NODE_MISSING_REASON = 'node_missing';
 
-export const INSTALL_HINT = say`install it with Node.js 20.19 or newer: run ${shell`npm pack`} in a checkout of wn, copy the file there, and run there ${shell`npm install -g ./wn-sync-wn-*.tgz`}`;
+export const INSTALL_HINT = say`install it with Node.js 20.19 or newer: run ${shell`npm pack`} in a checkout of wn, copy the file there, and run there ${shell`npm install -g --prefix ~/.local ./wn-sync-wn-*.tgz`}`;
 
 export interface RemoteServeCommand {
   /** The program there, and the user's words after it. */
@@ -90,7 +90,7 @@ export function stderrSuffix(stderr: string): string {
 
 /** The command that uploads this program to the host of `url`. */
 export function uploadCommand(url = 'HOST:DIR'): UserText {
-  return wn('clone', ['.', url], { install: true });
+  return wn('clone', [workspacePath(''), url], { install: true });
 }
 
 /** `wn serve DIR` and older versions print the first form. */
@@ -141,7 +141,7 @@ export function noWnAnswerError(
   }
   const install = String(words) === 'wn' ? say`${upload}; or ${INSTALL_HINT}` : INSTALL_HINT;
   const remedy = NO_WORKSPACE.test(stderr)
-    ? say`correct the path, or make a first copy there: ${wn('clone', ['.', 'HOST:FOLDER'])}`
+    ? say`correct the path, or make a first copy there: ${wn('clone', [workspacePath(''), 'HOST:FOLDER'])}`
     : say`if wn is missing there, ${install}; ${elsewhere}`;
   const said = stderrSuffix(stderr.replace(NO_WORKSPACE, 'no workspace'));
   return new WnError('unreachable', `${host} doesn’t answer as ${program}${said}`, {

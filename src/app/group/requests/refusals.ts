@@ -4,13 +4,19 @@ import { showWallTime } from '../../../core/model/hlc.js';
 import type { SettledEntry } from '../../../consensus/ledger/ledgerIndex.js';
 import type { Effect, RejectionReason, Winner } from '../../../consensus/strong/types.js';
 import { isPlaceholderWrite } from '../../../core/model/strong.js';
-import { say, type UserText } from '../../../core/phrase.js';
+import { say, type UserText, byReader } from '../../../core/phrase.js';
 import { asTyped, elsewhere, wn } from '../../../core/hints/commandLine.js';
 import { isRunner } from '../../../repo/introduction.js';
 import type { Replica } from '../../../repo/replica.js';
 import { withMemberHint } from '../../../repo/rights/api.js';
-import { deviceNameOrShortKey, ownerOf } from '../../results/authorship.js';
+import {
+  deviceNameOrShortKey,
+  ownerOf,
+  authorText,
+  deviceAndMember,
+} from '../../results/authorship.js';
 import { tokenOfEntry } from './claimsHere.js';
+import { relativeTimeText } from '../../../core/text/localTime.js';
 
 /**
  * The effects of an accepted request. Throws `conflict`, `fenced` or `denied` for a rejected one.
@@ -149,10 +155,19 @@ function refusal(
   const token = isOwnClaim ? tokenOfEntry(replica, winner.index) : null;
   const explanation = token === null ? explanationOf(reason) : claimedHere(token);
   const who = winner === null ? null : winnerDetails(replica, winner);
-  const by = who === null ? '' : `: ${deviceNameOrShortKey(who.owner, who.ownerName)}, ${who.time}`;
-  return new WnError(explanation.code, `${what}: ${explanation.text}${by}`, {
+  const by = winner === null ? '' : say`: ${winnerText(replica, winner)}`;
+  return new WnError(explanation.code, say`${what}: ${explanation.text}${by}`, {
     hint: explanation.hint,
     details: { reason, ...who },
+  });
+}
+
+function winnerText(replica: Replica, { author, timeMs }: Winner): UserText {
+  const { owner, ownerName } = ownerOf(replica, author);
+  const ago = relativeTimeText(timeMs, replica.ports.clock.wallMs());
+  return byReader({
+    plain: `${authorText(deviceAndMember(replica, author))}, ${ago}`,
+    piped: `${deviceNameOrShortKey(owner, ownerName)}, ${showWallTime(timeMs)}`,
   });
 }
 
