@@ -1,5 +1,5 @@
 /**
- * `npm run bench:crowd` measures the three deployments of docs/guide/services.md, and a release, with default settings.
+ * `npm run bench:crowd` measures the three deployments of docs/reference/operations.md, and a release, with default settings.
  * Arguments choose some: `lan`, `one`, `three`, `servers`. The first needs root and iproute2.
  */
 import { whyNoNamespaces } from '../test/system/support/namespaces.js';

@@ -1,5 +1,5 @@
 # Three anchors and a relay on one machine. For a trial, or one machine of three: an anchor
-# that shares its disk with another protects against little. See docs/guide/services.md.
+# that shares its disk with another protects against little. See docs/reference/operations.md.
 #
 #   docker compose -p wn -f deploy/compose.yaml up --detach --build
 #

@@ -132,7 +132,7 @@ export function comparable(text: string): string {
     .replace(/\b(just now|\d+ min ago) */g, 'LATELY ')
     .replace(/(?<=wn join )[a-z]+(-[a-z]+){3}/g, 'WORDS')
     .replace(/(?<=wn device revoke )[\w:]+/g, 'KEY')
-    .replace(/\bdid:key:\w+/g, 'KEY')
+    .replace(/\b(did:key:)?z6Mk\w+/g, 'KEY')
     .replace(/\b[0-9a-hjkmnp-tv-z]{10,}\b/g, 'ID')
     .replace(/\b(token|entry|term) \d+/g, '$1 N')
     .replace(/\b\d+(\.\d+)? ?(ms|s|B|kB|MB|bytes)\b/g, 'SOME')
