@@ -105,15 +105,21 @@ export class FirstExchange {
     this.peerVector = theirs;
   }
 
+  /** The logs of which the peer still lacks commits that `ours` names, with the last seq that it has. */
+  unsent(ours: HeadsVector, theirs: HeadsVector): readonly { key: string; seq: number }[] {
+    const [both, before] = [mergeVectors(ours, theirs), this.peerVector ?? theirs];
+    return differingKeys(both, before).flatMap((key) => {
+      const seq = Math.max(this.sentSeqs.get(key) ?? -1, before.get(key)?.heads[0]?.seq ?? -1);
+      return (both.get(key)?.heads.at(-1)?.seq ?? -1) > seq ? { key, seq } : [];
+    });
+  }
+
   /** The peer's position after the exchange. Frees what was recorded. */
   end(ours: HeadsVector, theirs: HeadsVector): PeerPosition {
     const { store, sentSeqs } = this;
-    const [both, before] = [mergeVectors(ours, theirs), this.peerVector ?? theirs];
-    const position = new PeerPosition(store, both);
-    for (const key of differingKeys(both, before)) {
-      const merged = position.get(key);
-      const seq = Math.max(sentSeqs.get(key) ?? -1, before.get(key)?.heads[0]?.seq ?? -1);
-      if (merged === undefined || merged.seq <= seq) continue;
+    const position = new PeerPosition(store, mergeVectors(ours, theirs));
+    for (const { key, seq } of this.unsent(ours, theirs)) {
+      const merged = position.get(key)!;
       const [head = ''] = seq < 0 ? [] : store.headsAt(merged.dev, merged.epoch, seq);
       position.restore(key, seq < 0 ? undefined : { ...merged, seq, head });
     }

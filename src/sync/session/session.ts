@@ -515,6 +515,8 @@ export class SyncSession {
   private remember({ peer, incoming }: Halves, compared: VectorComparison): readonly SyncEffect[] {
     const heldBack = incoming.heldBack + (this.said.receipt?.heldBack ?? 0);
     if (compared.forks.length > 0 || heldBack > 0) return [];
+    // The next session would take the peer for restored, since it lacks what the checkpoint names.
+    if (peer.sending && this.first.unsent(compared.ours, compared.theirs).length > 0) return [];
     const checkpoint = checkpointAfterSession(compared, peer);
     return checkpoint === null ? [] : [{ do: 'remember', peer: peer.hello.device, checkpoint }];
   }
