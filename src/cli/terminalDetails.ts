@@ -15,7 +15,6 @@ import type { CommandContext } from './context.js';
 import { decidingRemoteOf } from '../app/remotes/decidingStorage.js';
 import { remoteNamesOf } from '../app/remotes/remoteNames.js';
 import { deviceLabel } from '../app/results/authorship.js';
-import { countWithNoun } from '../app/results/counted.js';
 import { openLedger } from '../app/workspace/ledger.js';
 import { showDevice } from '../core/model/ids.js';
 import { boundFieldsOf, type BoundFile } from '../tree/commit/boundFiles.js';
@@ -109,7 +108,7 @@ async function deciderText(repository: Repository): Promise<string> {
   if (storage !== null) return storage.name;
   const { voters } = (await openLedger(replica)).state.configuration;
   const [voter] = voters;
-  if (voter === undefined || voters.length > 1) return countWithNoun(voters.length, 'anchor');
+  if (voter === undefined || voters.length > 1) return 'the anchors';
   if (voter.device === replica.device) return 'this device';
   const remote = remoteNamesOf(repository).get(showDevice(voter.device));
   return remote ?? deviceLabel(replica, voter.device);

@@ -46,11 +46,11 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'field, ours and both are values, too, and so are kept and lost if one of the versions or ' +
     'wn.yaml has that value. With --literal, every word is a value. The conflict is then gone on every device.\n\n' +
     'While a file of code or settings has a conflict, it is the one author’s whole version that ' +
-    'lacks the fewest changed lines. The other changes are listed as waiting, and go into the file when --resolve decides its last conflict. ' +
+    'lacks the fewest changed lines. The other changes are listed as waiting, and go into the file when you have resolved its last conflict with --resolve. ' +
     'If you edit the conflict instead, they stay listed: lost takes them, and kept drops them. ' +
     'mine takes only those of this device, and theirs only the others.\n\n' +
     'A file that the group has ever decided also shows one author’s whole version. Your choices stay in this ' +
-    'copy until its last place is decided. One commit then writes them, and all changes that wait.\n\n' +
+    'copy until its last place is resolved. One commit then writes them, and all changes that wait.\n\n' +
     'With --mergetool, each file with conflicts opens in the tool that Git’s merge.tool names, and ' +
     'wn commits what you save. LOCAL is mine, and REMOTE is theirs. If the tool fails, saves ' +
     'nothing or leaves conflict markers, the file stays as it is.\n\n' +
@@ -60,9 +60,9 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'stale save until you answer with --stale-save. restore brings those changes back, undo keeps ' +
     'the file as you saved it, and dismiss leaves it as it is now. For one file, --resolve theirs, mine and kept do the same.\n\n' +
     'If your strong commit has lost a race, the disputed places are listed, too, but only in this copy. ' +
-    'Decide each with --resolve, with --mergetool, or by editing it after wn has shown it. That commits nothing, ' +
+    'Resolve each with --resolve, with --mergetool, or by editing it after wn has shown it. That commits nothing, ' +
     'so run the strong commit again. With --strong, the last choice does that, with all its files, its message and its conditions. Code and settings stay as you wrote them ' +
-    'until the last place is decided. Other conflicts at PATH stay for a second --resolve.\n\n' +
+    'until the last place is resolved. Other conflicts at PATH stay for a second --resolve.\n\n' +
     'For deletes, names and moves, mine keeps the present state. The same is true if this device ' +
     'wrote neither version. If a strong commit decided the value, add --strong.\n\n' +
     'Late work is a commit under a claim that the next holder began without. The file shows it, ' +

@@ -88,6 +88,8 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
       relatedFiles: filesBesideJobs,
       stopWriters: (group, nodes) => stopJobs(group, nodes, timeoutMs),
     });
+    // The lines that follow call each device's copy erased.
+    if (ignore && yes && !this.context.json) await this.notice(IGNORED_FILES_STAY);
     if (result.left.length === 0 && result.remotes.every(({ erased }) => erased)) return result;
     const partly =
       result.left.length > 0
@@ -105,7 +107,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
       ...(preview.paths.length === 0 && preview.commits > 1 ? [QUOTES_LINE] : []),
       ...(this.flags.keep ? ['The present content goes on as new files.'] : []),
       ...(preview.outdated ? [outdatedText(preview.outdated)] : []),
-      ...(this.flags.ignore ? ['The files stay on disk, and no longer sync.'] : []),
+      ...(this.flags.ignore ? [IGNORED_FILES_STAY] : []),
       ...tagLines(preview.tags, this.flags.keep),
     ];
     const printed = lines.map((line) =>
@@ -129,6 +131,8 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
   }
 }
 
+const IGNORED_FILES_STAY =
+  'The files stay on the disk of every device that has them, and no longer sync.';
 const QUOTES_LINE = 'That includes undos and adoptions that quote the message.';
 
 function describe({ paths, commits }: PurgePreview): string {

@@ -49,7 +49,7 @@ export const SHARED_CONFLICTS: ConflictSource<SourceConflict<ConflictResult>> = 
     if (waiting) {
       throw new WnError(
         'not_found',
-        `you have decided each place in ${path || 'this folder'} already`,
+        `you have resolved each place in ${path || 'this folder'} already`,
         {
           safe: 'nothing was changed',
           hint: say`to commit your choice: ${waiting.command}`,

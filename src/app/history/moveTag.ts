@@ -264,7 +264,7 @@ export function movedMeanwhile(replica: Replica, name: string): WnError {
   const what = state === null ? `deleted ${name}` : `moved ${name} to ${shortStateId(state)}`;
   return new WnError('conflict', `${deviceLabel(replica, now.author)} has ${what}`, {
     safe: 'nothing was changed',
-    hint: say`look at it, then decide again: ${wn('tag', { show: true }, [name])}`,
+    hint: say`look at it, then try again: ${wn('tag', { show: true }, [name])}`,
     details: { state },
   });
 }

@@ -24,7 +24,7 @@ import { howMemberGetsRight } from '../../repo/rights/api.js';
 export type GapKind =
   /** Files of a storage are damaged, or need others that are missing. */
   | 'files'
-  /** Files of a storage are sealed with a key that this device lacks. */
+  /** Files of a storage are encrypted with a key that this device lacks. */
   | 'key'
   /** Commits of others haven't arrived, or have arrived and don't show yet. */
   | 'commits'

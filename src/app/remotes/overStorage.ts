@@ -322,7 +322,7 @@ function warningsAbout({ gone, damaged, late, locked }: UnusableFileCounts): rea
     ),
     ...of(
       locked,
-      say`${locked === 1 ? 'is' : 'are'} sealed with a key that this device lacks; ${MISSING_KEY_HINT}`,
+      say`${locked === 1 ? 'is' : 'are'} encrypted with a key that this device lacks; ${MISSING_KEY_HINT}`,
     ),
   ];
 }

@@ -140,7 +140,7 @@ export function requireExpectation(replica: Replica, one: Expectation, text: str
 function falseExpectation(message: string, reason: string, value: Value | undefined): WnError {
   return new WnError('conflict', message, {
     safe: 'nothing was changed',
-    hint: say`look at it (${wn('show')}), then decide again`,
+    hint: say`look at it (${wn('show')}), then try again`,
     details: { reason, value: value ?? null },
   });
 }

@@ -30,7 +30,7 @@ const NOTES_SHOWN_MAX = 200;
 const INTRODUCTION = [
   `# Conflicts ${MARK}`,
   'wn needs your decision. Where two devices changed the same thing, your files have one version, and this page has the other. Nothing is lost.',
-  'To decide, put an x into one box, like `[x]`, and save. The decision reaches all devices. This page is only on this device, and goes away when all is decided. wn rewrites it, so type nothing else here.',
+  'To choose, put an x into one box, like `[x]`, and save. Your choice reaches all devices. This page is only on this device, and goes away when all is resolved. wn rewrites it, so type nothing else here.',
 ];
 
 const AFTER_RACE =
@@ -63,7 +63,7 @@ export function conflictsText(
     ...INTRODUCTION,
     ...questions.slice(0, NOTES_SHOWN_MAX).flatMap(questionSection),
     ...notes.slice(0, NOTES_SHOWN_MAX).flatMap(conflictSection),
-    ...(more > 0 ? [`${more} more will show here when you have decided these.`] : []),
+    ...(more > 0 ? [`${more} more will show here when you have resolved these.`] : []),
   ];
   return `${paragraphs.join('\n\n')}\n`;
 }
@@ -174,7 +174,7 @@ function describe(conflict: ConflictResult): Description {
           block(inItsLine(place, kept)),
           ...lostVersions(conflict),
           ...waiting.flatMap((change) => [
-            `A change by ${author(change)} waits until you have decided this file’s conflicts. At line ${change.line}, it replaces:`,
+            `A change by ${author(change)} waits until you have resolved this file’s conflicts. At line ${change.line}, it replaces:`,
             block(change.shown),
             'by:',
             block(change.value),

@@ -58,7 +58,7 @@ export async function notifyOfConflicts(
     places.length > AT_ONCE_MAX ? [countWithNoun(places.length, 'place')] : places
   ).map(
     (place) =>
-      `Two devices changed ${place}. To see both versions and decide, open ${CONFLICTS_FILE} in the folder.`,
+      `Two devices changed ${place}. To see both versions and choose, open ${CONFLICTS_FILE} in the folder.`,
   );
   if (freshSaves.length > 0) {
     const files =

@@ -21,7 +21,7 @@ export function withGuestHint(error: unknown): unknown {
     case 'value':
     case 'owned':
     case 'deleted':
-      return reword('nothing was changed; look at the card, then decide again');
+      return reword('nothing was changed; look at the card, then try again');
     case 'right':
     case 'capability':
       return reword(

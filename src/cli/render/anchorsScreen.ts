@@ -116,9 +116,10 @@ export function renderAnchorRemoved(
 }
 
 function renderSpareAnchors(voters: number, out: TextOutput): void {
-  const spare = Math.floor((voters - 1) / 2);
-  if (spare > 0)
-    return out.prose`Any ${spare === 1 ? 'one' : spare} of the ${voters} anchors may fail.`;
+  // How many more may fail isn't known here, since some may have failed already.
+  const majority = Math.floor(voters / 2) + 1;
+  if (majority < voters)
+    return out.prose`Strong commits need ${majority} of the ${voters} anchors.`;
   const more = voters === 1 ? 'two' : 'one';
   out.nextStep(`Add ${more} more, so work goes on if one fails`, wn('anchors add', ['ADDRESS']));
 }

@@ -25,7 +25,7 @@ export function renderResolved(result: ResolvedResult, out: TextOutput): void {
   if (!isKeptHere && (result.resolved > 0 || result.unresolved === undefined))
     renderCommitted(result, out);
   for (const path of waitsForChoices)
-    out.prose`${out.style.path(path)} gets your choice when you have decided its other places`;
+    out.prose`${out.style.path(path)} gets your choice when you have resolved its other places`;
   for (const { path, why } of result.unresolved ?? [])
     out.line`${out.style.yellow('!')} ${path}: ${why}`;
   renderNotUndone(result.notUndone ?? [], out);

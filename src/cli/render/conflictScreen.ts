@@ -64,11 +64,11 @@ export function renderConflictChoices(
   const isAlsoDecided = (each: ConflictResult): boolean =>
     each !== conflict && matchesPathFilter(each.path, [path]);
   if ((only.line ?? only.field) === null && listed.some(isAlsoDecided))
-    out.line('  These commands also decide the other conflicts at this path.');
+    out.line('  These commands also resolve the other conflicts at this path.');
   const isInSameLine = (each: ConflictResult): boolean =>
     each !== conflict && each.path === path && each.place?.line === place?.line;
   if (place !== undefined && listed.some(isInSameLine))
-    out.line('  These commands also decide the other conflicts in this line.');
+    out.line('  These commands also resolve the other conflicts in this line.');
   if (conflict.hint !== undefined) return out.prose`  ${conflict.hint}`;
   if (isWaiting) {
     out.nextStep('  To drop the change', command('kept'));

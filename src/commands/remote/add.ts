@@ -35,7 +35,7 @@ export default class RemoteAdd extends WnCommand<typeof RemoteAdd, RemoteAddResu
     '  s3://bucket/notes       a bucket of Amazon S3 or a service like it\n' +
     '  sftp://nas/notes        a folder on a host with SFTP, such as a NAS\n' +
     '  file:~/Dropbox/notes    a folder that another program carries\n\n' +
-    'The last four need wn only on your own machines. They get sealed files, which nobody else can ' +
+    'The last four need wn only on your own machines. They get encrypted files, which nobody else can ' +
     'read. wn makes a missing file: folder. Choose an empty one: a file: address of a folder with a ' +
     'workspace in it means that copy.\n\n' +
     'If a remote has this name already, it gets the new address.';

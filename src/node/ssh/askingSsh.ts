@@ -17,6 +17,7 @@ export async function startAskingSsh(
 ): Promise<SshProcess> {
   const giveBack = await user.terminal?.lend('question');
   const process = new SshProcess(start);
+  let isInLine = false;
   const show = (bytes: Buffer): void => {
     const { stderr } = user;
     // `ssh` has already made a server's notice harmless, but a program of the user's may not have.
@@ -25,6 +26,7 @@ export async function startAskingSsh(
       .split(/\r?\n|\r/)
       .map(escapeTerminal);
     const unfinished = lines.pop();
+    isInLine = unfinished !== '';
     const columns = stderr?.isTty === true && env['TERM'] !== 'dumb' ? stderr.columns : null;
     const text = lines
       .filter((line) => !isLastWordOfSsh(line) && !line.includes(SOCKET_TAKEN_TEXT))
@@ -40,6 +42,7 @@ export async function startAskingSsh(
   ];
   void process.answered.then(() => {
     process.child.stderr.off('data', show);
+    if (isInLine) user.stderr?.write('\n').catch(() => undefined);
     for (const forget of listeners) forget();
     giveBack?.();
   });

@@ -19,7 +19,7 @@ const HAD_ANY = key.meta('hadIncomplete');
 export function whyIncomplete({ header, groups }: Commit): string | null {
   if (groups.includes(null)) return 'its content was left out on the way';
   const isSealed = header.groups.some(({ form }) => form === 'sealed');
-  return isSealed ? 'its content is sealed, which this version of wn can’t read' : null;
+  return isSealed ? 'its content is encrypted, which this version of wn can’t read' : null;
 }
 
 /** Records a stored commit in the index if it is incomplete. */

@@ -14,7 +14,7 @@ import { renderNode } from '../text/renderFile.js';
 export const LOST_A_RACE = 'your change has lost a race';
 
 export function toDecideAt(path: string): UserText {
-  return say`to decide: ${wn('conflicts', [workspacePath(path)])}`;
+  return say`to choose: ${wn('conflicts', [workspacePath(path)])}`;
 }
 
 export interface LostFile {

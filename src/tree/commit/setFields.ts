@@ -123,7 +123,7 @@ function refuseUnseen(
   if (changed === undefined) return;
   throw new WnError('conflict', `${path}: somebody else has changed ${changed.key} meanwhile`, {
     safe: 'nothing was changed',
-    hint: 'look at the new value, then decide again',
+    hint: 'look at the new value, then try again',
   });
 }
 

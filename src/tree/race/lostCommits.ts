@@ -8,7 +8,7 @@ import type { CommitRef, Frontier } from '../../repo/history/api.js';
 import { stateAtFrontier, type FoldedState } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { overruledWrites } from '../fields/overruled.js';
-import { mergeAsCommit, replacePlaces, withMineAtClashes, type MergeRules } from './textPlaces.js';
+import { mergeLostEdit, withOtherSides, type MergeRules } from './textPlaces.js';
 
 /** The commits of one log that have lost at one file, from the seq `first` to `last`. */
 export interface LostCommits {
@@ -63,12 +63,8 @@ export function withLostEdit(
 ): string {
   const [before, after] = statesAround(replica, lost).map(({ view }) => view.content(lost.node));
   if (after?.kind !== 'text') return decided;
-  // If the group has decided the very version that the edit began from, it contradicts the whole edit.
-  if (before?.kind !== 'text' || before.text === '' || before.text === decided)
-    return side === 'loser' ? after.text : decided;
-  const texts = { base: before.text, earlier: decided, later: after.text };
+  const base = before?.kind === 'text' && before.text !== '' ? before.text : null;
   const path = replica.view.pathOf(lost.node) ?? '';
-  const { text, places } = withMineAtClashes(mergeAsCommit(path, rules, texts));
-  const winners = side === 'loser' ? [] : places.map((place) => ({ ...place, by: place.theirs }));
-  return replacePlaces(text, winners).text;
+  const merged = mergeLostEdit(path, rules, { base, decided, edit: after.text });
+  return (side === 'winner' ? merged : withOtherSides(merged)).text;
 }

@@ -1,6 +1,6 @@
 /**
  * The choices that this copy has made at the places of a whole text (`wholeTextPlaces.ts`). They stay
- * here until the last place is decided, because any write of that text would close all its places.
+ * here until the last place is resolved, because any write of that text would close all its places.
  * If they get lost, the places are open again.
  */
 import { decodeCheckedJson, encodeCheckedJson } from '../../core/encoding/checkedJson.js';

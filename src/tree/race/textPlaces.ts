@@ -1,7 +1,12 @@
 /** Finds the disputed places of a text, and follows them through later edits. Pure functions. */
 import { MERGE_RULES, NEWEST_MERGE_RULES } from '../../core/model/op.js';
 import { editsBetween } from '../../crdt/diff/diff.js';
-import type { Clash, TextMergeResult, ThreeWay } from '../../crdt/merge/common/merged.js';
+import {
+  lineReplacements,
+  type Clash,
+  type TextMergeResult,
+  type ThreeWay,
+} from '../../crdt/merge/common/merged.js';
 import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import { mergeLog } from '../../crdt/merge/mergeLog.js';
@@ -47,6 +52,37 @@ export function withMineAtClashes({ text, clashes }: TextMergeResult): TextWithP
       : { range, theirs: lost, by: keptOnly },
   );
   return replacePlaces(text, places);
+}
+
+/** The merge has the `decided` side at each place. Without a base, each difference is a place. */
+export function mergeLostEdit(
+  path: string,
+  rules: MergeRules,
+  {
+    base,
+    decided,
+    edit,
+  }: { readonly base: string | null; readonly decided: string; readonly edit: string },
+): TextWithPlaces {
+  // If the group has decided the very version that an edit began from, it contradicts the whole edit.
+  if (base === null || base === decided) {
+    const changes = lineReplacements(decided, edit);
+    return { text: decided, places: changes.map(({ range, by }) => ({ range, theirs: by })) };
+  }
+  // The edit is the later side, as in its author's copy. So all copies order added lines alike.
+  const merged = withMineAtClashes(
+    mergeAsCommit(path, rules, { base, earlier: decided, later: edit }),
+  );
+  return withOtherSides(merged);
+}
+
+export function withOtherSides({ text, places }: TextWithPlaces): TextWithPlaces {
+  const swapped = places.map(({ range, theirs }) => ({
+    range,
+    theirs: text.slice(...range),
+    by: theirs,
+  }));
+  return replacePlaces(text, swapped);
 }
 
 /** Writes `by` at the places that have it, and moves all ranges accordingly. */

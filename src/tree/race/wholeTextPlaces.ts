@@ -8,7 +8,7 @@ import type { Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { BODY_FIELD_PATH } from '../../core/model/op.js';
 import { editsBetween } from '../../crdt/diff/diff.js';
-import { applyTextReplacements, lineReplacements } from '../../crdt/merge/common/merged.js';
+import { applyTextReplacements } from '../../crdt/merge/common/merged.js';
 import { shownFieldAt } from '../../crdt/registry.js';
 import {
   compareClashes,
@@ -23,12 +23,7 @@ import type { TextOpId } from '../../crdt/text/op.js';
 import { holdingBack, replacementsAround } from '../../crdt/text/waiting.js';
 import type { Replica } from '../../repo/replica.js';
 import { committedSchema } from '../fields/committedSchema.js';
-import {
-  mergeAsCommit,
-  replacePlaces,
-  withMineAtClashes,
-  type TextWithPlaces,
-} from './textPlaces.js';
+import { type TextWithPlaces, mergeLostEdit } from './textPlaces.js';
 import { fileHash } from '../text/renderFile.js';
 import { firstWriteWith, textOpAt, wholeTextWrites } from '../text/wholeTextWrites.js';
 import { readPlaceChoices, type PlaceChoices } from './placeChoices.js';
@@ -186,27 +181,14 @@ export function withRivalEdit(
   return applyTextReplacements(merged.text, changes);
 }
 
-/** The merge has the side of `text` at each place. Without a base, each difference is a place. */
 function mergeWithRival(
   replica: Replica,
   node: NodeId,
   text: string,
-  { base, text: later }: RivalText,
+  { base, text: edit }: RivalText,
 ): TextWithPlaces {
-  // If the group has decided the very version that an edit began from, it contradicts the whole edit.
-  if (base === null || base === text) {
-    const changes = lineReplacements(text, later);
-    return { text, places: changes.map(({ range, by }) => ({ range, theirs: by })) };
-  }
   const [path, rules] = [replica.view.pathOf(node) ?? '', committedSchema(replica)];
-  // The rival is the later side, as in its author's copy. So all copies order added lines alike.
-  const merged = withMineAtClashes(mergeAsCommit(path, rules, { base, earlier: text, later }));
-  const swapped = merged.places.map(({ range, theirs }) => ({
-    range,
-    theirs: merged.text.slice(...range),
-    by: theirs,
-  }));
-  return replacePlaces(merged.text, swapped);
+  return mergeLostEdit(path, rules, { base, decided: text, edit });
 }
 
 /** Tells apart the places that have the same versions. */
