@@ -57,10 +57,9 @@ describe('deploy/nginx/wn-nginx', () => {
   async function serves(version: string): Promise<void> {
     const ask = `curl -s -H 'Host: site.example' -w ' %header{version}' 127.0.0.1/page || true`;
     const expected = `${version} ${version}`;
-    await web.run(
-      `for _ in $(seq 600); do [ "$(${ask})" != '${expected}' ] || break; sleep 0.1; done`,
-    );
-    assert.equal(await web.run(ask), expected);
+    // After a reload, old and new workers both answer for a moment.
+    const settle = `for _ in $(seq 600); do answer=$(${ask}); [ "$answer" != '${expected}' ] || break; sleep 0.1; done`;
+    assert.equal(await web.run(`${settle}; printf %s "$answer"`), expected);
   }
 
   const settings = (): string[][] =>

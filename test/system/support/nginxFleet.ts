@@ -6,6 +6,7 @@ import { get } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { AnchorProcess, eventually } from '../../support/anchor.js';
 import { discard, scratch } from '../../support/device.js';
 import { environment, finished, ROOT, type Finished } from '../../support/program.js';
@@ -14,6 +15,7 @@ import { blockWith, CI_PAGE, guidePage } from './ciRecipes.js';
 import { guideCommands } from './operator.js';
 
 const SERVERS = ['canary', 'web1', 'web2'];
+const ANSWERS_IN_A_ROW = 5;
 const TEMP_PATHS = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
   .map((kind) => `${kind}_temp_path tmp;`)
   .join(' ');
@@ -108,15 +110,23 @@ export class NginxFleet {
     await ended;
   }
 
-  /** Waits, because an old worker of nginx may answer for a moment after a reload. */
+  /** After a reload, old and new workers of nginx both answer for a moment, so one answer proves little. */
   async serves(build: number, servers = SERVERS): Promise<void> {
-    const expected = `${build} ${build}`;
+    const expected = {
+      answers: Array(ANSWERS_IN_A_ROW).fill(`${build} ${build}`),
+      files: [`${build}.js`, 'index.html'],
+    };
     for (const server of servers) {
-      for (let left = 600; left > 0 && (await this.#ask(server)) !== expected; left--)
-        await sleep(100);
-      assert.equal(await this.#ask(server), expected, server);
-      const files = fs.readdirSync(this.path(`${server}/srv/live/site/html`)).sort();
-      assert.deepEqual(files, [`${build}.js`, 'index.html']);
+      const look = async () => {
+        const answers = [];
+        while (answers.length < ANSWERS_IN_A_ROW)
+          answers.push(await this.#ask(server).catch(String));
+        return { answers, files: fs.readdirSync(this.path(`${server}/srv/live/site/html`)).sort() };
+      };
+      let seen = await look();
+      for (let left = 600; left > 0 && !isDeepStrictEqual(seen, expected); left--)
+        seen = await sleep(100).then(look);
+      assert.deepEqual(seen, expected, server);
     }
   }
 
