@@ -40,7 +40,7 @@ const BY_LINES = 'merges by lines';
 export const COMMIT_SECTIONS: readonly Section[] = [
   {
     title: 'Files and commits',
-    rule: 'A commit leaves out a file that is above a limit, names it, commits the others, and exits with 3. Commands such as `wn new` and `wn set` refuse such a change, but make a new file of any size.',
+    rule: 'If a file is above a limit, `wn commit` names it, commits the other files, and exits with 3. Commands such as `wn new` and `wn set` refuse a change that is above a limit. The limit for the size of a new file doesn’t apply to those commands.',
     rows: [
       ['COMMIT_MESSAGE_BYTES_MAX', 'a message', 'nothing is committed'],
       [
@@ -69,7 +69,7 @@ export const COMMIT_SECTIONS: readonly Section[] = [
   },
   {
     title: 'Rules',
-    rule: 'A commit leaves out a `wn.yaml` or an ignore file that is above a limit. The last valid `wn.yaml` stays in force, and new files below the ignore file wait. Front matter above a limit of YAML is committed as text, and named.',
+    rule: 'If `wn.yaml` is above a limit, `wn` doesn’t commit it, and goes on using the last valid version. If an ignore file is above a limit, `wn` commits neither that file nor new files in its folder. If the front matter of a note is above a limit, `wn` warns you, and commits the front matter as ordinary text instead of fields.',
     rows: [
       ['YAML_CHARS_MAX', 'YAML in `wn.yaml` or front matter'],
       ['YAML_BRACKETS_MAX', 'pairs of brackets in YAML'],
@@ -83,7 +83,7 @@ export const COMMIT_SECTIONS: readonly Section[] = [
   },
   {
     title: 'Strong commits',
-    rule: 'The group takes all of a commit or nothing, so a strong commit above one of these limits is refused.',
+    rule: 'A strong commit is accepted as a whole or not at all. So if it is above one of these limits, `wn` refuses the whole commit.',
     rows: [
       ['STRONG_REQUEST_BYTES_MAX', 'all texts and values'],
       ['STRONG_ACTIONS_MAX', 'writes; a changed field can take four'],
@@ -96,7 +96,7 @@ export const COMMIT_SECTIONS: readonly Section[] = [
 export const OTHER_SECTIONS: readonly Section[] = [
   {
     title: 'Merging',
-    rule: 'No version is lost. `wn conflicts` names a limit that causes a conflict, in JSON as `reason`.',
+    rule: 'Above these limits, `wn` reports a conflict instead of merging, so no version is lost. `wn conflicts` names the limit, in JSON as `reason`.',
     rows: [
       ['TEXT_BYTES_MAX', 'a text', 'doesn’t merge, as with `merge: whole`'],
       [
@@ -131,7 +131,7 @@ export const OTHER_SECTIONS: readonly Section[] = [
   },
   {
     title: 'Members and servers',
-    rule: '`wn` refuses what is above a limit. An anchor’s configuration can change its connections.',
+    rule: '`wn` refuses what is above a limit. You can change an anchor’s limits on connections in its configuration.',
     rows: [
       ['NAME_CHARS_MAX', 'the name of a member'],
       ['MEMBER_KEYS_MAX', 'devices of a member'],
@@ -165,7 +165,7 @@ export const OTHER_SECTIONS: readonly Section[] = [
   },
   {
     title: 'Jobs',
-    rule: 'Above a limit, `wn job submit` refuses the job, or its step fails. Steps stay in the history, so write large data to files.',
+    rule: '`wn job submit` refuses a job that is above a limit. If a running script passes a limit, that step of the script fails. The result of each step stays in the history for good, so let a script write large data to files instead.',
     rows: [
       ['JOB_PACKED_PROGRAM_BYTES_MAX', 'a script with its imports, compressed'],
       ['JOB_SOURCE_BYTES_MAX', 'the same, uncompressed'],
@@ -225,7 +225,7 @@ export function limitsPage(): string {
 
 # Limits
 
-The limits of size, count and nesting. A field's value counts as it is stored, with a few bytes for its type and length. [The format](../design/format.md) and [the sync protocol](../design/sync-protocol.md) have further bounds, which \`wn\` keeps by splitting its data.
+This page lists the limits of size, count and nesting. The size of a field's value includes a few bytes for its type and length. [The format](../design/format.md) and [the sync protocol](../design/sync-protocol.md) have further limits, but you won't meet those, because \`wn\` splits its data to fit them.
 
 ${[...COMMIT_SECTIONS, ...OTHER_SECTIONS].map(sectionText).join('\n')}`;
 }

@@ -10,8 +10,8 @@ export const INTRODUCTION = [
     'merges them. It needs no server.',
   'wn finds the workspace in the current folder or in one above it. Paths are relative to the ' +
     'current folder. Results go to standard output, notices and progress to standard error.',
-  'At a terminal, wn shows names in place of keys, tells times as “2 min ago”, and fits its lines ' +
-    'to the window. --verbose adds keys, exact times and other details. Output to a pipe always has them.',
+  'At a terminal, wn shows devices by their names instead of their keys, writes times as “2 min ago”, and fits its lines ' +
+    'to the window. --verbose adds keys, exact times and other details. Output to a pipe always has those details.',
 ];
 
 export const JSON_CONTRACT = [
@@ -21,9 +21,10 @@ export const JSON_CONTRACT = [
     '{items, total, next}.',
   'Commands that keep running print one such document per line. Servers (wn serve, relay, anchor) ' +
     'first print {"ready":true,"address":…} when they listen.',
-  'With --get KEY, a command prints only that value of its result, such as fields.status or ' +
-    'items.0.path: a text without quotes, null as an empty line, anything else as JSON. Errors go to ' +
-    'standard error. If the result has no such key, wn exits with 1, or with 3 after a change.',
+  'With --get KEY, a command prints only one value of its result, such as fields.status or ' +
+    'items.0.path. It prints a text without quotes, null as an empty line, and anything else as JSON. ' +
+    'Errors go to standard error. If the result has no such key, wn exits with 1. If the command has ' +
+    'changed something by then, wn exits with 3 instead.',
 ];
 
 export const EXIT_CODES: readonly (readonly [code: number, meaning: string])[] = [
@@ -102,5 +103,8 @@ export const ENVIRONMENT: readonly (readonly [name: string, meaning: string])[] 
 ];
 
 export const REVISIONS =
-  'A REV is a tag, TAG@{1} (its previous place), the beginning of a commit id, HEAD, REV~2, a remote (what it had at the last exchange), @ (now), @~3 (three of your commits back), a stamp, or a ' +
-  'time (2026-11-20T10:00Z, "2h ago", "tuesday 12:00"). A DURATION is 500ms, 5s, 15m, 8h or 7d.';
+  'A REV names the files at one moment. It can be a tag, the beginning of a commit’s id, HEAD for the ' +
+  'newest commit, or @ for now. REV~2 goes two commits back, @~3 goes three of your own commits back, ' +
+  'and TAG@{1} is what the tag named before. A remote’s name means what that remote had at your last ' +
+  'sync. You can also give a time, such as 2026-11-20T10:00Z, "2h ago" or "tuesday 12:00", or the exact ' +
+  'stamp that JSON results have as hlc. A DURATION is a number with a unit, such as 500ms, 5s, 15m, 8h or 7d.';
