@@ -16,9 +16,9 @@ import { REAL_FILES } from './trees.js';
 import { EARLIER_NEEDS, earlierSaveRows } from './upRows.js';
 
 const METHOD = [
-  '`wn` and its peer take turns. Times are medians of whole commands, and a ratio is our median divided by the peer’s. Git has no fsmonitor.',
-  'Syncs send one edit among 5,000 files over loopback, and Git always pushes by SSH. A warm `wn` keeps its connection. A cold one logs in afresh, except by SSH beside Git’s open login.',
-  'First commits and clones are single cold runs, with peak memory. A save crosses a simulated router, and its memory is one device’s afterwards.',
+  '`wn` and the program that it is compared with take turns. Each time is the median of several runs of the whole command. A ratio is our time divided by the other program’s time, so below 1, `wn` is faster. Git runs without its file monitor.',
+  'A sync sends one edit in a folder of 5,000 files to a server on the same machine. Git pushes by SSH, either with a fresh login, or through a login that is already open. A warm `wn` keeps its connection. A cold `wn` logs in each time, except in the row by SSH where Git has an open login, too.',
+  'The first commits and the clones are single cold runs, and show the peak memory. In the last row, a saved file goes to another device through a simulated router. That row shows the memory of one device after the run.',
 ].join('\n\n');
 
 await measureSection('bench:readme', METHOD, {
