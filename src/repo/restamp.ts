@@ -11,12 +11,14 @@ import { hlcFromMs } from '../core/model/hlc.js';
 import type { NodeId } from '../core/model/ids.js';
 import type { Op } from '../core/model/op.js';
 import { CLOCK_AHEAD_MAX_MS } from '../core/limits.js';
+import { compareTextOpIds, type TextOpId } from '../crdt/text/op.js';
 import { CommitRepeater, type LogMove } from './forks/repeat.js';
 import { commitsInRange } from './history/change.js';
 import type { CommitRef, History } from './history/history.js';
 import {
   candidatesForOriginal,
   repeatOf,
+  restampedLogs,
   shiftOfEpoch,
   startOfRestampedEpoch,
 } from './fold/restampedLogs.js';
@@ -101,6 +103,27 @@ export async function dropRestampedOriginals(replica: Replica, made: LogRecord):
     await dropOriginals(replica, [move], ids);
     return;
   }
+}
+
+/**
+ * Names a version of a text by the repeats of its retired ops. The originals no longer have their
+ * text, so an edit that is compared with them would insert that text a second time.
+ */
+export function headsAfterRestamp(
+  { history, fold }: Replica,
+  node: NodeId,
+  heads: readonly TextOpId[],
+): readonly TextOpId[] {
+  const restamped = restampedLogs(history);
+  if (restamped.length === 0) return heads;
+  const repeated = (head: TextOpId): TextOpId => {
+    const state = history.record(head)?.state ?? 'live';
+    if (state === 'live' || fold.documents.retired.isKept(node, head)) return head;
+    const repeat = repeatOf(history, fold.groups, history.commit(head), restamped);
+    const isText = repeat !== null && fold.groups.op(history, repeat, head.index)?.op === 'text';
+    return isText ? { ...repeat, index: head.index } : head;
+  };
+  return heads.map(repeated).sort(compareTextOpIds);
 }
 
 /** Whether another log continues the pending commits from `first` on, or has one among its deps. */

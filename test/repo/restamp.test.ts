@@ -81,6 +81,26 @@ describe('commits that were made again with the right time', () => {
     assert.equal(lap.read('t.md'), task('review', 4, '\nA draft of port 443.\n'));
   });
 
+  for (const hours of [0, 3])
+    it(`keep an uncommitted edit in a copy that shows the originals, ${hours} hours later`, async () => {
+      const { desk, lap, at } = await afterWrongClock();
+      await at(2, () => lap.ok('sync'));
+      desk.write('t.md', task('review', 4, '\nA draft of port 443.\n'));
+      desk.write('new.txt', 'zero\none\ntwo\n');
+      lap.write('new.txt', 'one\ntwo\nthree\n');
+      await lap.ok('commit');
+      await at(hours, async () => {
+        await lap.ok('sync');
+        await desk.ok('commit');
+        await lap.ok('sync');
+        for (const each of [desk, lap]) {
+          assert.equal(each.read('t.md'), task('review', 4, '\nA draft of port 443.\n'));
+          assert.equal(each.read('new.txt'), 'zero\none\ntwo\nthree\n');
+          assert.equal((await each.ok('status')).conflicts, 0);
+        }
+      });
+    });
+
   it('void originals that a storage keeps, also in a new copy and after more edits', async () => {
     const { desk, lap, at, voidCommits } = await afterWrongClock();
     const storage = join(desk.root, 'storage');

@@ -1,10 +1,12 @@
 /**
  * Finds the base of an edited file: the version that was on disk when the editor opened it. A base
  * can include pending commits, stamped by a clock that was ahead (`clockAhead.ts`). That version
- * isn't folded, so the file then counts as an edit of the current version.
+ * isn't folded, so the file then counts as an edit of the current version. Once those commits were
+ * made again, their repeats take their place.
  */
 import type { NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
+import { headsAfterRestamp } from '../../repo/restamp.js';
 import { unpackBase, withHeads, type BaseVersion, type TreeEntry } from '../snapshot/entry.js';
 import { bodyText } from './readFile.js';
 import { withCorrectedBase } from './recordedBase.js';
@@ -50,7 +52,8 @@ export function recordedOrCurrentBase(
   node: NodeId,
   packed: Uint8Array,
 ): BaseVersion {
-  const named = unpackBase(packed);
+  const recorded = unpackBase(packed);
+  const named = { ...recorded, heads: headsAfterRestamp(replica, node, recorded.heads) };
   return isPending(replica, named) ? currentBase(replica, node) : named;
 }
 
