@@ -44,7 +44,8 @@ export class CheckpointStore {
     if (stored?.device !== peer) return null;
     const { version, credential, fields } = stored;
     const have = orNull(() => this.decodeVector(fields));
-    return have && { version, credential: Uint8Array.from(fromHex(credential)), have };
+    const unsent = Array.isArray(fields['unsent']) && { unsent: fields['unsent'].map(String) };
+    return have && { version, credential: Uint8Array.from(fromHex(credential)), have, ...unsent };
   }
 
   put(peer: DeviceId, checkpoint: Checkpoint): void {
@@ -58,12 +59,19 @@ export class CheckpointStore {
     this.changed.clear();
   }
 
-  private async write(device: DeviceId, { version, credential, have }: Checkpoint): Promise<void> {
+  private async write(device: DeviceId, checkpoint: Checkpoint): Promise<void> {
+    const { version, credential, have, unsent } = checkpoint;
     const path = this.pathOf(device);
     // A dialler has few remotes. It must not lose their checkpoints because callers need new bases.
     const usesBase = path === peerCheckpointPath(device) && have.size > CHECKPOINT_LOGS_MAX;
     const vector = usesBase ? await this.encodeOnBase(have) : { have: encodeHeadsJson(have) };
-    const text = JSON.stringify({ device, version, credential: toHex(credential), ...vector });
+    const text = JSON.stringify({
+      device,
+      version,
+      credential: toHex(credential),
+      unsent,
+      ...vector,
+    });
     await this.storage.replace(path, utf8(`${text}\n`), false);
   }
 

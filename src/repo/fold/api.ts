@@ -35,7 +35,7 @@ export {
 } from './nodeOps.js';
 export { nodeAffectedByOp, opAt } from './ops.js';
 export { changesOfReplaced, REPLACEMENT } from './replacements.js';
-export { restampedLogs } from './restampedLogs.js';
+export { isRestampedEpoch, restampedLogs } from './restampedLogs.js';
 export {
   applyStrongChanges,
   isCreatedOrOwnedByStrongLog,

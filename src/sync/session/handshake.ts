@@ -22,12 +22,14 @@ import {
   vectorDifference,
   differingKeys,
   sharingWith,
+  uncoveredLogs,
   withoutLogs,
   type ForkEvidence,
   type HeadsVector,
   mergeVectors,
 } from './have.js';
 import { HavePageAssembler, encodeHavePages, type ReceivedVectorDifference } from './havePages.js';
+import { hasLostCommits } from './rollback.js';
 import type { Checkpoint } from './store.js';
 
 export interface HandshakeConfig extends GreetingConfig {
@@ -62,6 +64,8 @@ export interface VectorComparison {
   readonly allHeld: boolean;
   /** True if the peer holds less than after the last sync. */
   readonly wentBack: boolean;
+  /** See `Checkpoint.unsent`. */
+  readonly unsent: readonly string[];
 }
 
 /**
@@ -70,7 +74,7 @@ export interface VectorComparison {
  * a newer version of the protocol is noted. Returns null if the earlier checkpoint stays.
  */
 export function checkpointAfterSession(
-  { ours, theirs }: VectorComparison,
+  { ours, theirs, unsent }: VectorComparison,
   peer: AdmittedPeer,
 ): Checkpoint | null {
   const { version, checkpoint: known } = peer;
@@ -84,8 +88,9 @@ export function checkpointAfterSession(
     known !== null &&
     known.version === version &&
     equalBytes(known.credential, credential) &&
+    (known.unsent ?? []).join() === unsent.join() &&
     differingKeys(known.have, both).length === 0;
-  return same ? null : { version, credential, have: both };
+  return same ? null : { version, credential, have: both, ...(unsent.length > 0 && { unsent }) };
 }
 
 export class Handshake {
@@ -204,9 +209,13 @@ export class Handshake {
     const { forks, allHeld } = compareWithStore(store, vectorDifference(received, own));
     const forked = new Set(forks.map(logKey));
     if (this.answering) this.ours = withoutLogs(own, forked);
-    const wentBack = !vectorCovers(decoded, peer.checkpoint?.have ?? EMPTY_VECTOR);
+    const wentBack =
+      peer.checkpoint !== null && hasLostCommits(store, own, decoded, peer.checkpoint);
+    const pending = new Set(store.firstPending?.().map(logKey));
+    const lacked = pending.size === 0 ? [] : uncoveredLogs(received, own).map(logKey);
+    const unsent = lacked.filter((key) => pending.has(key));
     const theirs = withoutLogs(received, forked);
-    this.compared = { ours: this.ours, theirs, forks, allHeld, wentBack };
+    this.compared = { ours: this.ours, theirs, forks, allHeld, wentBack, unsent };
     return this.answering ? encodeHavePages(this.ours, received) : [];
   }
 }

@@ -145,7 +145,14 @@ function coversHeads(a: readonly BranchHead[], b: readonly BranchHead[]): boolea
 
 /** Returns true if a replica with vector `a` holds everything in `b`. */
 export function vectorCovers(a: HeadsVector, b: HeadsVector): boolean {
-  return b.unsharedKeys(a).every((key) => coversHeads(headsIn(a, key), headsIn(b, key)));
+  return uncoveredLogs(a, b).length === 0;
+}
+
+/** The logs of `b` that a replica with vector `a` doesn't hold in full. */
+export function uncoveredLogs(a: HeadsVector, b: HeadsVector): readonly LogHeads[] {
+  return b
+    .unsharedKeys(a)
+    .flatMap((key) => (coversHeads(headsIn(a, key), headsIn(b, key)) ? [] : b.get(key)!));
 }
 
 /**

@@ -34,6 +34,8 @@ export interface Checkpoint {
   readonly credential: Uint8Array;
   /** Commits that both sides hold at least. */
   readonly have: HeadsVector;
+  /** The keys of logs of which the peer holds less than that, because pending commits aren't sent. */
+  readonly unsent?: readonly string[];
 }
 
 export type AdmissionVerdict =

@@ -42,6 +42,7 @@ import type { StorageSyncReplica } from './writing.js';
 import { fetchWantedChunks } from './fetchChunks.js';
 import { holdsChunkTest, likelyCatalogues, readCatalogue } from './storedChunks.js';
 import type { PurgeFilter } from '../../repo/upkeep/api.js';
+import { isRestampedEpoch } from '../../repo/fold/api.js';
 import { forkedRanges } from '../../repo/history/api.js';
 
 /** A clone's large upload can win several names in a row, before its commits arrive. */
@@ -387,8 +388,13 @@ class Exchange {
     // may be closed by now, and the segments after it get another reading.
     const refused = this.intake.rejected.slice(refusedBefore);
     const hadGap = forked.size === 0 && refused.some(({ followsGap }) => followsGap === true);
+    // A restamped log takes its originals out of this copy again, also those that came with it.
+    const hadRepeats = read.some(
+      ([, header]) =>
+        typeof header !== 'string' && header.spans.some(({ epoch }) => isRestampedEpoch(epoch)),
+    );
     await this.note(read, (header) =>
-      isStored(header) ? undefined : hadGap || wasEarly(header) ? heldBefore : held,
+      isStored(header) ? undefined : hadGap || hadRepeats || wasEarly(header) ? heldBefore : held,
     );
     if (fault !== null) throw fault;
   }
