@@ -27,7 +27,9 @@ export const REMOTE_STATE_EXTENSIONS = [
   'storage',
   'stored',
   'segments',
-  /** The mount point of a storage's disk, unless that disk also holds the workspace. */
+  /** The mount point and id of a storage's disk, unless that disk also holds the workspace. */
+  'disk',
+  /** Only that mount point, from version 0.7. */
   'mounted',
   /** The time since which a storage has segments whose key this device lacks. */
   'locked',

@@ -69,8 +69,8 @@ describe('a disk', () => {
       syncBuiltinESMExports();
       await desk.ok('sync');
       restore();
-      fs.renameSync(usb, `${usb}.disk`);
-      fs.mkdirSync(usb);
+      fs.renameSync(disk, `${disk}.away`);
+      fs.mkdirSync(usb, { recursive: true });
       fs.writeFileSync(`${usb}/NOT_MOUNTED`, '');
       await desk.ok('set', 'a.md', 'k=5');
       const { exit, failure } = await desk.run('sync');

@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import * as fs from 'node:fs';
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import { LiveWorkspace } from '../../src/app/live/liveWorkspace.js';
 import { closeRepositorySession } from '../../src/app/workspace/context.js';
 import { notingHeldBackCommit } from '../../src/app/workspace/heldBack.js';
@@ -222,7 +224,16 @@ describe('work that waits', () => {
     const { exit, result, text } = await desk.run('doctor', '--strict', '--quiet');
     assert.deepEqual([exit, result.warnings], [4, 1]);
     assert.match(text, /1 to send.*\n.*wn sync drive/);
-    await desk.ok('sync', 'drive');
+    // The days have passed for the drive's clock, too.
+    const { statSync } = fs;
+    const later = mock.method(fs, 'statSync', (path: string, options?: object) =>
+      /clock-\d+$/.test(path) ? { mtimeMs: sharedClock(desk).wallMs() } : statSync(path, options),
+    );
+    syncBuiltinESMExports();
+    await desk.ok('sync', 'drive').finally(() => {
+      later.mock.restore();
+      syncBuiltinESMExports();
+    });
     await desk.ok('doctor', '--strict');
   });
 });

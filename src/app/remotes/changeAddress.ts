@@ -5,6 +5,7 @@ import { unfinished } from '../../core/hints/commandName.js';
 import { say } from '../../core/phrase.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
+import { forgetDisk } from './absentDisk.js';
 import {
   appendWorkspaceId,
   checkNotWildcardAddress,
@@ -66,6 +67,7 @@ export async function changeAddress(
     ...(old.learned && { learned: true }),
     ...(servePath && { servePath }),
   });
+  await forgetDisk(replica.ports.storage, name);
   const oldUrlDecides = deciding?.name === name && decidingRemoteOf(repository)?.url !== url;
   return { name, url, oldUrl: old.url, oldUrlDecides };
 }

@@ -30,6 +30,7 @@ import {
   recordRefusedLogin,
 } from './connect/logins.js';
 import { decidingRemoteOf } from './decidingStorage.js';
+import { noteEarlyCommits } from './earlyCommits.js';
 import { endpointOf, type Endpoint } from './endpoint.js';
 import {
   NOTHING_EXCHANGED,
@@ -152,6 +153,7 @@ async function exchangeWithRetries(
     if (mailbox) await noteRoom(here.replica, name);
     // The device may have come online and emptied its mailbox just before our mail arrived.
     if (mailbox && (await attempt()) === null) return total;
+    if (mailbox) await noteEarlyCommits(exchange, name, mode, null);
     const isDoneByMail = mailbox || (mailed > 0 && isDeviceUnavailableError(total.error));
     return isDoneByMail ? { ...total, error: null, mailbox } : total;
   } catch (error) {

@@ -39,6 +39,7 @@ import { refuseAbsentDisk } from './absentDisk.js';
 import type { ExchangeContext } from './exchangeContext.js';
 import { openStorage } from './connect/openStorage.js';
 import { leadsToStorage, slotLogError, type StorageRemote } from './decidingStorage.js';
+import { checkTimes } from './earlyCommits.js';
 import { gapsOfStorage } from './gaps.js';
 import { MISSING_KEY_HINT } from './lag.js';
 import { changeRemotes, saveMissingKeyState } from './remotes.js';
@@ -56,7 +57,8 @@ export async function exchangeOverStorage(
   const { context, here, settings } = exchange;
   const { replica } = here;
   const { slots, urgency } = settings;
-  if (address.kind === 'folder') await refuseAbsentDisk(here, remote, address.folder);
+  const noteDisk =
+    address.kind === 'folder' ? await refuseAbsentDisk(here, remote, address.folder) : null;
   // Renewals of a claim take the lock often, and for a moment.
   const lockMs = replica.strong.storage === null ? 0 : (slots?.requestMs ?? context.lockTimeoutMs);
   const turn = await takeStorageTurn(replica, remote.name, lockMs, urgency !== undefined);
@@ -78,6 +80,7 @@ export async function exchangeOverStorage(
   } finally {
     turn.release();
     await opened?.close(isComplete);
+    await noteDisk?.();
   }
 }
 
@@ -155,6 +158,8 @@ async function exchangeInTurn(
       warnings.push(messageAndHint(slotLogError(remote.name, outcome.slots.state)));
     }
     const { error, sent, added, pending, chunks, forks, have } = outcome;
+    const isWhole = error === null && !isPartial && settings.onlyChunks !== true;
+    const isEarly = isWhole && (await checkTimes(exchange, remote, address, opened, mode, sent));
     // Files of a storage may appear in any order, so a gap alone is no refusal.
     const hasRefused = outcome.rejected.some(({ followsGap }) => followsGap !== true);
     const rejected = hasRefused ? outcome.rejected : [];
@@ -166,7 +171,7 @@ async function exchangeInTurn(
       ...{ peer: null, error, sent, heldBack: 0, received: added, pending, rejected },
       ...{ blobsSent: 0, blobsReceived: chunks.size, blobsAbsent: 0, forksProven: forks },
       ...{ wentBack: false, peerHave: have, ok: error === null, forks: [], rejectedByPeer: [] },
-      ...{ keepsAllVersions: true, isPartial, downloads },
+      ...{ keepsAllVersions: true, isPartial, downloads, peerHoldsBack: isEarly },
       ...(memory.absent.length > 0 && { peerLacksChunks: memory.absent }),
       ...{ bytes: traffic.bytes, frames: traffic.requests, ms: clock.monotonicMs() - startedMs },
     };

@@ -18,6 +18,7 @@ import { StrongLogProbe, type StrongLogComparison } from '../../sync/session/str
 import { reportedFiles } from '../../sync/storage/damage.js';
 import { segmentsInListing, workspaceFolderName } from '../../sync/storage/names.js';
 import { isPeerFailure, refusedByPeerError } from '../../sync/session/refusal.js';
+import { refuseAbsentDisk } from './absentDisk.js';
 import { LanDiscovery } from './connect/lanMembers.js';
 import { openStorage } from './connect/openStorage.js';
 import { endpointOf } from './endpoint.js';
@@ -81,6 +82,7 @@ async function ask(
   const endpoint = endpointOf(remote, here.location.root);
   const { storage, folder, lan, device } = endpoint;
   if (storage !== null) {
+    if (storage.kind === 'folder') await refuseAbsentDisk(here, remote, storage.folder);
     const files = openStorage(context, storage, here, remote.name);
     const listed = await files.list('').finally(() => files.close());
     const top = `${workspaceFolderName(here.replica.ws)}/`;

@@ -93,6 +93,11 @@ export function heldBackWarning(remote: string, commits: number, nowMs: number):
   return say`${remote} holds back ${countWithNoun(commits, 'commit')} from here: their time hasn’t come there, earlier commits are missing, or it refused them. If this clock is ahead (${timeText(nowMs)}), correct it, then run here: ${AGAIN}`;
 }
 
+/** Warns a user whose commits are ahead of this clock, and have gone to a remote that only keeps them. */
+export function earlyCommitsWarning(commits: number, nowMs: number): UserText {
+  return say`the other devices will hold back ${countWithNoun(commits, 'commit')} from here, dated later than this clock (${timeText(nowMs)}). If this clock is behind, correct it. If it is right, run: ${AGAIN}`;
+}
+
 /** Warns a user whose clock and that of the remote disagree. */
 export function clockSkewWarning(remote: string, aheadMs: number): UserText {
   const skew = clockSkewText(remote, aheadMs);

@@ -10,7 +10,8 @@ export default class RemoteSetUrl extends WnCommand<typeof RemoteSetUrl, Address
   static override readonly purpose = 'sync';
   static override readonly description =
     'The change applies to this copy. If the remote decides claims, an administrator then runs wn ' +
-    'anchors add with its name, once for the whole workspace.';
+    'anchors add with its name, once for the whole workspace.\n\n' +
+    'Give a file: remote its own address again to let the next sync fill another disk at that place.';
   static override readonly args = {
     name: Args.string({ required: true, description: 'Name of the remote.' }),
     url: Args.string({ required: true, description: 'The new address, as for wn remote add.' }),

@@ -1,8 +1,10 @@
-/** Finds the disks that are mounted inside a working directory. */
+/** Finds the disks that are mounted inside a working directory, and the disk of any folder. */
 import * as fs from 'node:fs';
+import { dirname, relative } from 'node:path';
 import type { Mount, MountGuard, MountPoints } from '../../core/mounts.js';
 import type { Path } from '../../core/ports.js';
 import { ignoringSystemErrors } from '../disk/faults.js';
+import { lineage } from '../disk/nativePaths.js';
 import { parentOf } from '../disk/paths.js';
 import { SYSTEM } from '../system/current.js';
 
@@ -74,4 +76,25 @@ export class DiskMountPoints implements MountPoints {
       return stat.isFile() ? stat : undefined;
     });
   }
+}
+
+/** Like a mount's `id`, for any folder. */
+export function lastingIdOf(folder: string): string | null {
+  return new DiskMountPoints(folder).rootId();
+}
+
+/**
+ * The innermost mount that holds a folder, with an absolute path. Only the table shows a bind mount
+ * from the same disk. Such a mount counts only if it has an id, because a sandbox may bind a folder
+ * onto itself, and outside of the sandbox that mount would seem to be away.
+ */
+export function mountAround(realFolder: string): Mount {
+  const [root = realFolder, ...below] = lineage(realFolder);
+  const listed = ignoringSystemErrors(() => SYSTEM.files.mountPointsBelow(root)) ?? [];
+  const isMountPoint = (folder: string): boolean =>
+    ignoringSystemErrors(() => fs.statSync(folder).dev !== fs.statSync(dirname(folder)).dev) ===
+      true ||
+    (listed.includes(relative(root, folder)) && lastingIdOf(folder) !== null);
+  const path = below.findLast(isMountPoint) ?? root;
+  return { path, id: lastingIdOf(path) };
 }

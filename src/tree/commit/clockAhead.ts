@@ -25,9 +25,13 @@ import type { WorkCopy } from './workCopy.js';
  * Finds commits from the future; `own` is the first in this copy's log. Null if there are none, or
  * if this machine's clock is behind.
  */
-function findFutureCommits(replica: Replica, isTrusted: boolean): { own: CommitRef | null } | null {
+function findFutureCommits(
+  replica: Replica,
+  isTrusted: boolean,
+  nowMs = replica.ports.clock.wallMs(),
+): { own: CommitRef | null } | null {
   const { history, author } = replica;
-  const all = firstAhead(replica);
+  const all = firstAhead(replica, nowMs);
   const isOwn = ({ log }: CommitRef): boolean => log === author.log;
   const own = all.find(isOwn) ?? null;
   const others = all.filter((ref) => !isOwn(ref) && counts(replica, ref));
@@ -36,25 +40,38 @@ function findFutureCommits(replica: Replica, isTrusted: boolean): { own: CommitR
   const isAll = all.some(({ log, seq }) => log === genesis?.log && seq <= genesis.seq);
   // If another device's clock agrees with the commits' times, this clock is the wrong one: it was
   // set back, or its battery is empty.
-  const isBehind = own !== null && !isTrusted && others.some((ref) => confirms(replica, ref, own));
+  const isBehind =
+    own !== null && !isTrusted && others.some((ref) => confirms(replica, ref, own, nowMs));
   return isAll || isBehind ? null : { own };
 }
 
+/**
+ * Counts this copy's folded commits that a device holds back if its clock says `nowMs`. Zero if the
+ * history suggests that such a clock is behind.
+ */
+export function countOwnCommitsAhead(replica: Replica, nowMs: number): number {
+  const { history, author } = replica;
+  const log = author.log === null ? null : history.log(author.log);
+  if (log === null || hlcMs(log.stored.lastTime) <= nowMs + CLOCK_AHEAD_MAX_MS) return 0;
+  const own = findFutureCommits(replica, false, nowMs)?.own ?? null;
+  return own !== null && counts(replica, own) ? log.folded - own.seq + 1 : 0;
+}
+
 /** Whether another device's commits suggest that this copy's own ones have the right time. */
-function confirms(replica: Replica, other: CommitRef, own: CommitRef): boolean {
-  const { history, device, ports } = replica;
+function confirms(replica: Replica, other: CommitRef, own: CommitRef, nowMs: number): boolean {
+  const { history, device } = replica;
   if (history.log(other.log)?.dev === device || wasRestamped(replica, other)) return false;
   const lastMs = ({ log }: CommitRef): number => hlcMs(history.log(log)?.stored.lastTime ?? 0n);
   const [theirs, ours] = [lastMs(other), lastMs(own)];
   // If the earlier of the two times is only minutes ahead, it will soon be in the past. Then it
   // counts as evidence only if the two times are close.
-  const isNear = Math.min(theirs, ours) <= ports.clock.wallMs() + CLOCK_DRIFT_MAX_MS;
+  const isNear = Math.min(theirs, ours) <= nowMs + CLOCK_DRIFT_MAX_MS;
   return !isNear || Math.abs(theirs - ours) <= CLOCK_AHEAD_MAX_MS;
 }
 
-/** The first commit of each log that is stamped later than this clock allows. */
-function firstAhead({ history, ports }: Replica): readonly CommitRef[] {
-  const latestMs = ports.clock.wallMs() + CLOCK_AHEAD_MAX_MS;
+/** The first commit of each log that is stamped later than a clock at `nowMs` allows. */
+function firstAhead({ history }: Replica, nowMs: number): readonly CommitRef[] {
+  const latestMs = nowMs + CLOCK_AHEAD_MAX_MS;
   const isAhead = (time: Hlc): boolean => hlcMs(time) > latestMs;
   return history.allLogs().flatMap((record) => {
     const { stored, firstSeq } = record;
@@ -76,7 +93,7 @@ function counts({ history }: Replica, { log, seq }: CommitRef): boolean {
  */
 export async function dropRestampedCommits(work: WorkCopy): Promise<void> {
   const { replica } = work;
-  const isTwice = firstAhead(replica).some(
+  const isTwice = firstAhead(replica, replica.ports.clock.wallMs()).some(
     (ref) => counts(replica, ref) && wasRestamped(replica, ref),
   );
   if (!isTwice) return;
