@@ -28,6 +28,7 @@ import {
   mergeVectors,
 } from './have.js';
 import { HavePageAssembler, encodeHavePages, type ReceivedVectorDifference } from './havePages.js';
+import { hasLostCommits } from './rollback.js';
 import type { Checkpoint } from './store.js';
 
 export interface HandshakeConfig extends GreetingConfig {
@@ -204,7 +205,8 @@ export class Handshake {
     const { forks, allHeld } = compareWithStore(store, vectorDifference(received, own));
     const forked = new Set(forks.map(logKey));
     if (this.answering) this.ours = withoutLogs(own, forked);
-    const wentBack = !vectorCovers(decoded, peer.checkpoint?.have ?? EMPTY_VECTOR);
+    const wentBack =
+      peer.checkpoint !== null && hasLostCommits(store, own, decoded, peer.checkpoint);
     const theirs = withoutLogs(received, forked);
     this.compared = { ours: this.ours, theirs, forks, allHeld, wentBack };
     return this.answering ? encodeHavePages(this.ours, received) : [];
