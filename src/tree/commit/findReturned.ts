@@ -9,6 +9,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import { momentOfCommit, nodeAtFrontier } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { staleEntry } from './revival.js';
+import { isUntitled } from '../identity/untitledNotes.js';
 import { baseName, byPath, parentPath } from '../paths/names.js';
 import { isInTrash, type Findings } from '../scan/moves.js';
 import type { ScannedItem } from '../scan/scan.js';
@@ -33,7 +34,9 @@ export function withReturned(places: Places, { found, moves }: Findings): Findin
   const { replica } = places;
   const { view, author } = replica;
   const formerAt = formerNodesFinder(places, moves.moved);
-  const isNew = ({ path }: ScannedItem): boolean => {
+  const mayHaveReturned = ({ path, stat }: ScannedItem): boolean => {
+    // All placeholders have the same name and bytes, so this one is no earlier one.
+    if (stat.size === 0 && isUntitled(path)) return false;
     const from = moves.moved.get(path);
     if (from === undefined) return true;
     // The move into `.trash` was a delete and a new file, so the move back is the reverse.
@@ -41,7 +44,9 @@ export function withReturned(places: Places, { found, moves }: Findings): Findin
   };
   const returned = new Map<string, TreeEntry>();
   const holders = new Set<NodeId>();
-  const candidates = found.added.filter((item) => isNew(item) && formerAt(item.path).length > 0);
+  const candidates = found.added.filter(
+    (item) => mayHaveReturned(item) && formerAt(item.path).length > 0,
+  );
   const deletedAt = (item: ScannedItem): readonly NodeId[] =>
     newestFirst(
       replica,

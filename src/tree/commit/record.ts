@@ -48,11 +48,13 @@ import { recordMerged } from './recordMerged.js';
 import { baseName, parentPath, type SkippedPath, byPath } from '../paths/names.js';
 import { whyDeleteIgnored, withStrongCommitHints, type StrongNeed } from '../fields/owned.js';
 import { supportsFields } from '../text/renderFields.js';
-import { currentBase } from '../text/renderFile.js';
+import { currentBase, isPrivateNode } from '../text/renderFile.js';
 import { contentOf, readNewFile, readOnceTest, type ScannedContent } from '../scan/readContent.js';
 import type { ScannedItem, ScanResult } from '../scan/scan.js';
 import type { TreeStateChanges } from '../snapshot/state.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
+import { FILE_CHANGE_RIGHTS } from '../../repo/author.js';
+import { isPlaceholder } from '../identity/untitledNotes.js';
 
 /**
  * Changes to the tree state, to store once the draft is committed. The bases of edited texts are
@@ -242,6 +244,7 @@ function recordMove(
 ): void | Promise<void> {
   const parent = folderAt(recording, parentPath(item.path));
   if (parent === null) return;
+  if (beginsNote(recording, item, from)) return recordBegunNote(recording, item, from);
   if (item.hash !== from.hash && refusesFormerText(recording, from, item.path)) return;
   if (!isUnchanged(item, from) && refusesDamagedText(recording, from)) return;
   const { node } = from;
@@ -325,6 +328,7 @@ async function recordEdit(recording: RecordState, item: ScannedItem): Promise<vo
   const { strong, created } = recording.replica.view.record(node);
   if (strong?.deleted === true && refusesEditOfDeleted(recording, entry)) return;
   if (strong?.deleted === true || created === null) return recordNew(recording, item);
+  if (beginsNote(recording, item, entry)) return recordBegunNote(recording, item, entry);
   const isMerged = (): boolean =>
     isUpToDate(recording.replica, entry) && !recording.raced.has(node);
   if (recording.draft.whole && !recording.literal && !isMerged())
@@ -336,6 +340,28 @@ async function recordEdit(recording: RecordState, item: ScannedItem): Promise<vo
   recording.modes.addChange(entry, item);
   write();
   deleteTwins(recording, entry);
+}
+
+/** Whether a placeholder has got its first text or title, and a new worknode may take its place. */
+function beginsNote(recording: RecordState, item: ScannedItem, from: TreeEntry): boolean {
+  const { replica, draft, options } = recording;
+  if (!isPlaceholder(from) || draft.whole || options.movesOnly || options.restored) return false;
+  if (item.hash === from.hash && baseName(item.path) === baseName(from.path)) return false;
+  // A new worknode would lack a claim, the group's decisions, and the mark of a private file.
+  const { view, author } = replica;
+  if (view.record(from.node).strong !== null || isPrivateNode(view, from.node)) return false;
+  const parent = folderAt(recording, parentPath(item.path));
+  return parent !== null && author.may(FILE_CHANGE_RIGHTS, [parent, from.node]);
+}
+
+/** The placeholder stays if the note is left out, or if another device's edit of it has arrived. */
+async function recordBegunNote(
+  recording: RecordState,
+  item: ScannedItem,
+  placeholder: TreeEntry,
+): Promise<void> {
+  await recordNew(recording, item);
+  if (recording.put.at(-1)?.path === item.path) recordDelete(recording, placeholder, false);
 }
 
 /** Equal files of one name show as one. After an edit, the others would show beside it. */
