@@ -2,7 +2,7 @@
  * Opens a repository. If its index isn't valid, goes on with an interrupted build, or starts from the
  * synced copy of the index, or builds a new one.
  */
-import { nullOn, WnError } from '../core/errors.js';
+import { nullOn, rethrowIfBug, WnError } from '../core/errors.js';
 import { LOCK_TIMEOUT_MS } from '../core/limits.js';
 import { readConfig, readCopyIdentity, readJoinCredentials } from './config/configFiles.js';
 import { isIndexFromThisBoot, removeBootId, writeBootId } from './bootId.js';
@@ -49,6 +49,31 @@ export async function openReplica(
     await replica.close();
     throw error;
   }
+}
+
+/**
+ * Like `openReplica`, but doesn't rely on the boot id. A disk that was cut off and mounted again has
+ * lost unsynced writes without a reboot. Its index may be damaged anywhere, or be intact but older
+ * than the logs and the ledger. This reads the whole index, which takes too long for a command.
+ */
+export async function openCheckedReplica(
+  ports: ReplicaPorts,
+  lockTimeoutMs = LOCK_TIMEOUT_MS,
+): Promise<Replica> {
+  const replica = await openReplica(ports, lockTimeoutMs);
+  const check = async (): Promise<void> => {
+    replica.tables.verify();
+    await replica.transact(async () => {
+      await replica.foldMissing();
+      await replica.flush(null);
+    }, lockTimeoutMs);
+  };
+  // A copy that is busy, read-only or full can still serve what its index has.
+  await check().catch(rethrowIfBug);
+  if (!replica.tables.isDamaged) return replica;
+  // `repairIndex` would fold the whole history, while opening starts from the synced copy.
+  await replica.close();
+  return openReplica(ports, lockTimeoutMs);
 }
 
 /**

@@ -12,7 +12,7 @@ import type { RepositoryLocation } from '../workspace/location.js';
 import { createDiskPorts } from '../workspace/repository.js';
 import type { AnchorFolder } from './anchorFolder.js';
 import { WorkspacePool, type AcquiredWorkspace, type PooledWorkspace } from './workspacePool.js';
-import { openReplica } from '../../repo/openReplica.js';
+import { openCheckedReplica, openReplica } from '../../repo/openReplica.js';
 import type { RoomPort } from '../../core/model/room.js';
 
 /** The most workspaces that stay open while nothing uses them. */
@@ -33,8 +33,13 @@ export class HostedWorkspacePool {
     onDamage: (workspace: WorkspaceId) => void = () => undefined,
     roomOf?: (workspace: WorkspaceId) => RoomPort,
   ) {
+    // Idle workspaces are closed and opened all the time, so only the first opening checks the index.
+    const checked = new Set<WorkspaceId>();
     const open = async (location: RepositoryLocation): Promise<PooledWorkspace> => {
-      const opened = await openHosted(context, location, roomOf?.(folder.workspaceAt(location)));
+      const workspace = folder.workspaceAt(location);
+      const opener = checked.has(workspace) ? openReplica : openCheckedReplica;
+      const opened = await openHosted(context, location, roomOf?.(workspace), opener);
+      checked.add(workspace);
       const { shared } = opened;
       const look = (): void =>
         void (hasUnfinishedPurges(shared.replica) && onPurge(shared.replica.ws));
@@ -82,6 +87,7 @@ async function openHosted(
   context: Context,
   location: RepositoryLocation,
   room: RoomPort | undefined,
+  open: typeof openReplica,
 ): Promise<PooledWorkspace> {
   const ports = Object.assign(
     createDiskPorts(context, location),
@@ -91,7 +97,7 @@ async function openHosted(
   await checkRepositoryFormat(ports.storage);
   const hasNotes = entriesReached(ports, { successions: [] }) >= 0;
   if (!hasNotes) await giveUpSeatIfRolledBack(ports);
-  const replica = await openReplica(ports, context.lockTimeoutMs);
+  const replica = await open(ports, context.lockTimeoutMs);
   // Earlier versions let commands drop old versions here, although other copies rely on them.
   await keepAllContents(replica).catch(rethrowIfBug);
   const shared = new SharedReplica(replica, context.clock);
