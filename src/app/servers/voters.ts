@@ -3,10 +3,16 @@
  * fails is logged and stays stopped until the anchor restarts. The others continue. A voter that
  * has forgotten entries gives up its seat instead, so that it can join again at once. One whose
  * ledger is damaged or has forked starts again by itself, once a sync has repaired that. So does one
- * that has met a write error.
+ * that has met a write error or a damaged index.
  */
 import { getOrInsert } from '../../core/collections.js';
-import { hasCode, isBadSector, isOutOfDescriptors, WnError } from '../../core/errors.js';
+import {
+  hasCode,
+  isBadSector,
+  isDamagedIndexError,
+  isOutOfDescriptors,
+  WnError,
+} from '../../core/errors.js';
 import { commandName } from '../../core/hints/commandName.js';
 import type { Signer } from '../../core/model/crypto.js';
 import { showId, type WorkspaceId } from '../../core/model/ids.js';
@@ -42,7 +48,7 @@ import type { AnchorJobService, VotingWorkspace } from './jobService.js';
 
 /** Time that a removed member still answers others that may not know of its removal. */
 const LINGER_MS = 10_000;
-/** The interval at which a voter that waits for a repair of its ledger tries to start. */
+/** The interval at which a voter that waits for a repair tries to start. */
 const RESTART_MS = 2_000;
 /** A waiting voter syncs with one of the members that call it at most this often. */
 const REPAIR_SYNC_MS = 5_000;
@@ -73,7 +79,7 @@ export class AnchorVoters {
   /** Workspaces whose voter was removed and still answers. Abort to stop it at once. */
   private readonly lingering = new Map<WorkspaceId, AbortController>();
   private readonly erasing = new Map<WorkspaceId, Promise<void>>();
-  /** Workspaces whose voter waits for a repair of its ledger. */
+  /** Workspaces whose voter waits for a repair of its ledger or index. */
   private readonly waiting = new Map<WorkspaceId, WaitingVoter>();
   private readonly repairSyncs = new Set<Promise<unknown>>();
   private readonly stopping = new AbortController();
@@ -110,7 +116,7 @@ export class AnchorVoters {
     return [...this.waiting.values()].some(({ isForked }) => isForked);
   }
 
-  /** True if the workspace's voter has failed, or waits for a repair of its ledger. */
+  /** True if the workspace's voter has failed, or waits for a repair. */
   hasStopped(workspace: WorkspaceId): boolean {
     return this.failedForGood.has(workspace) || this.waiting.has(workspace);
   }
@@ -386,7 +392,9 @@ export class AnchorVoters {
   }
 
   private failed(workspace: WorkspaceId, error: unknown): void {
-    if (error instanceof WnError && (isLostDecisionsError(error) || isForkedError(error)))
+    // A sync repairs the ledger, and the next start rebuilds the index.
+    const repairable = [isLostDecisionsError, isForkedError, isDamagedIndexError];
+    if (error instanceof WnError && repairable.some((is) => is(error)))
       return this.waitForRepair(workspace, error);
     this.noteDiskFailure(workspace, error);
     // Two failures aren't final: a recovery that left this anchor out, and a blocked write such as

@@ -12,6 +12,7 @@ import { startSimFleet } from '../fleet.js';
 import { inWorld } from '../load.js';
 import type { SimMachine, SimWorld } from '../world.js';
 
+const COUNT = '---\nbuild: 0\n---\n';
 const PAGE_BYTES = 4_096;
 const LOSSES = ['old files', 'one page', 'many pages', 'old header', 'cut files'] as const;
 type Loss = (typeof LOSSES)[number];
@@ -56,7 +57,7 @@ function losePages(random: Seeded, loss: Loss, now: IndexFiles, old: IndexFiles)
 
 async function startAfterEachLoss(world: SimWorld): Promise<void> {
   const { random } = world;
-  const fleet = await startSimFleet(world, 1, 1, { 'count.md': '---\nbuild: 0\n---\n' });
+  const fleet = await startSimFleet(world, 1, 1, { 'count.md': COUNT });
   const { ann, submit, until } = fleet;
   const [anchor, ben] = [world.machine('a0'), world.machine('ben')];
   await ben.ok('join', join(world.root, 'ticket'), '.');
@@ -102,4 +103,25 @@ describe('an anchor whose index has lost pages', () => {
     it(`listens, serves and decides after its start (seed ${seed})`, () =>
       withThresholds(seed, () => inWorld(startAfterEachLoss, { seed })));
   }
+
+  it('votes, at whichever step of its start the damage shows', () =>
+    inWorld(async (world) => {
+      const ann = world.machine('ann');
+      ann.write('count.md', COUNT);
+      await ann.ok('init', '--no-recovery-key');
+      await ann.ok('commit');
+      const first = await world.machine('a0').serveAnchor();
+      await ann.ok('anchors', 'add', first.address);
+      await first.command.kill();
+      const { indexUsesLeft } = world.kernel;
+      for (let uses = 0, hasMet = true; hasMet; uses++) {
+        indexUsesLeft.set('a0', uses);
+        const { command } = await world.machine('a0').serveAnchor();
+        await world.advance(3_000);
+        hasMet = !indexUsesLeft.delete('a0');
+        const { exit } = await ann.run('set', 'count.md', 'build++', '--strong');
+        assert.equal(exit, 0, `after ${uses} uses of the index:\n${command.output}`);
+        await command.kill();
+      }
+    }));
 });
