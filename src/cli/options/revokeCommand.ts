@@ -24,7 +24,7 @@ export const revokeFlags = {
   since: Flags.revision({
     description:
       'Also void commits made after this revision. With a time, a commit stays if this copy had it ' +
-      'by then, or if a remaining device had it and committed by then. Only for administrators.',
+      'by then, or if a remaining device had it and committed by then. Only for administrators, and for a member’s own devices.',
   }),
   'with-invited': Flags.boolean({
     description: 'Also end the rights of devices that it invited.',
