@@ -14,6 +14,7 @@ import { pathFromTop } from '../app/runnerHost/reading.js';
 import { runUnderRunnersClaim } from '../app/runner/runCommand.js';
 import { FILE_MESSAGES } from '../tree/history/fileMessages.js';
 import { renderFields } from '../cli/render/worknode.js';
+import { warnEvenIfQuiet } from '../app/workspace/context.js';
 
 type ShownClaim = ClaimResult & Partial<TaskDetails>;
 
@@ -128,7 +129,8 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
         ? { path: taskPath(repository, words[0] ?? '') }
         : { query: [next, ...words] };
     const options = { ...terms, waitMs, byPath: this.flags['by-path'], warn: this.notice };
-    const { claimed, sinceMs } = await claimTask(group, task, options);
+    const warnOfMissingWork = warnEvenIfQuiet.bind(null, this.context);
+    const { claimed, sinceMs } = await claimTask(group, task, { ...options, warnOfMissingWork });
     if (this.trailing.length === 0) {
       await this.releaseIfInterrupted(() => releaseClaim(group, claimed.token, timeoutMs));
       const shown = this.flags.show ? repository.replica.view.entry(claimed.path) : null;

@@ -70,8 +70,10 @@ export interface LeaseOptions {
 export interface ClaimOptions extends LeaseOptions {
   /** The time for which the request is sent again while its outcome is unknown. */
   readonly resendMs?: number;
-  /** Gets a line for each remote that failed, and if work that was handed in is lost. */
+  /** Gets a line for each remote that failed. */
   readonly warn?: Warn;
+  /** Gets a line if the files lack work of an earlier holder, which a script must not miss. Default: `warn`. */
+  readonly warnOfMissingWork?: Warn;
   /** Takes the matches of a query in the order of their paths, whatever their priority. */
   readonly byPath?: boolean;
 }
@@ -104,10 +106,10 @@ export async function claimPath(
 export function withEarlierWork(
   group: ConsensusClient,
   claimed: ClaimResult,
-  { timeoutMs, warn = SILENT }: Omit<ClaimOptions, 'leaseMs'>,
+  { timeoutMs, warn = SILENT, warnOfMissingWork = warn }: Omit<ClaimOptions, 'leaseMs'>,
 ): Promise<ClaimResult> {
   return releasingOnFailure(group, claimed, timeoutMs, (node) =>
-    showEarlierWork(group, node, timeoutMs, warn),
+    showEarlierWork(group, node, timeoutMs, warnOfMissingWork),
   );
 }
 

@@ -8,13 +8,17 @@ import { commandName } from '../../core/hints/commandName.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
-import { includes, missingCommits, type Frontier } from '../../repo/history/api.js';
+import { includes, missingCommits, type CommitRef, type Frontier } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { NOTHING_MATERIALISED, type MaterialiseResult } from '../../tree/write/materialise.js';
 import type { ConsensusClient } from '../group/client.js';
-import { unwrittenPaths } from '../../tree/write/upToDate.js';
+import { lacksChunks, unwrittenPaths } from '../../tree/write/upToDate.js';
 import type { Warn } from './findCurrent.js';
 import { hiddenWorkError, hidingConflictError, HOLDERS_WORK } from './hiddenWork.js';
+import { deviceLabel } from '../results/authorship.js';
+import { firstFew } from '../results/counted.js';
+
+const PATHS_NAMED_MAX = 3;
 
 /**
  * Throws `unreachable` if the work can't be fetched, and `clock`, `conflict` or `failed` if the
@@ -42,7 +46,35 @@ export async function showEarlierWork(
     }
   }
   await checkNotPending(group, node, needed);
-  await writeEarlierWork(group, node, timeoutMs);
+  const { incomplete } = await writeEarlierWork(group, node, timeoutMs);
+  if (isAbandoned) await warnOfHalfSentFiles(group, node, incomplete, warn);
+}
+
+/**
+ * A holder's commit travels ahead of its large files, and its claim may have ended between the two.
+ * That work was never handed in, and its author may be gone for good, so the claim goes on.
+ */
+async function warnOfHalfSentFiles(
+  group: ConsensusClient,
+  node: NodeId,
+  incomplete: readonly string[],
+  warn: Warn,
+): Promise<void> {
+  const { replica } = group.repository;
+  const lacking = incomplete.filter((path) => lacksChunks(replica, path)).toSorted();
+  if (lacking.length === 0) return;
+  for (const holder of await earlierHolders(group, node)) {
+    const paths = lacking.filter((path) =>
+      commitsBy(replica, new Set([holder]), path).some(
+        ({ log, seq }) => seq > replica.strong.handedIn.seqOf(log),
+      ),
+    );
+    if (paths.length === 0) continue;
+    const who = deviceLabel(replica, holder);
+    await warn(
+      say`the content of ${firstFew(paths, PATHS_NAMED_MAX)} from ${who}, an earlier holder, hasn’t arrived, so your files lack that work; to get it once ${who} has run ${commandName('sync')}: ${wn('pull')}`,
+    );
+  }
 }
 
 /**
@@ -95,14 +127,14 @@ async function writeEarlierWork(
   group: ConsensusClient,
   node: NodeId,
   timeoutMs: number,
-): Promise<void> {
+): Promise<MaterialiseResult> {
   const { replica } = group.repository;
   const update = async (): Promise<MaterialiseResult> =>
     replica.dirtyNodes().length === 0 ? NOTHING_MATERIALISED : group.updateFiles();
   let files = await update();
   await checkTagShowsWork(group, node);
   const behind = [files.incomplete, files.waiting, files.unwritten, files.withheld];
-  if (behind.every(({ length }) => length === 0)) return;
+  if (behind.every(({ length }) => length === 0)) return files;
   const holders = await earlierHolders(group, node);
   const isTheirs = (path: string): boolean => wasHandedInBy(replica, holders, path);
   const hasAllChunks = (): boolean => replica.wanted.list(1).length === 0;
@@ -117,7 +149,7 @@ async function writeEarlierWork(
   if (blocked.length > 0) throw hiddenWorkError(group.repository, blocked.toSorted());
   const withheld = files.withheld.map((path) => ({ path, why: '.wnignore names it' }));
   const unwritten = [...files.unwritten, ...withheld].find(({ path }) => isTheirs(path));
-  if (unwritten === undefined) return;
+  if (unwritten === undefined) return files;
   const { work } = group.repository;
   const awaited = await group.write(async () =>
     work.heldFiles(await work.treeState()).conflictAt(unwritten.path),
@@ -168,14 +200,23 @@ async function earlierHolders(group: ConsensusClient, node: NodeId): Promise<Set
 
 /** True if one of the devices has handed in a change of the file. */
 function wasHandedInBy(replica: Replica, devices: ReadonlySet<DeviceId>, path: string): boolean {
-  const { view, index, history, strong } = replica;
+  const { view, strong } = replica;
   const node = view.entry(path)?.node;
   if (node === undefined) return false;
   const decided = [...(view.record(node).strong?.fields.values() ?? [])];
   if (decided.some(({ author }) => devices.has(author))) return true;
   const { frontier } = strong.handedIn;
-  return index.opRefs(node).some(({ log: number, seq }) => {
-    const log = history.logOfNumber(number);
-    return devices.has(history.log(log)?.dev ?? '') && includes(frontier, { log, seq });
-  });
+  return commitsBy(replica, devices, path).some((ref) => includes(frontier, ref));
+}
+
+/** The commits in which one of the devices has changed the file. */
+function commitsBy(
+  { view, index, history }: Replica,
+  devices: ReadonlySet<DeviceId>,
+  path: string,
+): readonly CommitRef[] {
+  const node = view.entry(path)?.node;
+  return (node === undefined ? [] : index.opRefs(node))
+    .map(({ log, seq }) => ({ log: history.logOfNumber(log), seq }))
+    .filter(({ log }) => devices.has(history.log(log)?.dev ?? ''));
 }

@@ -26,6 +26,7 @@ import {
   type PendingRequest,
 } from '../group/pendingRequests.js';
 import { effectsOrThrow } from '../group/requests/refusals.js';
+import { warnEvenIfQuiet } from '../workspace/context.js';
 
 /** The result of one request, in the form of its own command. */
 type RequestResult = CommitCommandResult | ClaimResult;
@@ -128,5 +129,6 @@ async function resultOfRequest(
   const claim = claimFromOutcome(replica, settled);
   // The claim may date from the first attempt, so its lease counts from there.
   const sinceMs = Math.min(replica.ports.clock.wallMs(), requestCreatedAtMs(pending));
-  return withEarlierWork(group, claimResult(replica, claim, sinceMs), { timeoutMs });
+  const options = { timeoutMs, warnOfMissingWork: warnEvenIfQuiet.bind(null, group.context) };
+  return withEarlierWork(group, claimResult(replica, claim, sinceMs), options);
 }
