@@ -18,7 +18,7 @@
  * | GET cards/ID/files?…          |                        | UndoableResult         |
  * | POST cards/ID/links           | {targets}              | (LinkedFile or null)[] |
  * | POST cards/ID/conflicts       | ResolveConflictRequest | SavedCard              |
- * | POST cards/ID/claim, release  | {}                     | Card                   |
+ * | POST cards/ID/claim, release  | {}                     | Card & WithWarnings    |
  * | GET files/ID                  |                        | the file’s bytes       |
  * | GET folder?path=…             |                        | FolderItem[]           |
  * | GET search?words=…            |                        | NoteSearch             |

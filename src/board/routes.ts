@@ -2,7 +2,7 @@
 import { nullOn, WnError } from '../core/errors.js';
 import { BOARD_BODY_BYTES_MAX } from '../core/limits.js';
 import { sleep } from '../core/retry.js';
-import { printTextsIn } from '../core/phrase.js';
+import { printText, printTextsIn, type UserText } from '../core/phrase.js';
 import { resolveRevision } from '../app/results/revision.js';
 import { addAttachment, checkAttachment, fileLimitsOf } from './cards/attachments.js';
 import { loadBoard } from './cards/board.js';
@@ -39,6 +39,9 @@ import { answerOnBoard, trouble } from './cards/trouble.js';
 import type { BoardSession } from './cards/session.js';
 import type * as api from './api.js';
 import { loadDeletedFiles, restoreDeletedFile } from './cards/deleted.js';
+import { secretWarnings } from '../app/workspace/secretWarnings.js';
+import { nonEmpty } from '../core/collections.js';
+import type { Warn } from '../app/claims/findCurrent.js';
 
 export interface RouteRequest {
   /** The segments of the path that matched the route's first and second `*`. */
@@ -160,12 +163,14 @@ const WITHOUT_CLAIM_CHECK = /^GET |^POST (copy|people|pairing|cards\/\*\/(links|
 
 /** Builds a route that runs `change` through the consensus group, then responds with `show`. */
 function groupRoute(
-  change: (session: BoardSession, name: string) => Promise<unknown>,
-  show: (session: BoardSession, name: string) => Promise<unknown>,
+  change: (session: BoardSession, name: string, warn: Warn) => Promise<unknown>,
+  show: (session: BoardSession, name: string) => Promise<object>,
 ): Route {
   return async (session, { id: name }) => {
-    await session.inGroupTurn(() => change(session, name));
-    return show(session, name);
+    const warnings: UserText[] = [];
+    const warn: Warn = (text) => Promise.resolve(void warnings.push(text));
+    await session.inGroupTurn(() => change(session, name, warn));
+    return { ...(await show(session, name)), ...withWarnings(warnings) };
   };
 }
 
@@ -296,8 +301,12 @@ async function newCard(session: BoardSession, { body }: RouteRequest): Promise<a
     ...(set !== undefined && { set: expectValues(set) }),
     ...(once !== undefined && { once: expectText(once, 'once') }),
   };
-  const { id, commit } = await createCardOnce(session, options);
-  return { ...(await card(session, id)), commit };
+  const { id, commit, secrets } = await createCardOnce(session, options);
+  return { ...(await card(session, id)), commit, ...withWarnings(secretWarnings(secrets)) };
+}
+
+function withWarnings(texts: readonly UserText[]): api.WithWarnings {
+  return nonEmpty({ warnings: texts.map((text) => printText(text)) });
 }
 
 async function edit(session: BoardSession, { id, body }: RouteRequest): Promise<api.SavedCard> {

@@ -1,7 +1,7 @@
 /** Asks the user at the terminal. Without one, throws an error that names the flag to use. */
 import { closeSync, writeSync } from 'node:fs';
 import { createInterface, type Interface, type ReadLineOptions } from 'node:readline/promises';
-import { Writable } from 'node:stream';
+import { Writable, type Readable } from 'node:stream';
 import { WnError } from '../core/errors.js';
 import { withTerminal } from '../core/terminal.js';
 import type { Context, ConfirmationQuestion } from '../app/workspace/context.js';
@@ -64,8 +64,11 @@ async function askWith(
     });
   }
   return withTerminal(context, 'question', async () => {
+    // After a text that was typed up to Ctrl-D, as for `--body -`, standard input gives no more lines.
+    const reopened = process.stdin.readableEnded ? openTerminalInput() : null;
+    const input = reopened ?? process.stdin;
     // In raw mode, a Ctrl-D that was typed before the question would get lost, and wn would wait for ever.
-    const terminal = openTerminal({ output: process.stderr, terminal: false });
+    const terminal = openTerminal({ input, output: process.stderr, terminal: false });
     try {
       return await read(terminal, `${escapeTerminal(question.text)} `);
     } catch (error) {
@@ -73,8 +76,14 @@ async function askWith(
       throw error;
     } finally {
       terminal.close();
+      reopened?.destroy();
     }
   });
+}
+
+function openTerminalInput(): Readable | null {
+  const fd = openTerminalFile('input');
+  return fd === null ? null : new (process.getBuiltinModule('node:tty').ReadStream)(fd);
 }
 
 async function readAnswer(context: Context, terminal: Interface, prompt: string): Promise<string> {

@@ -6,6 +6,8 @@ import { closeTask, UNSENT_TEXT, type TaskClosed } from '../app/tasks/changeTask
 import { timeoutFlag, tokenFlag } from '../cli/options/groupFlags.js';
 import { dropTokenFromHints } from '../app/workspace/invocation.js';
 import { partlyIf, type Outcome } from '../app/workspace/outcome.js';
+import { warnEvenIfQuiet } from '../app/workspace/context.js';
+import { say } from '../core/phrase.js';
 
 export default class Close extends WnCommand<typeof Close, TaskClosed> {
   static override readonly summary = 'Finish a task';
@@ -41,10 +43,10 @@ export default class Close extends WnCommand<typeof Close, TaskClosed> {
     const group = await this.group();
     const token = tokenFromFlagOrEnv(context, group.repository, flags.token);
     const choice = { name: this.args.task, token, timeoutMs: flags.timeout };
-    const closed = await closeTask(group, choice, {
-      note: flags.message,
-      status: flags.status,
-    });
+    const options = { note: flags.message, status: flags.status };
+    const closed = await closeTask(group, choice, options, (text) =>
+      warnEvenIfQuiet(context, say`wn: ${text}`),
+    );
     dropTokenFromHints(context);
     if (closed.unsent === true) await this.notice(UNSENT_TEXT);
     return partlyIf(closed, skippedPathsMessage(closed.refused ?? [], []));

@@ -6,10 +6,7 @@ import { moveWorknode } from '../tree/commit/edit.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 import { hasNewWindowsName, joinPath, parentPath, baseName } from '../tree/paths/names.js';
 import { safeAndNext } from '../core/errors.js';
-import type { NodeId } from '../core/model/ids.js';
-import type { Replica } from '../repo/replica.js';
-import type { ViewEntry } from '../repo/view.js';
-import { encryptedAmong } from '../tree/scan/secrets.js';
+import { secretsQuestion } from '../app/workspace/secretWarnings.js';
 
 export default class Mv extends CommitCommand<typeof Mv> {
   static override readonly summary = 'Move or rename a file or folder';
@@ -50,22 +47,12 @@ export default class Mv extends CommitCommand<typeof Mv> {
     const by = committerOf(this.context, repository, this.flags);
     const { work, replica } = repository;
     const sources = from.flatMap((path) => replica.view.entry(path) ?? []);
-    const committed = await moveWorknode(work, move, by);
-    const files = sources.flatMap(({ node }) => filesOf(replica, node));
+    const confirm = secretsQuestion(this.context, 'choose a place that Git doesn’t encrypt');
+    const committed = await moveWorknode(work, move, by, confirm);
     const windowsNames = sources.flatMap(({ node, path: former }) => {
       const path = replica.view.pathOf(node) ?? '';
       return hasNewWindowsName(path, former) ? path : [];
     });
-    return commitCommandResult(committed, {
-      secrets: encryptedAmong(work.dir, files),
-      windowsNames,
-    });
+    return commitCommandResult(committed, { windowsNames });
   }
-}
-
-/** The file itself, or all files below a folder. */
-function filesOf({ view }: Replica, node: NodeId): readonly ViewEntry[] {
-  const path = view.pathOf(node);
-  const top = path === null ? null : view.entry(path);
-  return top === null ? [] : [top, ...view.walk(top.path)].filter(({ type }) => type === 'file');
 }

@@ -10,15 +10,21 @@ import { isTitleAmongTasks } from '../app/tasks/findTasks.js';
 import { asTyped, elsewhere, wn } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 import { baseName, hasNewWindowsName, parentPath } from '../tree/paths/names.js';
-import { secretTest } from '../tree/scan/secrets.js';
+import { secretsInNewFile } from '../tree/scan/secrets.js';
 import { newTaskFile } from '../tree/tasks/newTask.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
 import { pathFromTop } from '../app/runnerHost/reading.js';
-import { ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
+import { resultOf, ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
+import { warnEvenIfQuiet } from '../app/workspace/context.js';
+import { secretsQuestion, secretWarnings } from '../app/workspace/secretWarnings.js';
+import { hasCode } from '../core/errors.js';
+import type { CommittedSecret } from '../tree/scan/accidents.js';
 
 /** `path` is present with `--task`. */
 type Created = CommitCommandResult & { readonly path?: string };
+
+const WITHOUT_SECRET = 'leave the secret out, or save the file outside of the workspace';
 
 export default class New extends CommitCommand<typeof New> {
   static override readonly summary = 'Create a file with fields';
@@ -74,17 +80,15 @@ export default class New extends CommitCommand<typeof New> {
     const assignments = withWorkspacePaths(repository, path, set);
     const request = { path, folder, type, assignments, body: file.body, message };
     const by = committerOf(this.context, repository, this.flags);
-    const committed = await createWorknode(repository.work, request, by);
+    const confirm = secretsQuestion(this.context, WITHOUT_SECRET);
+    const committed = await createWorknode(repository.work, request, by, confirm);
     if (!task && !folder && isTitleAmongTasks(repository, path)) {
       await this.notice(
         say`${path} is a plain file, not a task; to make a task instead: ${wn('rm', [asTyped(word)])} && ${wn('new', { task: true }, [asTyped(isInNewFolder ? word : baseName(path))])}`,
       );
     }
-    const describe = secretTest(repository.work.dir, repository.replica.ports.storage);
-    const looksLike = folder ? null : describe(path, Buffer.from([body, ...set].join('\n')));
-    const secrets = looksLike === null ? [] : [{ path, looksLike }];
     const windowsNames = hasNewWindowsName(path) ? [path] : [];
-    const result = commitCommandResult(committed, { secrets, windowsNames });
+    const result = commitCommandResult(committed, { windowsNames });
     return task && !(result instanceof ResultWithExitCode) ? { ...result, path } : result;
   }
 
@@ -102,14 +106,32 @@ export default class New extends CommitCommand<typeof New> {
       ...{ folder: !task && word.endsWith('/'), type, body: await this.givenBody() },
       ...{ assignments: set, message, strong, expect: [], timeoutMs: timeout },
     };
-    return withTicket(this.context, this.flags, [], ({ access, token }) =>
+    // An anchor or a storage may make the file, and the path of a task is known only then.
+    const secretsAt = (path = task ? 'the task' : file.path): readonly CommittedSecret[] =>
+      secretsInNewFile({ ...file, path, body: `${file.title ?? ''}\n${file.body}` });
+    await secretsQuestion(this.context, WITHOUT_SECRET)?.(secretsAt());
+    const outcome = await withTicket(this.context, this.flags, [], ({ access, token }) =>
       access.create({ ...file, token }),
-    );
+    ).catch(async (error: unknown) => {
+      if (hasCode(error, 'partly', 'unknown_outcome')) await this.warnJob(secretsAt());
+      throw error;
+    });
+    const secrets = secretsAt(resultOf(outcome).path);
+    await this.warnJob(secrets);
+    const isWhole = !(outcome instanceof ResultWithExitCode);
+    return isWhole && secrets.length > 0 ? { ...outcome, secrets } : outcome;
+  }
+
+  /** A job has no `wn status` that would repeat the warning, and its script may capture the output. */
+  private async warnJob(secrets: readonly CommittedSecret[]): Promise<void> {
+    for (const text of secretWarnings(secrets))
+      await warnEvenIfQuiet(this.context, say`wn: ${text}`);
   }
 
   protected override render(result: Created, out: TextOutput): void {
     if (result.path !== undefined) out.line`${result.path}`;
-    super.render(result, out);
+    // `warnJob` has named the secrets already.
+    super.render(this.flags.ticket === undefined ? result : { ...result, secrets: [] }, out);
   }
 
   private async givenBody(): Promise<string> {

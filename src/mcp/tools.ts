@@ -76,7 +76,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
     ),
     output: CHANGED,
     annotations: WRITES,
-    run: (session, draft) => session.add(draft),
+    run: (session, draft) => withWarnings((warn) => session.add(draft, warn)),
   },
   claim: {
     description:
@@ -109,7 +109,8 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
     ),
     output: object({ path: TEXT, status: TEXT }, 'path', 'status'),
     annotations: WRITES,
-    run: (session, { task, note, status }) => session.finish(task, note, status),
+    run: (session, { task, note, status }) =>
+      withWarnings((warn) => session.finish(task, note, status, warn)),
   },
   release: {
     description: 'Give a claimed task back unfinished. claim then prefers others.',

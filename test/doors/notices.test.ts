@@ -30,6 +30,7 @@ const CONFS = [
   'conflict',
   'purged',
   'reverted',
+  'vault',
 ];
 const FILES = {
   ...Object.fromEntries(CONFS.map((name) => [`${name}.conf`, `${name} = 80\n`])),
@@ -123,11 +124,11 @@ const TRIGGERS: Record<NoticeField, Trigger> = {
     says: /group\.conf has the mode 640/,
   },
   secrets: {
-    earlier(_, ben) {
-      ben.write('id_ed25519', KEY);
-      return ben.ok('commit', 'id_ed25519', '--force', '-q');
+    now(_, ben) {
+      ben.write('.gitattributes', 'vault.conf filter=git-crypt\n');
+      ben.write('vault.conf', 'password = rose\n');
     },
-    says: /committed id_ed25519, which looks like/,
+    says: /committed vault\.conf, which looks like/,
   },
   packages: {
     now: (_, ben) => ben.write('app/node_modules/pad/index.js', 'pad();\n'),

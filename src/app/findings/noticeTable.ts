@@ -29,6 +29,7 @@ import { markConflictsTold, untoldConflicts } from '../trouble/newConflicts.js';
 import { markPurgeNoticesTold, readPurgeNotices } from '../workspace/afterPurge.js';
 import { markHealingTold } from '../workspace/healing.js';
 import type { Repository } from '../workspace/repository.js';
+import { secretAdvice } from '../workspace/secretWarnings.js';
 import { markToldOnce, pathOfItem, readUntold, storeUntold } from '../workspace/untoldFile.js';
 import type { OnceField, StoredField, StoredItem } from '../workspace/untoldFile.js';
 import type { FindingKind } from './finding.js';
@@ -250,11 +251,9 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
   },
   secrets: {
     shape: '[{path, looksLike}]',
-    sentences: each(({ path, looksLike }) => ({
-      subject: path,
-      message: say`committed ${named(path)}, which looks like ${looksLike}; every member can read it after a sync`,
-      repair: say`to erase it, see: ${wn('purge', { help: true })}`,
-    })),
+    sentences: each((secret) => ({ subject: secret.path, ...secretAdvice(secret) })),
+    quiet: 'stderr',
+    isMailed: true,
     // A delete leaves the secret in the history, and a purge clears the record.
     record: oncePerPath('secrets', () => () => true),
     untoldAs: 'committed_secret',

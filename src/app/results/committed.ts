@@ -78,13 +78,13 @@ export function commitResult(
 
 /** Every way to commit passes these on whole. */
 export function noticesOfCommit(committed: CommitOutcome): Notices {
-  const { refused, late, invalid } = committed;
+  const { refused, late, invalid, secrets } = committed;
   const { unwritten, unsynced } = committed.materialised ?? {};
   const [staleSaves, claimed] = [
     committed.staleSaves?.map(staleSaveResult),
     claimedFilesOf(committed),
   ];
-  return nonEmpty({ refused, late, staleSaves, invalid, unwritten, unsynced, claimed });
+  return nonEmpty({ refused, late, staleSaves, secrets, invalid, unwritten, unsynced, claimed });
 }
 
 /** The changed files that others have claimed, each once. */

@@ -36,7 +36,7 @@ export interface Notices {
   readonly privacyChanges?: readonly PrivacyChange[];
   /** Committed paths that other accounts can't read here, but can on other machines. */
   readonly closedModes?: readonly ClosedPath[];
-  /** The new files that `--force` has let in although they look like secrets, and edited ones that Git encrypts. */
+  /** New files that were committed although they look like secrets, and edited ones that Git encrypts. */
   readonly secrets?: readonly CommittedSecret[];
   /** Folders with installed packages or caches that a commit has just taken. */
   readonly packages?: readonly PackageFolder[];

@@ -14,7 +14,7 @@ import { Draft } from '../../repo/draft.js';
 import { frontierNow } from '../../repo/history/api.js';
 import { ALL_CONTENTS, WITHOUT } from '../../repo/omittedFolders.js';
 import type { Replica } from '../../repo/replica.js';
-import { createWorknode } from '../../tree/commit/edit.js';
+import { createWorknode, fillForNewWorknode } from '../../tree/commit/edit.js';
 import type { CommitOutcome } from '../../tree/commit/workCopy.js';
 import { parseAssignment } from '../../tree/fields/assignments.js';
 import { conflictsOfClaim } from '../claims/claimConflicts.js';
@@ -287,7 +287,7 @@ export class TemporaryCopy implements RunnerAccess {
   private async checkNewFile(file: RunnerNewFile): Promise<void> {
     const { replica, work, own } = this.repository;
     const draft = new Draft(replica.device, replica.ports.rng, null);
-    await createWorknode(work, file, { change: (_message, fill) => own.plan(draft, fill) });
+    await own.plan(draft, fillForNewWorknode(work, file));
   }
 
   private async commitAndSend(

@@ -16,7 +16,7 @@ import { newestStrongDependency, type FoldedClaim } from '../../repo/fold/api.js
 import { depsOfChange, frontierNow, type Frontier } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { logsConcernedBy, logsForRunner } from '../../repo/earlierDeps.js';
-import { createWorknode, type WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
+import { fillForNewWorknode, type WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
 import { assignedFields, fieldHolder, setFields } from '../../tree/commit/setFields.js';
 import { StrongDraft } from '../../tree/commit/strongDraft.js';
 import { parseAssignment } from '../../tree/fields/assignments.js';
@@ -178,7 +178,7 @@ export class RunnerPlanner {
     const path = spellingInView(view, question.path);
     const file = { ...question, path, body: '', message: null, ...task };
     const draft = new Draft(this.device, ports.rng, null);
-    void createWorknode(work, file, fillerOf(draft));
+    fillForNewWorknode(work, file)(draft);
     let [folder, missing] = [parentPath(file.path), 0];
     for (; folder !== '' && view.entry(folder) === null; folder = parentPath(folder)) missing++;
     const parent = view.entry(folder)?.node ?? root;

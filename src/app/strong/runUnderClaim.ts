@@ -10,7 +10,7 @@ import type { ConsensusClient } from '../group/client.js';
 import { wasClaimEndedByThisDevice } from '../group/events.js';
 import { entryOfToken } from '../group/requests/claimsHere.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
-import { notice, type Context } from '../workspace/context.js';
+import { notice, warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import { interruptedError, toWnError } from '../workspace/failure.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
 import { releasingOnFailure, renewClaim, type ClaimResult } from '../claims/claims.js';
@@ -31,6 +31,7 @@ import {
   type KeptClaim,
 } from '../claims/keeper.js';
 import { committerOf, type CommitLevelFlags } from './commitLevel.js';
+import { warnOfScannedSecrets } from '../workspace/secretWarnings.js';
 
 /**
  * Returns the command's own exit code. However the command ends, its commits are sent before the
@@ -150,6 +151,10 @@ class ClaimEnding {
     const under = this.before.size > 0 && { under: changed };
     const options = { message, ...under, unattended: !context.interactive };
     this.refused = (await commitUnlessBranchSwitched(repository, options, committer)).refused;
+    // Nobody renews the lease any more, so a question could cost the claim.
+    await warnOfScannedSecrets(repository.replica, (text) =>
+      warnEvenIfQuiet(context, say`wn: ${text}`),
+    );
   }
 
   /** Whether the command has changed an uncommitted path. */

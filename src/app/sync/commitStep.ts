@@ -19,6 +19,7 @@ import { committerOf } from '../strong/commitLevel.js';
 import type { SynchroniseOptions, SyncRun } from './types.js';
 import { justSavedFiles, recordLateMessage } from './lateMessage.js';
 import { isDamaged, isHealable } from './healStep.js';
+import { confirmEncryptedEdits } from '../workspace/secretWarnings.js';
 
 const HOLDS_BACK: ReadonlySet<WnError['code']> = new Set(['mass_change', 'check_failed']);
 
@@ -123,10 +124,13 @@ async function commitAll(
   { context, repository, options: { isScheduled = false } }: SyncRun,
   { message, token, allowsMassChange = false }: NonNullable<SynchroniseOptions['commit']>,
 ): Promise<CommitOutcome> {
-  if (context.interactive && !allowsMassChange) {
+  if (context.interactive) {
     const { changes, packages } = await repository.own.status();
-    await confirmCommittedDeletion(context, repository.replica, changes);
-    await confirmPackages(context, repository.replica, packages);
+    if (!allowsMassChange) {
+      await confirmCommittedDeletion(context, repository.replica, changes);
+      await confirmPackages(context, repository.replica, packages);
+    }
+    await confirmEncryptedEdits(context, repository.own, changes);
   }
   const automatic = !context.interactive;
   const unattended = automatic && !allowsMassChange;

@@ -32,6 +32,12 @@ import { deviceLabel } from '../results/authorship.js';
 import { chooseTask, type TaskChoice } from './ownClaim.js';
 import { committerOf } from '../strong/commitLevel.js';
 import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
+import type { Warn } from '../claims/findCurrent.js';
+import {
+  confirmEncryptedEdits,
+  secretWarnings,
+  warnOfScannedSecrets,
+} from '../workspace/secretWarnings.js';
 
 export interface TaskChanged {
   readonly path: string;
@@ -52,11 +58,14 @@ export async function addTask(
   repository: Repository,
   task: NewTask,
   timeoutMs: number,
+  warn: Warn,
 ): Promise<TaskChanged> {
   const { replica, work } = repository;
   const file = newTaskFile(replica, work, task);
   const by = committerOf(context, repository, { token: undefined, timeout: timeoutMs });
-  await createWorknode(work, { ...file, folder: false, type: null, message: null }, by);
+  const made = { ...file, folder: false, type: null, message: null };
+  const { secrets } = await createWorknode(work, made, by);
+  for (const text of secretWarnings(secrets)) await warn(text);
   return pushed(context, repository, file.path, timeoutMs);
 }
 
@@ -83,6 +92,7 @@ export async function closeTask(
   group: ConsensusClient,
   choice: TaskChoice,
   options: { readonly note: string | undefined; readonly status: string | undefined },
+  warn: Warn,
 ): Promise<TaskClosed> {
   const { context, repository } = group;
   const { replica, own } = repository;
@@ -92,9 +102,11 @@ export async function closeTask(
   if (token === null) await refuseOthersTask(group, task, timeoutMs);
   const status = finalStatus(repository, task, options.status);
   const assignments = [parseAssignment(`${STATUS}=${flowText(status)}`)];
+  if (context.interactive) await confirmEncryptedEdits(context, own, (await own.status()).changes);
   replica.author.tokens = token === null ? [] : [token];
   const commit = { message: FILE_MESSAGES.work(path), unattended: !context.interactive };
   const { refused } = await commitUnlessBranchSwitched(repository, commit, own);
+  await warnOfScannedSecrets(replica, warn);
   // An agent repeats the command after a failure or an unknown outcome.
   const note = options.note ?? '';
   await commitNote(repository, task, endsWithNote(replica.view.text(task.node), note) ? '' : note);

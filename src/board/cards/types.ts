@@ -141,7 +141,12 @@ export interface UndoableResult {
   readonly commit: string | null;
 }
 
-export interface SavedCard extends Card, UndoableResult {
+export interface WithWarnings {
+  /** What the user must learn although the action has worked. Absent if there is nothing. */
+  readonly warnings?: readonly string[];
+}
+
+export interface SavedCard extends Card, UndoableResult, WithWarnings {
   /** Present if the file had been deleted, and the edit has brought it back. */
   readonly wasDeleted?: true;
 }

@@ -20,6 +20,7 @@ import type { JobStepSummary, JobSummary, JobOutputPart, ClaimsAndJobs } from '.
 import { pushAndReleaseClaim } from '../../app/claims/handIn.js';
 import { isClaimedHere } from '../../app/claims/worktreeClaims.js';
 import type { BoardSession } from './session.js';
+import type { Warn } from '../../app/claims/findCurrent.js';
 
 /** How long a claim lasts that somebody makes on the board. */
 const CARD_LEASE_MS = 60 * 60_000;
@@ -91,7 +92,11 @@ function shortText(value: unknown): string {
 }
 
 /** Claims a card, or renews the claim on it as `wn renew` does. */
-export async function claimCard({ group, repository }: BoardSession, id: string): Promise<void> {
+export async function claimCard(
+  { group, repository }: BoardSession,
+  id: string,
+  warn: Warn,
+): Promise<void> {
   const { node, path } = cardFileById(repository, id);
   const options = { leaseMs: CARD_LEASE_MS, timeoutMs: STRONG_TIMEOUT_MS, handsIn: true };
   const held = claimOn(repository.replica, node);
@@ -100,7 +105,7 @@ export async function claimCard({ group, repository }: BoardSession, id: string)
     const renewed = await renewClaim(group, held.token, options).catch(nullOn('fenced'));
     if (renewed !== null) return;
   }
-  await claimPath(group, path, options);
+  await claimPath(group, path, { ...options, warn });
 }
 
 /**

@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { whenAborted } from '../../core/listeners.js';
-import { say } from '../../core/phrase.js';
+import { printText, say, type UserText } from '../../core/phrase.js';
 import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
 import type { StepRequest, StepError } from '../model/record.js';
 import { JOB_STEP_OUTPUT_CHARS_MAX } from '../model/limits.js';
@@ -35,6 +35,7 @@ import {
 import { SYSTEM } from '../../node/system/current.js';
 import { JOBS_FOLDER } from '../model/job.js';
 import { presentPath } from '../../tree/paths/typedPath.js';
+import { secretWarnings, warnOfScannedSecrets } from '../../app/workspace/secretWarnings.js';
 
 /** The worker and the job for which a step runs. */
 export interface StepContext {
@@ -218,13 +219,18 @@ async function setFile(scope: StepContext, [path, argument]: readonly unknown[])
     if (replica.view.entry(name) === null) {
       const assignments = texts.map(([key, text]) => `${key}=${text}`);
       const made = { path: name, folder: false, type: null, assignments, body: '', message: null };
-      await createWorknode(own, made, own);
+      const { secrets } = await createWorknode(own, made, own);
+      for (const text of secretWarnings(secrets)) printWarning(scope, text);
       return;
     }
     const assignments = texts.map(([key, text]) => ({ key, operator: '=' as const, text }));
     await setFields(own, { path: name, assignments, message: null }, own);
   });
   return null;
+}
+
+function printWarning(scope: StepContext, text: UserText): void {
+  scope.print(Buffer.from(`wn: ${printText(text)}\n`));
 }
 
 /** Encodes a value as JSON, which is valid YAML, so that a string such as `"7"` keeps its type. */
@@ -239,10 +245,12 @@ async function writeFile(
   const name = expectPath(scope, path);
   const bytes = expectContent(content);
   const { own } = scope.worker.repository;
-  const { refused } = await scope.worker.live.commit(() => {
+  const { refused } = await scope.worker.live.commit(async () => {
     // Durable before the commit. Otherwise the next scan could take a power cut's damage for an edit.
     own.dir.write(name, bytes);
-    return own.commit({ message: null, under: [name], skipsCheck: true });
+    const committed = await own.commit({ message: null, under: [name], skipsCheck: true });
+    await warnOfScannedSecrets(own.replica, (text) => printWarning(scope, text), [name]);
+    return committed;
   });
   const [first] = refused;
   if (first !== undefined) throw new WnError('invalid', say`${first.path}: ${first.why}`);

@@ -3,6 +3,7 @@ import type { Commit } from '../../core/model/commit.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { Value } from '../../crdt/value.js';
 import type { SkippedPath } from '../paths/names.js';
+import type { CommittedSecret } from '../scan/accidents.js';
 import type { HeldChange, Supervision } from '../scan/massChange.js';
 import type { DetectedMoves, Findings } from '../scan/moves.js';
 import type { ScanResult } from '../scan/scan.js';
@@ -97,6 +98,8 @@ export interface CommitOutcome {
   readonly invalid?: readonly FileWithInvalidFields[];
   /** The committed files that other devices have claimed. */
   readonly claimed?: readonly ClaimedFile[];
+  /** Made or moved files that look like secrets. A scan stores those that it takes instead. */
+  readonly secrets?: readonly CommittedSecret[];
   /** The number of earlier commits that were made again because the clock had been ahead. */
   readonly remade?: number;
   readonly materialised: MaterialiseResult | null;

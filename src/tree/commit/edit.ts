@@ -2,6 +2,7 @@
  * Changes single worknodes without a scan: new, mv, rm. A change is one commit of that worknode
  * alone; uncommitted edits of others stay as they are.
  */
+import { nonEmpty } from '../../core/collections.js';
 import { TREE_DEPTH_MAX } from '../../core/limits.js';
 import { WnError, safeAndNext } from '../../core/errors.js';
 import type { CommitId, NodeId } from '../../core/model/ids.js';
@@ -10,7 +11,7 @@ import { asTyped, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { withFinalNewline } from '../../crdt/diff/lines.js';
 import { denied } from '../../repo/rights/api.js';
-import type { OpSink } from '../../repo/draft.js';
+import { Draft, type OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { checkRulesText } from './brokenRules.js';
@@ -40,6 +41,8 @@ import { nodeAt, type CommitOutcome, type WorkCopy } from './workCopy.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import { FilelessCopy } from './filelessCopy.js';
 import { placeOps } from './placeOps.js';
+import type { CommittedSecret } from '../scan/accidents.js';
+import { encryptedAmong, secretsInNewFile, secretTest } from '../scan/secrets.js';
 
 /**
  * Commits a change: through the working copy, or through the consensus group for a strong commit.
@@ -61,15 +64,56 @@ export interface CreateWorknodeRequest {
   readonly message: string | null;
 }
 
-/** Throws `exists`, or `invalid` for an impossible name or value. */
-export function createWorknode<Done>(
+/** Asks the user before a commit, and throws if the answer is no. */
+export type ConfirmSecrets = (secrets: readonly CommittedSecret[]) => Promise<void>;
+
+interface ChangeWithSecrets {
+  readonly message: string | null;
+  readonly fill: (draft: OpSink) => void;
+  readonly findSecrets: () => readonly CommittedSecret[];
+}
+
+async function commitNamingSecrets(
+  work: WorkCopyWithoutCommit,
+  { message, fill, findSecrets }: ChangeWithSecrets,
+  by: ChangeCommitter<CommitOutcome>,
+  confirm: ConfirmSecrets | undefined,
+): Promise<CommitOutcome> {
+  const expected = confirm === undefined ? [] : findSecrets();
+  if (expected.length > 0) {
+    // Throws for a change that would fail, so that the user isn't asked in vain.
+    await work.plan(new Draft(work.replica.device, work.replica.ports.rng, null), fill);
+    await confirm?.(expected);
+  }
+  const committed = await by.change(message, fill);
+  // Looks again, because a moved folder takes its `.gitattributes` along.
+  return { ...committed, ...nonEmpty({ secrets: findSecrets() }) };
+}
+
+/**
+ * Throws `exists`, or `invalid` for an impossible name or value. The caller must pass the outcome's
+ * `secrets` on to whoever wanted the file.
+ */
+export function createWorknode(
   work: WorkCopyWithoutCommit,
   made: CreateWorknodeRequest,
-  by: ChangeCommitter<Done>,
-): Done | Promise<Done> {
+  by: ChangeCommitter<CommitOutcome>,
+  confirm?: ConfirmSecrets,
+): Promise<CommitOutcome> {
+  const findSecrets = (): readonly CommittedSecret[] =>
+    secretsInNewFile(made, secretTest(work.dir, work.replica.ports.storage));
+  const change = { message: made.message, fill: fillForNewWorknode(work, made), findSecrets };
+  return commitNamingSecrets(work, change, by, confirm);
+}
+
+/** Returns the function that adds the worknode to a draft. Both throw as `createWorknode` does. */
+export function fillForNewWorknode(
+  work: WorkCopyWithoutCommit,
+  made: CreateWorknodeRequest,
+): (draft: OpSink) => void {
   refuseUnsafePath(made.path);
   if (made.assignments.length > 0) requireFieldSupport(made.path);
-  return by.change(made.message, (draft) => {
+  return (draft) => {
     const { replica } = work;
     if (replica.view.entry(made.path) !== null || work.dir.stat(made.path) !== null)
       throw existsAlreadyError(made.path);
@@ -87,7 +131,7 @@ export function createWorknode<Done>(
       for (const op of textOps(replica, node, [], [[0, text]])) draft.add(op);
     }
     for (const op of fieldOps(replica, node, new Map(), edits)) draft.add(op);
-  });
+  };
 }
 
 export function existsAlreadyError(path: string): WnError {
@@ -146,15 +190,39 @@ export interface MoveRequest {
   readonly message: string | null;
 }
 
-/** Throws `not_found`, `exists`, `invalid`. */
-export function moveWorknode<Done>(
+/** Throws `not_found`, `exists`, `invalid`. The outcome's `secrets` are files that Git encrypts. */
+export function moveWorknode(
   work: WorkCopyWithoutCommit,
   { from, to, message }: MoveRequest,
-  by: ChangeCommitter<Done>,
-): Done | Promise<Done> {
-  return by.change(message, (draft) => {
-    for (const each of [from].flat()) addMove(work, draft, each, to);
-  });
+  by: ChangeCommitter<CommitOutcome>,
+  confirm?: ConfirmSecrets,
+): Promise<CommitOutcome> {
+  const sources = [from].flat();
+  const fill = (draft: OpSink): void => sources.forEach((each) => addMove(work, draft, each, to));
+  const files = sources.flatMap((each) => filesAfterMove(work.replica, each, to));
+  const findSecrets = (): readonly CommittedSecret[] => encryptedAmong(work.dir, files);
+  return commitNamingSecrets(work, { message, fill, findSecrets }, by, confirm);
+}
+
+/** If `to` is another folder, the move goes into it. */
+function pathAfterMove({ view }: Replica, from: string, to: string): string {
+  const target = view.entry(to);
+  const isInto = to === '' || (target?.type === 'folder' && target.node !== view.entry(from)?.node);
+  return isInto ? joinPath(to, baseName(from)) : to;
+}
+
+/** The new paths of the file itself, or of all files below a folder. */
+function filesAfterMove(
+  replica: Replica,
+  from: string,
+  to: string,
+): readonly { readonly path: string }[] {
+  const top = replica.view.entry(from);
+  if (top === null) return [];
+  const moved = pathAfterMove(replica, from, to);
+  return [top, ...replica.view.walk(top.path)]
+    .filter(({ type }) => type === 'file')
+    .map(({ path }) => ({ path: moved + path.slice(top.path.length) }));
 }
 
 function addMove(work: WorkCopyWithoutCommit, draft: OpSink, from: string, to: string): void {
@@ -167,9 +235,8 @@ function addMove(work: WorkCopyWithoutCommit, draft: OpSink, from: string, to: s
   }
   const node = nodeAt(work.replica, from);
   const target = to === '' ? null : view.entry(to);
-  const into = to === '' || target?.type === 'folder';
-  if (target !== null && into && target.node !== node) refuseMissingFolder(work, target);
-  const path = into && target?.node !== node ? joinPath(to, baseName(from)) : to;
+  if (target?.type === 'folder' && target.node !== node) refuseMissingFolder(work, target);
+  const path = pathAfterMove(work.replica, from, to);
   refuseUnsafePath(path);
   const taken = view.entry(path);
   if (node === root || `${path}/`.startsWith(`${from}/`)) {

@@ -105,6 +105,25 @@ export function secretTest(
   };
 }
 
+/** A file that a command is to make. */
+interface NewFile {
+  readonly path: string;
+  readonly folder: boolean;
+  readonly body: string;
+  readonly assignments: readonly string[];
+}
+
+/** The file, if it looks like a secret. Without a folder, only its name and content can count. */
+export function secretsInNewFile(
+  { path, folder, body, assignments }: NewFile,
+  describe: (path: string, content: Uint8Array) => string | null = describeLikelySecret,
+): readonly CommittedSecret[] {
+  // A quoted value has its line breaks as escapes, which would hide a private key.
+  const text = [body, ...assignments.map((each) => each.replace(/\\[nr]/g, '\n'))].join('\n');
+  const looksLike = folder ? null : describe(path, Buffer.from(text));
+  return looksLike === null ? [] : [{ path, looksLike }];
+}
+
 /** Those of these committed files that Git encrypts, and that `wn` syncs as plain text. */
 export function encryptedAmong(
   dir: WorkDir,

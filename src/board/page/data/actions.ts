@@ -2,12 +2,18 @@
  * Runs the action of a button: posts a request, then shows its effect, or why the server refused
  * it.
  */
-import type { BoardEvent, CardSummary, DeleteCardResult, UndoChangeResult } from '../../api.js';
+import type {
+  BoardEvent,
+  CardSummary,
+  DeleteCardResult,
+  UndoChangeResult,
+  WithWarnings,
+} from '../../api.js';
 import { connectionStateStore, fetchApi } from './connection.js';
 import { navigateTo, pageState } from './address.js';
 import { pluralWithCount } from './format.js';
 import { askFirst } from './questions.js';
-import { notify, notifyError } from './notices.js';
+import { notify, notifyError, notifyWarnings } from './notices.js';
 import { reloadAffectedQueries } from './query.js';
 
 /** While the page is offline, tells the user that the action can't wait, and returns true. */
@@ -39,7 +45,10 @@ export async function postAndRefresh<T>(
 
 /** Like `postAndRefresh`, for claims, jobs and devices. Shows `result` if it worked. */
 export async function postAndReport(path: string, body: object, result: string): Promise<void> {
-  if ((await postAndRefresh(path, body, 'everything')) !== null) notify({ text: result });
+  const answer = await postAndRefresh<WithWarnings>(path, body, 'everything');
+  if (answer === null) return;
+  notify({ text: result });
+  notifyWarnings(answer);
 }
 
 /** Shows the result of an action, with a button that undoes its commit. */

@@ -1,6 +1,7 @@
 /** Short messages at the edge of the page. */
 import { asSentence } from './format.js';
 import { Store } from './store.js';
+import type { WithWarnings } from '../../api.js';
 
 export interface Notice {
   readonly text: string;
@@ -28,6 +29,11 @@ export function dismissNotice(notice: Notice): void {
 /** Shows why something failed. */
 export function notifyError(error: unknown): void {
   notify({ text: failureText(error as Error), isError: true });
+}
+
+/** Shows the warnings of an answer. Like errors, they stay until the user dismisses them. */
+export function notifyWarnings({ warnings = [] }: WithWarnings): void {
+  for (const warning of warnings) notify({ text: asSentence(warning), isError: true });
 }
 
 export function failureText({ message, hint }: Error & { hint?: string | undefined }): string {
