@@ -16,7 +16,7 @@ const [RUNS, SAVES] = [2, 40];
 describe('the past behind many autosaves', () => {
   let replica: Replica;
   let then: Frontier;
-  const read = new Set<number>();
+  const read = new Set<unknown>();
 
   before(async () => {
     const { first: ann } = await World.begin(1, 1);
@@ -35,6 +35,8 @@ describe('the past behind many autosaves', () => {
     replica = ann.replica;
     const commit = replica.history.commit.bind(replica.history);
     replica.history.commit = (ref) => (read.add(ref.seq), commit(ref));
+    const groups = replica.history.writtenGroups.bind(replica.history);
+    replica.history.writtenGroups = (log, record) => (read.add(record.hlc), groups(log, record));
   });
 
   beforeEach(() => read.clear());

@@ -88,7 +88,8 @@ export async function importGit(
           dateFiles(root, written, commit, dated);
           // The last commit reads the whole folder, in case another program has written there.
           if (done === snapshots.length - 1) memory.clear();
-          ({ refused } = await own.commit({ message: messageOf(commit), force: true }));
+          const message = messageOf(commit);
+          ({ refused } = await own.commit({ message, force: true, isImport: true }));
           const reasons = new Map(refused.map(({ path, why }) => [path, why]));
           // `leftOut` judges the files of the last commit.
           for (const path of done === snapshots.length - 1 ? [] : written) {

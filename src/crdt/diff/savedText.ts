@@ -9,7 +9,7 @@ import type { TextRun } from '../../core/model/op.js';
 import { diffToTextRuns, toRuns, unitEdits } from './diff.js';
 import { widenToClusters } from './graphemes.js';
 import { diffByLine, lineStarts, quickSequenceEdits } from './lines.js';
-import { newDiffBudget, type DiffEdit } from './myers.js';
+import { newDiffBudget, shiftEdit, withoutCommonEnds, type DiffEdit } from './myers.js';
 
 /** Enough for a shortest diff of about 60 changed lines, and of 140 changed characters in one place. */
 const [LINE_STEPS_MIN, UNIT_STEPS_MIN] = [2_000, 10_000];
@@ -23,6 +23,20 @@ export function savedTextRuns(before: string, after: string): TextRun[] {
   if (before === '' || before === after) return diffToTextRuns(before, after);
   const edits = quickShortestEdits(before, after) ?? editsByWording(before, after);
   return toRuns(before, after, widenToClusters(before, after, edits));
+}
+
+/**
+ * One edit for each group of changed lines, without a search inside it. This is much faster, but a
+ * concurrent edit of such a line would merge badly.
+ */
+export function changedLineRuns(before: string, after: string): TextRun[] {
+  const { edits, aStarts, bStarts } = diffByLine(before, after, undefined, quickSequenceEdits);
+  const trimmed = edits.map(({ aStart, aEnd, bStart, bEnd }) => {
+    const [a, b] = [aStarts[aStart]!, bStarts[bStart]!];
+    const edit = withoutCommonEnds(before.slice(a, aStarts[aEnd]), after.slice(b, bStarts[bEnd]));
+    return shiftEdit(edit, a, b);
+  });
+  return toRuns(before, after, widenToClusters(before, after, trimmed));
 }
 
 /** Whether two texts differ only in white space and ASCII punctuation. */

@@ -100,6 +100,8 @@ function begin(
   const nowMs = input.nowMs();
   const literal = options.force === true || options.restored !== undefined;
   const mayBeLate = !literal && !draft.whole && found.modified.length > 0;
+  // A strong commit conflicts with concurrent edits anyway, and a restore brings the same document.
+  const marksReplacements = !draft.whole && !options.restored && options.isImport !== true;
   return {
     ...input,
     draft,
@@ -118,8 +120,7 @@ function begin(
     returned,
     revived: new Set<NodeId>(),
     modes: new PrivacyRecorder(replica, draft),
-    // A strong commit conflicts with concurrent edits anyway, and a restore brings the same document.
-    replacements: draft.whole || options.restored ? null : new ReplacementFinder(input, findings),
+    replacements: marksReplacements ? new ReplacementFinder(input, findings) : null,
     /** Folders by path, as they are after this draft. */
     folders: new Map<string, NodeId>(),
     put: [] as TreeEntry[],

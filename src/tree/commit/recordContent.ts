@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, BODY_FIELD_PATH } from '../../core/model/op.js';
-import { savedTextRuns } from '../../crdt/diff/savedText.js';
+import { changedLineRuns, savedTextRuns } from '../../crdt/diff/savedText.js';
 import { register } from '../../crdt/register.js';
 import { fieldState } from '../../crdt/registry.js';
 import type { Value } from '../../crdt/value.js';
@@ -206,7 +206,8 @@ function planText(
       if (choices !== null && !draft.whole) recording.choices.set(node, choices);
     } else if (edited && !isValue) {
       const whole = wasWhole && !isReplaced ? textOfWhole(replica, from, content.text) : null;
-      const runsOf = isReplaced ? replacingRuns : savedTextRuns;
+      const diff = options.isImport === true ? changedLineRuns : savedTextRuns;
+      const runsOf = isReplaced ? replacingRuns : diff;
       const typed = () => textOps(replica, node, base.heads, runsOf(docText, read.docText), rules);
       const ops =
         whole === null

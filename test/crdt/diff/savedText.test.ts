@@ -3,7 +3,11 @@ import assert from 'node:assert/strict';
 import { diffToTextRuns, unifiedDiffHunks } from '../../../src/crdt/diff/diff.js';
 import { quickSequenceEdits, sequenceEdits } from '../../../src/crdt/diff/lines.js';
 import { newDiffBudget, type DiffEdit } from '../../../src/crdt/diff/myers.js';
-import { haveSameWording, savedTextRuns } from '../../../src/crdt/diff/savedText.js';
+import {
+  changedLineRuns,
+  haveSameWording,
+  savedTextRuns,
+} from '../../../src/crdt/diff/savedText.js';
 import { applyRuns } from '../../../src/crdt/text/buffer.js';
 import type { TextRun } from '../../../src/crdt/text/op.js';
 import { Seeded } from '../../sim/random.js';
@@ -88,19 +92,26 @@ describe('the diff of a commit', () => {
       const chance = random.int(1, 10) / 20;
       const before = parts.join('');
       const after = parts.map((part) => (random.chance(chance) ? token() : part)).join('');
-      const runs = savedTextRuns(before, after);
-      assert.equal(applyRuns(before, runs), after);
       let at = 0;
       const ends = Array.from(
         segmenter.segment(after),
         ({ segment }) => (at += [...segment].length),
       );
       const boundaries = new Set([0, ...ends]);
-      for (const [pos, what] of runs) {
-        const end = typeof what === 'string' ? pos + [...what].length : pos;
-        assert.ok(boundaries.has(pos) && boundaries.has(end), `round ${round}, at ${pos}`);
+      for (const runs of [savedTextRuns(before, after), changedLineRuns(before, after)]) {
+        assert.equal(applyRuns(before, runs), after);
+        for (const [pos, what] of runs) {
+          const end = typeof what === 'string' ? pos + [...what].length : pos;
+          assert.ok(boundaries.has(pos) && boundaries.has(end), `round ${round}, at ${pos}`);
+        }
       }
     }
+  });
+
+  it('types no unchanged line again in an import', () => {
+    const before = program(20);
+    const after = before.replace('step7(', 'step7Q(').replace('step15(', 'step15Z(');
+    assert.equal(typedBy(before, changedLineRuns(before, after)), 'QZ');
   });
 });
 
