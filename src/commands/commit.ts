@@ -26,8 +26,8 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   static override readonly description =
     'Commits all changes, or only those at the given paths. There is no staging area. If nothing ' +
     'changed, wn exits with 0, and commit is null in --json.\n\n' +
-    'At a terminal, wn asks before it commits the deletion of most files, a folder of installed packages, or a save that lacks ' +
-    'received changes. Without a message, it opens the editor that WN_EDITOR, GIT_EDITOR, Git’s core.editor, VISUAL or EDITOR names, or vi.\n\n' +
+    'At a terminal, wn asks before it commits the deletion of most files, a folder of installed packages, a new file that may be a secret, ' +
+    'or a save that lacks received changes. Without a message, it opens the editor that WN_EDITOR, GIT_EDITOR, Git’s core.editor, VISUAL or EDITOR names, or vi.\n\n' +
     'wn leaves out new files that are too large or look like a key, lists them, and exits with 3. ' +
     'Name one with --force to commit it. The limit is 100 MB, unless wn config commit.newFileBytesMax shows another. ' +
     'wn also leaves out changes that this device has no right to make. A link that leads outside, a socket, ' +

@@ -16,7 +16,7 @@ const [RUNS, SAVES] = [2, 40];
 describe('the past behind many autosaves', () => {
   let replica: Replica;
   let then: Frontier;
-  const read = new Set<unknown>();
+  const read = new Set<number>();
 
   before(async () => {
     const { first: ann } = await World.begin(1, 1);
@@ -35,18 +35,20 @@ describe('the past behind many autosaves', () => {
     replica = ann.replica;
     const commit = replica.history.commit.bind(replica.history);
     replica.history.commit = (ref) => (read.add(ref.seq), commit(ref));
-    const groups = replica.history.writtenGroups.bind(replica.history);
-    replica.history.writtenGroups = (log, record) => (read.add(record.hlc), groups(log, record));
   });
 
   beforeEach(() => read.clear());
 
   it('shows and compares a file by its own commits', () => {
+    // Single ops come from the log, without a decoded commit.
+    const loaded = new Set<number>();
+    const payload = replica.store.payload.bind(replica.store);
+    replica.store.payload = (log, at) => (loaded.add(at.offset), payload(log, at));
     const past = stateAtFrontier(replica, then);
     const { node } = past.view.entry('note.txt')!;
     assert.equal(past.view.text(node), 'First.');
     const changed = possiblyDifferingNodes(replica, past, currentStateOf(replica), ['note.txt']);
-    assert.deepEqual([[...changed], read.size], [[node], 1]);
+    assert.deepEqual([[...changed], read.size + loaded.size], [[node], 1]);
   });
 
   it('sums up runs page by page, without reading their commits', () => {
