@@ -41,7 +41,7 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     'of those, name it (wn commit a.md~) or add the line !*~ to .wnignore.\n\n' +
     'With --strong, the consensus group accepts the whole commit or nothing. If several devices ' +
     'change the same thing at once, one wins. For the others, wn names the winner, exits with 14, ' +
-    'and merges the files. wn conflicts lists the disputed places: decide each, and commit again. Afterwards, only strong commits can change what this one ' +
+    'and merges the files. wn conflicts lists the disputed places: resolve each, and commit again. Afterwards, only strong commits can change what this one ' +
     'wrote, until you run wn strong release. The group decides no moves, so wn first records those of renamed files as an ordinary commit. ' +
     'It refuses them if they are the only change, and with --expect or --token.\n\n' +
     'A strong commit also takes what wn up or a schedule has committed for you since your last ' +

@@ -113,6 +113,36 @@ describe('a restored folder', () => {
       assert.match(desk.read('list (restored).md'), /Friday/);
     }));
 
+  for (const when of ['before', 'after']) {
+    it(`keeps both versions of a binary or rewritten file that was saved ${when} the restore`, () =>
+      inWorld(async (world) => {
+        const [desk, lap] = await devices(world);
+        const rewritten = 'Cancelled, because everybody is travelling.\n';
+        const save = (): void => {
+          lap.write('photo.bin', picture('mine'));
+          lap.write('plan.md', rewritten);
+        };
+        desk.write('list.md', 'list\nmilk\n');
+        if (when === 'before') {
+          shell(world, `cp -Rp ${lap.folder} clean`);
+          save();
+          shell(world, `mkdir saved; cp -Rp ${lap.folder}/* saved`);
+          shell(world, `cp -p clean/photo.bin clean/plan.md ${lap.folder}`);
+          await work(desk, lap);
+          shell(world, `cp -Rp ${lap.folder}/.wn saved`);
+        } else await saveTorn(desk, lap);
+        const before = filesOn(desk);
+        restore(lap);
+        if (when === 'after') save();
+        await lap.ok('sync', '-m', 'mine');
+        assert.deepEqual(filesOn(desk), {
+          ...before,
+          'photo (restored).bin': String(picture('mine')),
+          'plan (restored).md': rewritten,
+        });
+      }));
+  }
+
   it('takes back no swap and no reuse of a name', () =>
     inWorld(async (world) => {
       const [desk, lap] = await devices(world);

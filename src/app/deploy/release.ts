@@ -84,7 +84,7 @@ function requireNoConflict(count: number, safe?: string): void {
   if (count === 0) return;
   throw new WnError('conflict', `the files have ${countWithNoun(count, 'open conflict')}`, {
     ...(safe !== undefined && { safe }),
-    hint: say`decide that in a copy: ${elsewhere(wn('conflicts'))}`,
+    hint: say`resolve that in a copy: ${elsewhere(wn('conflicts'))}`,
   });
 }
 

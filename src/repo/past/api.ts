@@ -1,5 +1,10 @@
 /** What other layers may use of earlier states. */
-export { momentOfCommit, momentWithout, type CommitMoment } from './commitMoment.js';
+export {
+  frontierBeforeEntry,
+  momentOfCommit,
+  momentWithout,
+  type CommitMoment,
+} from './commitMoment.js';
 export {
   currentStateOf,
   nodeAtFrontier,

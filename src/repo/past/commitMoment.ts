@@ -47,6 +47,19 @@ export function momentWithout(moment: CommitMoment, commit: CommitRef | EntryRef
     : { ...moment, frontier: new Map(moment.frontier).set(commit.log, commit.seq - 1) };
 }
 
+/** The commits whose authors didn't have this entry of the strong log yet. */
+export function frontierBeforeEntry(replica: ReplicaState, index: number): Frontier {
+  const frontier = new Map<LogId, number>();
+  for (const [log, last] of frontierNow(replica.history)) {
+    const { firstSeq } = replica.history.log(log)!;
+    const isBefore = (at: number): boolean =>
+      lastEntryOf(replica, { log, seq: firstSeq + at }) < index;
+    const count = lowerBound(last + 1 - firstSeq, isBefore);
+    if (count > 0) frontier.set(log, firstSeq + count - 1);
+  }
+  return frontier;
+}
+
 /** The last entry that a commit's author had, as far as this copy has it. */
 function lastEntryOf({ strong, history }: ReplicaState, commit: CommitRef): number {
   if (strong.index === 0) return 0;

@@ -1,4 +1,5 @@
 /** Carries out purges in the working directory, and in the records that describe it. */
+import { memoize } from '../../core/collections.js';
 import { showId } from '../../core/model/ids.js';
 import { repositoryFinder } from '../../core/innerRepository.js';
 import type { Path } from '../../core/ports.js';
@@ -9,7 +10,7 @@ import { forgetReplacedVersions } from '../text/staleSave.js';
 import { forgetStrongSentFiles } from '../text/strongSentFiles.js';
 import { compareWithDisk, statOf } from '../write/onDisk.js';
 import type { WritePlanInput } from '../write/plan.js';
-import { unsyncedAfterWriting } from '../write/withheld.js';
+import { namedOnlyAfterEntry, unsyncedAfterWriting } from '../write/withheld.js';
 import { removeStaleSaveNotes } from '../text/staleSaveNotes.js';
 import { forgetPurgedEntries } from './purgedEntries.js';
 import { heldPointOf } from '../scan/heldDisks.js';
@@ -57,12 +58,16 @@ export async function releasePurgedFiles(
     heldPointOf(dir, entry.path) === undefined &&
     (repositoryOf(entry.path) === undefined || isUnsynced(entry));
   const entries = [...state.entries.values()].filter(isDue);
+  // Whoever purges a secret often ignores it next. That rule must not keep it on a device that syncs later.
+  const namedAfter = memoize(Infinity, (index: number) => namedOnlyAfterEntry(input, index));
+  const isIgnored = (entry: TreeEntry, { index }: AcceptedOrder): boolean =>
+    isUnsynced(entry) && (repositoryOf(entry.path) !== undefined || !namedAfter(index)(entry));
   const files = entries
     .filter(({ type }) => type !== 'folder')
     .map((entry) => {
       const order = orderOf.get(entry.node)!;
       const aside = `${PURGED_EDITS_FOLDER}/${showId(entry.node).slice(0, 10)}/${baseName(entry.path)}`;
-      return { ...entry, aside, fate: fateOf(input, entry, order, isUnsynced(entry)) };
+      return { ...entry, aside, fate: fateOf(input, entry, order, isIgnored(entry, order)) };
     });
   const having = (fate: Fate) => files.filter((file) => file.fate === fate);
   await tell({

@@ -9,6 +9,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import { encodeText } from '../../core/text/textForm.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import { FormerPaths } from '../history/formerPath.js';
+import { isAnotherDocument } from '../identity/likeness.js';
 import { parentPath } from '../paths/names.js';
 import type { Findings } from '../scan/moves.js';
 import type { ScannedItem } from '../scan/scan.js';
@@ -143,10 +144,11 @@ function lackTest(
 
 /** The changed files that may be older, by their own time or that of their neighbours. */
 function suspectEdits(all: Comparison): readonly ModifiedFile[] {
-  return modifiedFiles(all).filter(
-    (file) =>
-      predatesEntry(file) || all.age.mayLack(file.item.path, file.entry.stamp?.ctimeMs ?? 0),
-  );
+  return modifiedFiles(all).filter((file) => mayBeOlder(all, file));
+}
+
+function mayBeOlder({ age }: Comparison, file: ModifiedFile): boolean {
+  return predatesEntry(file) || age.mayLack(file.item.path, file.entry.stamp?.ctimeMs ?? 0);
 }
 
 /** The files that are a version of their worknode, or of one that had their path before. */
@@ -174,8 +176,8 @@ function leftOverFiles(all: Comparison): ReadonlyMap<ScannedItem, NodeId> {
       const { path, stat } = item;
       const node = former.at(path).findLast((each) => {
         const lastMs = Math.max(versions.lastChangeMs(each), recordedMs(all, each));
-        const mayBeOlder = isDatedBefore(stat, lastMs) || !age.hasKeptTimes;
-        return mayBeOlder && versions.has(each, item);
+        const mayBeLeft = isDatedBefore(stat, lastMs) || !age.hasKeptTimes;
+        return mayBeLeft && versions.has(each, item);
       });
       return node === undefined ? [] : [[item, node] as const];
     }),
@@ -225,6 +227,9 @@ function editOfOlder(all: Comparison, file: ModifiedFile, isOlder: boolean): Edi
   const base = isText ? nearerVersion(all, file, mine.text, recorded) : null;
   // The user has gone back to that version.
   if (isText && base === mine.text) return null;
+  // A binary or rewritten file doesn't tell which version it began from, so it replaces none.
+  const isUnknown = !isText || (base === null && isAnotherDocument(item.path, recorded, mine.text));
+  if (isUnknown && isOlder && mayBeOlder(all, file)) return { ...file, merged: null };
   if (!isText || base === null || !(isOlder || predatesEntry(file))) {
     if (isOlder || base !== null) all.doubtful.push(item.path);
     return null;

@@ -4,6 +4,7 @@
  */
 import { orNull } from '../../core/errors.js';
 import { decodeSettingsFile } from '../../core/text/encodings.js';
+import { frontierBeforeEntry, stateAtFrontier, type FoldedState } from '../../repo/past/api.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { baseName } from '../paths/names.js';
 import { isSideFile } from '../scan/temporaryNames.js';
@@ -38,6 +39,15 @@ export function unsyncedAfterWriting(places: Places): UnsyncedTest {
   const nodes = [...keptNodes(readPrivateRecord(replica.ports.storage).kept)];
   const kept = new Set(nodes.flatMap((node) => [state.pathOf(node), replica.view.pathOf(node)]));
   return (item) => kept.has(item.path) || isNamed(item);
+}
+
+/** Finds the files whose rule is only arriving now, and was written after this entry of the strong log. */
+export function namedOnlyAfterEntry(places: Places, index: number): UnsyncedTest {
+  const { replica, dir } = places;
+  const then = stateAtFrontier(replica, frontierBeforeEntry(replica, index), index);
+  const wasNamed = unsyncedTest(dir, (path) => textOf(committedFile(then, path)));
+  const [willBeNamed, isNamed] = [namedAfterWriting(places), unsyncedTest(dir)];
+  return (item) => willBeNamed(item) && !isNamed(item) && !wasNamed(item);
 }
 
 /**
@@ -79,9 +89,9 @@ export function isCommittedSideFile(
   });
 }
 
-function committedFile(replica: Places['replica'], path: string): RenderedFile | null {
-  const node = replica.view.entry(path)?.node;
-  const shown = node === undefined ? null : renderNode(replica, node, path);
+function committedFile(state: FoldedState, path: string): RenderedFile | null {
+  const node = state.view.entry(path)?.node;
+  const shown = node === undefined ? null : renderNode(state, node, path);
   return shown?.type === 'file' ? shown : null;
 }
 
