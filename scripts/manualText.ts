@@ -67,7 +67,10 @@ export const ENVIRONMENT: readonly (readonly [name: string, meaning: string])[] 
     'WN_CLAIM',
     'Set by wn beside WN_TOKEN: the token’s workspace. Other workspaces ignore the token.',
   ],
-  ['WN_RELEASED_TOKEN', 'Set by wn claim --ticket, so that its command can release the claim.'],
+  [
+    'WN_RELEASED_N',
+    'Set by wn claim --ticket, so that its command can release the claim. N is the token.',
+  ],
   ['WN_RUNNER', 'Name of a job with --ticket, instead of --as. wn claim sets it for its command.'],
   [
     'WN_JOB_FILES',

@@ -4,7 +4,7 @@ import { checkExecuteRight } from '../jobs/client/submit.js';
 import { findJobOrThrow } from '../jobs/client/findByName.js';
 import { DEFAULT_QUEUE } from '../jobs/client/load.js';
 import { noJobDueError, Worker as JobWorker, type WorkerEvent } from '../jobs/worker/worker.js';
-import { createSandboxWrapper } from '../jobs/worker/sandbox.js';
+import { createSandbox } from '../jobs/worker/sandbox.js';
 import { showHostPort } from '../app/remotes/connect/address.js';
 import { parseListenAddress } from '../app/servers/listen.js';
 import { deviceKey, openCurrentRepository } from '../app/workspace/repository.js';
@@ -38,8 +38,8 @@ export default class Worker extends WnCommand<typeof Worker, WorkerEvent> {
     'device needs that right, too.\n\n' +
     'The command gets the worker’s environment, and WN_JOB, WN_ATTEMPT, WN_TASK and WN_TOKEN. The ' +
     'worker also syncs with the remotes, as wn sync --follow does. If an anchor decides, it hands ' +
-    'out the jobs. A command then finds its own job at WN_TASK. The worker fetches the other files ' +
-    'in jobs/ if the command or its scripts name that folder, and when wn runs in the workspace.\n\n' +
+    'out the jobs. A command then finds its own job at WN_TASK. The worker first fetches the other files ' +
+    'in jobs/, unless the job or the worker has WN_JOB_FILES=own.\n\n' +
     'On SIGTERM or Ctrl-C, the worker finishes its running jobs and takes no more. On a second ' +
     'signal, it stops them and gives them back.';
   static override readonly flags = {
@@ -109,11 +109,9 @@ export default class Worker extends WnCommand<typeof Worker, WorkerEvent> {
     const called = name ?? (await deviceKey(this.context)).name;
     const own = { queue, slots, once, job, idleExitMs, leaseMs, timeoutMs, name: called };
     const wish = engine === undefined ? own : { ...own, engine };
-    const confine = sandbox
-      ? await createSandboxWrapper(this.context, location, { network })
-      : undefined;
+    const confined = sandbox ? await createSandbox(this.context, location, { network }) : undefined;
     const print = (event: WorkerEvent): Promise<void> => this.print(event);
-    const worker = new JobWorker(this.context, repository, wish, print, this.notice, confine);
+    const worker = new JobWorker(this.context, repository, wish, print, this.notice, confined);
     if (http !== undefined) {
       const { host, port } = await worker.serveStatus(parseListenAddress(http));
       await this.notice(`status at http://${showHostPort({ host, port })}/metrics`);

@@ -58,7 +58,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     'A script is a JavaScript file such as release.js. Each of its steps is recorded: if its worker ' +
     'dies, another continues after the last one. wn stores the script and its imports with the ' +
     'job, so you can edit them at once.\n\n' +
-    'A compiled module (WASI preview 1, such as resize.wasm) runs without access to the machine. It ' +
+    'A compiled module (WASI preview 1, such as resize.wasm) reaches the machine only through a script’s steps. It ' +
     'gets the files and folders that its arguments name, and the variables of --env. If it ends ' +
     'with exit code 0, the worker commits the files that it wrote.\n\n' +
     'You can submit offline: the job leaves with the next sync. With --key, the consensus group ' +

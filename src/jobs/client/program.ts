@@ -56,6 +56,8 @@ export const ATTACHMENT_KINDS = ['wasm', 'in'] as const;
 
 export type AttachmentKind = (typeof ATTACHMENT_KINDS)[number];
 
+type ReadFile = (file: string) => Promise<Uint8Array>;
+
 const SCRIPT = /\.(?:js|mjs)$/i;
 
 /** True if the path names a JavaScript or WebAssembly file, which an engine runs. */
@@ -72,19 +74,26 @@ export function packProgram(
   repository: Repository,
   file: string,
   call: Partial<ModuleCall> = {},
+  read: ReadFile = readFile,
 ): Promise<PackedProgram> {
-  if (!isWasmPath(file)) return packScript(repository.location.root, file);
-  return packModule(repository, file, { args: [], folder: '', isAfterOthers: false, ...call });
+  if (!isWasmPath(file)) return packScript(repository.location.root, file, read);
+  return packModule(
+    repository,
+    file,
+    { args: [], folder: '', isAfterOthers: false, ...call },
+    read,
+  );
 }
 
 async function packModule(
   repository: Repository,
   file: string,
   call: ModuleCall,
+  read: ReadFile,
 ): Promise<PackedProgram> {
   const { root } = repository.location;
   const entry = workspacePath(root, file);
-  const module = await readSource(root, entry);
+  const module = await readSource(root, entry, read);
   if (module.byteLength > JOB_MODULE_BYTES_MAX) {
     throw new WnError('too_large', `${entry} is too large for a job`, {
       safe: 'nothing was submitted',
@@ -105,7 +114,7 @@ async function packModule(
   return packWith(hashOfContent(encoded));
 }
 
-async function packScript(root: string, file: string): Promise<PackedProgram> {
+async function packScript(root: string, file: string, read: ReadFile): Promise<PackedProgram> {
   // The package's WebAssembly needs SSE4.1, which the default CPU of QEMU and KVM lacks.
   const { parse } = await import('es-module-lexer/js');
   const entry = workspacePath(root, file);
@@ -114,7 +123,7 @@ async function packScript(root: string, file: string): Promise<PackedProgram> {
   let size = 0;
   for (let path = unread.pop(); path !== undefined; path = unread.pop()) {
     if (files.has(path)) continue;
-    const bytes = await readSource(root, path);
+    const bytes = await readSource(root, path, read);
     size += bytes.byteLength;
     if (size > JOB_SOURCE_BYTES_MAX || files.size === JOB_SOURCE_FILES_MAX) throw tooLarge(entry);
     files.set(path, bytes);
@@ -161,9 +170,9 @@ function importsOf(parse: Parse, path: string, text: string): readonly string[] 
   });
 }
 
-async function readSource(root: string, path: string): Promise<Uint8Array> {
+async function readSource(root: string, path: string, read: ReadFile): Promise<Uint8Array> {
   try {
-    return await readFile(join(root, path));
+    return await read(join(root, path));
   } catch (cause) {
     const why = errnoOf(cause) === 'ENOENT' ? "doesn't exist" : "can't be read";
     throw new WnError('not_found', `the script ${path} ${why}`, {

@@ -4,26 +4,42 @@
  * key, and has no network unless the worker allows it.
  */
 import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { WnError } from '../../core/errors.js';
 import { deviceHomeFolder, userHomeFolder } from '../../node/home.js';
 import type { Context } from '../../app/workspace/context.js';
 import { ownDeviceFolder, type RepositoryLocation } from '../../app/workspace/location.js';
 import { execFile } from '../../node/system/childProcess.js';
+import { JOB_MODULE_BYTES_MAX } from '../model/limits.js';
 
-/** Changes a job's command into one that runs it with fewer rights, in `folder` or else the workspace. */
-export type SandboxWrapper = (command: readonly string[], folder?: string) => readonly string[];
+export interface Sandbox {
+  /** Changes a job's command into one that runs it with fewer rights, in `folder` or else the workspace. */
+  readonly wrap: (command: readonly string[], folder?: string) => readonly string[];
+  /** Reads a file as a command would. Otherwise a job's link could lead the worker to its own secrets. */
+  readonly readFile: (file: string) => Promise<Buffer>;
+}
+
+export const NO_SANDBOX: Sandbox = {
+  wrap: (command) => command,
+  readFile: (file) => readFile(file),
+};
+
+const EXIT_IF_MISSING = 44;
+/** Reads only regular files, because a named pipe might never end. */
+const READ_SCRIPT = `[ -e "$1" ] || exit ${EXIT_IF_MISSING}; [ -f "$1" ] && exec cat -- "$1"`;
+const READ_BYTES_MAX = 2 * JOB_MODULE_BYTES_MAX;
 
 export interface SandboxOptions {
   readonly network: boolean;
 }
 
 /** Throws `failed` if this machine can't confine commands. */
-export async function createSandboxWrapper(
+export async function createSandbox(
   { env }: Context,
   location: RepositoryLocation,
   { network }: SandboxOptions,
-): Promise<SandboxWrapper> {
+): Promise<Sandbox> {
   const { root, data } = location;
   // The sandbox mounts an empty folder over each of these, to hide the user's files and the key.
   const hidden = [userHomeFolder(env), deviceHomeFolder(env)].filter(
@@ -33,7 +49,7 @@ export async function createSandboxWrapper(
   );
   // An agent's copy has its key in the repository, and so has that of a user without a home.
   const ownKey = ownDeviceFolder(location);
-  const wrap: SandboxWrapper = (command, folder = root) => [
+  const wrap: Sandbox['wrap'] = (command, folder = root) => [
     'bwrap',
     ...['--ro-bind', '/', '/', '--dev', '/dev', '--proc', '/proc', '--tmpfs', '/tmp'],
     ...hidden.flatMap((folder) => ['--tmpfs', folder]),
@@ -54,5 +70,17 @@ export async function createSandboxWrapper(
       cause,
     });
   }
-  return wrap;
+  return { wrap, readFile: (file) => readConfined(wrap, file) };
+}
+
+async function readConfined(wrap: Sandbox['wrap'], file: string): Promise<Buffer> {
+  const [program = '', ...args] = wrap(['sh', '-c', READ_SCRIPT, 'sh', file]);
+  try {
+    const options = { encoding: 'buffer', maxBuffer: READ_BYTES_MAX } as const;
+    return (await promisify(execFile)(program, args, options)).stdout;
+  } catch (cause) {
+    const error = new WnError('failed', `${file} can’t be read in the sandbox`, { cause });
+    const isMissing = (cause as { readonly code?: unknown }).code === EXIT_IF_MISSING;
+    throw isMissing ? Object.assign(new Error(error.message), { code: 'ENOENT' }) : error;
+  }
 }

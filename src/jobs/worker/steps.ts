@@ -2,7 +2,6 @@
  * Carries out the steps of a script that have an effect or read something. `waits.ts` has those
  * that only wait. A step's result is JSON; a step that fails throws `StepFailure`.
  */
-import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { whenAborted } from '../../core/listeners.js';
@@ -54,7 +53,7 @@ type StepAction = (scope: StepContext, args: readonly unknown[]) => Promise<unkn
 const STEPS: Readonly<Record<string, StepAction>> = {
   run: runCommand,
   http: (scope, args) => runHttpStep(args, scope.stepKey, scope.worker.context, scope.signal),
-  read: (scope, [path]) => Promise.resolve(readSaved(scope.worker, expectPath(scope, path))),
+  read: (scope, [path]) => readSaved(scope.worker, expectPath(scope, path)),
   list: ({ worker: { live, repository } }, [query]) =>
     live.read(() => queryCommittedFiles(repository.replica, expectText(query ?? '', 'a query'))),
   set: setFile,
@@ -189,9 +188,9 @@ function expectPath({ worker }: StepContext, path: unknown): string {
 }
 
 /** A file as it is on disk, so that a script sees what its commands have written. */
-function readSaved({ repository }: WorkerContext, path: string): unknown {
+async function readSaved({ repository, readFile }: WorkerContext, path: string): Promise<unknown> {
   try {
-    const text = fs.readFileSync(join(repository.location.root, path), 'utf8');
+    const text = (await readFile(join(repository.location.root, path))).toString();
     const matter = supportsFields(path) ? parseFrontMatterFields(text) : null;
     const fields = new Map<string, FieldValue>();
     for (const { key, value } of matter?.ok === true ? matter.entries : []) {

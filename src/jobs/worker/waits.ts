@@ -179,7 +179,7 @@ async function submitChildJob(
     const state = at == null ? null : await expectState(worker, at, output ?? []);
     const input = args.length === 0 ? givenInput : args;
     const call = { args: moduleArguments(input), isAfterOthers: waitsForOtherJobs(replica, flags) };
-    const program = isFile ? await packProgram(repository, path, call) : null;
+    const program = isFile ? await packProgram(repository, path, call, worker.readFile) : null;
     const run =
       program === null
         ? commandJobSpec(replica, words, flags, state)

@@ -53,7 +53,7 @@ import {
 import { LiveWorkspace } from '../../app/live/liveWorkspace.js';
 import { ProblemDeduplicator } from '../../app/live/problemFilter.js';
 import { BackgroundRemoteSync } from '../../app/live/remoteSync.js';
-import type { SandboxWrapper } from './sandbox.js';
+import { NO_SANDBOX, type Sandbox } from './sandbox.js';
 import { StateFiles } from './stateFiles.js';
 import type { WorkerContext } from './workerContext.js';
 
@@ -133,7 +133,7 @@ export class Worker {
     private readonly options: WorkerOptions,
     private readonly report: (event: WorkerEvent) => Promise<void>,
     private readonly warn: (text: UserText) => Promise<void>,
-    confine: SandboxWrapper = (command) => command,
+    sandbox: Sandbox = NO_SANDBOX,
   ) {
     const leftovers = new CommandLeftovers(context, repository);
     const live = new LiveWorkspace(context, repository);
@@ -156,10 +156,11 @@ export class Worker {
     this.forJobs = {
       ...{ context, repository, live, group, leftovers },
       stateFiles: new StateFiles(live),
+      readFile: sandbox.readFile,
       startCommand: (words, env, onOutput, folder) => {
         const inFolder = { ...context, cwd: folder ?? repository.location.root };
         const onEnd = folder === undefined ? leftovers.times.begin() : undefined;
-        return new GuardedCommand(inFolder, confine(words, folder), env, { onOutput, onEnd });
+        return new GuardedCommand(inFolder, sandbox.wrap(words, folder), env, { onOutput, onEnd });
       },
       catchUp: (maxAgeMs) => copy.catchUp(maxAgeMs),
       leases: new LeaseRenewer(group, options.leaseMs),

@@ -6,6 +6,7 @@ import type { GuardedCommand } from '../../app/workspace/guardedCommand.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import type { LeaseRenewer } from './leaseRenewer.js';
 import type { CommandLeftovers } from './leftovers.js';
+import type { Sandbox } from './sandbox.js';
 import type { StateFiles } from './stateFiles.js';
 
 export interface WorkerContext {
@@ -20,6 +21,8 @@ export interface WorkerContext {
     onOutput: (bytes: Uint8Array) => void,
     folder?: string,
   ) => GuardedCommand;
+  /** For each file that a job names. */
+  readonly readFile: Sandbox['readFile'];
   /**
    * Call this before reading jobs or claims from the replica, which may lack them until then. It does
    * nothing if the last catch-up began within `maxAgeMs`.

@@ -405,6 +405,26 @@ describe('a script as a job', function () {
     assert.deepEqual(there, [true, false, false]);
   });
 
+  it('reads no file through a link that its confined commands couldn’t follow', async function () {
+    const probe = ['--ro-bind', '/', '/', '--unshare-all', 'true'];
+    if (spawnSync('bwrap', probe).status !== 0) skip(this, 'bubblewrap does not work here');
+    const secret = join(desk.home, 'private.js');
+    writeFileSync(secret, 'export default () => "tulip";\n');
+    desk.write('open.txt', 'rose');
+    await submit(
+      'curious',
+      `await job.run(['ln', '-s', ${JSON.stringify(secret)}, 'outside.js']);
+       await job.run(['ln', '-s', 'open.txt', 'inside.txt']);
+       const child = await job.submit('outside.js').then(() => 'submitted', (error) => error.code);
+       return [await job.read('outside.js'), child, (await job.read('inside.txt')).text];`,
+    );
+    const { child, end } = work(desk, '--sandbox');
+    await eventually('its end', async () => (await state('curious')) === 'succeeded');
+    child.kill('SIGTERM');
+    await end;
+    assert.deepEqual((await show('curious'))['result'], [null, 'not_found', 'rose']);
+  });
+
   it('is refused before it is submitted where it can’t run', async () => {
     desk.write('package.js', `import x from 'left-pad';\nexport default x;\n`);
     desk.write('broken.js', `export default {\n`);
