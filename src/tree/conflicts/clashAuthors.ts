@@ -5,10 +5,10 @@
 import { groupBy } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { isWaitingChange, rangesOverlap, type OpenClash } from '../../crdt/text/clashes.js';
-import type { TextOp, TextOpId } from '../../crdt/text/op.js';
+import type { TextOpId } from '../../crdt/text/op.js';
 import type { Replica } from '../../repo/replica.js';
 
-/** Each of these costs two old texts. */
+/** Every `wn status` lists the conflicts, so the search must not grow with a file's history. */
 const OPS_SEARCHED_MAX = 32;
 const CONTEXT_CHARS = 12;
 
@@ -38,8 +38,8 @@ export function withTrueAuthors(
     const keptBy = keeperOf(clash);
     return {
       ...clash,
-      keptBy: range[0] === range[1] ? deleterOf(range, keptBy) : keptBy,
-      lostBy: lost === '' ? deleterOf(range, lostBy) : lostBy,
+      keptBy: range[0] === range[1] ? deleterOf(range, keptBy, lostBy) : keptBy,
+      lostBy: lost === '' ? deleterOf(range, lostBy, clash.keptBy) : lostBy,
     };
   });
 }
@@ -49,27 +49,42 @@ function nameOf({ log, seq, index }: TextOpId): string {
 }
 
 /**
- * For a deletion, a merge names the newest op of that side. Returns a function that finds the op
- * which has joined the text before the range to the text after it. It falls back on `named`.
+ * For a deletion, a merge names the newest op of that side. Returns a function that finds the side's
+ * first op whose text joins what is before the range to what is after it. It falls back on `named`.
  */
 function deleterFinder(
-  { view, fold }: Replica,
+  replica: Replica,
   node: NodeId,
   text: string,
-): (range: OpenClash['range'], named: TextOpId) => TextOpId {
+): (range: OpenClash['range'], named: TextOpId, opposite: TextOpId) => TextOpId {
+  const { view, fold, history } = replica;
   const { document, touches } = view.record(node);
   if (document === null || touches.size < 3) return (_, named) => named;
-  let newest: readonly TextOp[] | undefined;
-  const textAt = (heads: readonly TextOpId[]): string =>
-    `\0${fold.documents.textAt(node, document, heads)}\0`;
-  return ([start, end], named) => {
+  let newest: readonly TextOpId[] | undefined;
+  return ([start, end], named, opposite) => {
+    newest ??= newestTextOps(replica, node);
+    const oldest = newest[OPS_SEARCHED_MAX - 1];
+    // The deletion may be older than all these ops.
+    if (oldest !== undefined && !history.inPast(oldest, opposite)) return named;
+    const side = newest.filter((op) => history.inPast(op, named) && !history.inPast(op, opposite));
+    if (side.every(({ log }) => log === named.log)) return named;
     const [before, after] = [`\0${text.slice(0, start)}`, `${text.slice(end)}\0`];
     const joined = before.slice(-CONTEXT_CHARS) + after.slice(0, CONTEXT_CHARS);
-    newest ??= [...fold.documents.ops(node, document)].slice(-OPS_SEARCHED_MAX).reverse();
-    const hasJoined = (op: TextOp): boolean =>
-      op.live && textAt([op]).includes(joined) && !textAt(op.base).includes(joined);
-    const own = newest.filter(({ log }) => log === named.log);
-    const found = own.some(hasJoined) ? undefined : newest.find(hasJoined);
-    return found === undefined ? named : { log: found.log, seq: found.seq, index: found.index };
+    const isJoinedAt = (op: TextOpId): boolean =>
+      `\0${fold.documents.textAt(node, document, [op])}\0`.includes(joined);
+    const found = side.findLast(isJoinedAt);
+    return found === undefined || found.log === named.log || isJoinedAt(opposite) ? named : found;
   };
+}
+
+/** The live ones, newest first. Reads only the index. */
+function newestTextOps({ index, history }: Replica, node: NodeId): readonly TextOpId[] {
+  const ops: TextOpId[] = [];
+  for (const { time, log: number, seq, isText } of index.newestOpRefs(node)) {
+    const log = history.logOfNumber(number);
+    const record = isText ? history.record({ log, seq }) : null;
+    if (record?.state === 'live') ops.push({ log, seq, index: Number(time - record.hlc) });
+    if (ops.length === OPS_SEARCHED_MAX) break;
+  }
+  return ops;
 }
