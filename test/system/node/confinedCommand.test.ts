@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Context } from '../../../src/app/workspace/context.js';
-import { createSandboxWrapper } from '../../../src/jobs/worker/sandbox.js';
+import { createSandbox } from '../../../src/jobs/worker/sandbox.js';
 import { discard, scratch } from '../../support/device.js';
 import { skip } from '../../support/skip.js';
 
@@ -18,12 +18,12 @@ describe('a confined command', () => {
       writeFileSync(join(data, 'device/device_ed25519'), 'secret');
       writeFileSync(join(data, 'lock'), '');
       const env = { HOME: join(root, 'missing'), WN_HOME: join(root, 'missing') };
-      const confine = await createSandboxWrapper(
+      const { wrap } = await createSandbox(
         { env } as unknown as Context,
         { root, data },
         { network: false },
       );
-      const [program, ...args] = confine(['find', '.wn', '-type', 'f']);
+      const [program, ...args] = wrap(['find', '.wn', '-type', 'f']);
       assert.equal(execFileSync(program!, args, { encoding: 'utf8' }), '.wn/lock\n');
     } finally {
       discard(root);
