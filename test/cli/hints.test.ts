@@ -16,7 +16,7 @@ const COMMAND =
   /(?:^|[:(`'"“,;&|$=] ?|\b(?:with|see|run|first|then|by|or|and|use|also|but) )wn (?:-C \S+ )?([a-z][a-z-]*(?: [a-z-]+)?)((?: (?!wn )[^\s;:,)`]*[^\s;:,.)`])*)/g;
 /** Words other than verbs that follow `wn` as the subject of a sentence. */
 const IN_SENTENCES = new Set(
-  'also can doesn first itself never on refused repository then'.split(' '),
+  'also can doesn first hasn itself never on refused repository then'.split(' '),
 );
 
 /** In “wn commits nothing”, the word is a verb. A command that ends in `s` stays a command. */

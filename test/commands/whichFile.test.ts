@@ -332,11 +332,11 @@ describe('a rename on disk', () => {
   it('to a name that is left out keeps the next file of the old name back, and says so', async () => {
     const { desk, lap, dispose } = await workspaceOfTwo(FILES);
     try {
-      desk.rename('sprint.md', 'sprint 10:30.md');
+      desk.rename('sprint.md', 'aux.md');
       desk.write('sprint.md', sprint(8, 'rewrite the billing'));
       const { exit, result } = await desk.run('commit');
       const refused = result.refused.map(({ path }: { path: string }) => path);
-      assert.deepEqual([exit, refused.sort()], [3, ['sprint 10:30.md', 'sprint.md']]);
+      assert.deepEqual([exit, refused.sort()], [3, ['aux.md', 'sprint.md']]);
       await lap.ok('sync');
       assert.equal(lap.read('sprint.md'), FILES['sprint.md']);
     } finally {
