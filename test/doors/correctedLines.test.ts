@@ -31,7 +31,7 @@ const CASES: readonly (readonly [typed: string, offered: string])[] = [
   ['member recovery-key --timeout 5s', 'member recovery-key --timeout 5s --out FILE'],
   ['push origin feature --dry-run', 'push origin --dry-run'],
   ['-C .. init repo --name notes', '-C .. init repo --name notes --here'],
-  ['-C ../repo/sub import git ..', '-C ../repo/sub import git .. ../notes'],
+  ['-C ../repo/sub import git ..', '-C ../repo/sub import git .. ../../notes'],
   ['-C .. recover --key k --serve-command x', '-C .. recover --key k --serve-command x ADDRESS'],
   ['clone ./docs host:dir --install', 'clone FOLDER host:dir --install'],
 ];

@@ -77,7 +77,7 @@ describe('a hint on the board', () => {
     const late = { version: old.version, set: { status: 'todo' } };
     assert.match(
       await refusal('POST', path, late),
-      /^conflict: .*look at the new value, then decide/,
+      /^conflict: .*look at the new value, then try again/,
     );
     const { version: newest } = await browser.get<Json>(path);
     await browser.post(path, { version: newest, set: { status: 'todo' } });

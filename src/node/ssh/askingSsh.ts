@@ -27,7 +27,9 @@ export async function startAskingSsh(
       .map(escapeTerminal);
     const unfinished = lines.pop();
     isInLine = unfinished !== '';
-    const columns = stderr?.isTty === true && env['TERM'] !== 'dumb' ? stderr.columns : null;
+    // A terminal without a size, as in a container, has 0 columns.
+    const isScreen = stderr?.isTty === true && env['TERM'] !== 'dumb' && stderr.columns > 0;
+    const columns = isScreen ? stderr.columns : null;
     const text = lines
       .filter((line) => !isLastWordOfSsh(line) && !line.includes(SOCKET_TAKEN_TEXT))
       .map((line) => (columns === null ? `${line}\n` : aboveCursor(line, columns)));
