@@ -79,7 +79,7 @@ describe('the guide to settings on servers', function () {
   it('sets up three servers', async () => {
     writeSite(0);
     leaveOut('## Servers', 'First copy the ticket', 'syncs by hand', 'The site is online');
-    leaveOut('settings with a typo', 'report to her copy');
+    leaveOut('settings with a typo', 'status to her copy');
     await follow('### Tag the files');
     servers = SERVERS.map((name, seed) => new WebServer(hosts.get(name)!, seed + 1));
     await Promise.all(
@@ -88,7 +88,11 @@ describe('the guide to settings on servers', function () {
         await web.startNginx();
         fs.copyFileSync(home('desk', 'ticket'), home(name, 'ticket'));
         // The first has a schedule, the second runs `wn up`, and the third does both.
-        await follow('The next lines install', name, name === 'web2' ? /^wn schedule/ : /^$/);
+        await follow(
+          'The next commands do five things',
+          name,
+          name === 'web2' ? /^wn schedule/ : /^$/,
+        );
       }),
     );
     await allServe(0);
@@ -154,7 +158,10 @@ describe('the guide to settings on servers', function () {
     const install = (name: string, script: string): void =>
       fs.writeFileSync(join(top, 'bin', name), script, { mode: 0o755 });
     // With a fixed day, the test also passes at midnight.
-    install('nightly', blockAfter('The script writes').replaceAll('date +%F', 'echo today'));
+    install(
+      'nightly',
+      blockAfter('All three hosts get the claim').replaceAll('date +%F', 'echo today'),
+    );
     install('make-report', `#!/bin/sh\nhostname >> ${top}/reports\n`);
     const line = /^0 3 \* \* \* (.*)$/m.exec(GUIDE)![1]!.replace('/usr/local/bin/', '');
     const desk = hosts.get('desk')!;
