@@ -123,9 +123,10 @@ function cutLike(written: string, screen: string): string {
   return [...screen.split('\n').slice(0, shown.length - 1), CUT].join('\n');
 }
 
-/** Without what differs from run to run. */
+/** Without what differs from run to run. A line with a temporary folder's path wraps by that path's length. */
 export function comparable(text: string): string {
   return text
+    .replace(/\n {2}(?=\S)/g, ' ')
     .replace(/\b\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?Z?/g, 'TIME')
     .replace(/\b\d{4}-\d\d-\d\d\b/g, 'DAY')
     .replace(/(?<=next at )\d\d:\d\d/g, 'TIME')

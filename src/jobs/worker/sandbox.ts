@@ -73,14 +73,15 @@ export async function createSandbox(
   return { wrap, readFile: (file) => readConfined(wrap, file) };
 }
 
-async function readConfined(wrap: Sandbox['wrap'], file: string): Promise<Buffer> {
+function readConfined(wrap: Sandbox['wrap'], file: string): Promise<Buffer> {
   const [program = '', ...args] = wrap(['sh', '-c', READ_SCRIPT, 'sh', file]);
-  try {
-    const options = { encoding: 'buffer', maxBuffer: READ_BYTES_MAX } as const;
-    return (await promisify(execFile)(program, args, options)).stdout;
-  } catch (cause) {
-    const error = new WnError('failed', `${file} can’t be read in the sandbox`, { cause });
-    const isMissing = (cause as { readonly code?: unknown }).code === EXIT_IF_MISSING;
-    throw isMissing ? Object.assign(new Error(error.message), { code: 'ENOENT' }) : error;
-  }
+  const options = { encoding: 'buffer', maxBuffer: READ_BYTES_MAX } as const;
+  return new Promise((resolve, reject) => {
+    execFile(program, args, options, (cause, stdout) => {
+      const message = `${file} can’t be read in the sandbox`;
+      if (cause === null) resolve(stdout);
+      else if (cause.code !== EXIT_IF_MISSING) reject(new WnError('failed', message, { cause }));
+      else reject(Object.assign(new Error(message), { code: 'ENOENT' }));
+    });
+  });
 }

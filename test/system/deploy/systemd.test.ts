@@ -18,12 +18,14 @@ const units = (): readonly string[] =>
   readdirSync(FOLDER).filter((name) => /\.(service|timer)$/.test(name));
 const read = (name: string): string => readFileSync(join(FOLDER, name), 'utf8');
 
-/** Units that readers of the manual write themselves. */
+/** Units that readers of the manual write themselves, without the shell's lines around them. */
 const inDocs = (): readonly string[] =>
   readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.md'))
     .flatMap((name) => readFileSync(join(ROOT, 'docs', name), 'utf8').split(/^```.*\n/m))
-    .filter((block) => /^\[Service\]$/m.test(block));
+    .filter((block) => /^\[Service\]$/m.test(block))
+    .map((block) => block.slice(block.indexOf('[Unit]')).replace(/^END\n/m, ''))
+    .map((unit) => unit.replace('%h/.local/bin/wn', PROGRAM));
 
 /**
  * Writes the units to a folder, templates with an instance, and with a program that exists here.

@@ -155,7 +155,10 @@ describe('usage errors', () => {
   }
 
   it('guesses what was meant', async () => {
-    assert.match((await wn(['complation', 'bash'])).stderr, /hint: did you mean wn completion\?/);
+    assert.match(
+      (await wn(['complation', 'bash'])).stderr,
+      /hint: did you mean wn completion bash\?/,
+    );
     assert.match((await wn(['help', 'bacth'])).stderr, /hint: did you mean wn help batch\?/);
     assert.match((await wn(['completion', 'bash', '--jsn'])).stderr, /did you mean --json\?/);
     assert.match((await wn(['qqqqqqqq'])).stderr, /hint: wn help --all lists the commands/);
