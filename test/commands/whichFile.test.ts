@@ -1,6 +1,6 @@
 /** Which file is which after changes on disk, shown by where another device's concurrent edit ends up. */
 import assert from 'node:assert/strict';
-import { workspaceOfTwo, type Json, type Machine } from './machine.js';
+import { Machine, workspaceOfTwo, type Json } from './machine.js';
 
 const bill = (client: string, work: string): string =>
   `---\nclient: ${client}\nstatus: open\n---\n${work}\n`;
@@ -329,16 +329,20 @@ describe('a rename on disk', () => {
     }
   });
 
-  it('to a name that is left out keeps the next file of the old name back, and says so', async () => {
-    const { desk, lap, dispose } = await workspaceOfTwo(FILES);
+  it('to a place that is left out keeps the next file of the old name back, and says so', async () => {
+    const { desk, dispose } = await workspaceOfTwo({ 'now/sprint.md': FILES['sprint.md'] });
     try {
-      desk.rename('sprint.md', 'aux.md');
-      desk.write('sprint.md', sprint(8, 'rewrite the billing'));
-      const { exit, result } = await desk.run('commit');
+      const [ticket, guest] = [`${desk.root}/narrow`, new Machine(desk.root, 'guest')];
+      await desk.ok('invite', '--path', 'now', '--via', desk.folder, '--out', ticket);
+      await guest.ok('join', ticket, guest.folder);
+      guest.rename('now/sprint.md', 'past.md');
+      guest.write('now/sprint.md', sprint(8, 'rewrite the billing'));
+      guest.write('now/other.md', 'Something else.\n');
+      const { exit, result } = await guest.run('commit');
       const refused = result.refused.map(({ path }: { path: string }) => path);
-      assert.deepEqual([exit, refused.sort()], [3, ['aux.md', 'sprint.md']]);
-      await lap.ok('sync');
-      assert.equal(lap.read('sprint.md'), FILES['sprint.md']);
+      assert.deepEqual([exit, refused.sort()], [3, ['now/sprint.md', 'past.md']]);
+      await guest.ok('sync');
+      assert.equal(desk.read('now/sprint.md'), FILES['sprint.md']);
     } finally {
       dispose();
     }

@@ -175,6 +175,9 @@ describe('the runbooks', function () {
     await repair('the-only-anchor-was-stolen', { KEY });
     await recoverGroup();
     await assertRepaired('a higher one');
+    const raise = inlineCommands(section('most-anchors')).find((line) => line.includes('+='))!;
+    await type('desk', raise, { FILE: 'counters.md', FIELD: 'build' });
+    await assertJobDraws('a higher one');
     await inviteJobs();
   });
 
@@ -190,6 +193,7 @@ describe('the runbooks', function () {
   });
 
   it('bring a device back from an image', async () => {
+    await type('desk', 'cd ~/notes');
     await type('desk', 'cp -a ~/notes ~/image && echo later > later.md && wn sync -m later');
     await type('desk', 'rm -r ~/notes && mv ~/image ~/notes');
     await repair('its-disk-was-restored-or-cloned');
