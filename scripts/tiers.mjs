@@ -59,7 +59,6 @@ export const ALWAYS_IN_GATE = Object.values({
     'crdt/text/olderMerges',
     'doors/exchanges',
     'node/keyScripts',
-    'strong/lostRaces',
     'system/releaseRecipe',
     'system/schedule/ownKey',
     'tree/copiedIn',
