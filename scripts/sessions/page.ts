@@ -126,7 +126,7 @@ function cutLike(written: string, screen: string): string {
 /** Without what differs from run to run. A line with a temporary folder's path wraps by that path's length. */
 export function comparable(text: string): string {
   return text
-    .replace(/\n {2}(?=\S)/g, ' ')
+    .replace(/(\/home\/.*)\n {2}(?=\S)/g, '$1 ')
     .replace(/\b\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?Z?/g, 'TIME')
     .replace(/\b\d{4}-\d\d-\d\d\b/g, 'DAY')
     .replace(/(?<=next at )\d\d:\d\d/g, 'TIME')

@@ -34,8 +34,8 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
     'A counter goes on above the highest number that this copy knows, and each copy that has ' +
     'seen a higher one raises it at its next sync. But CI jobs keep no copy, so nobody may know their ' +
     'last number. Give --skip with more than they can have drawn since the last sync.\n\n' +
-    'Run the command on an owner’s device, or give the recovery key. Without members, the owner is the device that made the workspace. If both ' +
-    'happened, the recovery with the key counts. If this device may not add anchors, first run wn ' +
+    'Run the command on an owner’s device, or give the recovery key. If both happened, the recovery with the key counts. ' +
+    'Without members, the owner is the device that made the workspace. If this device may not add anchors, first run wn ' +
     'recover with the key.';
   static override readonly flags = {
     key: Flags.string({ helpValue: 'FILE', description: 'The recovery key that wn init wrote.' }),
