@@ -4,6 +4,7 @@
  */
 import type { CapId, NodeId } from '../core/model/ids.js';
 import { summaryRows, type FieldSummary, type SummaryRow } from './fold/fieldSummaries.js';
+import { storedFolderMoves } from './fold/folders.js';
 import { decodeNode, type NodeRecord } from './fold/node.js';
 import { declarationsFrom, strongIndexSeenAt } from './fold/seen.js';
 import type { CommitRef, History } from './history/history.js';
@@ -125,6 +126,10 @@ export class IndexQueries {
 
   oldestOpRef(node: NodeId): NodeOpRef | undefined {
     return oldestOpRefOfNode(this.tables, node);
+  }
+
+  folderMoves(): ReturnType<typeof storedFolderMoves> {
+    return storedFolderMoves(this.tables, this.history);
   }
 
   /** The autosaves around a commit, by seq. Large ones are missing. */

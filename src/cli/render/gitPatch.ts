@@ -17,7 +17,7 @@ const ESCAPABLE = /[^ -~\t\n\r\f\ufeff\u061c\u200e\u200f\u2028\u2029]+/g;
 /** A pipe often ends at a terminal, so other control characters are escaped unless `exact`. */
 export function renderGitPatch(change: FileComparison, view: PatchView, out: TextOutput): void {
   if (change.diff.binary !== undefined) return;
-  const patch = patchLines(change, view).join('\n');
+  const patch = patchOf(change, view);
   const shown = view.exact ? patch : escaped(patch);
   if (shown !== patch) out.line('control characters are escaped; to apply this patch, add --exact');
   if (shown !== '') out.raw(`${shown}\n`);
@@ -37,12 +37,9 @@ export class PatchGaps {
   note(change: FileComparison): void {
     const { view } = this;
     if (!view.patch || view.isTty) return;
-    const { diff, before, after } = change;
-    const hasEscapes = (text: string): boolean => escaped(text) !== text;
+    const { diff } = change;
     if (diff.binary !== undefined) this.binary.add(diff.path);
-    else if (view.exact || ![before, after].some((side) => hasEscapes(side?.file?.text ?? '')))
-      return;
-    else if (patchLines(change, view).some(hasEscapes)) this.escaped.add(diff.path);
+    else if (!view.exact && hunksHaveEscapes(change, view)) this.escaped.add(diff.path);
   }
 
   *warnings(): Generator<string> {
@@ -53,16 +50,32 @@ export class PatchGaps {
   }
 }
 
-function patchLines({ diff, before, after }: FileComparison, view: PatchView): readonly string[] {
-  if (after?.type === 'folder') return [];
+function hunksHaveEscapes(change: FileComparison, view: PatchView): boolean {
+  const hasEscapes = (text: string): boolean => escaped(text) !== text;
+  const texts = [change.before, change.after].map((side) => side?.file?.text ?? '');
+  // Searching both texts costs more than searching the hunks, but less than making other hunks.
+  if (!hasFittingHunks(change, view) && !texts.some(hasEscapes)) return false;
+  return hunksOf(change, view).some(({ lines }) => lines.some(hasEscapes));
+}
+
+function hunksOf(change: FileComparison, view: PatchView): FileComparison['diff']['hunks'] {
+  return hasFittingHunks(change, view)
+    ? change.diff.hunks
+    : unifiedDiffHunks(textOnDisk(change.before), textOnDisk(change.after), view.hunks);
+}
+
+/** Whether the hunks of the comparison are those of the patch. */
+function hasFittingHunks({ before, after }: FileComparison, { hunks }: PatchView): boolean {
+  const isUsual = hunks?.context === undefined && hunks?.ignoredSpace === undefined;
+  return isUsual && isPlain(before) && isPlain(after);
+}
+
+function patchOf(change: FileComparison, view: PatchView): string {
+  const { diff, before, after } = change;
+  if (after?.type === 'folder') return '';
   const [from, to] = [diff.from ?? diff.path, diff.path];
   const [a, b] = [quoted(`a/${from}`), quoted(`b/${to}`)];
-  const { context, ignoredSpace } = view.hunks ?? {};
-  const isUsual = context === undefined && ignoredSpace === undefined;
-  const hunks =
-    isUsual && isPlain(before) && isPlain(after)
-      ? diff.hunks
-      : unifiedDiffHunks(textOnDisk(before), textOnDisk(after), view.hunks);
+  const hunks = hunksOf(change, view);
   // The tab ends a name with spaces.
   const nameOf = (side: ComparedFile | null, name: string): string =>
     side === null ? '/dev/null' : name + (name.includes(' ') ? '\t' : '');
@@ -70,9 +83,9 @@ function patchLines({ diff, before, after }: FileComparison, view: PatchView): r
     ...modeLines(before && modeOf(before), after && modeOf(after)),
     ...(from === to ? [] : [`rename from ${quoted(from)}`, `rename to ${quoted(to)}`]),
     ...(hunks.length === 0 ? [] : [`--- ${nameOf(before, a)}`, `+++ ${nameOf(after, b)}`]),
-    ...hunks.flatMap((hunk) => [hunkHeader(hunk), ...hunk.lines]),
+    ...hunks.map((hunk) => `${hunkHeader(hunk)}\n${hunk.lines.join('\n')}`),
   ];
-  return lines.length === 0 ? [] : [`diff --git ${a} ${b}`, ...lines];
+  return lines.length === 0 ? '' : [`diff --git ${a} ${b}`, ...lines].join('\n');
 }
 
 /** Whether the file has exactly the text that was compared: no CR and no byte order mark is left out. */

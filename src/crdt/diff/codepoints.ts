@@ -10,6 +10,9 @@ const IS_LITTLE_ENDIAN = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1;
 /** Most texts have none, and this finds that out many times faster than a loop. */
 const SURROGATE = /[\ud800-\udfff]/;
 
+/** The narrow form is only for a text in which each code point is one code unit. */
+export type CodePoints = Uint32Array | Uint16Array;
+
 export function countCodePoints(text: string): number {
   if (!SURROGATE.test(text)) return text.length;
   let count = 0;
@@ -34,7 +37,9 @@ export function countCodePointsIfWellFormed(text: string): number | undefined {
 /**
  * Writes the code points of `text` to `out` from index `at` on. Returns the index after the last.
  */
-export function writeCodePoints(text: string, out: Uint32Array, at: number): number {
+export function writeCodePoints(text: string, out: CodePoints, at: number): number {
+  if (isWorthBulkCopy(text.length) && out instanceof Uint16Array)
+    return at + bytesOf(out).write(text, 2 * at, 'utf16le') / 2;
   if (isWorthBulkCopy(text.length) && !SURROGATE.test(text)) {
     const units = new Uint16Array(text.length);
     bytesOf(units).write(text, 'utf16le');
@@ -58,8 +63,9 @@ export function toCodePoints(text: string): Uint32Array {
   return out.subarray(0, writeCodePoints(text, out, 0));
 }
 
-export function fromCodePoints(points: Uint32Array, start = 0, end = points.length): string {
+export function fromCodePoints(points: CodePoints, start = 0, end = points.length): string {
   if (!isWorthBulkCopy(end - start)) return fromAnyCodePoints(points, start, end);
+  if (points instanceof Uint16Array) return bytesOf(points).toString('utf16le', 2 * start, 2 * end);
   // In chunks, because the copies take six bytes for each code point.
   const size = Math.min(end - start, BULK_POINTS_MAX);
   const [narrow, wide] = [new Uint16Array(size), new Uint32Array(size)];
@@ -76,7 +82,7 @@ export function fromCodePoints(points: Uint32Array, start = 0, end = points.leng
   return text;
 }
 
-function fromAnyCodePoints(points: Uint32Array, start: number, end: number): string {
+function fromAnyCodePoints(points: CodePoints, start: number, end: number): string {
   // In chunks, because an argument list as long as a document would overflow the stack.
   const units = new Uint16Array(Math.max(0, Math.min(2 * (end - start), CHUNK_UNITS + 1)));
   let text = '';
@@ -100,7 +106,7 @@ function isWorthBulkCopy(length: number): boolean {
   return length >= BULK_POINTS_MIN && IS_LITTLE_ENDIAN;
 }
 
-function bytesOf({ buffer, byteOffset, byteLength }: Uint16Array | Uint32Array): Buffer {
+function bytesOf({ buffer, byteOffset, byteLength }: CodePoints): Buffer {
   return Buffer.from(buffer, byteOffset, byteLength);
 }
 

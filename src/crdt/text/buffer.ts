@@ -1,19 +1,20 @@
 /** A gap buffer of code points. Holds the text of a document while its history is linear. */
 import { WnError } from '../../core/errors.js';
-import { fromCodePoints, toCodePoints, writeCodePoints } from '../diff/codepoints.js';
+import { countCodePoints, fromCodePoints, writeCodePoints, type CodePoints } from '../diff/codepoints.js';
 import type { TextRun } from './op.js';
 
 const GAP_MIN = 256;
 
 export class TextBuffer {
-  private points: Uint32Array;
-  private gapStart: number;
+  /** Narrow until a text needs more, because then it converts to a string several times faster. */
+  private points: CodePoints;
+  private gapStart = 0;
   private gapEnd: number;
 
   constructor(text = '') {
-    this.points = toCodePoints(text);
-    this.gapStart = this.points.length;
-    this.gapEnd = this.points.length;
+    this.points = new Uint16Array(text.length);
+    this.gapEnd = text.length;
+    this.insert(0, text);
   }
 
   /** Length in code points. */
@@ -24,6 +25,8 @@ export class TextBuffer {
   /** Throws `invalid`, before any change, if the position is outside of the text. */
   insert(pos: number, text: string): void {
     this.check(pos, 0);
+    if (this.points instanceof Uint16Array && countCodePoints(text) < text.length)
+      this.points = new Uint32Array(this.points);
     // A string has at most as many code points as code units.
     this.openGap(pos, text.length);
     this.gapStart = writeCodePoints(text, this.points, this.gapStart);
@@ -81,7 +84,7 @@ export class TextBuffer {
   private grow(size: number): void {
     const used = this.length;
     const capacity = used + size + Math.max(GAP_MIN, used >> 1);
-    const next = new Uint32Array(capacity);
+    const next = new (this.points instanceof Uint16Array ? Uint16Array : Uint32Array)(capacity);
     const tail = this.points.length - this.gapEnd;
     next.set(this.points.subarray(0, this.gapStart));
     next.set(this.points.subarray(this.gapEnd), capacity - tail);

@@ -4,7 +4,7 @@
  * finds damage.
  */
 import { readCanonical } from '../../core/encoding/cbor.js';
-import { opOffsetsInGroup } from '../../core/model/commit.js';
+import { decodeGroupMessage, opOffsetsInGroup } from '../../core/model/commit.js';
 import type { FramedGroup } from '../../core/model/frame.js';
 import { decodeOp, type Op } from '../../core/model/op.js';
 
@@ -13,6 +13,11 @@ export class EncodedOps {
   private readonly offsets: (Uint32Array | undefined)[] = [];
 
   constructor(private readonly groups: readonly FramedGroup[]) {}
+
+  /** The messages of the readable groups. */
+  messages(): readonly string[] {
+    return this.groups.flatMap(({ readable }) => (readable && decodeGroupMessage(readable)) ?? []);
+  }
 
   /** `index` counts the ops of all groups. Null if the op's group isn't readable. */
   at(index: number): Op | null {

@@ -56,13 +56,16 @@ export class FolderMoveStore {
 
   private loaded(): FolderMoves {
     if (this.moves !== null) return this.moves;
-    const known: FolderMove[] = [];
-    for (const [at, bytes] of this.tables.prefix(key.table('folderMove'))) {
-      const { time, log } = parseFolderMoveKey(at);
-      const move = FOLDER_MOVE.decode(decodeCanonical(bytes));
-      known.push({ ...move, at: stamp(time, this.history.logOfNumber(log)) });
-    }
-    this.moves = new FolderMoves(this.createdUnder, known);
+    this.moves = new FolderMoves(this.createdUnder, storedFolderMoves(this.tables, this.history));
     return this.moves;
   }
+}
+
+/** All moves of folders, also void ones, oldest first. */
+export function storedFolderMoves(tables: Tables, history: History): readonly FolderMove[] {
+  return Array.from(tables.prefix(key.table('folderMove')), ([at, bytes]) => {
+    const { time, log } = parseFolderMoveKey(at);
+    const move = FOLDER_MOVE.decode(decodeCanonical(bytes));
+    return { ...move, at: stamp(time, history.logOfNumber(log)) };
+  });
 }

@@ -76,6 +76,11 @@ export class OpGroupCache {
     });
   }
 
+  /** Like `messagesOf`, but usually without hashing the commit. */
+  messagesAt(history: History, at: CommitRef): readonly string[] {
+    return this.encodedOps(history, at)?.messages() ?? this.messagesOf(history.commit(at));
+  }
+
   /** The readable ops of a commit that change or create a worknode. */
   nodeOps(commit: Commit): readonly { readonly node: NodeId; readonly op: Op }[] {
     return stampedOps(commit, this.of(commit)).flatMap((stamped) => {

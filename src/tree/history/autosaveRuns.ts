@@ -27,7 +27,7 @@ export function isAutosave({ history, fold }: Source, ref: CommitRef): boolean {
   // Only the last part has the message, and the others may be a whole import.
   const last = record.part ? (commitsOfChange(history, ref).at(-1) ?? ref) : ref;
   if (history.record(last) === null) return false;
-  return fold.groups.messagesOf(history.commit(last)).includes(AUTOSAVE_MESSAGE);
+  return fold.groups.messagesAt(history, last).includes(AUTOSAVE_MESSAGE);
 }
 
 /**

@@ -31,17 +31,11 @@ export function stretchesOf(
   const isFolder = (node: NodeId): boolean => replica.view.typeOf(node) === 'folder';
   const byNode = new Map<NodeId, Set<CommitRef>>();
   for (const ref of commits) {
-    for (const top of versions.nodesIn(ref)) {
-      const isMoved =
-        isFolder(top) &&
-        versions
-          .of(top)
-          .otherOpsIn(ref)
-          .some(({ op }) => op.op === 'place');
-      for (const node of isMoved ? replica.index.nodesEverBelow([top], isFolder) : [top])
-        if (only?.has(node) !== false)
-          byNode.set(node, (byNode.get(node) ?? new Set<CommitRef>()).add(ref));
-    }
+    const named = only === null ? versions.nodesIn(ref) : versions.nodesAmong(only, ref);
+    const moved = replica.index.nodesEverBelow(versions.foldersMovedIn(ref), isFolder);
+    for (const node of [...named, ...moved])
+      if (only?.has(node) !== false)
+        byNode.set(node, (byNode.get(node) ?? new Set<CommitRef>()).add(ref));
   }
   return [...byNode].flatMap(([node, [...left]]) => {
     const stretches: FileStretch[] = [];

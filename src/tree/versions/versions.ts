@@ -3,9 +3,10 @@
  * again for each moment, so a walk through its history would take quadratic time there.
  */
 import { lowerBound, RecentCache, getOrInsert } from '../../core/collections.js';
-import type { Hlc } from '../../core/model/hlc.js';
+import { stampLog, stampTime, type Hlc } from '../../core/model/hlc.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import type { StrongChange } from '../../core/model/strong.js';
+import type { FolderMove } from '../../crdt/tree.js';
 import { Fold, type NodeRecord } from '../../repo/fold/api.js';
 import { commitKey, type CommitRef } from '../../repo/history/api.js';
 import type { Autosave } from '../../repo/indexQueries.js';
@@ -50,6 +51,7 @@ export class Versions {
   private readonly pasts = new RecentCache<string, CommitMoment>(PASTS_CACHED_MIN);
   /** The block that was last read of each log. */
   private readonly autosaves = new Map<LogId, ReadonlyMap<number, Autosave>>();
+  private folderMoves: readonly FolderMove[] | undefined;
 
   /** `oldMerges` is for a walk through a long history. */
   constructor(
@@ -108,6 +110,26 @@ export class Versions {
     return new Set(
       indexed ?? Array.from(nodeOpsInCommits(this.replica, [ref]), ({ node }) => node),
     );
+  }
+
+  /** Like `nodesIn`, for some worknodes. If they are few, it asks the index and not the commit. */
+  nodesAmong(nodes: ReadonlySet<NodeId>, ref: CommitRef): readonly NodeId[] {
+    if (nodes.size > (this.replica.history.record(ref)?.ops ?? 0))
+      return [...this.nodesIn(ref)].filter((node) => nodes.has(node));
+    const upToCommit = new Map([[ref.log, ref.seq]]);
+    return [...nodes].filter((node) => this.of(node).newestCommits(upToCommit)[0]?.seq === ref.seq);
+  }
+
+  /** The folders that a live commit has moved. */
+  foldersMovedIn(ref: CommitRef): readonly NodeId[] {
+    const moves = (this.folderMoves ??= this.replica.index.folderMoves());
+    const { hlc = 0n, ops = 0 } = this.replica.history.record(ref) ?? {};
+    const countBefore = (time: Hlc): number =>
+      lowerBound(moves.length, (at) => stampTime(moves[at]!.at) < time);
+    return moves
+      .slice(countBefore(hlc), countBefore(hlc + BigInt(ops)))
+      .filter(({ at, live }) => live && stampLog(at) === ref.log)
+      .map(({ node }) => node);
   }
 
   /** Read worknodes from it by their ids. Its look-ups by path and its listings are today's. */

@@ -44,6 +44,20 @@ describe('TextBuffer', () => {
     );
   });
 
+  it('keeps a long text when its first emoji arrives, and lone surrogates before that', () => {
+    for (const length of [1_023, 1_024, 70_000]) {
+      const long = 'é漢\ud800x'.repeat(length).slice(0, length);
+      const buffer = new TextBuffer(long);
+      buffer.insert(1, long);
+      const doubled = long[0] + long + long.slice(1);
+      assert.equal(buffer.toString(), doubled);
+      assert.equal(buffer.slice(2, length + 9), doubled.slice(2, length + 9));
+      buffer.insert(1, `🙂${long}`);
+      assert.equal(buffer.length, 3 * length + 1);
+      assert.equal(buffer.toString(), `${long[0]}🙂${long}${doubled.slice(1)}`);
+    }
+  });
+
   it('refuses what lies outside the text, and changes nothing', () => {
     const buffer = new TextBuffer('a🙂b');
     buffer.insert(1, 'x');
