@@ -1,7 +1,7 @@
 /**
  * Standard output and error as sinks. A write resolves once the system has accepted it, so that
  * even large outputs reach a pipe completely. A reader that closes the pipe (`| head`) causes no
- * error. Escapes nothing.
+ * error, and neither does a closed terminal. Escapes nothing.
  */
 import { WnError } from '../core/errors.js';
 import type { OutputSink } from '../app/workspace/context.js';
@@ -20,7 +20,8 @@ export function streamSink(
 
   function fail(error: unknown): void {
     const { code, message } = error as NodeJS.ErrnoException;
-    if (code !== 'EPIPE' && code !== 'ERR_STREAM_DESTROYED') {
+    const isHungUp = code === 'EIO' && stream.isTty;
+    if (code !== 'EPIPE' && code !== 'ERR_STREAM_DESTROYED' && !isHungUp) {
       throw new WnError(
         toWnError(error).code === 'disk_full' ? 'disk_full' : 'failed',
         `cannot write to ${name}: ${message}`,

@@ -11,6 +11,7 @@ import {
   commitExactFiles,
   differingPaths,
   exactFilesOf,
+  isSameFile,
   type ExactFiles,
 } from '../../tree/commit/exactFiles.js';
 import { isBelowAnyFolder, matchesPathFilter, parentPath } from '../../tree/paths/names.js';
@@ -114,8 +115,7 @@ export class Deployment {
     context.interruption.ignoreClosedOutput();
     const turn = await DeployTurn.take(group, options.token, options.timeoutMs);
     try {
-      for (const line of await catchUpFully(turn.stoppable, repository, options.timeoutMs))
-        await notice(context, line);
+      await catchUp(turn, repository, options);
       await group.refresh(options.timeoutMs);
       await group.updateFiles();
       await repository.flush();
@@ -131,8 +131,17 @@ export class Deployment {
     return [...new Set([...this.options.tags.toReversed(), ...this.movesAtStart.keys()])];
   }
 
-  report(text: UserText): Promise<void> {
-    return notice(this.group.context, text);
+  /** A log that can't be written, as on a full disk, must not end the job between two moves. */
+  async report(text: UserText, print = notice): Promise<void> {
+    await print(this.group.context, text).catch(rethrowIfBug);
+  }
+
+  warn(text: UserText): Promise<void> {
+    return this.report(text, warnEvenIfQuiet);
+  }
+
+  catchUp(): Promise<void> {
+    return catchUp(this.turn, this.group.repository, this.options);
   }
 
   /** Makes a strong move. Throws `conflict` if somebody else has moved the tag during this run. */
@@ -180,6 +189,16 @@ export class Deployment {
     );
   }
 
+  /** The newest release, unless it is good. Its job may have died before its files were back. */
+  newestIfFailed(): ShippedFolder | null {
+    const { releases } = this;
+    const [newest] = this.allTags
+      .flatMap((tag) => releases.buildsAt(tag).next().value ?? [])
+      .sort((a, b) => (a.move.hlc < b.move.hlc ? 1 : -1));
+    if (newest === undefined || releases.isGood(newest)) return null;
+    return this.shippedFolder(newest.record, newest.move.state);
+  }
+
   shippedFolder({ build, folder }: Omit<ShippedFolder, 'files'>, state: TagState): ShippedFolder {
     return { build, folder, files: () => this.filesOf(state, folder) };
   }
@@ -192,15 +211,26 @@ export class Deployment {
     const { replica } = this.group.repository;
     const good = this.filesOf(to.move.state, folder);
     const present = exactFilesOf(replica, folder);
-    const edited = differingPaths(files(), present);
+    const built = files();
+    const edited = differingPaths(built, present);
+    const differing = new Set(differingPaths(present, good));
     const kept = new Set(edited);
     for (const path of edited.filter((each) => present.has(each)))
       for (let at = parentPath(path); at !== ''; at = parentPath(at)) kept.add(at);
     const noFolders = new Set(edited.filter((path) => present.get(path)?.type !== 'folder'));
-    const paths = differingPaths(present, good).filter(
+    const paths = [...differing].filter(
       (path) => !kept.has(path) && !isBelowAnyFolder(path, noFolders),
     );
     await this.commitFolder(folder, good, paths, `take build ${build} out of ${folder}`);
+    const isOfBuild = (path: string): boolean => !isSameFile(built.get(path), good.get(path));
+    const left = edited.filter(
+      (path) => isOfBuild(path) && present.get(path)?.store && differing.has(path),
+    );
+    if (left.length === 0) return;
+    const names = firstFew(left, PATHS_NAMED_MAX);
+    await this.warn(
+      `warning: somebody has edited these files since build ${build}, so they stay, and may still have its changes: ${names}`,
+    );
   }
 
   /** Commits and sends the wanted files at these paths. */
@@ -221,7 +251,7 @@ export class Deployment {
     const count = paths.filter((path) => wanted.get(path)?.type !== 'folder').length;
     await this.report(`committed ${countWithNoun(count, 'change')} in ${folder}: ${message}`);
     for (const skipped of materialised?.unwritten ?? [])
-      await warnEvenIfQuiet(context, say`warning: in this copy, ${unwrittenText(skipped)}`);
+      await this.warn(say`warning: in this copy, ${unwrittenText(skipped)}`);
   }
 
   filesOf(state: TagState, folder = ''): ExactFiles {
@@ -243,7 +273,7 @@ export class Deployment {
     );
     if (this.otherChanges.length === 0) return;
     const names = firstFew(this.otherChanges, PATHS_NAMED_MAX);
-    await warnEvenIfQuiet(this.group.context, `${what} outside of ${folder}: ${names}`);
+    await this.warn(`${what} outside of ${folder}: ${names}`);
   }
 
   /** Sends the tag's move, and waits. Returns why its servers lack it, or null. */
@@ -257,7 +287,7 @@ export class Deployment {
     this.waits.set(tag, { servers, delivered: !(ending instanceof ResultWithExitCode) });
     const having = servers.filter(({ status }) => status === 'delivered').length;
     await this.report(`${tag}: ${having} of ${servers.length} servers have it`);
-    for (const line of serverLines(servers)) await warnEvenIfQuiet(this.group.context, `  ${line}`);
+    for (const line of serverLines(servers)) await this.warn(`  ${line}`);
     if (!(ending instanceof ResultWithExitCode)) return null;
     const isLate = ending.exit === EXIT.conditionNotMet && this.options.maxLagMs === null;
     const hint = 'to do without servers that are switched off, add --max-lag 10m';
@@ -328,6 +358,15 @@ export class Deployment {
   }
 }
 
+async function catchUp(
+  { stoppable }: DeployTurn,
+  repository: Repository,
+  { timeoutMs }: DeployOptions,
+): Promise<void> {
+  for (const line of await catchUpFully(stoppable, repository, timeoutMs))
+    await notice(stoppable, line);
+}
+
 /** Syncs at least once, and until the servers have answered the tag's newest move. */
 export function syncAndWait(
   context: Context,
@@ -341,11 +380,16 @@ export function syncAndWait(
 /** One line for each server that lacks the release. */
 function serverLines(servers: readonly ServerResult[]): readonly string[] {
   const labelOf = labelsAmong(servers);
+  // A wait needs at least one answer.
+  const isAwaited = servers.every(({ status }) => status === 'silent');
+  const silent = isAwaited
+    ? 'silent, and no other server follows the tag'
+    : 'silent, so not awaited';
   return servers.flatMap((server) => {
     const { status, outcome } = server;
     if (status === 'delivered') return [];
     const said = outcome === null ? 'no answer yet' : OUTCOME_TEXTS[outcome];
-    return `${labelOf(server)}: ${status === 'silent' ? 'silent, so not awaited' : said}`;
+    return `${labelOf(server)}: ${status === 'silent' ? silent : said}`;
   });
 }
 

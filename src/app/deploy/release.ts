@@ -14,7 +14,7 @@ import { serversOfTag } from '../delivery/rollout.js';
 import { capForTags } from '../history/moveTag.js';
 import { presentState } from '../history/tagStates.js';
 import { countWithNoun, firstFew } from '../results/counted.js';
-import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
+import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import type { GuardedCommand } from '../workspace/guardedCommand.js';
 import type { Repository } from '../workspace/repository.js';
@@ -46,10 +46,12 @@ export async function releaseBuild(
 ): Promise<DeployResult> {
   capForTags(repository.replica, true);
   await requireReleasable(repository, order.build);
+  // Otherwise a locked key would pass for servers that can't be asked.
+  await repository.signer();
   if (options.waitMs > 0) await requireServers(context, repository, options);
   await order.build.warnOfPrivateFiles();
   return Deployment.inTurn(context, repository, options, async (deployment) => {
-    await takeLeftoversBack(deployment);
+    await takeLeftoversBack(deployment, order.build.source.folder);
     const good = deployment.releases.lastGood();
     refuseOvertaken(order.name, good, deployment.releases.production);
     // Other jobs and people have worked while this job waited.
@@ -113,13 +115,16 @@ async function requireServers(
 }
 
 /** Comes first, so that production has a good release while this build is tried, or refused. */
-async function takeLeftoversBack(deployment: Deployment): Promise<void> {
+async function takeLeftoversBack(deployment: Deployment, replaced: string): Promise<void> {
   const good = deployment.releases.lastGood();
   const leftovers = deployment.leftovers();
   if (good === null) return;
   for (const [tag, { build }] of leftovers)
     await deployment.returnTag(tag, good, `build ${build} has never finished`);
   for (const shipped of leftovers.values()) await deployment.returnFolder(shipped, good);
+  // A tag covers the whole workspace, so this release would ship what is left in another folder.
+  const failed = leftovers.size === 0 ? deployment.newestIfFailed() : null;
+  if (failed !== null && failed.folder !== replaced) await deployment.returnFolder(failed, good);
   deployment.moved.clear();
 }
 
@@ -159,6 +164,8 @@ async function ship(
     turn.requireGoingOn();
     if (startTest !== null) await runTest(deployment, tag, startTest);
   }
+  // Somebody may have moved a tag during the last test.
+  if (startTest !== null) await deployment.catchUp();
   turn.requireGoingOn();
   deployment.requireOwnMoves();
   const finish = { step: 'finish', ...record } as const;
@@ -177,8 +184,7 @@ async function commitBuild(
   { files, source: { folder, dir } }: Build,
   good: GoodRelease | null,
 ): Promise<TagState> {
-  const { context, repository } = deployment.group;
-  const { replica, own } = repository;
+  const { replica, own } = deployment.group.repository;
   const present = exactFilesOf(replica, folder);
   const paths = differingPaths(present, files);
   await deployment.commitFolder(folder, files, paths, `build ${name}`);
@@ -208,7 +214,7 @@ async function commitBuild(
   );
   if (replaced.length > 0) {
     const names = firstFew(replaced, PATHS_NAMED_MAX);
-    await warnEvenIfQuiet(context, `the build replaces changes that were never released: ${names}`);
+    await deployment.warn(`the build replaces changes that were never released: ${names}`);
   }
   return state;
 }
@@ -238,7 +244,10 @@ async function takeBack(
   const isCancelled = turn.isCancelled && !hasCode(thrown, 'fenced');
   let cause = isCancelled ? interruptedError() : thrown;
   // A finish whose outcome was unknown may have been recorded.
-  const good = [...releases.good()].find(({ move }) => releases.recordOf(move)?.run !== run);
+  const good = [...releases.good()].find(({ move }) => {
+    const record = releases.recordOf(move);
+    return record?.step !== 'release' || record.run !== run;
+  });
   if (good === undefined) {
     const stays =
       deployment.moved.size > 0
@@ -264,8 +273,7 @@ async function takeBack(
   await deployment
     .returnFolder(shipped, good)
     .catch((error: unknown) =>
-      warnEvenIfQuiet(
-        deployment.group.context,
+      deployment.warn(
         `warning: ${shipped.folder} may still have build ${name}, so don’t release it by hand: ${rethrowIfBug(error).message}`,
       ),
     );

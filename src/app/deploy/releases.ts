@@ -124,6 +124,15 @@ export class Releases {
     return last;
   }
 
+  /** Whether a release has finished, and no later move has taken it back. */
+  isGood({ move, record }: BuildMove): boolean {
+    for (const { move: good, build } of this.good()) {
+      if (build === record.build && good.state.id === move.state.id) return true;
+      if (good.hlc < move.hlc) break;
+    }
+    return false;
+  }
+
   /** Where an undo of the build goes if production has it. Repeats of the build don't count. */
   lastGoodExcept(build: string): GoodRelease | null {
     for (const release of this.good()) if (release.build !== build) return release;
@@ -150,7 +159,7 @@ export class Releases {
   }
 
   /** The moves that have released a build to the tag, newest first. */
-  *buildsAt(tag: string): Generator<BuildMove> {
+  *buildsAt(tag: string): Generator<BuildMove, undefined> {
     for (const move of movesOfTag(this.replica, tag)) {
       const record = this.recordOf(move);
       if (isTagPlace(move) && record?.step === 'release' && this.isOfProduction(record))

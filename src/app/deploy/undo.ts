@@ -3,6 +3,7 @@ import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { showId } from '../../core/model/ids.js';
 import { say } from '../../core/phrase.js';
+import { isBelowAnyFolder } from '../../tree/paths/names.js';
 import { capForTags } from '../history/moveTag.js';
 import { deviceLabel } from '../results/authorship.js';
 import type { Context } from '../workspace/context.js';
@@ -41,6 +42,10 @@ export function undoBuild(
         await deployment.returnFolder(shipped, target);
       if (deployment.moved.size === 0) return;
       const [from, to] = [move, target.move].map(({ state }) => deployment.filesOf(state));
+      if (![...to!.keys()].some((path) => isBelowAnyFolder(path, new Set([record.folder]))))
+        await deployment.warn(
+          `warning: ${labelOfRelease(target)} has no files in ${record.folder}, so the servers now have none`,
+        );
       await deployment.nameOtherChanges(from!, to!, record.folder, 'the servers also lose changes');
     })().catch(rethrowIfBug);
     const atTarget = deployment.allTags.filter(

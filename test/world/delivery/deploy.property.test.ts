@@ -56,6 +56,8 @@ class Pipeline {
   readonly #unjudged = new Map<SimCommand, number | null>();
   #site!: Awaited<ReturnType<typeof startSite>>;
   #builds = 0;
+  /** The highest build whose job has ended with 0. No round undoes such a build. */
+  #newestKept = 0;
 
   constructor(
     private readonly world: SimWorld,
@@ -105,6 +107,7 @@ class Pipeline {
     if (build !== null && (exit === null ? job.output.includes('live: the test') : exit === 0))
       this.#passed.add(build);
     if (exit !== 0) return;
+    this.#newestKept = Math.max(this.#newestKept, build ?? 0);
     const listed = result.tags.flatMap(({ servers }) =>
       servers.map(({ deviceName }) => deviceName),
     );
@@ -153,6 +156,7 @@ class Pipeline {
     for (const tag of [...TAGS, 'deployed/live']) {
       const build = Number(await desk.text('show', `${tag}:site/index.html`, '--raw'));
       assert.ok(this.#passed.has(build), `${tag} names build ${build}`);
+      assert.ok(build >= this.#newestKept, `${tag} has gone back to build ${build}`);
     }
   }
 
