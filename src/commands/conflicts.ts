@@ -38,7 +38,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'fields, whole files, deletes, names and moves.\n\n' +
     'To resolve a conflict, edit that place and commit, or use --resolve. Use mine or ours to keep ' +
     'what this device wrote, theirs to keep the other version, and both to keep the two versions ' +
-    'of a text, or of a whole file as two files. kept chooses the version in the file, ' +
+    'of a text, or of a whole file as two files, unless that file has had a strong commit or a claim. kept chooses the version in the file, ' +
     'and lost the other one. If this device wrote both versions, in two copies, mine is this copy’s. ' +
     'At a terminal, you can also name a version as the list does: by its text, by its author, or as first or other. ' +
     'Any other value replaces the versions, and keeps the space around them; for a name conflict, it is the new name. ' +
@@ -56,7 +56,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'nothing or leaves conflict markers, the file stays as it is.\n\n' +
     'If you typed on at the place while wn commits by itself, you may not have seen the other ' +
     'version. This command then lists it as typed over, until you dismiss it in WN-CONFLICTS.md, or with --resolve kept.\n\n' +
-    'If your editor may have saved an old version over received changes, this command lists the ' +
+    'If you have committed an old version that your editor may have saved over received changes, this command lists the ' +
     'stale save until you answer with --stale-save. restore brings those changes back, undo keeps ' +
     'the file as you saved it, and dismiss leaves it as it is now. For one file, --resolve theirs, mine and kept do the same.\n\n' +
     'If your strong commit has lost a race, the disputed places are listed, too, but only in this copy. ' +

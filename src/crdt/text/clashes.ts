@@ -141,17 +141,20 @@ export function containsWholeWords(text: string, piece: string): boolean {
   return false;
 }
 
-export function movedByEdits(clash: OpenClash, edits: readonly DiffEdit[]): OpenClash {
+export function movedByEdits<T extends Pick<Clash, 'range'>>(
+  clash: T,
+  edits: readonly DiffEdit[],
+): T {
   const [start, end] = clash.range;
   return { ...clash, range: [placeAfter(start, edits, 'bStart'), placeAfter(end, edits, 'bEnd')] };
 }
 
 /** Like `movedByEdits`, but new lines right above a clash don't become part of it. */
-export function movedPastNewLines(
-  clash: OpenClash,
+export function movedPastNewLines<T extends Pick<Clash, 'range'>>(
+  clash: T,
   edits: readonly DiffEdit[],
   { before, after }: { readonly before: string; readonly after: string },
-): OpenClash {
+): T {
   const [start, end] = clash.range;
   const moved = movedByEdits(clash, edits);
   const above = edits.find(({ aStart, aEnd }) => aStart === start && aEnd === start);

@@ -23,8 +23,7 @@ import { isDatabaseFile } from '../text/fileBytes.js';
 import { writeDatabaseVersion } from './databaseVersions.js';
 import { withQuotedNames } from './quotedNames.js';
 import { addEditOps } from './restoreOps.js';
-import { choicesByEdit } from '../race/wholeTextPlaces.js';
-import { wholeTextOps } from '../text/wholeTextWrites.js';
+import { writeWholeText } from './recordWholeText.js';
 import type { RecordState } from './record.js';
 import { supportsFields } from '../text/renderFields.js';
 import {
@@ -188,7 +187,7 @@ function planText(
   const written = edited || wasWhole ? [BODY_FIELD_PATH, ...paths] : paths;
   if (refusesOwned(recording, node, item.path, written, from === null)) return null;
   return () => {
-    if (version.isLate) recording.late.push(found.path);
+    if (version.isLate && !(edited && isValue)) recording.late.push(found.path);
     if (written.length > 0)
       recording.replacements?.mark(draft, from, item, projection.text, content.text);
     const { eol, bom } = content.form;
@@ -198,13 +197,9 @@ function planText(
       setAttribute(recording, node, ATTRIBUTE.format, 'text');
       setBody(recording, node, isValue ? read.docText : undefined, from);
     }
-    if (edited && isValue && !wasWhole) {
-      const decidesAll = options.restored?.isDecision === true;
-      for (const op of wholeTextOps(replica, node, read.docText, base.heads, decidesAll))
-        draft.add(op);
-      const choices = options.restored ? null : choicesByEdit(replica, node, docText, read.docText);
-      if (choices !== null && !draft.whole) recording.choices.set(node, choices);
-    } else if (edited && !isValue) {
+    if (edited && isValue && !wasWhole)
+      writeWholeText(recording, node, from, version, read.docText);
+    else if (edited && !isValue) {
       const whole = wasWhole && !isReplaced ? textOfWhole(replica, from, content.text) : null;
       const diff = options.isImport === true ? changedLineRuns : savedTextRuns;
       const runsOf = isReplaced ? replacingRuns : diff;

@@ -127,9 +127,7 @@ function placesAgainst(
   };
   let merged: TextWithClashes = { text: shown, clashes: [] };
   for (const rival of rivals) {
-    const { text, places } = mergeWithRival(replica, node, merged.text, rival);
-    const change = { before: merged.text, after: text };
-    const edits = merged.clashes.length === 0 ? [] : editsBetween(merged.text, text);
+    const { text, places } = withRival(replica, node, shown, merged.text, rival);
     const writerOf = (last: Stamp, piece: string): TextOpId =>
       textOpAt(replica, node, firstWriteWith(writes, last, piece, rival.base));
     const fresh = places.map(({ range, theirs: lost }): OpenClash => {
@@ -137,8 +135,7 @@ function placesAgainst(
       const keptBy = shown.includes(kept) ? writerOf(at, kept) : authorOf('', kept);
       return { range, lost, keptBy, lostBy: writerOf(rival.at, lost) };
     });
-    const carried = merged.clashes.map((clash) => movedPastNewLines(clash, edits, change));
-    merged = { text, clashes: [...carried, ...fresh] };
+    merged = { text, clashes: [...movedTo(text, merged.text, merged.clashes), ...fresh] };
   }
   const undo = replacementsAround(merged.text, shown, merged.clashes);
   const held = holdingBack(merged, undo, (was, now) => ({
@@ -148,16 +145,40 @@ function placesAgainst(
   return { text: shown, clashes: numbered(withEarlierDisputes(held, rivals)) };
 }
 
+/**
+ * Adds a rival to `merged`, which is `shown` with the changes of other rivals. The rival first merges with
+ * `shown` alone, because each further change makes it harder to tell which paragraph became which.
+ */
+function withRival(
+  replica: Replica,
+  node: NodeId,
+  shown: string,
+  merged: string,
+  rival: RivalText,
+): TextWithPlaces {
+  const own = mergeWithRival(replica, node, shown, rival);
+  if (merged === shown) return own;
+  const { text, places } = mergeWithRival(replica, node, merged, { base: shown, text: own.text });
+  return { text, places: [...movedTo(text, own.text, own.places), ...places] };
+}
+
+function movedTo<T extends Pick<OpenClash, 'range'>>(
+  after: string,
+  before: string,
+  places: readonly T[],
+): readonly T[] {
+  const edits = places.length === 0 ? [] : editsBetween(before, after);
+  return places.map((place) => movedPastNewLines(place, edits, { before, after }));
+}
+
 /** A change at a place that was disputed in its base only seems to merge. */
 function withEarlierDisputes(
   { text, clashes }: TextWithClashes,
   rivals: readonly RivalText[],
 ): TextWithClashes {
-  const disputes = rivals.flatMap(({ base, disputed = [] }) => {
-    if (base === null || disputed.length === 0) return [];
-    const [edits, change] = [editsBetween(base, text), { before: base, after: text }];
-    return disputed.map((clash) => movedPastNewLines(clash, edits, change));
-  });
+  const disputes = rivals.flatMap(({ base, disputed = [] }) =>
+    base === null ? [] : movedTo(text, base, disputed),
+  );
   const open = openPlacesOf({ text, clashes });
   const opened = clashes.map((clash): OpenClash => {
     const { range, lost, keptBy, lostBy } = clash;
@@ -185,7 +206,7 @@ function mergeWithRival(
   replica: Replica,
   node: NodeId,
   text: string,
-  { base, text: edit }: RivalText,
+  { base, text: edit }: Pick<RivalText, 'base' | 'text'>,
 ): TextWithPlaces {
   const [path, rules] = [replica.view.pathOf(node) ?? '', committedSchema(replica)];
   return mergeLostEdit(path, rules, { base, decided: text, edit });

@@ -107,7 +107,7 @@ export function editedVersion(
   return { ...versionAt(opened), isLate: true };
 }
 
-interface EditedVersion {
+export interface EditedVersion {
   readonly base: BaseVersion;
   /** The document's text, without the fields. */
   readonly text: string;
@@ -118,7 +118,7 @@ interface EditedVersion {
 }
 
 /** The replaced version of which `saved` is an edit. Null if it is an edit of `current`. */
-export function earlierEditedBase(
+function earlierEditedBase(
   replica: Replica,
   replaced: readonly ReplacedVersion[],
   file: Pick<TreeEntry, 'path' | 'node'>,

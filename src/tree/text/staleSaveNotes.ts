@@ -13,7 +13,13 @@ import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
 import type { Replica } from '../../repo/replica.js';
 import { packBase, type TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
-import { possibleOpenings, recordedOrCurrentBase, textOfBase, textOfEntry } from './editedBase.js';
+import {
+  baseOfEntry,
+  possibleOpenings,
+  recordedOrCurrentBase,
+  textOfBase,
+  textOfEntry,
+} from './editedBase.js';
 import { withCorrectedBase } from './recordedBase.js';
 import { currentBase } from './renderFile.js';
 import {
@@ -193,12 +199,24 @@ export async function noteStaleSaves(
     const dropped = droppedNoteAfter(node, known, edit, drop);
     if (drop !== null) dropping.push(...dropped.map((note) => ({ path, note })));
     const kept = restoredNotes.filter((note) => !note.isDismissed && !repeated.includes(note));
-    const putBack = isLate.has(path) ? restoredNote(replica, entry, commit, base, merged) : null;
+    const putBack = isLate.has(path)
+      ? restoredNote(replica, entry, commit, base, versionWithArrivals(replica, before))
+      : null;
     if (putBack !== null) kept.push(isAnswered ? { ...putBack, isDismissed: true } : putBack);
     notes.set(node, [...dropped, ...kept.slice(-RESTORED_NOTES_PER_FILE_MAX)]);
   }
   await writeJsonList(storage, NOTES, [...notes.values()].flat());
   return dropping;
+}
+
+/**
+ * A text that is stored whole has no version as it was saved, so its entry names the version that the
+ * editor showed. What was put back is then the step to the version that the save has overwritten.
+ */
+function versionWithArrivals(replica: Replica, overwritten: TreeEntry): Uint8Array {
+  const now = currentBase(replica, overwritten.node);
+  const isWhole = replica.view.strongText(overwritten.node) !== null;
+  return packBase(isWhole ? { ...now, heads: baseOfEntry(replica, overwritten)!.heads } : now);
 }
 
 /** Null if the file is as it was saved after all. */

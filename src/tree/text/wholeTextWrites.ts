@@ -2,6 +2,7 @@
  * The writes of a text that is stored as one value, because the group has decided it at some time.
  * Each ordinary write names the version that its author has edited, which gives a merge its base.
  */
+import { lowerBound } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import { stamp, stampLog, stampTime, type Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -74,15 +75,22 @@ export function wholeTextWrites(
   node: NodeId,
 ): ReadonlyMap<Stamp, WholeTextWrite> {
   const writes = new Map<Stamp, WholeTextWrite>();
-  for (const { index, text } of replica.fold.wholeTexts.strongTexts(node))
-    writes.set(stampOfTextOp(replica, { log: STRONG_LOG_ID, seq: index, index: 0 }), {
-      text,
-      replaces: [],
-    });
   for (const { op, at, ref } of liveOpsExceptText(replica, node)) {
     if (op.op !== 'field' || pathKey(op.path) !== pathKey(BODY_FIELD_PATH)) continue;
     const { value, replaces = [] } = orNull(() => register.decode(op.arg, ref.log)) ?? {};
     if (typeof value === 'string') writes.set(at, { text: value, replaces });
+  }
+  const decided = Array.from(replica.fold.wholeTexts.strongTexts(node), ({ index, text }) => ({
+    at: stampOfTextOp(replica, { log: STRONG_LOG_ID, seq: index, index: 0 }),
+    text,
+  }));
+  const ordinary = [...writes.keys()].sort();
+  const countBefore = (at: Stamp): number => lowerBound(ordinary.length, (n) => ordinary[n]! < at);
+  for (const [age, { at, text }] of decided.entries()) {
+    const previous = decided[age + 1]?.at;
+    // A strong write names no base. After an ordinary write, it may be an edit of either.
+    const isNext = previous !== undefined && countBefore(previous) === countBefore(at);
+    writes.set(at, { text, replaces: isNext ? [previous] : [] });
   }
   return writes;
 }

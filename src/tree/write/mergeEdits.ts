@@ -31,23 +31,37 @@ import {
   renderDocumentAtPath,
   textWithFields,
   withCurrentFieldTypes,
+  type RenderedFile,
 } from '../text/renderFile.js';
-import { baseOfEntry, earlierEditedBase } from '../text/editedBase.js';
+import { baseOfEntry } from '../text/editedBase.js';
+import { findOldBuffer } from '../text/oldBuffer.js';
 import type { ReplacedVersionsByNode } from '../text/staleSave.js';
 import { unseenTextValues } from '../text/unseenValues.js';
 import { parseSavedFile } from '../text/parseFile.js';
 import { acceptedStrongText } from '../text/strongSentFiles.js';
+import { mergeWithWholeContent } from './mergeWholeContent.js';
 import type { RaceInput } from './racedFile.js';
-
-interface MergeInput extends Omit<RaceInput, 'dir'> {
-  /** Reads them at the first call. */
-  readonly replaced?: () => ReplacedVersionsByNode;
-}
 
 interface Merged {
   readonly bytes: Uint8Array;
   /** As `TreeEntry.base`: the version that a commit of these bytes counts as seen. */
   readonly base: Uint8Array;
+}
+
+/** Like `mergeEdits`, for any stored form of a text. Also null for a save from an old buffer. */
+export function mergeEditedFile(
+  input: RaceInput & { readonly replaced: () => ReplacedVersionsByNode },
+  known: TreeEntry,
+  entry: TreeEntry,
+  shown: RenderedFile,
+  edited: Uint8Array,
+): { readonly bytes: Uint8Array; readonly base: TreeEntry['base'] } | null {
+  // After a merge, the commit could no longer tell that the editor has overwritten an arrival.
+  if (findOldBuffer(input, known, input.replaced(), false) !== null) return null;
+  const merged = mergeEdits(input, entry, known, edited);
+  if (merged !== null) return merged;
+  const bytes = mergeWithWholeContent(input.replica, input.schema, known, shown, edited);
+  return bytes && { bytes, base: entry.base };
 }
 
 /**
@@ -56,7 +70,7 @@ interface Merged {
  * place. In that case the file waits until the user commits, and the commit reports the conflict.
  */
 export function mergeEdits(
-  { replica, schema, sent, replaced }: MergeInput,
+  { replica, schema, sent }: Omit<RaceInput, 'dir'>,
   entry: TreeEntry,
   known: TreeEntry,
   edited: Uint8Array,
@@ -66,9 +80,6 @@ export function mergeEdits(
   if (!decoded.ok || replica.view.content(node).kind !== 'text') return null;
   const named = baseOfEntry(replica, known);
   if (named === null) return null;
-  // After a merge, the commit could no longer tell that the editor has overwritten an arrival.
-  const earlier = replaced?.().get(node) ?? [];
-  if (earlierEditedBase(replica, earlier, known, named, decoded.text) !== null) return null;
   const accepted = acceptedStrongText(replica, sent, known);
   const docText = accepted?.text ?? lastTextOnDisk(replica, known, named);
   if (docText === null) return null;

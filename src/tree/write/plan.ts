@@ -14,7 +14,11 @@ import type { ViewEntry } from '../../repo/view.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { treeEntryOf } from './entryOfShown.js';
 import { readReplacedVersions, type ReplacedVersionsByNode } from '../text/staleSave.js';
-import { contentWithEditsLostByRename, onlyChangesFieldSupport, mergeEdits } from './mergeEdits.js';
+import {
+  contentWithEditsLostByRename,
+  onlyChangesFieldSupport,
+  mergeEditedFile,
+} from './mergeEdits.js';
 import {
   whyUnsafePath,
   whyBadLinkTarget,
@@ -39,7 +43,6 @@ import { isUpToDate } from './upToDate.js';
 import { renderNode, type RenderedNode, type RenderedFile } from '../text/renderFile.js';
 import { willBeRestamped } from '../text/editedBase.js';
 import { waitsForCommit } from '../text/editedFields.js';
-import { mergeWithWholeContent } from './mergeWholeContent.js';
 import type { Schema } from '../fields/schema.js';
 import { showsOwnStrongContent } from '../text/strongSentFiles.js';
 import type { TreeState } from '../snapshot/state.js';
@@ -417,7 +420,7 @@ function stepTo(
   known: TreeEntry | null,
   seen: DiskComparison | null,
 ): Omit<WriteStep, 'over'> {
-  const { replica, schema, sent } = planning;
+  const { replica, sent } = planning;
   const step = {
     entry,
     shown,
@@ -457,13 +460,8 @@ function stepTo(
   }
   if (onlyChangesFieldSupport(replica, entry, known))
     return { ...step, executable: mode, mine: seen.file, edited };
-  const united =
-    bytes !== null &&
-    (mergeEdits(planning, entry, known, bytes) ?? {
-      bytes: mergeWithWholeContent(replica, schema, known, shown, bytes),
-      base: entry.base,
-    });
-  if (united && united.bytes !== null) {
+  const united = bytes && mergeEditedFile(planning, known, entry, shown, bytes);
+  if (united !== null) {
     const [mine, base] = [fileBytesOf(united.bytes), united.base];
     return { ...step, entry: { ...entry, base }, executable: mode, mine, edited, merged: true };
   }
