@@ -2,6 +2,8 @@
  * Waits for a job as a shell waits for a command, wherever the job runs. Meanwhile it syncs with
  * the remotes, so that the job reaches a worker and its output arrives here.
  */
+import { firstFew } from '../../app/results/counted.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { Warn } from '../../app/claims/findCurrent.js';
 import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';
 import { EXIT, WnError, type ExitCode } from '../../core/errors.js';
@@ -152,11 +154,25 @@ export async function waitForJob(
   if (!isWhole) {
     await warn(say`${name}: not all of its output is here yet: ${wn('job logs', [name])}`);
   }
+  const message = job.state === 'succeeded' ? await whyOutputIsUnwritten(repository, job) : null;
+  if (message !== null) return { exit: EXIT.partly, message };
   return jobExitStatus(
     job,
     readJobField(replica, node, 'exit'),
     readJobField(replica, node, 'reason'),
   );
+}
+
+/** The caller's next step would read another file than the one that the job has built. */
+async function whyOutputIsUnwritten({ own }: Repository, job: Job): Promise<string | null> {
+  const output = job.at?.output ?? [];
+  if (output.length === 0) return null;
+  const { unwritten, waiting, incomplete } = await own.updateFiles();
+  const paths = [...unwritten.map(({ path }) => path), ...waiting, ...incomplete].filter((path) =>
+    matchesPathFilter(path, output),
+  );
+  if (paths.length === 0) return null;
+  return `${job.name}: succeeded, but this folder lacks its version of ${firstFew(paths)}; wn status says why`;
 }
 
 /** How a command that waited for this ended job exits. */

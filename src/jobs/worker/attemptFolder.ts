@@ -115,24 +115,27 @@ export class AttemptFolder {
     throw new WnError('not_found', `the content of ${missing.path} hasn’t arrived here`);
   }
 
-  private *changedFiles(dir: WorkDir, path: string): Generator<OutputFile> {
+  /** A file in a new private folder counts as private, because the worker commits only files. */
+  private *changedFiles(dir: WorkDir, path: string, isShut = false): Generator<OutputFile> {
     const why = path === '' ? null : whyUnsafePath(path);
     if (why !== null) throw notKept(path, `its name ${why}`);
     const stat = dir.stat(path);
     if (stat?.kind === 'folder') {
+      const shuts = isShut || (stat.isPrivate === true && path !== '' && !this.listing.has(path));
       for (const { name, kind } of (dir.list(path) ?? []).toSorted((a, b) =>
         a.name < b.name ? -1 : 1,
       )) {
         if (kind === 'other')
           throw notKept(joinPath(path, name), 'it is no regular file, or its name isn’t UTF-8');
-        yield* this.changedFiles(dir, joinPath(path, name));
+        yield* this.changedFiles(dir, joinPath(path, name), shuts);
       }
     } else if (stat !== null && !this.isAsGiven(dir, path, stat)) {
       if (stat.kind !== 'file')
         throw notKept(path, stat.kind === 'symlink' ? 'it is a link' : 'it is no regular file');
       const data = { byteLength: stat.size, pieces: () => dir.readPieces(path) };
       const base = this.listing.get(path)?.version ?? null;
-      yield { path, data, isEdit: false, executable: stat.executable, base };
+      const isPrivate = isShut || stat.isPrivate === true;
+      yield { path, data, isEdit: false, executable: stat.executable, isPrivate, base };
     }
   }
 

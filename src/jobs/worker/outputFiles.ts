@@ -30,6 +30,8 @@ export interface OutputFile extends ModuleOutputFile {
   /** For a command: the file in the job's state. Null if there was none. */
   readonly base?: { readonly hash: string } | null;
   readonly executable?: boolean;
+  /** If false, a file that is private in the workspace stays so. */
+  readonly isPrivate?: boolean;
 }
 
 /** Like `commitOutputFiles`. Returns the files' paths in the workspace. */
@@ -89,8 +91,11 @@ async function writeAllOrNone(
   try {
     for (const output of outputs) {
       const undo = prepareUndo(repository, output);
-      const { path, data, executable } = output;
-      own.dir.write(path, piecesOf(data), executable === undefined ? {} : { executable });
+      const { path, data, executable, isPrivate } = output;
+      own.dir.write(path, piecesOf(data), {
+        ...(executable !== undefined && { executable }),
+        ...(isPrivate && { isPrivate }),
+      });
       undos.push([output, undo]);
     }
     // The job made these files on purpose, so the size limit for new files doesn't apply.

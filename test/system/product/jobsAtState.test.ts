@@ -140,6 +140,26 @@ describe('a job’s files', function () {
     fs.accessSync(join(desk.root, 'out/run.sh'), fs.constants.X_OK);
   });
 
+  it('stay private as outputs', async () => {
+    const script = 'mkdir -m 700 pay; echo 1 > pay/a; echo 2 > key; chmod 600 key; echo 3 > open';
+    await run(script, '--at', 'HEAD', '--output', 'pay', '--output', 'key', '--output', 'open');
+    await desk.json(['sync']);
+    const isShared = (path: string) => (fs.statSync(join(desk.root, path)).mode & 0o077) !== 0;
+    assert.deepEqual(['pay/a', 'key', 'open'].map(isShared), [false, false, true]);
+  });
+
+  it('fail a wait if an output can’t reach the folder of its submitter', async () => {
+    const job = ['job', 'submit', '--at', 'HEAD', '--output', 'built', '--wait', '--'];
+    desk.write('built', 'mine\n');
+    const blocked = await desk.run([...job, 'sh', '-c', 'echo new > built']);
+    assert.match(blocked.stderr, /succeeded, but this folder lacks its version of built/);
+    assert.equal(blocked.status, 3);
+    fs.rmSync(join(desk.root, 'built'));
+    await desk.json(['sync']);
+    assert.equal((await desk.run([...job, 'sh', '-c', 'echo newer > built'])).status, 0);
+    assert.equal(textOf(join(desk.root, 'built')), 'newer\n');
+  });
+
   for (const [why, script, at = 'HEAD'] of [
     [/client can’t be kept: somebody has changed it/, 'echo mine > client', 'one'],
     [/added can’t be kept: somebody has changed it/, 'echo mine > added', 'one'],
