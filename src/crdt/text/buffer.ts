@@ -1,6 +1,11 @@
 /** A gap buffer of code points. Holds the text of a document while its history is linear. */
 import { WnError } from '../../core/errors.js';
-import { countCodePoints, fromCodePoints, writeCodePoints, type CodePoints } from '../diff/codepoints.js';
+import {
+  countCodePoints,
+  fromCodePoints,
+  writeCodePoints,
+  type CodePoints,
+} from '../diff/codepoints.js';
 import type { TextRun } from './op.js';
 
 const GAP_MIN = 256;

@@ -8,7 +8,12 @@
  */
 import { assert } from '../../core/errors.js';
 import { TextBuffer } from './buffer.js';
-import { CHECKPOINT_OPS, linearCheckpoint, type TextCheckpoint } from './checkpoint.js';
+import {
+  CHECKPOINT_OPS,
+  linearCheckpoint,
+  textOfLinearCheckpoint,
+  type TextCheckpoint,
+} from './checkpoint.js';
 import type { DiamondTypes } from './diamond.js';
 import { BelowFloorError } from './graph.js';
 import {
@@ -114,9 +119,23 @@ export class TextDocument {
 
   /** The text to show, merged from all live ops. */
   text(): string {
-    if (!this.#isLinear) return this.#merging((text) => text.text());
-    this.#text ??= this.#buffer?.toString() ?? '';
-    return this.#text;
+    if (this.#isLinear) return (this.#text ??= this.#buffer?.toString() ?? '');
+    const replayed = this.#merged === undefined ? this.#replayedFromCheckpoint() : null;
+    return replayed ?? this.#merging((text) => text.text());
+  }
+
+  /** A view of the past reads each text once. Null if the ops from the newest checkpoint on need a merge. */
+  #replayedFromCheckpoint(): string | null {
+    const { checkpoint, laterOps = [] } = this.#options.checkpoints?.()[0]?.() ?? {};
+    const text = checkpoint === undefined ? null : textOfLinearCheckpoint(checkpoint);
+    if (text === null) return null;
+    const snapshot = { text, heads: [checkpoint!.ops.at(-1)!.name] };
+    const linear = new TextDocument({ ...this.#options, snapshot });
+    for (const op of laterOps) {
+      if (!linear.#isNext(op)) return null;
+      linear.#append(op);
+    }
+    return linear.text();
   }
 
   /** The text that positions of ops refer to. It includes void ops. */
