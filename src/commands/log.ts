@@ -64,7 +64,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     'pipe, the changes of text files are patches for git apply.\n\n' +
     '-S finds when a text came or went: it lists each commit, even a single autosave, that changed ' +
     'how often the text occurs in a file. A search prints as it finds, and is much faster with a ' +
-    'path. Its total in --json counts only the commits of the page.\n\n' +
+    'path. It names the files that it can’t search, such as binary ones. Its total in --json counts only the commits of the page.\n\n' +
     'For a strong commit, the list also has its position in the strong log (index) and the values ' +
     'that it wrote.';
   static override readonly args = {
@@ -171,8 +171,10 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
       return context.json ? { items: [], next: null, total: 0 } : undefined;
     const streams = (isSlow || this.#printer !== null) && !flags.graph;
     if (!streams || context.json || context.inBatch) {
-      const page = await replica.progress.interruptible(() => this.page(replica, options));
+      const log = new CommitLog(replica, options);
+      const page = await replica.progress.interruptible(() => this.page(replica, log));
       await options.oldMerges.save();
+      await this.notices(log.warnings());
       return page;
     }
     // A pager would hide the progress of a search, and take its Ctrl-C.
@@ -180,7 +182,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     const [log, gaps] = [new CommitLog(replica, options), new PatchGaps(view)];
     await streamText(context, replica, label, (out) => this.renderInSteps(replica, log, gaps, out));
     await options.oldMerges.save();
-    await this.notices(gaps.warnings());
+    await this.notices([...log.warnings(), ...gaps.warnings()]);
     if (log.next !== null && isCutUnseen(this.argv, context))
       await this.notice(cutListWarning(options.limit));
   }
@@ -282,11 +284,10 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     };
   }
 
-  private page(replica: Replica, options: CommitLogOptions): LogResult {
+  private page(replica: Replica, log: CommitLog): LogResult {
     const { graph } = this.flags;
     const { patch, list } = this.#view;
     const style = this.context.json ? PLAIN_STYLE : styleFor(this.context);
-    const log = new CommitLog(replica, options);
     const [items, rows]: [LogItem[], GraphRow[]] = [[], []];
     for (const entry of log.entries()) {
       if (entry === null) continue;

@@ -3,8 +3,9 @@ import { lutimesSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { nullOn, WnError } from '../../core/errors.js';
 import { corrected, elsewhere, wn } from '../../core/hints/commandLine.js';
-import { COMMIT_MESSAGE_BYTES_MAX } from '../../core/limits.js';
+import { COMMIT_MESSAGE_BYTES_MAX, SECRET_SCAN_BYTES } from '../../core/limits.js';
 import { printText, say, type UserText } from '../../core/phrase.js';
+import type { WorkDir } from '../../core/ports.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
 import { resolveTyped, pathInside, relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import {
@@ -16,6 +17,7 @@ import {
 import { gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import type { View } from '../../repo/view.js';
 import { ScanMemory } from '../../tree/scan/scanMemory.js';
+import { describeLikelySecret } from '../../tree/scan/secrets.js';
 import { isBelowAnyFolder, splitPath, type SkippedPath } from '../../tree/paths/names.js';
 import type { Context } from '../workspace/context.js';
 import { withRepositoryAt } from '../workspace/repository.js';
@@ -74,6 +76,7 @@ export async function importGit(
     let refused: readonly SkippedPath[] = [];
     const files: CheckedOutFile[] = [];
     const dated = new Map<string, number>();
+    const secrets: GitWarning[] = [];
     const memory = new ScanMemory(() => true);
     const newest = snapshots.at(-1)?.tree ?? null;
     const checkout = new GitTreeCheckout(git, attributes, root, newest, (path) =>
@@ -85,11 +88,13 @@ export async function importGit(
         for (const [done, { commit, tree, top }] of snapshots.entries()) {
           await replica.progress.step('importing', done, snapshots.length);
           const written = await checkout.switchTo(tree, top);
+          const fresh = written.filter((path) => !dated.has(path));
           dateFiles(root, written, commit, dated);
           // The last commit reads the whole folder, in case another program has written there.
           if (done === snapshots.length - 1) memory.clear();
           const message = messageOf(commit);
           ({ refused } = await own.commit({ message, force: true, isImport: true }));
+          secrets.push(...secretsAmong(own.dir, replica.view, fresh));
           const reasons = new Map(refused.map(({ path, why }) => [path, why]));
           // `leftOut` judges the files of the last commit.
           for (const path of done === snapshots.length - 1 ? [] : written) {
@@ -107,6 +112,7 @@ export async function importGit(
     );
     const warnings = [
       ...(await checkout.warnings()).filter(({ path, why }) => !named.has(`${path}\0${why}`)),
+      ...secrets,
       ...(await leftBehind(git, files, root)),
     ];
     return { path: root, commits: snapshots.length, refused, warnings, recoveryKey };
@@ -190,6 +196,19 @@ function whyNotInView(view: View, path: string, refused: readonly SkippedPath[])
   if ((view.entry(path) ?? view.entry(path.normalize('NFC'))) !== null) return null;
   const folder = refused.find((each) => path.startsWith(`${each.path}/`));
   return folder?.why ?? 'an ignore rule matches it';
+}
+
+/** Git has these files already, so the import takes them. But other people may now get them. */
+function* secretsAmong(dir: WorkDir, view: View, paths: readonly string[]): Generator<GitWarning> {
+  for (const path of paths) {
+    const start = view.entry(path)?.type === 'file' ? dir.read(path, SECRET_SCAN_BYTES) : null;
+    const looksLike = start && describeLikelySecret(path, start);
+    if (looksLike !== null)
+      yield {
+        path,
+        why: `it looks like ${looksLike}, which every member can read in the history; wn purge erases it`,
+      };
+  }
 }
 
 /** FAT keeps only even seconds. */

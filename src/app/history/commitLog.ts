@@ -16,6 +16,7 @@ import {
   type TimelineCommit,
   type TimelineOptions,
 } from '../results/timeline.js';
+import { firstFew } from '../results/counted.js';
 
 export interface CommitLogOptions extends TimelineOptions {
   /** Only commits whose message passes this test. */
@@ -49,6 +50,7 @@ export class CommitLog {
   readonly hidden: Record<UnlistedKind, number> = { rights: 0, tag: 0 };
   private readonly timeline: Timeline;
   private readonly only: ReadonlySet<NodeId> | null;
+  private search: TextSearch | null = null;
   private lazyVersions: Versions | undefined;
 
   /** Throws like `timeline`. */
@@ -63,6 +65,13 @@ export class CommitLog {
   /** The number of commits before the search. */
   get total(): number {
     return this.timeline.total;
+  }
+
+  /** People search for a leaked password, and must not take "no commits" for a proof. */
+  *warnings(): Generator<string> {
+    const skipped = [...(this.search?.skipped ?? [])].sort();
+    if (skipped.length > 0)
+      yield `-S didn’t search files that are binary, very large or not UTF-8: ${firstFew(skipped)}`;
   }
 
   /** Yields null for each commit that it has looked at without listing it, so that the caller can pause. */
@@ -80,6 +89,7 @@ export class CommitLog {
     const { limit, text, ignoresCase, hidesUnlisted, skip = 0 } = this.options;
     const search =
       text === undefined ? null : new TextSearch(this.versions, text, ignoresCase, this.only);
+    this.search = search;
     let count = -skip;
     let last: TimelineCommit | undefined;
     for (const commit of this.timeline.commits) {

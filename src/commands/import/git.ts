@@ -13,7 +13,7 @@ export default class ImportGit extends WnCommand<typeof ImportGit, GitImportResu
     'date are added to the message, because wn log shows the time of the import. Commits of merged ' +
     'branches come in with their merge.\n\n' +
     'If you name a folder inside a checkout, only that folder and the commits that changed it come ' +
-    'in. wn lists what it left out, such as submodules, uncommitted changes and other branches. A partial clone that lacks objects is ' +
+    'in. wn lists what it left out, such as submodules, uncommitted changes and other branches. It also names the imported files that look like secrets. A partial clone that lacks objects is ' +
     'refused: clone without --filter.\n\n' +
     'The attributes eol, ident and working-tree-encoding apply, but the settings core.autocrlf and ' +
     'core.eol don’t. Files with filter=lfs get the content that Git has already fetched, so run ' +

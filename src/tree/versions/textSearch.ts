@@ -28,6 +28,8 @@ interface ReplayedOps {
 }
 
 export class TextSearch {
+  /** The paths of the versions so far that aren't stored as text. */
+  readonly skipped = new Set<string>();
   private readonly wanted: string;
   private readonly replayed = new WeakMap<DocumentVersions, Map<LogId, ReplayedOps>>();
 
@@ -60,7 +62,10 @@ export class TextSearch {
 
   private countAt(node: NodeId, moment: Moment): number {
     const state = this.versions.stateAt(moment);
-    return state.view.entryOf(node) === null ? 0 : this.countIn(textIn(state, node) ?? '');
+    const entry = state.view.entryOf(node);
+    const text = entry && textIn(state, node);
+    if (entry?.type === 'file' && text === null) this.skipped.add(entry.path);
+    return this.countIn(text ?? '');
   }
 
   /** Spares most autosaves the comparison of whole texts. */

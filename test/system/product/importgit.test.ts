@@ -54,6 +54,22 @@ describe('a Git repository', () => {
     assert.equal(git(from!, 'status', '--short'), '');
   });
 
+  it('names the secrets that come in, also deleted ones', async () => {
+    const [from, to] = [join(desk.root, 'from'), join(desk.root, 'to')];
+    execFileSync('git', ['init', '-q', from]);
+    for (const name of ['.env', 'notes.md']) fs.writeFileSync(join(from, name), 'KEY=1\n');
+    git(from, 'add', '-A');
+    git(from, 'commit', '-qm', 'first');
+    git(from, 'rm', '-q', '.env');
+    git(from, 'commit', '-qm', 'second');
+    const { warnings } = await desk.ok('import', 'git', from, to);
+    assert.deepEqual(
+      warnings.map(({ path }) => path),
+      ['.env'],
+    );
+    assert.match(warnings[0].why, /looks like an environment file/);
+  });
+
   it('gives a note the time of its last commit, also with a colon in its name', async () => {
     const [from, to] = [join(desk.root, 'from'), join(desk.root, 'to')];
     execFileSync('git', ['init', '-q', from]);
