@@ -37,8 +37,10 @@ export function undoBuild(
     if (deployment.moved.size === 0)
       await deployment.report(`no tag names build ${name} any more, so none has to move`);
     const { move, record } = undone;
+    const builds = [undone, ...otherFoldersOf(deployment, undone)];
+    const folders = builds.map((each) => deployment.shippedFolder(each.record, each.move.state));
     const failure = await (async () => {
-      for (const shipped of [...leftovers.values(), deployment.shippedFolder(record, move.state)])
+      for (const shipped of [...leftovers.values(), ...folders])
         await deployment.returnFolder(shipped, target);
       if (deployment.moved.size === 0) return;
       const [from, to] = [move, target.move].map(({ state }) => deployment.filesOf(state));
@@ -84,6 +86,17 @@ function findBuild({ releases, allTags }: Deployment, name: string): BuildMove {
         ? 'give the same --tag flags as the release had'
         : `the last builds are: ${names.slice(0, BUILDS_LISTED_MAX).join(', ')}`,
   });
+}
+
+/** A pipeline may release several folders as one build. The tags go back past all of them. */
+function otherFoldersOf({ releases }: Deployment, { record }: BuildMove): readonly BuildMove[] {
+  const newest = new Map<string, BuildMove>();
+  for (const each of releases.buildsAt(releases.production)) {
+    const { build, before, folder } = each.record;
+    const isPart = build === record.build && before === record.before && folder !== record.folder;
+    if (isPart && !newest.has(folder)) newest.set(folder, each);
+  }
+  return [...newest.values()];
 }
 
 function targetOfUndo(deployment: Deployment, { record }: BuildMove): GoodRelease {
