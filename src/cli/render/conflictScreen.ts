@@ -67,18 +67,37 @@ export function renderConflictChoices(
     out.line('  These commands also resolve the other conflicts at this path.');
   const isInSameLine = (each: ConflictResult): boolean =>
     each !== conflict && each.path === path && each.place?.line === place?.line;
-  if (place !== undefined && listed.some(isInSameLine))
+  const inSameLine = place === undefined ? [] : listed.filter(isInSameLine);
+  if (inSameLine.length > 0)
     out.line('  These commands also resolve the other conflicts in this line.');
   if (conflict.hint !== undefined) return out.prose`  ${conflict.hint}`;
   if (isWaiting) {
     out.nextStep('  To drop the change', command('kept'));
     return out.nextStep('  To take it', command('lost'));
   }
-  const bySide = conflict.isUncommitted === true || !KEPT_BY_MINE.includes(kind);
-  out.nextStep(`  ${keep}`, command(bySide ? sideOf(conflict, true) : 'kept'));
-  out.nextStep(`  ${other}`, command(bySide ? sideOf(conflict, false) : 'lost'));
+  const [keeping, taking] = answersFor(conflict, inSameLine);
+  out.nextStep(`  ${keep}`, command(keeping));
+  out.nextStep(`  ${other}`, command(taking));
   if ((kind === 'body' && !conflict.isUncommitted) || (place !== undefined && !isDataFile(path)))
     out.nextStep('  To keep both', command('both'));
+}
+
+/** The words that choose the version in the file, and the other one. */
+function answersFor(
+  conflict: ConflictResult,
+  inSameLine: readonly ConflictResult[],
+): readonly [string, string] {
+  const {
+    kind,
+    isUncommitted,
+    lost: [other],
+  } = conflict;
+  if (!isUncommitted && KEPT_BY_MINE.includes(kind)) return ['kept', 'lost'];
+  if (isUncommitted || other === undefined || inSameLine.length === 0)
+    return [sideOf(conflict, true), sideOf(conflict, false)];
+  // At a third author's version, mine and theirs would choose something else than they do here.
+  const hasThird = inSameLine.some(({ lost }) => lost[0]?.by !== other.by);
+  return ['kept', hasThird ? deviceNameOrShortKey(other.by, other.byName) : 'lost'];
 }
 
 function authorText({ by, byName, time }: Author, { when }: Style): string {
