@@ -21,7 +21,7 @@ import {
   textOfEntry,
 } from './editedBase.js';
 import { withCorrectedBase } from './recordedBase.js';
-import { currentBase } from './renderFile.js';
+import { currentBase, lastTextOnDisk, renderDocumentAtPath } from './renderFile.js';
 import {
   readReplacedVersions,
   type ReplacedVersion,
@@ -244,13 +244,21 @@ function suspectedDrop(
 ): Drop | null {
   if (earlier.length === 0) return null;
   const current = recordedOrCurrentBase(replica, before.node, overwritten);
-  const saved = textOfEntry(replica, after) ?? '';
+  const saved = textOfSave(replica, after) ?? '';
   const nearest = nearestCandidate(possibleOpenings(replica, earlier, before, current, saved));
   if (nearest === undefined || !(isOldBuffer(nearest) || dropsInDoubt(nearest))) return null;
   return {
     ...lackedChanges(nearest),
     arrival: [toHex(packBase(nearest.base)), toHex(overwritten)],
   };
+}
+
+/** The entry of a text that is stored whole still names the version before the save. */
+function textOfSave(replica: Replica, entry: TreeEntry): string | null {
+  const base = replica.view.strongText(entry.node) === null ? null : baseOfEntry(replica, entry);
+  const text = base && lastTextOnDisk(replica, entry, base);
+  if (base === null || text === null) return textOfEntry(replica, entry);
+  return renderDocumentAtPath(text, entry.path, base.fields).text;
 }
 
 interface SentenceEdit {
