@@ -148,26 +148,17 @@ function commonEnds(a: string, b: string, aStarts: Int32Array, bStarts: Int32Arr
     (from, to) =>
       a.slice(a.length - to, a.length - from) === b.slice(b.length - to, b.length - from),
   );
-  let start = 0;
-  let aEnd = aStarts.length - 1;
-  let bEnd = bStarts.length - 1;
-  while (
-    start < Math.min(aEnd, bEnd) &&
-    aStarts[start + 1]! <= prefix &&
-    aStarts[start + 1] === bStarts[start + 1]
-  ) {
-    start += 1;
-  }
-  const lineLength = (starts: Int32Array, line: number) => starts[line + 1]! - starts[line]!;
-  while (
-    Math.min(aEnd, bEnd) > start &&
-    a.length - aStarts[aEnd - 1]! <= suffix &&
-    lineLength(aStarts, aEnd - 1) === lineLength(bStarts, bEnd - 1)
-  ) {
-    aEnd -= 1;
-    bEnd -= 1;
-  }
-  return { aStart: start, aEnd, bStart: start, bEnd };
+  const [aCount, bCount] = [aStarts.length - 1, bStarts.length - 1];
+  const fewer = Math.min(aCount, bCount);
+  const start = lowerBound(
+    fewer,
+    (line) => aStarts[line + 1]! <= prefix && aStarts[line + 1] === bStarts[line + 1],
+  );
+  const last = lowerBound(fewer - start, (back) => {
+    const length = a.length - aStarts[aCount - 1 - back]!;
+    return length <= suffix && length === b.length - bStarts[bCount - 1 - back]!;
+  });
+  return { aStart: start, aEnd: aCount - last, bStart: start, bEnd: bCount - last };
 }
 
 /** Bisects, because the engine compares two strings many times faster than a loop over their units. */

@@ -64,8 +64,7 @@ function shortestEdits(a: Sequence, b: Sequence, effort: DiffBudget): DiffEdit[]
       const at = zero + diagonal;
       const isInsert = goesDown(diagonal, edits, furthest[at - 1]!, furthest[at + 1]!);
       const from = isInsert ? furthest[at + 1]! : furthest[at - 1]! + 1;
-      let x = from;
-      while (x < a.length && x - diagonal < b.length && a[x] === b[x - diagonal]) x += 1;
+      const x = endOfEqualRun(a, b, from, diagonal);
       furthest[at] = x;
       effort.stepsLeft -= x - from + 1;
       if (x >= a.length && x - diagonal >= b.length) {
@@ -74,6 +73,13 @@ function shortestEdits(a: Sequence, b: Sequence, effort: DiffBudget): DiffEdit[]
     }
   }
   return undefined;
+}
+
+/** Apart from its caller, so that V8 optimises only this loop in a command with a few small diffs. */
+function endOfEqualRun(a: Sequence, b: Sequence, from: number, diagonal: number): number {
+  let x = from;
+  while (x < a.length && x - diagonal < b.length && a[x] === b[x - diagonal]) x += 1;
+  return x;
 }
 
 function goesDown(diagonal: number, edits: number, left: number, right: number): boolean {
