@@ -41,6 +41,12 @@ describe('a hint on the board', () => {
     dispose();
   });
 
+  it('comes from a check that was set while the board ran', async () => {
+    await open();
+    await desk.ok('config', 'hooks.check', 'exit 1');
+    assert.match(await refusal('POST', 'api/cards', { title: 'Bake' }), /^check_failed: /);
+  });
+
   it('leads to a page that can save', async () => {
     await open();
     const [card] = (await browser.get<Json>('api/cards')).columns.flatMap(

@@ -467,11 +467,12 @@ export class WorkCopy {
     fill: Fill,
     { skipsCheck = false }: Pick<CommitOptions, 'skipsCheck'> = {},
   ): CommitOutcome | Promise<CommitOutcome> {
-    const checks = !skipsCheck && this.hooks?.checks === true;
+    // Taking the lock reads the settings again, so the answer can change.
+    const checks = (): boolean => !skipsCheck && this.hooks?.checks === true;
     // A group can't drop one refused change, or tell its own changes from arrivals.
     const alone = () =>
       commitDespiteIndexDamage(this, (note) => this.changeAlone(message, fill, checks, note));
-    if (!this.options.grouped || checks || this.hooks?.notesArrivals === true) return alone();
+    if (!this.options.grouped || checks() || this.hooks?.notesArrivals === true) return alone();
     // Skips the awaits for state that is loaded already. A batch makes thousands of changes a
     // second.
     const commit = () => {
@@ -485,7 +486,7 @@ export class WorkCopy {
   private async changeAlone(
     message: string | null,
     fill: Fill,
-    checks: boolean,
+    checks: () => boolean,
     beforeWrite: BeforeWrite,
   ): Promise<CommitOutcome> {
     await restampFutureCommits(this);
@@ -501,7 +502,7 @@ export class WorkCopy {
         return outcome;
       });
       if (committed.commit === null) return committed;
-      if (checks && draft.targets.size > 0) await this.hooks?.checkView(state);
+      if (checks() && draft.targets.size > 0) await this.hooks?.checkView(state);
       beforeWrite(committed);
       await this.replica.flush(await this.signer());
       const known = withoutChangedRepositories(before, this, state, draft);
