@@ -161,7 +161,8 @@ function hasRuleForNames(schema: Schema, where: string): boolean {
 /** The folder with most cards, of those in which this device may create files. */
 function usualFolder({ replica, work }: Repository, files: readonly FileSummary[]): string {
   const schema = work.schemaInForce();
-  const cards = files.filter((one) => isTask(schema, one));
+  // A pattern such as `*.md` also matches the instructions for agents in `.agents`.
+  const cards = files.filter((one) => isTask(schema, one) && !/(?:^|\/)\./.test(one.entry.path));
   const byFolder = groupBy(cards, ({ entry }) => parentPath(entry.path));
   const { type, folder: declared } = placeOfNewTasks(schema);
   const place = declared.replace(/\/$/, '');
