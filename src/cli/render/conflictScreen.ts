@@ -93,11 +93,11 @@ function answersFor(
     lost: [other],
   } = conflict;
   if (!isUncommitted && KEPT_BY_MINE.includes(kind)) return ['kept', 'lost'];
-  if (isUncommitted || other === undefined || inSameLine.length === 0)
-    return [sideOf(conflict, true), sideOf(conflict, false)];
   // At a third author's version, mine and theirs would choose something else than they do here.
-  const hasThird = inSameLine.some(({ lost }) => lost[0]?.by !== other.by);
-  return ['kept', hasThird ? deviceNameOrShortKey(other.by, other.byName) : 'lost'];
+  const hasThird = inSameLine.some(({ lost }) => lost[0]?.by !== other?.by);
+  if (hasThird && other !== undefined && !isUncommitted)
+    return ['kept', deviceNameOrShortKey(other.by, other.byName)];
+  return [sideOf(conflict, true), sideOf(conflict, false)];
 }
 
 function authorText({ by, byName, time }: Author, { when }: Style): string {
