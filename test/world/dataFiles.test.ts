@@ -11,7 +11,9 @@ import type { SimMachine, SimWorld } from './world.js';
 const HARMS: Record<string, (file: string, bytes: Buffer) => void> = {
   'has a flipped bit': (file, bytes) => {
     // Some files end in zeros that are kept for later writes.
-    bytes[Math.max(0, bytes.findLastIndex(Boolean)) >> 1]! ^= 1;
+    const middle = Math.max(0, bytes.findLastIndex(Boolean)) >> 1;
+    // People may edit the configuration, so a change that leaves it valid counts as their edit.
+    bytes[file.endsWith('config') ? 0 : middle]! ^= 1;
     fs.writeFileSync(file, bytes);
   },
   'is gone': (file) => fs.rmSync(file),

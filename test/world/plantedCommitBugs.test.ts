@@ -19,8 +19,8 @@ const LOST_RUN = inRecord(': savedTextRuns;', ': (a, b) => savedTextRuns(a, b).s
 const LOST_FIELD = inRecord('addEditOps(recording, changes);', '');
 const LOST_LINE_ENDS = inRecord('if (eol !== base.form.eol)', 'if (false)');
 const CUT_VALUE = inRecord(
-  'wholeTextOps(replica, node, read.docText,',
-  'wholeTextOps(replica, node, read.docText.slice(0, -1),',
+  'from, version, read.docText)',
+  'from, version, read.docText.slice(0, -1))',
 );
 const CUT_BYTES = inRecord(
   'setBody(recording, node, content.value as Value',
