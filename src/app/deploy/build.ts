@@ -113,16 +113,14 @@ export class Build {
   }
 
   private *walk(folder: string): Generator<readonly [path: string, stat: FileStat]> {
-    const entries = (this.disk.list(folder) ?? []).toSorted((a, b) => (a.name < b.name ? -1 : 1));
-    for (const { name, kind } of entries) {
+    const names = (this.disk.list(folder) ?? []).map(({ name }) => name);
+    for (const name of names.sort()) {
       const path = joinPath(folder, name);
-      // The listing shows the bytes of such a name as escapes.
-      if (kind === 'other' && /\\x[89a-f]/.test(name))
-        throw this.refusal(path, 'its name isn’t valid UTF-8');
+      // A name that isn't UTF-8 is listed with its bytes spelled out, and nothing is at that path.
+      const stat = this.disk.stat(path);
+      if (stat === null) throw this.refusal(path, 'it is gone, or its name isn’t valid UTF-8');
       const why = whyUnsafePath(joinPath(this.source.folder, path));
       if (why !== null) throw this.refusal(path, `its name ${why}`);
-      const stat = this.disk.stat(path);
-      if (stat === null) throw this.refusal(path, 'it is gone');
       yield [path, stat];
       if (stat.kind === 'folder') yield* this.walk(path);
     }

@@ -380,10 +380,9 @@ export function syncAndWait(
 /** One line for each server that lacks the release. */
 function serverLines(servers: readonly ServerResult[]): readonly string[] {
   const labelOf = labelsAmong(servers);
-  // A wait needs at least one answer.
   const isAwaited = servers.every(({ status }) => status === 'silent');
   const silent = isAwaited
-    ? 'silent, and no other server follows the tag'
+    ? 'silent, but at least one server must answer'
     : 'silent, so not awaited';
   return servers.flatMap((server) => {
     const { status, outcome } = server;
