@@ -1,5 +1,6 @@
 /** Soaks that run the tests in another way, or those of earlier releases. */
 import { execFileSync, spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { discard, scratch } from '../../test/support/device.js';
 import { buildRelease, FIRST_RELEASE, RELEASE_BEFORE_PURGE } from '../../test/support/release.js';
 import {
@@ -9,6 +10,7 @@ import {
   olderReleasesBriefly,
 } from '../../test/system/soak/release/run.js';
 import { purgeBetweenFolders, purgeEverywhere } from '../../test/system/support/purgeEverywhere.js';
+import { filesOf, longestFirst, TIERS } from '../tiers.mjs';
 import type { Size, Soak } from './soak.js';
 
 /** Runs `scripts/test.mjs` with more variables, and throws if a test fails. */
@@ -23,36 +25,49 @@ function measuredTests(): string[] {
   return execFileSync('git', search, { encoding: 'utf8' }).trimEnd().split('\n');
 }
 
+/** One of each `count` files that cost about the same, so that each seed takes about the same time. */
+export function sampleOf(files: readonly string[], count: number, seed: number): string[] {
+  const chosenOf = (group: number): number =>
+    createHash('sha256').update(`${seed} ${group}`).digest().readUInt32BE() % count;
+  return longestFirst(files).filter((_, at) => at % count === chosenOf(Math.floor(at / count)));
+}
+
 export function suiteSoaks(size: Size): Record<string, Soak> {
-  /** In the short form, the seed chooses one of each `count` files. */
-  const sample = (count: number, seed: number): readonly string[] =>
-    size([], [`--sample=${count}`, `--sample-seed=${seed}`]);
+  /** The short form names a sample of the tier's files. Without names, the whole tier runs. */
+  const sample = (tier: keyof typeof TIERS, seed: number): readonly string[] =>
+    size([], sampleOf(filesOf(TIERS[tier].parts), 25, seed));
   return {
     seeds: {
       what: 'runs of the fast and the long tier, each with another seed for all property tests and simulations',
       n: size(3, 1),
       run: async (seed) => {
         const env = { SEED: `${seed}`, ALL_ROUNDS: '1', MEASURED: '' };
-        for (const tier of [[], ['--long']]) await runTests([...tier, ...sample(25, seed)], env);
+        await runTests(sample('fast', seed), env);
+        await runTests(['--long', ...sample('long', seed)], env);
       },
     },
     system: {
       what: 'runs of the system tier with all rounds, scenarios and smoke tests',
       n: 1,
-      run: (seed) => runTests(['--system', ...sample(25, seed)], { ALL_ROUNDS: '1', MEASURED: '' }),
+      run: (seed) =>
+        runTests(['--system', ...sample('system', seed)], { ALL_ROUNDS: '1', MEASURED: '' }),
     },
     processes: {
       what: 'runs of the system tier in which every command is a process of the built wn',
       n: 1,
       // With another seed, since `system` has just run the files of this one.
       run: (seed) =>
-        runTests(['--system', ...sample(25, seed + 1)], { PROCESSES: '1', MEASURED: '' }),
+        runTests(['--system', ...sample('system', seed + 1)], { PROCESSES: '1', MEASURED: '' }),
     },
     measured: {
       what: 'runs of the tests that have limits on time or memory, one file at a time',
       n: 1,
-      run: (seed) =>
-        runTests(['--jobs', '1', ...measuredTests(), ...sample(6, seed)], { ALL_ROUNDS: '1' }),
+      run: (seed) => {
+        const files = measuredTests();
+        return runTests(['--jobs', '1', ...size(files, sampleOf(files, 6, seed))], {
+          ALL_ROUNDS: '1',
+        });
+      },
     },
     release: {
       what: 'checks against the last release: scenarios, a planted exit code, library tests, shared workspaces',

@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { SOAK_PLAN } from '../../scripts/soakPlan.js';
 import { allSoaks } from '../../scripts/soaks/all.js';
 import { eachOf } from '../../scripts/soaks/soak.js';
+import { sampleOf } from '../../scripts/soaks/suites.js';
+import { filesOf, TIERS } from '../../scripts/tiers.mjs';
 import { ROOT } from '../support/program.js';
 
 describe('the plan of the soaks', () => {
@@ -19,6 +21,14 @@ describe('the plan of the soaks', () => {
     const form = (size) => eachOf([...'abcdef'], size, 3, async (item) => item);
     assert.deepEqual(await itemsOf(form((whole) => whole)), [...'abcdef']);
     assert.deepEqual(await itemsOf(form((_, short) => short)), [...'ace']);
+  });
+
+  it('takes the same share of a tier with each seed, and each file with some seed', () => {
+    const files = filesOf(TIERS.system.parts);
+    const samples = Array.from({ length: 100 }, (_, seed) => sampleOf(files, 5, seed));
+    for (const { length } of samples) assert.ok(Math.abs(length - files.length / 5) <= 1);
+    assert.deepEqual(sampleOf(files.toReversed(), 5, 0), samples[0]);
+    assert.equal(new Set(samples.flat()).size, files.length);
   });
 
   it('has a caller for each set', () => {
