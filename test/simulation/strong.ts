@@ -18,6 +18,7 @@ import { frontierNow, type Frontier } from '../../src/repo/history/frontier.js';
 import { stateAtFrontier } from '../../src/repo/past/past.js';
 import type { Replica } from '../../src/repo/replica.js';
 import { listConflicts } from '../../src/tree/conflicts/conflicts.js';
+import { writeLostNotes } from '../../src/tree/commit/lostNotes.js';
 import { setFields } from '../../src/tree/commit/setFields.js';
 import { parseAssignment } from '../../src/tree/fields/assignments.js';
 import { dump, pairs } from './agreement.js';
@@ -205,6 +206,7 @@ async function take({ entries, taken }: Run, device: Device, upTo: number): Prom
 }
 
 async function check({ world, moments }: Run): Promise<void> {
+  for (const device of world.devices) await forgetLostRaces(device);
   for (const [a, b] of pairs(world.devices)) {
     const pair = `${a.name} and ${b.name}`;
     assert.deepEqual(a.replica.view.frontier(), b.replica.view.frontier(), `frontiers of ${pair}`);
@@ -224,6 +226,18 @@ async function check({ world, moments }: Run): Promise<void> {
       assert.equal(view.hash(), hash, `${device.name} on what ${by} saw after step ${step}`);
     }
   }
+}
+
+/**
+ * A copy that has lost a race lists that conflict in a form of its own (`disputes.ts`). Its note may
+ * change only the form, and never which files have a conflict.
+ */
+async function forgetLostRaces({ replica, name }: Device): Promise<void> {
+  const conflicted = (): ReadonlySet<string> =>
+    new Set(listConflicts(replica).map(({ path }) => path));
+  const before = conflicted();
+  await writeLostNotes(replica, new Map());
+  assert.deepEqual(conflicted(), before, `${name}: files with conflicts, without its notes`);
 }
 
 /** Returns the listed conflicts with the values that lost. */
