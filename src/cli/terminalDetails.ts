@@ -23,7 +23,7 @@ import { conflictsOfFile } from '../tree/conflicts/conflicts.js';
 export interface TerminalDetails {
   /** Of a result that has a commit. */
   readonly files?: CommittedFiles;
-  /** Of a strong commit: `origin`, `3 anchors` or `this device`. */
+  /** Of a strong commit: `origin`, `the anchors` or `this device`. */
   readonly decider?: string;
   /** Of a strong commit: the files in which earlier ones have bound nothing else. */
   readonly wholeFiles?: readonly string[];
