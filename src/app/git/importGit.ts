@@ -2,7 +2,7 @@
 import { lutimesSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { nullOn, WnError } from '../../core/errors.js';
-import { corrected, elsewhere, wn } from '../../core/hints/commandLine.js';
+import { corrected, elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { COMMIT_MESSAGE_BYTES_MAX, SECRET_SCAN_BYTES } from '../../core/limits.js';
 import { printText, say, type UserText } from '../../core/phrase.js';
 import type { WorkDir } from '../../core/ports.js';
@@ -203,11 +203,10 @@ function* secretsAmong(dir: WorkDir, view: View, paths: readonly string[]): Gene
   for (const path of paths) {
     const start = view.entry(path)?.type === 'file' ? dir.read(path, SECRET_SCAN_BYTES) : null;
     const looksLike = start && describeLikelySecret(path, start);
-    if (looksLike !== null)
-      yield {
-        path,
-        why: `it looks like ${looksLike}, which every member can read in the history; wn purge erases it`,
-      };
+    if (looksLike === null) continue;
+    const purge = wn('purge', [workspacePath(path)]);
+    const why = say`it looks like ${looksLike}, which every member can read in the history; to erase it, run in the new workspace: ${purge}`;
+    yield { path, why: printText(why) };
   }
 }
 

@@ -97,7 +97,7 @@ export async function waitForOutput(
 
 export interface JobExitStatus {
   readonly exit: ExitCode;
-  readonly message: string;
+  readonly message: UserText;
 }
 
 export interface JobWaitOptions {
@@ -164,7 +164,7 @@ export async function waitForJob(
 }
 
 /** The caller's next step would read another file than the one that the job has built. */
-async function whyOutputIsUnwritten({ own }: Repository, job: Job): Promise<string | null> {
+async function whyOutputIsUnwritten({ own }: Repository, job: Job): Promise<UserText | null> {
   const output = job.at?.output ?? [];
   if (output.length === 0) return null;
   const { unwritten, waiting, incomplete } = await own.updateFiles();
@@ -172,7 +172,7 @@ async function whyOutputIsUnwritten({ own }: Repository, job: Job): Promise<stri
     matchesPathFilter(path, output),
   );
   if (paths.length === 0) return null;
-  return `${job.name}: succeeded, but this folder lacks its version of ${firstFew(paths)}; wn status says why`;
+  return say`${job.name}: succeeded, but this folder lacks its version of ${firstFew(paths)}; for the reason: ${wn('status')}`;
 }
 
 /** How a command that waited for this ended job exits. */

@@ -67,7 +67,7 @@ describe('a Git repository', () => {
       warnings.map(({ path }) => path),
       ['.env'],
     );
-    assert.match(warnings[0].why, /looks like an environment file/);
+    assert.match(warnings[0].why, /looks like an environment file.*: wn purge \.env$/);
   });
 
   it('gives a note the time of its last commit, also with a colon in its name', async () => {
