@@ -1,5 +1,6 @@
 /** Which reports a copy takes, and which it passes on to whom. */
 import assert from 'node:assert/strict';
+import { placeOn } from '../../src/app/delivery/place.js';
 import { concat, fromHex } from '../../src/core/bytes.js';
 import { decodeCanonical, encodeCanonical } from '../../src/core/encoding/canonical.js';
 import { hash } from '../../src/core/model/crypto.js';
@@ -61,6 +62,15 @@ function withChangedBody(name, change) {
   );
   return { bytes: concat([body, signerNamed(name).sign(hash('wn/report/1', fromHex(WS), body))]) };
 }
+
+describe('a server’s place', () => {
+  // With another formula, each server would get a second row at its upgrade.
+  it('is the hash that docs/design/format.md defines', () => {
+    const repository = { location: { root: '/no-such-folder/site' } };
+    assert.equal(placeOn('machine-1', repository), '0ebd2de78f4bdfc8');
+    assert.equal(placeOn(null, repository), '8e0f5dff4c2689c9');
+  });
+});
 
 describe('a report', () => {
   it('is dropped if another key has signed it, if it was changed, or if it is of another workspace', async () => {

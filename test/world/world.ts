@@ -29,6 +29,8 @@ import type { SimDisk } from './disks.js';
 
 export interface WorldOptions {
   readonly seed?: number;
+  /** The folder of all machines, by default a new temporary one. It must not exist yet. */
+  readonly root?: string;
 }
 
 interface ShellState {
@@ -47,7 +49,7 @@ async function untilDiskIsIdle(): Promise<void> {
 }
 
 export class SimWorld {
-  readonly root = tempFolder();
+  readonly root: string;
   readonly clock = new SimClock({ settle: untilDiskIsIdle });
   readonly network = new SimNetwork(() => this.clock.wallMs());
   readonly kernel = new Kernel();
@@ -58,7 +60,9 @@ export class SimWorld {
   readonly processes: SimProcess[] = [];
   readonly #machines = new Map<string, SimMachine>();
 
-  constructor({ seed = 1 }: WorldOptions = {}) {
+  constructor({ seed = 1, root }: WorldOptions = {}) {
+    if (root !== undefined) mkdirSync(root, { mode: 0o700 });
+    this.root = root ?? tempFolder();
     this.random = new Seeded(seed);
   }
 

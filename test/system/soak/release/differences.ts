@@ -6,8 +6,6 @@ import type { CommandRecord, StepRecord } from './record.js';
 /** Only the type of these counts: sentences for people, measurements, and numbers from the clock. */
 const ANY_VALUE =
   /\.(error\.message|hint|why|problem|description|ms|rttMs|bytes(\.\w+)?|token|next|commands\.\d+\.(result|summary|examples))$/;
-/** A server's place is a hash of its path, and each run has another temporary folder. */
-const SERVER_PLACE = /\.servers\.\d+\.place$/;
 /** Repositories, and the lists of published folders, outside of `.wn`. `test/abi` checks stored data. */
 const STORED_DATA =
   /^(old-wn|data|git\/\.git\/wn|(a1\/)?strong)\/|^away\/(config-spare|index-writes|remotes\/|tree\/)|\/\.wn-former\/data\/|^\w+\.states\/[^/]+\.json$/;
@@ -101,8 +99,7 @@ function filesByPath({ files }: StepRecord): Map<string, string> {
 
 function differences(old: unknown, fresh: unknown, path: string): string[] {
   if (old === fresh) return [];
-  const isFree = ANY_VALUE.test(path) || SERVER_PLACE.test(path);
-  if (isFree && kindOf(old) !== 'Object' && kindOf(old) === kindOf(fresh)) return [];
+  if (ANY_VALUE.test(path) && kindOf(old) !== 'Object' && kindOf(old) === kindOf(fresh)) return [];
   if (Array.isArray(old) && Array.isArray(fresh)) return compareLists(old, fresh, path);
   if (isObject(old) && isObject(fresh) && kindOf(old) === kindOf(fresh)) {
     return Object.keys(old).flatMap((key) => differences(old[key], fresh[key], `${path}.${key}`));

@@ -36,7 +36,8 @@ export async function compareScenarios(
 ): Promise<void> {
   const scenarios = join(folder, 'test/scenarios');
   const loader = pathToFileURL(join(folder, 'test/world/load.ts')).href;
-  const oldWorld = await ((await import(loader)) as { loadWorld: typeof loadWorld }).loadWorld();
+  const release = (await import(loader)) as { loadWorld: typeof loadWorld };
+  const [makeOldWorld, makeWorld] = [await release.loadWorld(), await loadWorld(fault)];
   const all = scenariosIn('.', scenarios);
   const paths = (prefixes ?? ['']).flatMap((prefix) => {
     const chosen = all.filter((path) => path.startsWith(prefix));
@@ -46,10 +47,12 @@ export async function compareScenarios(
   const accepted = readAccepted(commit);
   const found: Difference[] = [];
   for (const path of paths) {
+    const oldWorld = makeOldWorld();
     const old = await recordScenario(oldWorld, scenarios, path);
     for (const { failure } of old)
       assert.ok(failure === null, `the release fails ${path}: ${failure}`);
-    const fresh = await recordScenario(await loadWorld(fault), scenarios, path);
+    // In the same folder, because some results depend on its path, such as a server's place.
+    const fresh = await recordScenario(makeWorld({ root: oldWorld.root }), scenarios, path);
     found.push(...notAcceptedLater(commit, compareSteps(path, old, fresh)));
   }
   const report = judgeDifferences(found, accepted, (path) => !prefixes || paths.includes(path));

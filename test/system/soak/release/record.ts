@@ -8,7 +8,6 @@ import { parseScript, readScript } from '../../../scenarios/runner/script.js';
 import { Shell } from '../../../scenarios/runner/shell.js';
 import { SimulatedHost } from '../../../scenarios/runner/simulated.js';
 import { discard, scratch } from '../../../support/device.js';
-import type { WorldFactory } from '../../../world/load.js';
 import type { SimCommand, SimWorld } from '../../../world/world.js';
 
 /** Larger files count as binary. Scenarios make sparse files of many gigabytes. */
@@ -34,13 +33,12 @@ export interface StepRecord {
   readonly files: Readonly<Record<string, string>>;
 }
 
-/** `path` is relative to the folder `scenarios`. */
+/** `path` is relative to the folder `scenarios`. Disposes of the world at the end. */
 export async function recordScenario(
-  newWorld: WorldFactory,
+  world: SimWorld,
   scenarios: string,
   path: string,
 ): Promise<StepRecord[]> {
-  const world = newWorld();
   const shell = new Shell(new SimulatedHost(world), { scenarios, checksHints: false });
   const recorded = new Set<SimCommand>();
   const steps: StepRecord[] = [];
