@@ -2,12 +2,12 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { buildRelease, isInHistory, PROMISED_RELEASES } from '../test/support/release.js';
+import { buildRelease, isInHistory, LAST_RELEASE } from '../test/support/release.js';
 
 export function whyNoEarlierProgram(): string | null {
   const given = process.env['EARLIER_WN'];
   if (given !== undefined) return existsSync(given) ? null : `no ${given} here: correct EARLIER_WN`;
-  return isInHistory(PROMISED_RELEASES[0])
+  return isInHistory(LAST_RELEASE)
     ? null
     : 'this clone lacks the last release: run git fetch --unshallow --tags';
 }
@@ -18,6 +18,6 @@ export function earlierProgram(): string {
   if (given !== undefined) return given;
   const folder = mkdtempSync(join(tmpdir(), 'wn-release-'));
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
-  buildRelease(PROMISED_RELEASES[0], folder);
+  buildRelease(LAST_RELEASE, folder);
   return join(folder, 'bin/wn.js');
 }

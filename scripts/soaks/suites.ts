@@ -70,11 +70,11 @@ export function suiteSoaks(size: Size): Record<string, Soak> {
       },
     },
     release: {
-      what: 'checks against the last release: scenarios, a planted exit code, library tests, shared workspaces',
+      what: 'checks against the last release: scenarios, planted changes, library tests, shared workspaces',
       ...size(lastRelease, lastReleaseBriefly)(),
     },
     'older-releases': {
-      what: 'checks against the releases before the last: scenarios, library tests, shared workspaces',
+      what: 'workspaces that two releases before the last share with this program',
       ...size(olderReleases, olderReleasesBriefly)(),
     },
     'purge-release': {

@@ -1,28 +1,11 @@
 import assert from 'node:assert/strict';
-import { PROMISED_RELEASES } from '../support/release.js';
-import {
-  judgeDifferences,
-  notAcceptedLater,
-  parseAccepted,
-  readAccepted,
-} from '../system/soak/release/accepted.js';
+import { judgeDifferences, parseAccepted, readAccepted } from '../system/soak/release/accepted.js';
 
 const ENTRY = '# A reason.\nclaims/wait.txt: ben$ wn sync [2]\n  exit: 0 → 3\n';
 const FOUND = { scenario: 'claims/wait.txt', step: 'ben$ wn sync [2]', what: 'exit: 0 → 3' };
 
 describe('the accepted differences of the release check', () => {
-  it('name one step and exact values, for each release', () => {
-    for (const release of PROMISED_RELEASES) assert.doesNotThrow(() => readAccepted(release));
-  });
-
-  it('also hold for earlier releases, whose lists don’t repeat them', () => {
-    const [last, before] = PROMISED_RELEASES;
-    assert.deepEqual(notAcceptedLater(before, [...readAccepted(last), FOUND]), [FOUND]);
-    for (const release of PROMISED_RELEASES) {
-      const own = readAccepted(release);
-      assert.deepEqual(notAcceptedLater(release, own), own, release);
-    }
-  });
+  it('name one step and exact values', () => assert.doesNotThrow(readAccepted));
 
   it('cover one value at one step', () => {
     const accepted = parseAccepted(ENTRY);

@@ -8,11 +8,9 @@ import { ROOT } from './program.js';
 export const FIRST_RELEASE = '8c4cb6b';
 /** It knows neither purges nor late work. Its program must sync with today's. */
 export const RELEASE_BEFORE_PURGE = '5343d63f';
-/**
- * Programs that were written for these releases must work with today's. The newest is first. Each
- * name is a tag or a commit.
- */
-export const PROMISED_RELEASES = [
+/** All releases, the newest first. Each name is a tag or a commit. `test/abi` has a repository of each. */
+export const RELEASES = [
+  '52e20957',
   'dcc1802e',
   'bc987617',
   '86cd6438',
@@ -20,9 +18,11 @@ export const PROMISED_RELEASES = [
   'bd48f2e7',
   'e164762a',
   'd830cb9f',
+  RELEASE_BEFORE_PURGE,
+  FIRST_RELEASE,
 ] as const;
-/** All releases, the newest first. `test/abi` has a repository of each. */
-export const RELEASES = [...PROMISED_RELEASES, RELEASE_BEFORE_PURGE, FIRST_RELEASE];
+/** Results are compared only with this one, since each release was compared with the one before it. */
+export const [LAST_RELEASE] = RELEASES;
 
 /** False in a shallow clone that lacks the commit, and in a checkout without Git. */
 export function isInHistory(commit: string): boolean {

@@ -1,5 +1,5 @@
 /**
- * The differences from a release that break no promise. `accepted/RELEASE.txt` lists them in
+ * The differences from the last release that break no promise. `accepted.txt` lists them in
  * paragraphs, in the form in which the check prints them:
  *
  *     # The reason. A corrected result also needs its line in the changelog.
@@ -7,28 +7,21 @@
  *       exit: 0 → 3
  *
  * An entry is compared letter by letter, so it covers one value at one step. `[2]` is the second
- * step with that line. An entry also holds for the releases before its own, so no two lists repeat it.
+ * step with that line.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { groupBy } from '../../../../src/core/collections.js';
-import { PROMISED_RELEASES } from '../../../support/release.js';
 import type { Difference } from './differences.js';
 
 const STEP = /^([\w/-]+\.txt): ((?:[\w-]+\$ |@[a-z]).*)$/;
 const VALUE = String.raw`(?:nothing|null|true|false|-?[\d.]+|["[{].*)`;
 const WHAT = new RegExp(
-  String.raw`^ {2}((?:command \d+, wn [\w -]*: )?(?:(?:exit|json[\w.-]*|ended commands|file [^*]+?): ${VALUE} → ${VALUE}|json[\w.-]* is gone|the step fails))$`,
+  String.raw`^ {2}((?:command \d+, wn [\w -]*: )?(?:(?:exit|output|json[\w.-]*|ended commands|file [^*]+?): ${VALUE} → ${VALUE}|json[\w.-]* is gone|the step fails))$`,
 );
 
-export function readAccepted(release: string): readonly Difference[] {
-  return parseAccepted(readFileSync(join(import.meta.dirname, `accepted/${release}.txt`), 'utf8'));
-}
-
-/** Leaves out what the list of a later release accepts. */
-export function notAcceptedLater(release: string, all: readonly Difference[]): Difference[] {
-  const at = PROMISED_RELEASES.findIndex((each) => each === release);
-  return without(all, PROMISED_RELEASES.slice(0, at).flatMap(readAccepted));
+export function readAccepted(): readonly Difference[] {
+  return parseAccepted(readFileSync(join(import.meta.dirname, 'accepted.txt'), 'utf8'));
 }
 
 /** Throws for an entry without a reason, one step, or both values. */

@@ -5,7 +5,7 @@ import type { CommandRecord, StepRecord } from './record.js';
 
 /** Only the type of these counts: sentences for people, measurements, and numbers from the clock. */
 const ANY_VALUE =
-  /\.(error\.message|hint|why|problem|description|ms|rttMs|bytes(\.\w+)?|token|next|commands\.\d+\.(result|summary|examples))$/;
+  /\.(error\.message|hint|repair|findings\.\d+\.line|why|problem|description|ms|rttMs|bytes(\.\w+)?|token|next|commands\.\d+\.(result|summary|examples))$/;
 /** Repositories, and the lists of published folders, outside of `.wn`. `test/abi` checks stored data. */
 const STORED_DATA =
   /^(old-wn|data|git\/\.git\/wn|(a1\/)?strong)\/|^away\/(config-spare|index-writes|remotes\/|tree\/)|\/\.wn-former\/data\/|^\w+\.states\/[^/]+\.json$/;
@@ -16,6 +16,9 @@ const UNCOUNTED_OPS = /^json\.result\.items\.\d+\.ops: \d+ → nothing$/;
 /** A sync collects these files for its screen, and never with `--json`. */
 const SCREEN_ONLY = /^json\.result\.changed\./;
 const SYNCS = /^(sync|pull|push)$/;
+
+/** A line that names a command to type is a hint for people, and may be reworded. */
+const HINT = /(^|[\s(])wn (?!\d)[a-z-]/;
 
 /** Longer values are shown by their beginning and a hash. */
 const VALUE_CHARS_MAX = 90;
@@ -73,11 +76,40 @@ function compareCommands(old: StepRecord, fresh: StepRecord): string[] {
   ];
 }
 
-function compareCommand({ exit, json }: CommandRecord, now: CommandRecord | undefined): string[] {
+function compareCommand(old: CommandRecord, now: CommandRecord | undefined): string[] {
+  const { exit, json } = old;
   if (exit !== now?.exit) return differences(exit, now?.exit, 'exit');
-  return json.length === 1 && now.json.length === 1
-    ? differences(json[0], now.json[0], 'json')
-    : differences(json, now.json, 'json');
+  const ofJson =
+    json.length === 1 && now.json.length === 1
+      ? differences(json[0], now.json[0], 'json')
+      : differences(json, now.json, 'json');
+  return [...ofJson, ...compareOutput(linesForScripts(old), linesForScripts(now))];
+}
+
+/** Shows the lines from the first difference to the last. A new line is a difference, too. */
+function compareOutput(old: string[], fresh: string[]): string[] {
+  const isShared = (at: number): boolean => old.length > 0 && old.at(at) === fresh.at(at);
+  while (isShared(0)) for (const lines of [old, fresh]) lines.shift();
+  while (isShared(-1)) for (const lines of [old, fresh]) lines.pop();
+  return differences(old.join(''), fresh.join(''), 'output');
+}
+
+/** The lines of the output, without hints and without the sentences that may differ in JSON, too. */
+function linesForScripts({ output, json }: CommandRecord): string[] {
+  const text = json
+    .flatMap((document) => sentencesIn(document, 'json'))
+    .sort((a, b) => b.length - a.length)
+    .reduce((rest, sentence) => rest.replaceAll(sentence, '[SENTENCE]'), output);
+  return hide(text)
+    .split(/(?<=\n)/)
+    .map((line) => (HINT.test(line) ? '[HINT]\n' : line))
+    .filter((line, at, lines) => line !== '[HINT]\n' || lines[at - 1] !== line);
+}
+
+function sentencesIn(value: unknown, path: string): string[] {
+  if (isObject(value))
+    return Object.entries(value).flatMap(([key, part]) => sentencesIn(part, `${path}.${key}`));
+  return typeof value === 'string' && value.includes(' ') && ANY_VALUE.test(path) ? [value] : [];
 }
 
 function compareFiles(old: StepRecord, fresh: StepRecord): string[] {

@@ -8,7 +8,7 @@ import { scenariosIn } from '../../../scenarios/runner/run.js';
 import { discard, scratch } from '../../../support/device.js';
 import { ROOT } from '../../../support/program.js';
 import { loadWorld, type PlantedFault } from '../../../world/load.js';
-import { judgeDifferences, notAcceptedLater, readAccepted } from './accepted.js';
+import { judgeDifferences, readAccepted } from './accepted.js';
 import { compareSteps, type Difference } from './differences.js';
 import { recordScenario } from './record.js';
 
@@ -16,11 +16,44 @@ const LIBRARY_PAGE = 'docs/reference/library.md';
 const LIBRARY_TESTS = 'test/smoke/library.test.ts';
 /** One of the release's tests calls an internal module, which programs can't rely on. */
 const INTERNAL_TEST = { title: 'own lmdb', importLine: /^import .*\/keyValue\.js';$/m };
-const CHANGED_EXIT_CODE: PlantedFault = {
-  file: 'core/errors.ts',
-  pattern: 'conflict: 14',
-  replacement: 'conflict: 17',
-};
+
+/** Each has a scenario that shows it, and what the comparison must report. Null if that must pass. */
+const PLANTED_CHANGES: readonly (readonly [string, PlantedFault, RegExp | null])[] = [
+  [
+    'claims/one-owner',
+    { file: 'core/errors.ts', pattern: 'conflict: 14', replacement: 'conflict: 17' },
+    /exit: 14 → 17/,
+  ],
+  [
+    'claims/one-owner',
+    {
+      file: 'app/claims/claims.ts',
+      pattern: 'until: show',
+      replacement: 'ownerName: undefined, $&',
+    },
+    /json\.result\.ownerName: "ann" → nothing/,
+  ],
+  [
+    'typing/git-short-status',
+    { file: 'cli/render/shortStatus.ts', pattern: "' M'", replacement: "'M '" },
+    /output: " M t\.md\\n" → "M {2}t\.md\\n"/,
+  ],
+  [
+    'claims/one-owner',
+    { file: 'app/group/requests/refusals.ts', pattern: 'take another', replacement: 'choose one' },
+    null,
+  ],
+  // This hint is part of the output.
+  [
+    'conflicts/deleted-and-changed',
+    {
+      file: 'app/findings/listFindings.ts',
+      pattern: 'see both versions:',
+      replacement: 'to choose, run',
+    },
+    null,
+  ],
+];
 
 export interface BuiltRelease {
   readonly commit: string;
@@ -44,7 +77,7 @@ export async function compareScenarios(
     assert.ok(chosen.length > 0, `no scenario begins with ${prefix}`);
     return chosen;
   });
-  const accepted = readAccepted(commit);
+  const accepted = readAccepted();
   const found: Difference[] = [];
   for (const path of paths) {
     const oldWorld = makeOldWorld();
@@ -53,17 +86,17 @@ export async function compareScenarios(
       assert.ok(failure === null, `the release fails ${path}: ${failure}`);
     // In the same folder, because some results depend on its path, such as a server's place.
     const fresh = await recordScenario(makeWorld({ root: oldWorld.root }), scenarios, path);
-    found.push(...notAcceptedLater(commit, compareSteps(path, old, fresh)));
+    found.push(...compareSteps(path, old, fresh));
   }
   const report = judgeDifferences(found, accepted, (path) => !prefixes || paths.includes(path));
   assert.ok(report === null, `against ${commit}, ${report}`);
 }
 
-export function findPlantedExitCode(release: BuiltRelease): Promise<void> {
-  return assert.rejects(
-    compareScenarios(release, ['claims/one-owner'], CHANGED_EXIT_CODE),
-    /exit: 14 → 17/,
-  );
+export async function findPlantedChanges(release: BuiltRelease): Promise<void> {
+  for (const [scenario, change, report] of PLANTED_CHANGES) {
+    const comparison = compareScenarios(release, [scenario], change);
+    await (report === null ? comparison : assert.rejects(comparison, report));
+  }
 }
 
 /** Runs the release's tests and example program in a copy of this checkout. */

@@ -1,4 +1,4 @@
-/** Runs a scenario, and records what a script can rely on after each step: exit codes, JSON and files. */
+/** Runs a scenario, and records what a script can rely on after each step: exit codes, JSON, output and files. */
 import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -22,6 +22,8 @@ export interface CommandRecord {
   readonly exit: number | null;
   /** The documents that the command printed, or would have printed with `--json`. */
   readonly json: readonly unknown[];
+  /** The text that it wrote to a pipe. Empty with `--json`, and at a terminal. */
+  readonly output: string;
 }
 
 export interface StepRecord {
@@ -67,14 +69,15 @@ export async function recordScenario(
   }
 }
 
-function recordOf({ answer, argv, stdout }: SimCommand): CommandRecord {
-  if (answer === null) return { argv, exit: null, json: [] };
+function recordOf({ answer, argv, stdout, isAtTerminal }: SimCommand): CommandRecord {
+  if (answer === null) return { argv, exit: null, json: [], output: '' };
   const { exit, result, failure } = answer;
   const ending = { exit: 0, result: result ?? undefined, ...(failure && { failure }) } as const;
   const lines = argv.includes('--json')
     ? stdout.split('\n').slice(0, -1)
     : [encodeJson(jsonDocumentOf(ending))];
-  return { argv, exit, json: lines.map((line): unknown => JSON.parse(line)) };
+  const output = isAtTerminal || argv.includes('--json') ? '' : stdout;
+  return { argv, exit, json: lines.map((line): unknown => JSON.parse(line)), output };
 }
 
 /** The files of all machines, without repositories and keys. */

@@ -7,12 +7,13 @@ import { discard, scratch } from '../../../support/device.js';
 import {
   buildRelease,
   isInHistory,
-  PROMISED_RELEASES,
+  LAST_RELEASE as LAST,
   RELEASE_BEFORE_PURGE,
+  RELEASES,
 } from '../../../support/release.js';
 import {
   compareScenarios,
-  findPlantedExitCode,
+  findPlantedChanges,
   runLibraryTests,
   type BuiltRelease,
 } from './promises.js';
@@ -20,10 +21,10 @@ import { SETUPS, shareWithRelease } from './share.js';
 
 type Check = (built: (commit: string) => BuiltRelease, seed: number) => Promise<string | void>;
 
-const [LAST, ...OLDER] = PROMISED_RELEASES;
+const [, BEFORE_LAST] = RELEASES;
 const ONLY = process.env['ONLY']?.split(',');
 
-/** Syncs, conflicts, claims, strong commits, cron and anchors: what most scripts rely on. */
+/** Syncs, conflicts, claims, strong commits, cron, anchors and the short status: what most scripts rely on. */
 const MAIN_SCENARIOS = [
   'anchors/add-and-remove',
   'claims/one-owner',
@@ -35,6 +36,7 @@ const MAIN_SCENARIOS = [
   'strong/next-number',
   'strong/tags',
   'strong/under-cron',
+  'typing/git-short-status',
 ];
 
 const sharing = (commit: string): Check[] =>
@@ -43,7 +45,7 @@ const sharing = (commit: string): Check[] =>
 export const lastRelease = () =>
   soakOf([
     (built) => compareScenarios(built(LAST), ONLY),
-    (built) => findPlantedExitCode(built(LAST)),
+    (built) => findPlantedChanges(built(LAST)),
     (built) => runLibraryTests(built(LAST)),
     ...sharing(LAST),
   ]);
@@ -57,20 +59,9 @@ export const lastReleaseBriefly = () =>
         : `nothing was compared, because this clone lacks ${LAST}; to get it: git fetch --unshallow --tags`,
   ]);
 
-export const olderReleases = () =>
-  soakOf([
-    ...OLDER.flatMap((commit): Check[] => [
-      (built) => compareScenarios(built(commit), ONLY),
-      (built) => runLibraryTests(built(commit)),
-    ]),
-    ...[OLDER[0], RELEASE_BEFORE_PURGE].flatMap(sharing),
-  ]);
+export const olderReleases = () => soakOf([BEFORE_LAST, RELEASE_BEFORE_PURGE].flatMap(sharing));
 
-export const olderReleasesBriefly = () =>
-  soakOf([
-    (built) => compareScenarios(built(OLDER[0]), MAIN_SCENARIOS),
-    ...sharing(OLDER[0]).slice(0, 1),
-  ]);
+export const olderReleasesBriefly = () => soakOf(sharing(BEFORE_LAST).slice(0, 1));
 
 function soakOf(checks: readonly Check[]) {
   let top: string | undefined;
