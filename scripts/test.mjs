@@ -5,7 +5,7 @@
  *   --long      runs the long tier instead of the fast one; `tiers.mjs` says which files each has
  *               with --scenarios, --simulated or --unsimulated, only those parts of the long tier
  *   --system    runs `test/system` instead
- *   --gate      runs only the files of the gate, and those that differ from `origin/main`
+ *   --gate      runs only the files of the gate, with the slow files of what has changed
  *   --patient   lifts the time-outs, for simulated tests that only get idle time
  *   --no-skips  counts a skipped test as failed, unless it only lacks reference data
  *   --times     lists the time of every file
