@@ -1,15 +1,18 @@
 /**
- * `npm run bench:deploy` measures what a job's release of a large build costs: `wn deploy` beside the
- * scripts of 0.7.0. Arguments choose the number of files: `2000`, `20000`.
+ * `npm run bench:deploy` measures what a job's release costs. `2000` and `20000` release that many files,
+ * beside the last release of wn. `history` makes 300 releases, and takes the last one back.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AnchorProcess } from '../test/support/anchor.js';
 import { Device } from '../test/support/device.js';
-import { JOB_LINES, RELEASE_SH } from '../test/system/support/oldRecipe.js';
+import { launcherOf } from '../test/support/release.js';
+import { DelayProxy } from './delayProxy.js';
+import { earlierProgram, whyNoEarlierProgram } from './earlierProgram.js';
 import { COLD, medianSample, row, run, type Row, type Sample } from './measure.js';
-import { program } from './needs.js';
 import { measureSection, needing } from './results.js';
 
 const WN = join(import.meta.dirname, '../bin/wn.js');
@@ -19,36 +22,47 @@ const TAGS = ['canary', 'live'];
 const CHANGED = 10;
 const RUNS = 5;
 
-/** A workspace at an anchor, with one server for each tag. */
+const HISTORY = { releases: 300, pages: 300 };
+
+interface JobCost extends Sample {
+  readonly bytes: number;
+}
+
+/** A workspace at an anchor, with one server for each given tag. */
 class Site {
+  /** Counts the jobs' traffic, if there are no servers. */
+  readonly proxy = new DelayProxy();
   private readonly servers: ChildProcess[] = [];
   private anchor: AnchorProcess | undefined;
   private readonly env: Record<string, string>;
 
   constructor(
     private readonly top: string,
-    private readonly script: string,
+    private readonly program: string,
   ) {
     this.env = { ...COLD, PATH: `${top}/bin:${process.env['PATH']}` };
   }
 
-  async start(): Promise<void> {
+  async start(serverTags: readonly string[]): Promise<void> {
     const { top } = this;
     mkdirSync(join(top, 'bin'), { recursive: true });
-    const launcher = `#!/bin/sh\nexec '${process.execPath}' '${WN}' "$@"\n`;
+    const launcher = `#!/bin/sh\nexec '${process.execPath}' '${this.program}' "$@"\n`;
     writeFileSync(join(top, 'bin/wn'), launcher, { mode: 0o755 });
-    this.anchor = await AnchorProcess.start(join(top, 'anchor'));
-    const desk = new Device(join(top, 'desk'), 'desk');
-    desk.write('counters.md', '---\ndeployed: 0\n---\n');
+    this.anchor = await AnchorProcess.start(join(top, 'anchor'), {
+      launcher: launcherOf(this.program),
+    });
+    const { port, address } = this.anchor;
+    const via = serverTags.length > 0 ? port : await this.proxy.forward(port);
+    const desk = new Device(join(top, 'desk'), 'desk').startedBy(launcherOf(this.program));
     desk.write('deploy.md', 'Whoever has the claim on this file may deploy.\n');
     await desk.json(['init', '--no-recovery-key']);
     await desk.json(['commit', '-m', 'start']);
-    await desk.json(['anchors', 'add', this.anchor.address, '--timeout', '60s']);
+    await desk.json(['anchors', 'add', address.replace(/\d+$/, `${via}`), '--timeout', '60s']);
     for (const tag of TAGS) await desk.json(['tag', tag]);
     await desk.json(['invite', '--act', 'write,strong,execute', '--out', join(top, 'ticket')]);
     await desk.json(['invite', '--act', 'read', '--out', join(top, 'for-servers')]);
     await desk.json(['sync']);
-    for (const tag of TAGS) {
+    for (const tag of serverTags) {
       const options = { cwd: top, env: { ...this.env, WN_HOME: join(top, `${tag}-home`) } };
       const joins = `wn join for-servers ${tag} --config receive.tag=${tag}`;
       run(['sh', '-ec', `${joins}; wn -C ${tag} sync`], options);
@@ -58,20 +72,38 @@ class Site {
     }
   }
 
-  /** On a fresh runner. */
-  release(build: number, files: number): Sample {
+  /** Runs a shell line on a fresh runner. It doesn't block, because the proxy is in this process. */
+  async job(
+    line: string,
+    build: number,
+    write: (dist: string) => void,
+    exit = 0,
+  ): Promise<JobCost> {
     const cwd = mkdtempSync(join(this.top, 'runner-'));
-    writeBuild(join(cwd, 'dist'), build, files);
-    writeFileSync(join(cwd, 'release.sh'), RELEASE_SH, { mode: 0o755 });
+    write(join(cwd, 'dist'));
     const WN_TICKET = readFileSync(join(this.top, 'ticket'), 'utf8').trim();
-    const env = { ...this.env, WN_TICKET, BUILD: `${build}`, WN_HOME: join(cwd, 'home') };
-    const sample = run(['sh', '-ec', this.script], { cwd, env });
+    const env = {
+      ...process.env,
+      ...this.env,
+      WN_TICKET,
+      BUILD: `${build}`,
+      WN_HOME: join(cwd, 'home'),
+    };
+    const before = this.proxy.bytes;
+    const timed = ['-f', '%e %U %S %M', '-o', 'used', 'sh', '-c', `${line} > said 2>&1`];
+    const [status] = (await once(spawn('/usr/bin/time', timed, { cwd, env }), 'exit')) as [number];
+    const read = (name: string): string => readFileSync(join(cwd, name), 'utf8');
+    if (status !== exit) throw new Error(`${line} has ended with ${status}: ${read('said')}`);
+    const used = read('used').trimEnd().split('\n').at(-1)!;
+    const [wall = 0, user = 0, sys = 0, kib = 0] = used.split(' ').map(Number);
     rmSync(cwd, { recursive: true });
-    return sample;
+    const bytes = this.proxy.bytes - before;
+    return { wallMs: wall * 1_000, cpuMs: (user + sys) * 1_000, rssMiB: kib / 1_024, bytes };
   }
 
   async stop(): Promise<void> {
     for (const server of this.servers) server.kill();
+    this.proxy.close();
     await this.anchor?.stop('SIGTERM');
   }
 }
@@ -94,18 +126,23 @@ const shown = ({ cpuMs, rssMiB }: Sample): string =>
   `${(cpuMs / 1_000).toFixed(2)} s, ${Math.round(rssMiB)} MiB`;
 
 const costRow = (measure: string, ours: Sample, peer: Sample): Row =>
-  row(measure, shown(ours), `the scripts ${shown(peer)}`, ours.cpuMs / peer.cpuMs);
+  row(measure, shown(ours), `the last release ${shown(peer)}`, ours.cpuMs / peer.cpuMs);
 
 async function deployRows(folder: string, files: number): Promise<Row[]> {
-  const sites = [new Site(join(folder, 'ours'), DEPLOY), new Site(join(folder, 'peer'), JOB_LINES)];
+  const sites = [
+    new Site(join(folder, 'ours'), WN),
+    new Site(join(folder, 'peer'), earlierProgram()),
+  ];
   try {
-    for (const site of sites) await site.start();
-    const [first, ...later] = Array.from({ length: RUNS + 1 }, (_, at) =>
-      sites.map((site) => site.release(at + 1, files)),
-    );
-    const [ours, peer] = sites.map((_, at) => medianSample(later.map((pair) => pair[at]!)));
+    for (const site of sites) await site.start(TAGS);
+    const costs: Sample[][] = [[], []];
+    for (let build = 1; build <= RUNS + 1; build++) {
+      for (const [at, site] of sites.entries())
+        costs[at]!.push(await site.job(DEPLOY, build, (dist) => writeBuild(dist, build, files)));
+    }
+    const [ours, peer] = costs.map((each) => medianSample(each.slice(1)));
     return [
-      costRow(`the first release of ${files} files`, first![0]!, first![1]!),
+      costRow(`the first release of ${files} files`, costs[0]![0]!, costs[1]![0]!),
       costRow(`a later one, with ${CHANGED} files changed`, ours!, peer!),
     ];
   } finally {
@@ -113,13 +150,65 @@ async function deployRows(folder: string, files: number): Promise<Row[]> {
   }
 }
 
+/** Pages of 2 KB that can't be compressed much, and that all name the build's script. */
+function writeSmallPages(folder: string, build: number): void {
+  mkdirSync(folder);
+  for (let page = 0; page < HISTORY.pages; page++) {
+    const text = createHash('shake128', { outputLength: 1_500 }).update(`${page}`).digest('base64');
+    writeFileSync(join(folder, `${page}.html`), `<script src="app.${build}.js"></script>${text}\n`);
+  }
+}
+
+async function historyRows(folder: string): Promise<Row[]> {
+  const { releases, pages } = HISTORY;
+  const site = new Site(folder, WN);
+  const job = (line: string, build: number, exit = 0): Promise<JobCost> =>
+    site.job(`${line} --wait 0`, build, (dist) => writeSmallPages(dist, build), exit);
+  const withTraffic = (cost: JobCost): string =>
+    `${shown(cost)}, ${(cost.bytes / 1e6).toFixed(1)} MB`;
+  try {
+    await site.start([]);
+    const costs: JobCost[] = [];
+    for (let build = 1; build <= releases; build++) {
+      costs.push(await job(DEPLOY, build));
+      if (build % 10 === 0) console.error(`release ${build}: ${withTraffic(costs.at(-1)!)}`);
+    }
+    const third = costs[2]!;
+    const last = costs.at(-1)!;
+    const added = (last.bytes - third.bytes) / (releases - 3) / pages;
+    const besideLast = (measure: string, cost: JobCost): Row =>
+      row(measure, withTraffic(cost), `release ${releases}`, cost.cpuMs / last.cpuMs);
+    const undo = DEPLOY.replace('dist --to site --build', '--undo');
+    return [
+      row(
+        `release ${releases} of ${pages} pages`,
+        withTraffic(last),
+        `release 3: ${withTraffic(third)}`,
+        last.cpuMs / third.cpuMs,
+      ),
+      row(
+        'traffic for each changed file of an earlier release',
+        `${Math.round(added)} bytes`,
+        'the limit of 300',
+        added / 300,
+      ),
+      besideLast(`undoing release ${releases}`, await job(undo, releases)),
+      besideLast(
+        'a release that fails its test',
+        await job(`${DEPLOY} --test false`, releases + 1, 3),
+      ),
+    ];
+  } finally {
+    await site.stop();
+  }
+}
+
 await measureSection(
   'bench:deploy',
-  `CPU time and peak memory of a whole job on a fresh runner, for two tags; the median of ${RUNS} later releases.`,
-  Object.fromEntries(
-    [2_000, 20_000].map((files) => [
-      files,
-      needing([program('rsync', 'rsync')], (folder) => deployRows(folder, files)),
-    ]),
-  ),
+  `CPU time and peak memory of a whole job on a fresh runner, for two tags. A later release is the median of ${RUNS}.`,
+  {
+    2000: needing([whyNoEarlierProgram], (folder) => deployRows(folder, 2_000)),
+    20000: needing([whyNoEarlierProgram], (folder) => deployRows(folder, 20_000)),
+    history: historyRows,
+  },
 );

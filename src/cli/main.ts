@@ -44,7 +44,7 @@ export async function main(
     const prepared = await find(argv, context);
     context.progress.stopsSynchronousWork = !isEndless(prepared.class, argv);
     context.progress.makesCopy = prepared.id === 'clone' || prepared.id === 'join';
-    if (prepared.id === 'claim') signals.listenAsClaim();
+    if (prepared.id === 'claim' || prepared.id === 'deploy') signals.listenAsClaim();
     return prepared;
   });
   process.exitCode = line.ending.exit;

@@ -18,10 +18,10 @@ import { timeoutFlag } from '../cli/options/groupFlags.js';
 import { ticketFlags } from '../cli/options/ticketFlags.js';
 import { asTyped, wn } from '../core/hints/commandLine.js';
 import { say, type UserText } from '../core/phrase.js';
+import { isBuildName } from '../tree/follow/moveRecord.js';
 import { matchesPathFilter } from '../tree/paths/names.js';
 
 const RELEASE_FLAGS = ['to', 'build', 'test', 'secret'];
-const BUILD_NAME = /^[^\p{C}]{1,100}$/u;
 
 type Work = (
   context: Context,
@@ -35,13 +35,13 @@ export default class Deploy extends WnCommand<typeof Deploy, DeployResult> {
   static override readonly description =
     'wn makes a folder of the workspace equal to your build, and commits it. Then it moves each tag to ' +
     'that state, waits for the servers that follow the tag, and runs your test. The last tag is production.\n\n' +
-    'If a server or the test fails, wn moves the tags back to the last good release, and exits with 3. ' +
+    'If a server or the test fails, or a server keeps an edited file of the build, wn moves the tags back to the last good release, and exits with 3. ' +
     'It does the same if time runs out, and exits with 4, or if the job is cancelled, and exits with 130. ' +
     'If a tag can’t go back, wn exits with 13, and prints the command to run later.\n\n' +
     'Git’s ignore rules and the limits for new files don’t apply. wn refuses an empty build, a secret, a link ' +
     'that leads out of the build, and a file that a .wnignore names. It exits with 4 if a tag has no server. ' +
     'It exits with 14 for open conflicts or uncommitted changes, if somebody else moves a tag meanwhile, ' +
-    'and if production has a build with a higher number.\n\n' +
+    'and if production has a build with a higher number in that folder. wn compares only names that are whole numbers.\n\n' +
     'With --undo, wn moves the tags back to the release before that build. It reads the workspace’s history, ' +
     'so it works on any machine, and you can repeat it. If production has a later release, wn changes nothing, ' +
     'and exits with 14.\n\n' +
@@ -194,7 +194,7 @@ export default class Deploy extends WnCommand<typeof Deploy, DeployResult> {
 }
 
 function checkBuildName(name: string): void {
-  if (BUILD_NAME.test(name) && name.trim() === name) return;
+  if (isBuildName(name)) return;
   if (name === '') throw usageError('the build’s name is empty', 'is a variable not set?');
   throw usageError(
     `not a name for a build: ${name}`,

@@ -50,6 +50,8 @@ interface StatusResult extends FilesStatus, StoredStatus {
   readonly follows?: string;
   /** The state that the followed tag names. */
   readonly release?: string;
+  /** The name of that release, if `wn deploy` has made it. */
+  readonly build?: string;
   /** This copy's deletes and renames that other people's work undid, until the user resolves them. */
   readonly overridden: readonly OverriddenChangeResult[];
   readonly findings: readonly CopyFinding[];
@@ -103,7 +105,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     'wn status --check --max-lag 1d',
   ];
   static override readonly result =
-    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, ignored?: [{path, why}], keptBack?: [{path, why}], packages?: [{path, line}], waiting, incomplete, inUse?: [{path, why}], blocked?: [{path, hint, ignored}], disputed?: [{path, why}], without?: [folder], follows?: tag, release?: state, incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], leftOut?: [{path, kind, why, …} as refused in wn commit], conflicts, uncommittedConflicts?, disputedTogether?: {folder, paths}, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, lost?: [{file, from, entries}], remotes: [{name, url, learned?, ahead, behind, lastOkAt, lockedAt?, refusedAt?, sending?: [{path, percent}], failure?: {at, code, message, hint?, refusal?, outOfReach?}}], elsewhere?: [{name, isRemote, unwritten: [{path, why}], total, failure}], silentServers?: [{name, tag}], failedServers?: [{name, tag, release, outcome, isCurrent}], up: off|running|stopped, devices: [{device, name, connected, nearby?, remote?, through?, way, rttMs, behind, ahead, sending?, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since, isByCheck?}], typedOver, staleSaves?: [path], findings: [{kind, check, level: warning|problem, holdsWork, subject, message, repair, line}]}';
+    '{clean, changes: [{path, change, from?}], mayCommit, mayCommitUntil, mayRead, mayReadUntil, refused, denied, ambiguous, invalid, skippedPatterns, unsynced?, ignored?: [{path, why}], keptBack?: [{path, why}], packages?: [{path, line}], waiting, incomplete, inUse?: [{path, why}], blocked?: [{path, hint, ignored}], disputed?: [{path, why}], without?: [folder], follows?: tag, release?: state, build?, incompleteCommits?, frontier, pending, early?: [text], held, heldBack?, needStrong?: [{path, why}], leftOut?: [{path, kind, why, …} as refused in wn commit], conflicts, uncommittedConflicts?, disputedTogether?: {folder, paths}, overridden: [{path, kind, wanted, by, byName, hint}], group: {commit, voters, spare, rightless?: [device]}, unsettled, lost?: [{file, from, entries}], remotes: [{name, url, learned?, ahead, behind, lastOkAt, lockedAt?, refusedAt?, sending?: [{path, percent}], failure?: {at, code, message, hint?, refusal?, outOfReach?}}], elsewhere?: [{name, isRemote, unwritten: [{path, why}], total, failure}], silentServers?: [{name, tag}], failedServers?: [{name, tag, release, outcome, isCurrent}], up: off|running|stopped, devices: [{device, name, connected, nearby?, remote?, through?, way, rttMs, behind, ahead, sending?, lastSeenAt, lastCommitAt, error}], problems: [{kind, subject, message, hint?, since, isByCheck?}], typedOver, staleSaves?: [path], findings: [{kind, check, level: warning|problem, holdsWork, subject, message, repair, line}]}';
 
   #diagnosis: Diagnosis | null = null;
 
@@ -137,7 +139,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       stored.remotes = await withUnsentWork(replica, stored.remotes);
       this.#diagnosis = diagnose(repository, stored);
     }
-    const { name: follows, release } = repository.work.followed;
+    const { name: follows, release, build } = repository.work.followed;
     const result = {
       ...files,
       ...stored,
@@ -148,6 +150,7 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
       ...(without.length > 0 && { without }),
       ...(follows !== null && { follows }),
       ...(release !== null && { release }),
+      ...(build !== null && { build }),
       overridden: stored.conflicts === 0 ? [] : listOverriddenChanges(repository),
       findings: [
         ...withFailedSyncs(findings, stored.remotes),
@@ -182,7 +185,9 @@ export default class Status extends WnCommand<typeof Status, StatusResult> {
     if (result.without)
       out.prose`this copy leaves out ${result.without.join(', ')}; see: ${wn('config', [WITHOUT])}`;
     const at = result.release === undefined ? '' : `, which is at ${shortStateId(result.release)}`;
-    if (result.follows !== undefined) out.line`this copy follows the tag ${result.follows}${at}`;
+    const build = result.build === undefined ? '' : ` (build ${result.build})`;
+    if (result.follows !== undefined)
+      out.line`this copy follows the tag ${result.follows}${at}${build}`;
     renderNotices({ overridden: result.overridden }, out);
     const { all, device } = this.flags;
     const showsDetails = all || device !== undefined;

@@ -129,7 +129,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     'wn tag --force live staging --ticket env:WN_TICKET --wait 5m',
   ];
   static override readonly result =
-    '{name, state, previous, changed, commit, device, deviceName, time, msg, level, index?, unchecked?, leftOut?: [as in wn status], refused?: {refusedBy, rollback}}; a list is {items: [{name, state, commit, …, rivals}]}; --show adds {files, problem?, missing, revoked, purged, moves} to such an item; --show and --wait add {servers: [{device, deviceName, place?, status: delivered|failed|waiting|silent, outcome, serves, heardAgoMs, endedAgoMs?, successor?}], unreported, rollback, rolledBackTo?}; --forget gives {name, forgotten, sentTo, unsent}';
+    '{name, state, previous, changed, commit, device, deviceName, time, msg, level, index?, unchecked?, leftOut?: [as in wn status], refused?: {refusedBy, rollback}}; a list is {items: [{name, state, commit, …, rivals}]}; --show adds {files, problem?, missing, revoked, purged, moves} to such an item; --show and --wait add {servers: [{device, deviceName, place?, status: delivered|failed|waiting|silent, outcome, differs?, serves, heardAgoMs, endedAgoMs?, successor?}], unreported, rollback, rolledBackTo?}; --forget gives {name, forgotten, sentTo, unsent}';
 
   /** True after a move that reaches no server before the next sync. */
   private isUnsent = false;
@@ -194,7 +194,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
     const wait = name === null ? null : this.serverWait(name, null);
     if (wait === null) return read();
     const waited = await waitFor(wait);
-    return endingOfWait(wait.name, await read(), waited);
+    return endingOfWait(wait, await read(), waited);
   }
 
   private async afterMove(moved: MovedTag, waitFor: Waiter): Promise<Outcome<TagCommandResult>> {
@@ -208,7 +208,7 @@ export default class Tag extends WnCommand<typeof Tag, TagCommandResult> {
       const hint = say`the tag has moved; to go on waiting: ${wn('tag', { show: true }, [name], { wait: '5m' })}`;
       throw new WnError(code, message, { hint, details, result: moved, cause: error });
     });
-    return endingOfWait(name, moved, waited);
+    return endingOfWait(wait, moved, waited);
   }
 
   private serverWait(name: string, commit: string | null): ServerWait | null {

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { SECRET_SCAN_BYTES } from '../../src/core/limits.js';
 import { encodeRecoveryKey } from '../../src/caps/recovery.js';
-import { describeLikelySecret, SECRET_CONTENTS } from '../../src/tree/scan/secrets.js';
+import {
+  allLikelySecrets,
+  describeLikelySecret,
+  SECRET_CONTENTS,
+} from '../../src/tree/scan/secrets.js';
 
 const looks = (path: string, content = ''): string | null =>
   describeLikelySecret(path, Buffer.from(content, 'utf8'));
@@ -125,4 +129,34 @@ describe('tree/secrets: what is let through', () => {
   for (const [what, text] of Object.entries(hostile)) {
     it(`gets done with ${what}`, () => assert.equal(looks('a.md', text), null));
   }
+});
+
+describe('the search for secrets in a whole file', () => {
+  const AWS = ['AKIA', 'MADEUPMADEUP0000'].join('');
+  const STRIPE = ['sk_live_', 'MadeUp'.repeat(4)].join('');
+  const found = (text: string, ...cuts: number[]) =>
+    allLikelySecrets(
+      'app.js',
+      [0, ...cuts].map((from, at) => Buffer.from(text.slice(from, cuts[at]))),
+    );
+
+  it('names each kind, also far from the start, and by the file’s name', () => {
+    const text = `${STRIPE} ${'x '.repeat(100_000)}${AWS}`;
+    assert.deepEqual(found(text), ['an AWS access key', 'a Stripe key']);
+    assert.deepEqual(allLikelySecrets('.env', [Buffer.from(AWS)]), [
+      'an environment file with secrets',
+      'an AWS access key',
+    ]);
+  });
+
+  it('gives the same answer wherever the pieces end', () => {
+    const start = 20_000;
+    const around = (word: string) => `${' '.repeat(start)}${word}${' '.repeat(start)}`;
+    for (const shift of [0, 4_096]) {
+      for (let cut = start + shift - 2; cut < start + shift + 24; cut++) {
+        assert.deepEqual(found(around(AWS), cut), ['an AWS access key']);
+        for (const word of [`x${AWS}`, `${AWS}X`]) assert.deepEqual(found(around(word), cut), []);
+      }
+    }
+  });
 });

@@ -21,7 +21,7 @@ import {
   type SignedReport,
 } from '../../sync/reports/format.js';
 import { reportStoreOf } from '../../sync/reports/store.js';
-import { resultOfWrite, type WriteResult } from '../../tree/follow/writtenMove.js';
+import { lastWrite, type WriteResult } from '../../tree/follow/writtenMove.js';
 import { awaitedConflict } from '../../tree/hold/heldFiles.js';
 import { readUnwrittenRecord } from '../../tree/write/unwrittenRecord.js';
 import type { Repository } from '../workspace/repository.js';
@@ -30,7 +30,8 @@ import { announceFollowedTag, lastForgotten } from './followers.js';
 import { formerPlaceOf, notePlace, placeOf, placeOn } from './place.js';
 
 /** Without `serves`, the server shows the same state as in its last report. */
-type Facts = Pick<ServerReport, 'tag' | 'move' | 'outcome'> & Partial<Pick<ServerReport, 'serves'>>;
+type Facts = Pick<ServerReport, 'tag' | 'move' | 'outcome' | 'differs'> &
+  Partial<Pick<ServerReport, 'serves'>>;
 
 /** These end by themselves, or with the next commits. */
 const PASSING: readonly ErrorCode[] = ['busy', 'interrupted', 'not_found'];
@@ -174,6 +175,7 @@ function nextReport(repository: Repository, facts: Facts, last: ServerReport | n
     ...{ device, place: placeOf(repository), tag, move, outcome, tried },
     serial: Math.max(Math.floor(ports.clock.wallMs()), (last?.serial ?? -1) + 1),
     serves: facts.serves === undefined ? (before?.serves ?? null) : facts.serves,
+    ...(facts.differs === true && { differs: true }),
   };
 }
 
@@ -184,8 +186,8 @@ function factsOf(repository: Repository, files: FileTrouble | null): Facts {
   if (tag !== null && found === null) return { tag, move: null, outcome: 'pending' };
   const move = found && { commit: replica.history.record(found.ref)!.id, state: found.state.id };
   const key = found && own.followed.key;
-  const written =
-    key === null ? resultWithoutTag(files) : resultOfWrite(replica.ports.storage, key);
+  const write = key === null ? null : lastWrite(replica.ports.storage, key);
+  const written = key === null ? resultWithoutTag(files) : (write?.result ?? null);
   const unshown = arrivals.isPublishing
     ? whyUnpublished(repository, written, key)
     : whyUnwritten(repository, written, key);
@@ -194,7 +196,13 @@ function factsOf(repository: Repository, files: FileTrouble | null): Facts {
     ? 'disk_full'
     : (unshown ?? outcomeOfHook(repository));
   const isOff = arrivals.offError !== null;
-  const facts: Facts = { tag, move, outcome: isOff ? 'hook_off' : outcome };
+  const differs = write?.differs === true && outcome === 'taken' && !isOff;
+  const facts: Facts = {
+    tag,
+    move,
+    outcome: isOff ? 'hook_off' : outcome,
+    ...(differs && { differs }),
+  };
   if (move !== null && unshown === null) return { ...facts, serves: move.state };
   const lacksLink = arrivals.isPublishing && arrivals.publisher?.hasState() === false;
   return lacksLink ? { ...facts, serves: null } : facts;

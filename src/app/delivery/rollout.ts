@@ -37,6 +37,8 @@ export interface ServerResult extends DeviceIdAndName {
   readonly status: 'delivered' | 'failed' | 'waiting' | 'silent';
   /** What the server says about this move. Null if it hasn't answered. */
   readonly outcome: DeliveryOutcome | null;
+  /** Present if it has taken the move, but a file of the release was changed there. */
+  readonly differs?: true;
   /** The id of the state in its folder, or behind its link. Null if that isn't known. */
   readonly serves: string | null;
   /** Null if no report of it has come here. */
@@ -66,6 +68,8 @@ export interface RolloutQuestion {
   readonly waitedMs: number;
   /** Skips the servers that had been silent for longer when the wait began. */
   readonly maxLagMs: number | null;
+  /** Makes a server whose files differ count as failed. */
+  readonly needsEqualFiles?: boolean | undefined;
 }
 
 export interface RolloutAnswer extends Rollout {
@@ -115,6 +119,15 @@ export function serversOfTag(
   });
 }
 
+export function hasRelease({ status, differs }: ServerResult): boolean {
+  return status === 'delivered' && differs !== true;
+}
+
+/** What a server says about a move. Null if it hasn't answered. */
+export function answerText({ outcome, differs }: ServerResult): string | null {
+  return differs ? 'files were changed there' : outcome && OUTCOME_TEXTS[outcome];
+}
+
 export function commitOfMove({ history }: Replica, { ref }: TagMove): string {
   return history.record(ref)!.id;
 }
@@ -122,7 +135,7 @@ export function commitOfMove({ history }: Replica, { ref }: TagMove): string {
 export function rolloutOf(
   replica: Replica,
   reports: readonly HeldReport[],
-  { name, commit: asked, waitedMs, maxLagMs }: RolloutQuestion,
+  { name, commit: asked, waitedMs, maxLagMs, needsEqualFiles }: RolloutQuestion,
 ): RolloutAnswer {
   const [newest] = movesOfTag(replica, name);
   const current = newest === undefined ? null : showId(commitOfMove(replica, newest));
@@ -143,7 +156,8 @@ export function rolloutOf(
     const isSilent =
       maxLagMs !== null && Math.max(heardAgoMs ?? 0, endedAgoMs ?? 0) > waitedMs + maxLagMs;
     const serves = report?.serves == null ? null : showId(report.serves);
-    const status = statusOf(outcome, isSilent);
+    const differs = outcome === 'taken' && report?.differs === true;
+    const status = differs && needsEqualFiles === true ? 'failed' : statusOf(outcome, isSilent);
     const successor =
       outcome === null && heardAgoMs !== null
         ? firstAnnouncedSince(byDevice.get(device)!, place, wallMs - heardAgoMs)
@@ -153,6 +167,7 @@ export function rolloutOf(
       place,
       status,
       outcome,
+      ...(differs && { differs }),
       serves,
       heardAgoMs,
       ...(endedAgoMs !== null && { endedAgoMs }),
@@ -210,7 +225,8 @@ function statusOf(outcome: DeliveryOutcome | null, isSilent: boolean): ServerRes
 
 function troubleFirst(a: ServerResult, b: ServerResult): number {
   const byName = compareStrings(a.deviceName ?? a.device, b.deviceName ?? b.device);
-  return STATUS_ORDER.indexOf(a.status) - STATUS_ORDER.indexOf(b.status) || byName;
+  const byStatus = STATUS_ORDER.indexOf(a.status) - STATUS_ORDER.indexOf(b.status);
+  return byStatus || Number(hasRelease(a)) - Number(hasRelease(b)) || byName;
 }
 
 function hasMove(replica: Replica, name: string, commit: string | null): boolean {

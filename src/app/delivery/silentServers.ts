@@ -10,7 +10,7 @@ import { deviceLabel } from '../results/authorship.js';
 import { announcements } from './followers.js';
 import { commitOfMove, serversOfTag } from './rollout.js';
 
-export const ANSWER_WITHIN_MS = 3_600_000;
+const ANSWER_WITHIN_MS = 3_600_000;
 /** When this copy last fetched all reports. Absent unless they showed a silent server. */
 const FETCHED_AT = 'remotes/servers-fetched';
 

@@ -6,9 +6,14 @@ import { namesInProse } from '../results/inWords.js';
 import { shortStateId } from '../../core/text/tagName.js';
 import type { Context } from '../workspace/context.js';
 import { partlyIf, ResultWithExitCode, type Outcome } from '../workspace/outcome.js';
-import type { RefusedRelease, Rollout, RolloutAnswer, ServerResult } from './rollout.js';
+import type {
+  RefusedRelease,
+  Rollout,
+  RolloutAnswer,
+  RolloutQuestion,
+  ServerResult,
+} from './rollout.js';
 import { labelsAmong } from './serverLabels.js';
-import { ANSWER_WITHIN_MS } from './silentServers.js';
 
 const NAMED_MAX = 3;
 
@@ -16,7 +21,7 @@ export const BEHIND_EARLIER_VERSION = say`an earlier version of wn passes no rep
 
 type WaitVerdict = 'delivered' | 'failed' | 'moved_on' | 'no_servers';
 
-export interface ServerWait {
+export interface ServerWait extends Pick<RolloutQuestion, 'needsEqualFiles'> {
   readonly name: string;
   /** The commit of the move, as printed. Null for the tag's newest move. */
   readonly commit: string | null;
@@ -50,7 +55,7 @@ export function showProgress({ progress }: Context, { servers }: Rollout): void 
 
 /** Adds the servers to the result of `wn tag`, and chooses the exit code. Throws `conflict`. */
 export function endingOfWait<Result extends object>(
-  name: string,
+  { name, waitMs }: Pick<ServerWait, 'name' | 'waitMs'>,
   before: Result,
   { answer, obstacle }: WaitResult,
 ): Outcome<Result & Partial<Rollout>> {
@@ -100,19 +105,14 @@ export function endingOfWait<Result extends object>(
       `${namesInProse(replaced, NAMED_MAX)}, since a copy gets a new row with a new machine id`,
     );
   // An anchor that gives no place is too old to take a server off.
-  const gone = late.filter((server) => server.place !== undefined && hasBeenSilent(server));
+  const gone = late.filter(
+    ({ place, heardAgoMs }) => place !== undefined && (heardAgoMs ?? Infinity) >= waitMs,
+  );
   if (gone.length > 0)
     texts.push(
       say`if ${namesOf(gone)} ${gone.length === 1 ? 'is' : 'are'} gone for good, run in a copy: ${elsewhere(wn('tag', [name], { forget: gone.map(labelOf) }))}`,
     );
   return notMet(joinTexts(texts, '; '));
-}
-
-/** False for a server that may only be slow. Without it on the list, a wait could succeed too early. */
-function hasBeenSilent(server: ServerResult): boolean {
-  const { status, outcome, heardAgoMs, endedAgoMs = 0, successor } = server;
-  const isLong = Math.max(heardAgoMs ?? 0, endedAgoMs) > ANSWER_WITHIN_MS;
-  return outcome === null && (isLong || status === 'silent' || successor !== undefined);
 }
 
 export function refusalWarning(

@@ -3,21 +3,29 @@ import { join } from 'node:path';
 import { fromUtf8, utf8 } from '../../core/bytes.js';
 import { orNull, WnError } from '../../core/errors.js';
 import { pathForShell } from '../../core/hints/commandLine.js';
-import { SECRET_SCAN_BYTES, WORKDIR_FILE_BYTES_MAX } from '../../core/limits.js';
+import { WORKDIR_FILE_BYTES_MAX } from '../../core/limits.js';
 import type { FileStat, WorkDir } from '../../core/ports.js';
 import type { Value } from '../../crdt/value.js';
 import { pathInside, realPathOrNull, resolveTyped } from '../../node/disk/nativePaths.js';
 import { encodeBlobRef } from '../../repo/blobs/api.js';
 import type { Replica } from '../../repo/replica.js';
-import type { ExactFile, ExactFiles } from '../../tree/commit/exactFiles.js';
+import {
+  storeExactContent,
+  type ExactFile,
+  type ExactFiles,
+} from '../../tree/commit/exactFiles.js';
 import {
   joinPath,
   linkDestination,
   matchesPathFilter,
   whyUnsafePath,
 } from '../../tree/paths/names.js';
-import { wholeContentValue } from '../../tree/scan/readContent.js';
-import { secretTest, type SecretTest } from '../../tree/scan/secrets.js';
+import {
+  allLikelySecrets,
+  GOOGLE_KEY,
+  secretTest,
+  type SecretTest,
+} from '../../tree/scan/secrets.js';
 import { isSideFile } from '../../tree/scan/temporaryNames.js';
 import { unsyncedTest } from '../../tree/scan/unsynced.js';
 import { readFileBytes } from '../../tree/text/fileBytes.js';
@@ -41,6 +49,8 @@ export class Build {
   /** By their paths in the workspace. A folder comes before its entries. */
   readonly files: ExactFiles;
   private readonly disk: WorkDir;
+  /** The files with a key that a site may have to publish. */
+  private readonly withPublicKeys: string[] = [];
 
   /** `workspace` is the folder of the user's copy. Throws `not_found`, `usage` or `invalid`. */
   constructor(
@@ -66,7 +76,7 @@ export class Build {
         hint: 'check that your build has succeeded, and has written to that folder',
       });
     }
-    const secrets = new Map<string, string>();
+    const secrets = new Map<string, readonly string[]>();
     const describe = secretTest(disk, undefined, () => paths);
     this.files = new Map(
       found.map(([path, stat]) => [
@@ -100,8 +110,15 @@ export class Build {
     });
   }
 
-  /** A web server usually runs under another account than `wn`. */
-  async warnOfPrivateFiles(): Promise<void> {
+  /** Names what is shipped, but may be a mistake. */
+  async warn(): Promise<void> {
+    if (this.withPublicKeys.length > 0) {
+      await warnEvenIfQuiet(
+        this.context,
+        `warning: these files have ${GOOGLE_KEY}, so check that Google restricts it to your site: ${firstFew(this.withPublicKeys, PATHS_NAMED_MAX)}`,
+      );
+    }
+    // A web server usually runs under another account than `wn`.
     const closed = [...this.files].flatMap(([path, { isPrivate }]) =>
       isPrivate ? this.typed(this.inBuild(path)) : [],
     );
@@ -130,7 +147,7 @@ export class Build {
     path: string,
     { kind, size, executable, isPrivate = false }: FileStat,
     describe: SecretTest,
-    secrets: Map<string, string>,
+    secrets: Map<string, readonly string[]>,
   ): ExactFile {
     if (kind === 'folder') return { type: kind, hash: '', isExecutable: false, isPrivate };
     if (kind === 'symlink') return this.readLink(path);
@@ -140,8 +157,9 @@ export class Build {
     if (isSideFile(this.disk, path)) throw this.refusal(path, 'it is a side file of SQLite');
     const file = readFileBytes(this.disk, path, size);
     if (file === null) throw this.changed(path);
-    const looksLike = describe(path, file.bytes ?? this.disk.read(path, SECRET_SCAN_BYTES));
-    if (looksLike !== null) secrets.set(path, looksLike);
+    const pieces = file.bytes === null ? this.disk.readPieces(path) : [file.bytes];
+    const kinds = [allLikelySecrets(path, pieces), describe(path, null) ?? []].flat();
+    if (kinds.length > 0) secrets.set(path, kinds);
     const { hash } = file;
     const store = (replica: Replica): Promise<Value> => this.store(replica, path, size, hash);
     return { type: kind, hash, isExecutable: executable, isPrivate, store };
@@ -161,11 +179,11 @@ export class Build {
   private async store(replica: Replica, path: string, size: number, hash: string): Promise<Value> {
     const file = readFileBytes(this.disk, path, size);
     if (file?.hash !== hash) throw this.changed(path);
-    if (file.bytes !== null) return (await wholeContentValue(replica, file.bytes)) as Value;
+    if (file.bytes !== null) return storeExactContent(replica, path, file.bytes);
     return encodeBlobRef(await replica.blobs.store(file.pieces(), size)) as Value;
   }
 
-  private refuseSecrets(secrets: ReadonlyMap<string, string>): void {
+  private refuseSecrets(secrets: ReadonlyMap<string, readonly string[]>): void {
     // A path that doesn't lead into the build from here begins at the build's top.
     const { cwd } = this.context;
     const top = resolveTyped(cwd, this.source.dir);
@@ -175,9 +193,17 @@ export class Build {
         pathInside(top, resolveTyped(top, typed)) ??
         [],
     );
-    const refused = [...secrets].filter(([path]) => !matchesPathFilter(path, allowed));
+    const refused: (readonly [path: string, kinds: readonly string[]])[] = [];
+    for (const [path, found] of secrets) {
+      if (matchesPathFilter(path, allowed)) continue;
+      const kinds = found.filter((kind) => kind !== GOOGLE_KEY);
+      if (kinds.length > 0) refused.push([path, kinds]);
+      else this.withPublicKeys.push(this.typed(path));
+    }
     if (refused.length === 0) return;
-    const names = refused.map(([path, looksLike]) => `${this.typed(path)} looks like ${looksLike}`);
+    const names = refused.map(
+      ([path, kinds]) => `${this.typed(path)} looks like ${kinds.join(' and ')}`,
+    );
     const flags = refused.map(([path]) => `--secret ${pathForShell(this.typed(path))}`);
     throw new WnError('invalid', firstFew(names, PATHS_NAMED_MAX, '; '), {
       safe: 'nothing was changed',

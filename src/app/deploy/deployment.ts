@@ -1,7 +1,7 @@
 /** The steps that a release and an undo share: moving tags, waiting for servers, and going back. */
 import { toHex } from '../../core/bytes.js';
 import { EXIT, hasCode, rethrowIfBug, WnError } from '../../core/errors.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { showId } from '../../core/model/ids.js';
 import { joinTexts, say, type UserText } from '../../core/phrase.js';
 import { groupBy } from '../../core/collections.js';
@@ -14,8 +14,9 @@ import {
   isSameFile,
   type ExactFiles,
 } from '../../tree/commit/exactFiles.js';
+import { messageWithRecord, type MoveRecord } from '../../tree/follow/moveRecord.js';
 import { isBelowAnyFolder, matchesPathFilter, parentPath } from '../../tree/paths/names.js';
-import { OUTCOME_TEXTS, type ServerResult } from '../delivery/rollout.js';
+import { answerText, hasRelease, type ServerResult } from '../delivery/rollout.js';
 import { labelsAmong } from '../delivery/serverLabels.js';
 import { endingOfWait, type WaitResult } from '../delivery/verdict.js';
 import { ConsensusClient } from '../group/client.js';
@@ -31,11 +32,10 @@ import { ResultWithExitCode } from '../workspace/outcome.js';
 import type { Repository } from '../workspace/repository.js';
 import {
   labelOfRelease,
-  messageWithRecord,
   releaseLabel,
   Releases,
+  type BuildMove,
   type GoodRelease,
-  type MoveRecord,
 } from './releases.js';
 import { LOCK_FILE, DeployTurn } from './turn.js';
 
@@ -77,8 +77,11 @@ export interface DeployResult {
 export interface ShippedFolder {
   readonly build: string;
   readonly folder: string;
-  /** Computing a state takes time, which a job must first spend on its tags. */
-  readonly files: () => ExactFiles;
+  /**
+   * Computing a state takes time, which a job must first spend on its tags. Null if a later build has
+   * the folder, since taking files back would then mix the two.
+   */
+  readonly files: () => ExactFiles | null;
 }
 
 export class Deployment {
@@ -184,7 +187,7 @@ export class Deployment {
     return new Map(
       this.allTags.flatMap((tag) => {
         const left = this.releases.leftover(tag);
-        return left === null ? [] : [[tag, this.shippedFolder(left.record, left.move.state)]];
+        return left === null ? [] : [[tag, this.shippedFolder(left)]];
       }),
     );
   }
@@ -196,11 +199,14 @@ export class Deployment {
       .flatMap((tag) => releases.buildsAt(tag).next().value ?? [])
       .sort((a, b) => (a.move.hlc < b.move.hlc ? 1 : -1));
     if (newest === undefined || releases.isGood(newest)) return null;
-    return this.shippedFolder(newest.record, newest.move.state);
+    return this.shippedFolder(newest);
   }
 
-  shippedFolder({ build, folder }: Omit<ShippedFolder, 'files'>, state: TagState): ShippedFolder {
-    return { build, folder, files: () => this.filesOf(state, folder) };
+  shippedFolder(shipped: BuildMove): ShippedFolder {
+    const { build, folder } = shipped.record;
+    const files = (): ExactFiles | null =>
+      this.releases.isReplaced(shipped) ? null : this.filesOf(shipped.move.state, folder);
+    return { build, folder, files };
   }
 
   /**
@@ -209,9 +215,10 @@ export class Deployment {
    */
   async returnFolder({ build, folder, files }: ShippedFolder, to: GoodRelease): Promise<void> {
     const { replica } = this.group.repository;
+    const built = files();
+    if (built === null) return;
     const good = this.filesOf(to.move.state, folder);
     const present = exactFilesOf(replica, folder);
-    const built = files();
     const edited = differingPaths(built, present);
     const differing = new Set(differingPaths(present, good));
     const kept = new Set(edited);
@@ -276,19 +283,25 @@ export class Deployment {
     await this.warn(`${what} outside of ${folder}: ${names}`);
   }
 
-  /** Sends the tag's move, and waits. Returns why its servers lack it, or null. */
-  async waitFor(tag: string): Promise<WnError | null> {
+  /**
+   * Sends the tag's move, and waits. Returns why its servers lack it, or null. A file that was changed
+   * on a server fails only a release, since nothing may block the way back.
+   */
+  async waitFor(tag: string, isRelease = false): Promise<WnError | null> {
     const { waitMs } = this.options;
-    const waited = await syncAndWait(this.turn.stoppable, this.group.repository, tag, this.options);
+    const { repository } = this.group;
+    const waited = await syncAndWait(this.turn.stoppable, repository, tag, this.options, isRelease);
     if (this.isMovedByOthers(tag)) return this.movedError(tag);
     if (waitMs === 0) return null;
-    const ending = endingOfWait(tag, {}, waited);
+    const ending = endingOfWait({ name: tag, waitMs }, {}, waited);
     const servers = waited.answer?.servers ?? [];
     this.waits.set(tag, { servers, delivered: !(ending instanceof ResultWithExitCode) });
-    const having = servers.filter(({ status }) => status === 'delivered').length;
+    const having = servers.filter(hasRelease).length;
     await this.report(`${tag}: ${having} of ${servers.length} servers have it`);
     for (const line of serverLines(servers)) await this.warn(`  ${line}`);
     if (!(ending instanceof ResultWithExitCode)) return null;
+    const changed = servers.filter(({ status, differs }) => status === 'failed' && differs);
+    if (changed.length > 0) return changedFilesError(changed.map(labelsAmong(servers)));
     const isLate = ending.exit === EXIT.conditionNotMet && this.options.maxLagMs === null;
     const hint = 'to do without servers that are switched off, add --max-lag 10m';
     return new WnError(ending.code, ending.message!, isLate ? { hint } : {});
@@ -373,8 +386,22 @@ export function syncAndWait(
   repository: Repository,
   tag: string,
   { waitMs, maxLagMs, timeoutMs }: DeployOptions,
+  needsEqualFiles = false,
 ): Promise<WaitResult> {
-  return waitInCopy(context, repository, { name: tag, commit: null, waitMs, maxLagMs, timeoutMs });
+  const wait = { name: tag, commit: null, waitMs, maxLagMs, timeoutMs, needsEqualFiles };
+  return waitInCopy(context, repository, wait);
+}
+
+function changedFilesError(servers: readonly string[]): WnError {
+  const names = namesInProse(servers, PATHS_NAMED_MAX);
+  const repair = elsewhere(wn('config', ['receive.localEdits', 'aside']));
+  return new WnError(
+    'partly',
+    `the release failed at ${names}, whose files differ from the build`,
+    {
+      hint: say`to see the changed files, run in the copy there: ${elsewhere(wn('status'))}; to let the next release put them aside: ${repair}`,
+    },
+  );
 }
 
 /** One line for each server that lacks the release. */
@@ -385,9 +412,9 @@ function serverLines(servers: readonly ServerResult[]): readonly string[] {
     ? 'silent, but at least one server must answer'
     : 'silent, so not awaited';
   return servers.flatMap((server) => {
-    const { status, outcome } = server;
-    if (status === 'delivered') return [];
-    const said = outcome === null ? 'no answer yet' : OUTCOME_TEXTS[outcome];
+    const { status } = server;
+    if (hasRelease(server)) return [];
+    const said = answerText(server) ?? 'no answer yet';
     return `${labelOf(server)}: ${status === 'silent' ? silent : said}`;
   });
 }
@@ -401,7 +428,12 @@ export function tagsText({ tags }: DeployResult, moved?: ReadonlySet<string>): s
       return moved?.has(name) === false ? '' : ', and wn hasn’t waited for the servers';
     if (!delivered) return ', but not all servers have confirmed it';
     const skipped = servers.filter(({ status }) => status === 'silent').length;
-    return `, and the servers have it${skipped === 0 ? '' : `, except for ${skipped} silent`}`;
+    const changed = servers.filter(({ differs }) => differs).length;
+    const except = [
+      ...(skipped > 0 ? [`${skipped} silent`] : []),
+      ...(changed > 0 ? [`${changed} with changed files`] : []),
+    ];
+    return `, and the servers have it${except.length === 0 ? '' : `, except for ${except.join(' and ')}`}`;
   };
   const groups = groupBy(tags, (tag) => stateText(tag) + serversText(tag));
   const texts = [...groups].map(([text, same]) => {

@@ -49,11 +49,11 @@ export async function releaseBuild(
   // Otherwise a locked key would pass for servers that can't be asked.
   await repository.signer();
   if (options.waitMs > 0) await requireServers(context, repository, options);
-  await order.build.warnOfPrivateFiles();
+  await order.build.warn();
   return Deployment.inTurn(context, repository, options, async (deployment) => {
     await takeLeftoversBack(deployment, order.build.source.folder);
     const good = deployment.releases.lastGood();
-    refuseOvertaken(order.name, good, deployment.releases.production);
+    await refuseOvertaken(deployment, order);
     // Other jobs and people have worked while this job waited.
     await requireReleasable(repository, order.build);
     try {
@@ -128,9 +128,20 @@ async function takeLeftoversBack(deployment: Deployment, replaced: string): Prom
   deployment.moved.clear();
 }
 
-function refuseOvertaken(name: string, good: GoodRelease | null, production: string): void {
-  const newest = good?.build ?? '';
-  if (![name, newest].every((each) => /^\d+$/.test(each)) || BigInt(newest) <= BigInt(name)) return;
+/** Projects may share a counter, so only the builds of one folder have an order. */
+async function refuseOvertaken(
+  deployment: Deployment,
+  { name, build }: ReleaseOrder,
+): Promise<void> {
+  const { production } = deployment.releases;
+  const newest = deployment.releases.lastGoodIn(build.source.folder)?.build ?? null;
+  if (newest === null || newest === name) return;
+  if (![name, newest].every((each) => /^\d+$/.test(each))) {
+    return deployment.report(
+      `${production} has build ${newest}; wn compares only whole numbers, so it hasn’t checked that ${name} is newer`,
+    );
+  }
+  if (BigInt(newest) <= BigInt(name)) return;
   throw new WnError('conflict', `${production} has build ${newest}, which is newer than ${name}`, {
     safe: `build ${name} wasn’t released`,
     hint: 'to release these files anyway, give them a higher number',
@@ -159,7 +170,7 @@ async function ship(
     turn.requireGoingOn();
     await deployment.move(tag, state, `build ${name}`, release);
     await deployment.report(`moved ${tag} to build ${name} (${shortStateId(showId(state.id))})`);
-    const failure = await deployment.waitFor(tag);
+    const failure = await deployment.waitFor(tag, true);
     if (failure !== null) throw failure;
     turn.requireGoingOn();
     if (startTest !== null) await runTest(deployment, tag, startTest);
@@ -240,18 +251,14 @@ async function takeBack(
   { name, build }: ReleaseOrder,
   thrown: WnError,
 ): Promise<WnError> {
-  const { turn, releases, run } = deployment;
+  const { turn, releases } = deployment;
   const isCancelled = turn.isCancelled && !hasCode(thrown, 'fenced');
   let cause = isCancelled ? interruptedError() : thrown;
-  // A finish whose outcome was unknown may have been recorded.
-  const good = [...releases.good()].find(({ move }) => {
-    const record = releases.recordOf(move);
-    return record?.step !== 'release' || record.run !== run;
-  });
+  const good = goodBeforeRun(deployment);
   if (good === undefined) {
     const stays =
       deployment.moved.size > 0
-        ? `build ${name} stays, because ${releases.production} has no earlier release`
+        ? `build ${name} stays, because ${releases.production} has no earlier release, so the servers may still serve it`
         : undefined;
     return deployment.failure(turn.loss ?? cause, name, stays);
   }
@@ -279,4 +286,13 @@ async function takeBack(
     );
   if (!turn.isCancelled) await deployment.waitForAll(returned);
   return deployment.failure(returned.length === 0 ? (turn.loss ?? cause) : cause, name);
+}
+
+/** Skips the run's own release, since a finish whose outcome was unknown may have been recorded. */
+function goodBeforeRun({ releases, run }: Deployment): GoodRelease | undefined {
+  for (const good of releases.good()) {
+    const record = releases.recordOf(good.move);
+    if (record?.step !== 'release' || record.run !== run) return good;
+  }
+  return undefined;
 }

@@ -2,7 +2,7 @@
  * What the moves of tags say about releases (docs/design/deploy.md). A build is its moves: a file that
  * named it would change the state's id, and a job's disk is gone when a later job needs the answer.
  */
-import { parseJson } from '../../core/encoding/json.js';
+import { getOrInsert } from '../../core/collections.js';
 import { showId } from '../../core/model/ids.js';
 import { shortStateId } from '../../core/text/tagName.js';
 import type { Replica } from '../../repo/replica.js';
@@ -13,56 +13,21 @@ import {
   type TagMove,
   type TagPlace,
 } from '../../repo/tags/api.js';
+import { recordOfMove, type MoveRecord, type ReleaseRecord } from '../../tree/follow/moveRecord.js';
 import { commitOfMove } from '../delivery/rollout.js';
-import { messageOf } from '../results/commit.js';
-
-/** The last line of a move's message begins like this. JSON follows. */
-const RECORD_MARK = 'wn-deploy: ';
-
-interface RecordOfRun {
-  /** Random digits that tell the runs of `wn deploy` apart, also those of one build. */
-  readonly run: string;
-  /** The last one is production. */
-  readonly tags: readonly string[];
-}
-
-export interface ReleaseRecord extends RecordOfRun {
-  readonly step: 'release';
-  readonly build: string;
-  readonly folder: string;
-  /** The id of the state that an undo of this build returns to. Null for a first release. */
-  readonly before: string | null;
-}
-
-interface ReturnRecord extends RecordOfRun {
-  readonly step: 'return';
-  /** The build to which the tag returns. Null for a state that somebody has tagged by hand. */
-  readonly build: string | null;
-  /** The commit of the move that first made this state good. */
-  readonly origin: string;
-}
-
-interface FinishRecord extends RecordOfRun {
-  readonly step: 'finish';
-  readonly build: string;
-}
-
-export type MoveRecord = ReleaseRecord | ReturnRecord | FinishRecord;
 
 /** A state that production has named without a failure. */
 export interface GoodRelease {
   readonly move: TagPlace;
   readonly build: string | null;
+  /** The folder of that build. Null for a state that somebody has tagged by hand. */
+  readonly folder: string | null;
   readonly origin: string;
 }
 
 export interface BuildMove {
   readonly move: TagPlace;
   readonly record: ReleaseRecord;
-}
-
-export function messageWithRecord(title: string, record: MoveRecord): string {
-  return `${title}\n\n${RECORD_MARK}${JSON.stringify(record)}`;
 }
 
 /** A release has finished once this tag names it. A second move of production would make its servers wait again. */
@@ -75,7 +40,7 @@ export function releaseLabel(build: string | null, state: string): string {
   return build === null ? shortStateId(state) : `build ${build}`;
 }
 
-export function labelOfRelease({ build, move }: GoodRelease): string {
+export function labelOfRelease({ build, move }: Pick<GoodRelease, 'build' | 'move'>): string {
   return releaseLabel(build, showId(move.state.id));
 }
 
@@ -86,6 +51,11 @@ export class Releases {
     readonly production: string,
   ) {}
 
+  /** The releases to another tag, as its own jobs see them. */
+  of(tag: string): Releases {
+    return new Releases(this.replica, tag);
+  }
+
   newestMove(tag: string): TagMove | undefined {
     const [move] = movesOfTag(this.replica, tag);
     return move;
@@ -93,10 +63,7 @@ export class Releases {
 
   /** Null for a move by hand. */
   recordOf(move: TagMove | undefined): MoveRecord | null {
-    const line = (move && messageOf(this.replica, move.ref))?.split('\n').at(-1);
-    if (line?.startsWith(RECORD_MARK) !== true) return null;
-    const record = parseJson(line.slice(RECORD_MARK.length)) as MoveRecord | null;
-    return Array.isArray(record?.tags) ? record : null;
+    return recordOfMove(this.replica, move);
   }
 
   /**
@@ -104,19 +71,54 @@ export class Releases {
    * finished, and those that a later move has taken back.
    */
   *good(): Generator<GoodRelease> {
-    let skipsTo: string | null = null;
-    for (const move of movesOfTag(this.replica, this.production)) {
-      const commit = showId(commitOfMove(this.replica, move));
-      if (skipsTo !== null) {
-        if (commit === skipsTo) skipsTo = null;
-        continue;
+    const isUnfinished = unfinishedTest(this.replica);
+    /** The move back whose origin is still to come. */
+    let back: TagPlace | null = null;
+    let origin: string | null = null;
+    let tag = this.production;
+    for (const visited = new Set<string>(); !visited.has(tag);) {
+      visited.add(tag);
+      for (const move of movesOfTag(this.replica, tag)) {
+        const commit = showId(commitOfMove(this.replica, move));
+        if (origin !== null && commit !== origin) continue;
+        if (!isTagPlace(move)) return;
+        const record = this.recordOf(move);
+        if (record?.step === 'return' && back === null) {
+          back = move;
+          origin = record.origin;
+          continue;
+        }
+        const folder = record?.step === 'release' ? record.folder : null;
+        if (back !== null || !isUnfinished(move, record))
+          yield { move: back ?? move, build: record?.build ?? null, folder, origin: commit };
+        back = origin = null;
       }
-      if (!isTagPlace(move)) return;
-      const record = this.recordOf(move);
-      if (record?.step === 'return') skipsTo = record.origin;
-      if (!this.isUnfinished(move))
-        yield { move, build: record?.build ?? null, origin: skipsTo ?? commit };
+      if (back === null) return;
+      // A canary goes back to a release of its production, and so takes over that tag's history.
+      tag = this.recordOf(back)!.tags.at(-1)!;
     }
+    if (back !== null && origin !== null)
+      yield { move: back, build: this.recordOf(back)!.build, folder: null, origin };
+  }
+
+  /** The last good release of this folder. Null if there is none, or after a move by hand. */
+  lastGoodIn(folder: string): GoodRelease | null {
+    for (const release of this.good()) {
+      if (release.build === null) break;
+      if (release.folder === folder) return release;
+    }
+    return null;
+  }
+
+  hasLaterBuild({ move, record }: BuildMove): boolean {
+    const last = this.lastGoodIn(record.folder);
+    const isRelease = this.recordOf(last?.move)?.step === 'release';
+    return last !== null && isRelease && last.build !== record.build && last.move.hlc > move.hlc;
+  }
+
+  /** True if any tag has a later build in that folder, such as a canary that waits for an approval. */
+  isReplaced(build: BuildMove): boolean {
+    return listTags(this.replica).some(({ name }) => this.of(name).hasLaterBuild(build));
   }
 
   lastGood(): GoodRelease | null {
@@ -155,30 +157,39 @@ export class Releases {
     const record = this.recordOf(move);
     if (!isTagPlace(move) || record?.step !== 'release' || !this.isOfProduction(record))
       return null;
-    return this.isUnfinished(move) ? { move, record } : null;
+    return unfinishedTest(this.replica)(move, record) ? { move, record } : null;
   }
 
-  /** The moves that have released a build to the tag, newest first. */
-  *buildsAt(tag: string): Generator<BuildMove, undefined> {
+  /** The moves that have released a build to the tag, newest first. With `ofAnyJob`, for any production. */
+  *buildsAt(tag: string, ofAnyJob = false): Generator<BuildMove, undefined> {
     for (const move of movesOfTag(this.replica, tag)) {
       const record = this.recordOf(move);
-      if (isTagPlace(move) && record?.step === 'release' && this.isOfProduction(record))
-        yield { move, record };
+      if (!isTagPlace(move) || record?.step !== 'release') continue;
+      if (ofAnyJob || this.isOfProduction(record)) yield { move, record };
     }
   }
 
   private isOfProduction(record: MoveRecord | null): boolean {
     return record?.tags.at(-1) === this.production;
   }
+}
 
-  private isUnfinished(move: TagMove): boolean {
-    const record = this.recordOf(move);
+/** Reads each finish once, however many releases it is asked about. Valid until a tag moves. */
+function unfinishedTest(replica: Replica): (move: TagMove, record: MoveRecord | null) => boolean {
+  const finishedRuns = new Set<string | undefined>();
+  const unread = new Map<string, Iterator<TagMove, unknown>>();
+  const oldestRead = new Map<string, bigint>();
+  return (move, record) => {
     if (record?.step !== 'release') return false;
-    // This production may be a stage of another one.
-    for (const finish of movesOfTag(this.replica, finishTagOf(record.tags.at(-1)!))) {
-      if (finish.hlc < move.hlc) break;
-      if (this.recordOf(finish)?.run === record.run) return false;
+    // The tag may be a stage of another production.
+    const tag = finishTagOf(record.tags.at(-1)!);
+    const finishes = getOrInsert(unread, tag, () => movesOfTag(replica, tag));
+    while (!finishedRuns.has(record.run) && (oldestRead.get(tag) ?? move.hlc) >= move.hlc) {
+      const next = finishes.next();
+      if (next.done === true) break;
+      finishedRuns.add(recordOfMove(replica, next.value)?.run);
+      oldestRead.set(tag, next.value.hlc);
     }
-    return true;
-  }
+    return !finishedRuns.has(record.run);
+  };
 }

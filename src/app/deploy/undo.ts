@@ -3,6 +3,8 @@ import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { showId } from '../../core/model/ids.js';
 import { say } from '../../core/phrase.js';
+import { isTagPlace } from '../../repo/tags/api.js';
+import { differingPaths, isSameFile } from '../../tree/commit/exactFiles.js';
 import { isBelowAnyFolder } from '../../tree/paths/names.js';
 import { capForTags } from '../history/moveTag.js';
 import { deviceLabel } from '../results/authorship.js';
@@ -13,7 +15,7 @@ import { labelOfRelease, type BuildMove, type GoodRelease } from './releases.js'
 
 const BUILDS_LISTED_MAX = 5;
 
-/** Throws `not_found` for an unknown build, and `conflict` if production has a later release. */
+/** Throws `not_found` for an unknown build, and `conflict` if a later move keeps the build on a tag. */
 export function undoBuild(
   context: Context,
   repository: Repository,
@@ -23,22 +25,18 @@ export function undoBuild(
   capForTags(repository.replica, true);
   return Deployment.inTurn(context, repository, options, async (deployment) => {
     const { releases } = deployment;
-    const undone = findBuild(deployment, name);
-    const target = targetOfUndo(deployment, undone);
+    const { undone, target, returns } = planUndo(deployment, name);
     const leftovers = deployment.leftovers();
-    const hasBuild = (tag: string): boolean =>
-      releases.recordOf(releases.newestMove(tag))?.build === name && releases.isInUse(tag);
     try {
-      for (const tag of deployment.allTags.filter((each) => leftovers.has(each) || hasBuild(each)))
-        await deployment.returnTag(tag, target, `build ${name} is undone`);
+      for (const [tag, to] of returns)
+        await deployment.returnTag(tag, to, `build ${name} is undone`);
     } catch (error) {
       throw deployment.stuck(rethrowIfBug(error), name);
     }
     if (deployment.moved.size === 0)
       await deployment.report(`no tag names build ${name} any more, so none has to move`);
     const { move, record } = undone;
-    const builds = [undone, ...otherFoldersOf(deployment, undone)];
-    const folders = builds.map((each) => deployment.shippedFolder(each.record, each.move.state));
+    const folders = foldersOf(deployment, undone).map((each) => deployment.shippedFolder(each));
     const failure = await (async () => {
       for (const shipped of [...leftovers.values(), ...folders])
         await deployment.returnFolder(shipped, target);
@@ -50,12 +48,13 @@ export function undoBuild(
         );
       await deployment.nameOtherChanges(from!, to!, record.folder, 'the servers also lose changes');
     })().catch(rethrowIfBug);
-    const atTarget = deployment.allTags.filter(
+    const awaited = deployment.allTags.filter(
       (tag) =>
-        (options.tags.includes(tag) || deployment.moved.has(tag)) &&
-        releases.newestMove(tag)?.state?.id === target.move.state.id,
+        deployment.moved.has(tag) ||
+        (options.tags.includes(tag) &&
+          releases.newestMove(tag)?.state?.id === target.move.state.id),
     );
-    const lacking = await deployment.waitForAll(atTarget);
+    const lacking = await deployment.waitForAll(awaited);
     if (failure instanceof WnError) {
       const message = `the tags are back, but ${record.folder} may still have build ${name}: ${failure.message}`;
       throw deployment.failure(new WnError('partly', message, { hint: failure.hint }), name);
@@ -65,19 +64,98 @@ export function undoBuild(
   });
 }
 
-/** The build's newest release to any tag. It may never have reached production. */
-function findBuild({ releases, allTags }: Deployment, name: string): BuildMove {
-  const recent: BuildMove[] = [];
-  const found: BuildMove[] = [];
+interface UndoPlan {
+  readonly undone: BuildMove;
+  /** The release whose files the workspace gets back. */
+  readonly target: GoodRelease;
+  /** Where each tag goes. Production comes first. */
+  readonly returns: ReadonlyMap<string, GoodRelease>;
+}
+
+function planUndo(deployment: Deployment, name: string): UndoPlan {
+  const { releases, allTags, options } = deployment;
+  const { production } = releases;
+  const [undone, tagOfBuild] = findBuild(deployment, name);
+  const isForProduction = tagOfBuild === production || undone.record.tags.at(-1) === production;
+  const target = targetOfUndo(deployment, isForProduction ? production : tagOfBuild, undone);
+  const leftovers = deployment.leftovers();
+  const returns = new Map<string, GoodRelease>();
   for (const tag of allTags) {
-    for (const each of releases.buildsAt(tag)) {
-      (each.record.build === name ? found : recent).push(each);
-      if (each.record.build === name) break;
+    const record = releases.recordOf(releases.newestMove(tag));
+    const hasBuild = record?.build === name && record.step !== 'finish';
+    if (!hasBuild && !leftovers.has(tag)) continue;
+    if (isForProduction && (tag === production || releases.isInUse(tag))) returns.set(tag, target);
+    else if (hasBuild && options.tags.includes(tag))
+      returns.set(tag, releaseBefore(deployment, tag, name));
+    else if (leftovers.has(tag)) returns.set(tag, releaseBefore(deployment, production, name));
+  }
+  for (const tag of options.tags.filter((each) => !returns.has(each)))
+    for (const part of foldersOf(deployment, undone))
+      refuseKeptBuild(deployment, tag, part, target);
+  return { undone, target, returns };
+}
+
+/** For a tag to which another job has released the build, such as a canary before an approval. */
+function releaseBefore(deployment: Deployment, tag: string, name: string): GoodRelease {
+  const before =
+    deployment.releases.of(tag).lastGoodExcept(name) ?? deployment.releases.lastGoodExcept(name);
+  if (before === null) throw noEarlierRelease(tag, name);
+  return before;
+}
+
+/** A move by hand, or a later release of another folder, leaves the build's files on the tag. */
+function refuseKeptBuild(
+  deployment: Deployment,
+  tag: string,
+  undone: BuildMove,
+  target: GoodRelease,
+): void {
+  const {
+    move,
+    record: { build, folder },
+  } = undone;
+  const newest = deployment.releases.newestMove(tag);
+  if (!isTagPlace(newest) || newest.hlc < move.hlc) return;
+  if (deployment.releases.of(tag).hasLaterBuild(undone)) return;
+  const [built, good, tagged] = [move, target.move, newest].map(({ state }) =>
+    deployment.filesOf(state, folder),
+  );
+  const changed = differingPaths(built!, good!);
+  const kept = changed.filter((path) => isSameFile(tagged!.get(path), built!.get(path)));
+  const record = deployment.releases.recordOf(newest);
+  // An earlier release, to which the tag has gone back, may share some files with the build.
+  const hasPart = record?.step !== 'return' && kept.some((path) => built!.get(path)?.store);
+  if (!hasPart && (kept.length === 0 || kept.length < changed.length)) return;
+  const later = record?.build ?? null;
+  throw movedSince(deployment, tag, { move: newest, build: later }, build);
+}
+
+/**
+ * The build's newest release, with its tag. It may never have reached production. A release for
+ * production comes before one that another job has made to one of the given tags.
+ */
+function findBuild(
+  { releases, allTags, options }: Deployment,
+  name: string,
+): readonly [BuildMove, string] {
+  const recent: BuildMove[] = [];
+  const found: (BuildMove & { readonly tag: string })[] = [];
+  for (const tag of allTags) {
+    for (const each of releases.buildsAt(tag, options.tags.includes(tag))) {
+      if (each.record.build === name) {
+        found.push({ ...each, tag });
+        break;
+      }
+      recent.push(each);
     }
   }
   const newestFirst = (a: BuildMove, b: BuildMove): number => (a.move.hlc < b.move.hlc ? 1 : -1);
-  const [newest] = found.sort(newestFirst);
-  if (newest !== undefined) return newest;
+  const { production } = releases;
+  const ofProduction = found.filter(({ tag, record }) =>
+    [tag, record.tags.at(-1)].includes(production),
+  );
+  const [newest] = (ofProduction.length > 0 ? ofProduction : found).sort(newestFirst);
+  if (newest !== undefined) return [newest, newest.tag];
   const names = [...new Set(recent.sort(newestFirst).map(({ record }) => record.build))];
   throw new WnError('not_found', `no build ${name} was released to ${releases.production}`, {
     safe: 'nothing was changed',
@@ -89,34 +167,44 @@ function findBuild({ releases, allTags }: Deployment, name: string): BuildMove {
 }
 
 /** A pipeline may release several folders as one build. The tags go back past all of them. */
-function otherFoldersOf({ releases }: Deployment, { record }: BuildMove): readonly BuildMove[] {
-  const newest = new Map<string, BuildMove>();
-  for (const each of releases.buildsAt(releases.production)) {
+function foldersOf({ releases }: Deployment, undone: BuildMove): readonly BuildMove[] {
+  const { record } = undone;
+  const newest = new Map([[record.folder, undone]]);
+  for (const each of releases.buildsAt(record.tags.at(-1)!, true)) {
     const { build, before, folder } = each.record;
-    const isPart = build === record.build && before === record.before && folder !== record.folder;
-    if (isPart && !newest.has(folder)) newest.set(folder, each);
+    if (build === record.build && before === record.before && !newest.has(folder))
+      newest.set(folder, each);
   }
   return [...newest.values()];
 }
 
-function targetOfUndo(deployment: Deployment, { record }: BuildMove): GoodRelease {
-  const { releases } = deployment;
-  const { production } = releases;
+function targetOfUndo(deployment: Deployment, tag: string, { record }: BuildMove): GoodRelease {
+  const releases = deployment.releases.of(tag);
   const present = releases.lastGood();
   const target = present?.build === record.build ? releases.lastGoodExcept(record.build) : present;
-  const showTag = wn('tag', { show: true }, [production]);
-  if (target === null) {
-    throw new WnError('not_found', `${production} has no release before build ${record.build}`, {
-      safe: 'nothing was changed',
-      hint: 'release another build instead',
-    });
-  }
+  if (target === null) throw noEarlierRelease(tag, record.build);
   if (target.origin !== present?.origin || showId(target.move.state.id) === record.before)
     return target;
-  const author = deviceLabel(deployment.group.repository.replica, target.move.author);
-  const message = `${author} has moved ${production} to ${labelOfRelease(target)} since build ${record.build}`;
-  throw new WnError('conflict', message, {
+  throw movedSince(deployment, tag, target, record.build);
+}
+
+function noEarlierRelease(tag: string, build: string): WnError {
+  return new WnError('not_found', `${tag} has no release before build ${build}`, {
     safe: 'nothing was changed',
-    hint: say`to see the moves: ${showTag}`,
+    hint: 'release another build instead',
+  });
+}
+
+function movedSince(
+  { group }: Deployment,
+  tag: string,
+  later: Pick<GoodRelease, 'move' | 'build'>,
+  build: string,
+): WnError {
+  const author = deviceLabel(group.repository.replica, later.move.author);
+  const message = `${author} has moved ${tag} to ${labelOfRelease(later)} since build ${build}`;
+  return new WnError('conflict', message, {
+    safe: 'nothing was changed',
+    hint: say`to see the moves: ${wn('tag', { show: true }, [tag])}`,
   });
 }

@@ -13,6 +13,8 @@ import type { Replica } from '../../repo/replica.js';
 import { frontierOfLogHeads } from '../../repo/runs.js';
 import { changesIn, stretchesOf, type DiffWithVersions } from '../../tree/versions/commitDiffs.js';
 import { Versions } from '../../tree/versions/versions.js';
+import { FollowedTag } from '../../tree/follow/followedTag.js';
+import { previewTagged, type TaggedWrite } from '../../tree/follow/writeTagged.js';
 import { byPath } from '../../tree/paths/names.js';
 import type { UserText } from '../../core/phrase.js';
 import { readFilesStatus } from '../findings/fileFindings.js';
@@ -65,6 +67,12 @@ export interface HistoryOnlyFile extends RequestedDiffs {
   readonly deleted: boolean;
 }
 
+export interface ReleaseToWrite extends TaggedWrite {
+  readonly tag: string;
+  readonly state: string;
+  readonly build: string | null;
+}
+
 export interface DryRunResult {
   readonly dryRun: true;
   readonly remotes: readonly Pick<RemoteResult, 'name' | 'ok' | 'error' | 'coveredBy'>[];
@@ -79,6 +87,8 @@ export interface DryRunResult {
   /** Only of committed changes. */
   readonly combined: readonly string[];
   readonly conflicted: readonly ConflictedFile[];
+  /** What a copy that follows a tag would write, in place of the incoming changes. */
+  readonly release?: ReleaseToWrite;
   readonly note?: UserText;
 }
 
@@ -114,6 +124,7 @@ export async function dryRun(
       mode === 'pull'
         ? []
         : findTakenBack(new Versions(replica), outgoing, present, diffForm !== undefined);
+    const release = merges ? await releaseToWrite(repository, replica) : null;
     const result: DryRunResult = {
       dryRun: true,
       remotes: ends.map(({ name }) => remoteOf(name, verdict)),
@@ -127,12 +138,26 @@ export async function dryRun(
       commits: options.commit !== null,
       combined: merges ? combinedPaths(replica, changedNodes(replica, incoming).nodes) : [],
       conflicted: merges ? conflictedFiles(conflictNotesOf(replica), known) : [],
+      ...(release !== null && { release }),
       ...(ends.length === 0 && { note: NO_REMOTE }),
     };
     if (failed.length === 0) return result;
     const names = failed.map(({ name }) => name).join(', ');
     return new ResultWithExitCode(result, EXIT.partly, `the list leaves out ${names}`);
   });
+}
+
+async function releaseToWrite(
+  { work, replica }: Repository,
+  pulled: Replica,
+): Promise<ReleaseToWrite | null> {
+  const followed = new FollowedTag(pulled);
+  const { name: tag, release: state, build } = followed;
+  if (tag === null || state === null) return null;
+  const { clock, storage } = replica.ports;
+  const places = { dir: work.dir, state: await work.treeState(), schema: work.schemaInForce() };
+  const write = previewTagged({ ...places, nowMs: () => clock.wallMs() }, followed, storage);
+  return write && { tag, state, build, ...write };
 }
 
 async function withScratchCopy<T>(

@@ -51,7 +51,7 @@ export function waitInCopy(
 async function syncUntilAnswered(
   context: Context,
   repository: Repository,
-  { name, waitMs, maxLagMs, timeoutMs, ...wait }: ServerWait,
+  { name, waitMs, maxLagMs, timeoutMs, needsEqualFiles, ...wait }: ServerWait,
 ): Promise<WaitResult> {
   const { replica } = repository;
   const { clock, interruption } = context;
@@ -64,7 +64,8 @@ async function syncUntilAnswered(
     const waitedMs = clock.monotonicMs() - startMs;
     // The remote that has failed may have heard of servers that seem silent here.
     const lag = failure === null || failure.isLasting ? maxLagMs : null;
-    const answer = rolloutOf(replica, reports, { name, commit, waitedMs, maxLagMs: lag });
+    const question = { name, commit, waitedMs, maxLagMs: lag, needsEqualFiles };
+    const answer = rolloutOf(replica, reports, question);
     showProgress(context, answer);
     // A copy that the servers call needs no remote.
     const isCalled = serversOfTag(replica, reports, name).some(({ held }) => held?.isCollected);

@@ -12,7 +12,7 @@ import { chunkPlanOf } from '../../repo/upkeep/api.js';
 import { remoteStatePath, writeJsonCache } from '../../sync/remoteFiles.js';
 import { whyNoRoomThere } from '../../sync/session/refusal.js';
 import type { PeerRoom } from '../../sync/session/roomNotices.js';
-import { resultOfWrite } from '../../tree/follow/writtenMove.js';
+import { lastWrite } from '../../tree/follow/writtenMove.js';
 import { readUnwrittenRecord } from '../../tree/write/unwrittenRecord.js';
 import { missingContentNotes } from '../results/refusedCommits.js';
 import type { Repository } from '../workspace/repository.js';
@@ -126,7 +126,7 @@ export function missingContentCauses(
 function taggedPathsWithoutRoom({ replica, own: { followed } }: Repository): readonly string[] {
   const { storage } = replica.ports;
   const key = followed.name === null ? null : followed.key;
-  const isLacking = key !== null && resultOfWrite(storage, key) === 'lacking';
+  const isLacking = key !== null && lastWrite(storage, key)?.result === 'lacking';
   if (!isLacking || chunkPlanOf(replica) === null) return [];
   const { unwritten = [] } = readUnwrittenRecord(storage) ?? {};
   return unwritten.map(({ path }) => path).filter((path) => path !== '.');

@@ -39,6 +39,8 @@ export type PublishProblem = Pick<WnError, 'message' | 'hint'> & Partial<Pick<Wn
 export interface Publisher {
   isOn(): boolean;
   folder(): string;
+  /** The build that it shows. Null if that isn't a release of `wn deploy`. */
+  build(): string | null;
   /** False while that place has no state at all. */
   hasState(): boolean;
   /** Also repairs damage. Calls `Arrivals.note` before each switch. Returns why it couldn't. */
@@ -201,14 +203,16 @@ export class Arrivals {
   private async runOnce(exclusive: Exclusive): Promise<WnError | null> {
     const { copy, storage, work } = this;
     let at = '';
+    let build: string | null = null;
     const take = (): ReturnType<Arrivals['takePaths']> => {
       // While the link is behind, the hook runs for an earlier release.
       if (this.publisher?.problem == null) at = releaseSuffix(work, 'at');
+      build = this.isPublishing ? this.publisher!.build() : work.followed.build;
       return this.takePaths();
     };
     const paths = await exclusive(() => work.replica.transact(take, work.lockTimeoutMs));
     if (paths === null) return null;
-    const failure = paths.length === 0 ? null : await this.run(paths);
+    const failure = paths.length === 0 ? null : await this.run(paths, build);
     if (failure === null) {
       for (const file of [DUE, FAILED]) await storage.remove(file);
       if (!this.has(PURGED_IN_HOOK) || this.has(NOTED)) return null;
@@ -227,10 +231,10 @@ export class Arrivals {
     });
   }
 
-  private run(paths: readonly string[]): Promise<HookFailure | null> {
+  private run(paths: readonly string[], build: string | null): Promise<HookFailure | null> {
     const { context, copy, isPublishing, publisher } = this;
     const folder = isPublishing ? publisher!.folder() : copy.location.root;
-    const run = () => runHook(context, copy, 'arrived', { folder, paths, isPublishing });
+    const run = () => runHook(context, copy, 'arrived', { folder, paths, isPublishing, build });
     return isPublishing ? publisher!.aroundHook(run) : run();
   }
 

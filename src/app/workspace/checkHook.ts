@@ -4,12 +4,12 @@ import { utf8 } from '../../core/bytes.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { pathForShell } from '../../core/hints/commandLine.js';
 import type { Context } from './context.js';
-import { hasHook, hookLogPath, runHook, type CopyWithHooks } from './runHook.js';
+import { hasHook, hookLogPath, runHook, type CopyWithHooks, type HookCall } from './runHook.js';
 
 const REFUSAL_PATH = 'hooks/refused';
 export const COMMIT_UNCHECKED = 'WN_SKIP_CHECK=1';
 
-export interface CheckRequest {
+export interface CheckRequest extends Pick<HookCall, 'build'> {
   readonly purpose: 'commit' | 'publish';
   /** Has the state to check. */
   readonly folder: string;
@@ -20,10 +20,10 @@ export interface CheckRequest {
 export async function runCheck(
   context: Context,
   copy: CopyWithHooks,
-  { purpose, folder, paths }: CheckRequest,
+  { purpose, folder, paths, build }: CheckRequest,
 ): Promise<WnError | null> {
   if (!hasHook(copy, 'check')) return null;
-  const call = { folder, paths, isPublishing: purpose === 'publish' };
+  const call = { folder, paths, build, isPublishing: purpose === 'publish' };
   const variables = { WN_CHECK: purpose };
   const failure = await runHook(context, copy, 'check', { ...call, variables });
   if (failure === null) return null;

@@ -81,6 +81,10 @@ export class LinkPublisher implements Publisher {
     return settingOf(this.work.replica.config, 'publish.link');
   }
 
+  build(): string | null {
+    return this.readRecord()?.shown?.build ?? null;
+  }
+
   hasState(): boolean {
     return this.link.current() !== null;
   }
@@ -239,7 +243,7 @@ export class LinkPublisher implements Publisher {
     });
     if (draft === null) return shown;
     try {
-      await this.check(draft, paths);
+      await this.check(draft, paths, shown.build ?? null);
       await draft.seal();
       await this.switchTo(link, draft.name, paths, exclusive);
     } finally {
@@ -256,7 +260,8 @@ export class LinkPublisher implements Publisher {
     const { replica, followed } = this.work;
     const tagged = followed.name === null ? null : followed.open();
     if (tagged instanceof WnError) throw tagged;
-    if (tagged !== null) return { ...withFiles(replica, tagged.state), id: tagged.id };
+    if (tagged !== null)
+      return { ...withFiles(replica, tagged.state), id: tagged.id, build: followed.build };
     checkChangesAreWhole(replica);
     if (!holdsConflicts(replica.config)) return withFiles(replica, currentStateOf(replica));
     const current = link.current();
@@ -269,7 +274,7 @@ export class LinkPublisher implements Publisher {
 
   private prepare(
     link: PublishedLink,
-    { state, files, id, later }: ChosenState,
+    { state, files, id, later, build }: ChosenState,
     damaged: readonly string[],
   ): Prepared {
     if (isDistrusted(this.work.replica.config, 'hooks.check')) {
@@ -278,7 +283,7 @@ export class LinkPublisher implements Publisher {
     }
     const { frontier, strongIndex } = state;
     const hash = hashOfFiles(files);
-    const shown = { link: link.path, hash, frontier: [...frontier], strongIndex, later };
+    const shown = { link: link.path, hash, frontier: [...frontier], strongIndex, later, build };
     const before = link.current();
     const list = before === null ? null : link.folder(before).readList();
     const paths = pathsForHooks(files, list ?? new Map(), damaged);
@@ -296,9 +301,13 @@ export class LinkPublisher implements Publisher {
     return { shown, draft, paths };
   }
 
-  private async check(draft: DraftFolder, paths: readonly string[]): Promise<void> {
+  private async check(
+    draft: DraftFolder,
+    paths: readonly string[],
+    build: string | null,
+  ): Promise<void> {
     const { context, copy } = this;
-    const request = { purpose: 'publish', folder: draft.path, paths } as const;
+    const request = { purpose: 'publish', folder: draft.path, paths, build } as const;
     const refusal = await runCheck(context, copy, request);
     if (refusal !== null) throw refusal;
     const changed = hasHook(copy, 'check') ? draft.changedFile() : undefined;

@@ -31,9 +31,11 @@ export interface ShownState extends StoredMoment {
   /** Of its files. */
   readonly hash: string;
   readonly later?: LaterParts | undefined;
+  /** Its name in `wn deploy`. */
+  readonly build?: string | null | undefined;
 }
 
-export interface ChosenState {
+export interface ChosenState extends Pick<ShownState, 'build'> {
   readonly state: StateAtMoment;
   readonly files: readonly StateFile[];
   /** The hash of a tag, which then is in the folder's name. */
@@ -47,9 +49,9 @@ export function withFiles(replica: Replica, state: StateAtMoment): ChosenState {
 
 /** Throws if a purge, a revocation or a restore has changed that part of the history. */
 export function formerState(replica: Replica, shown: ShownState): ChosenState {
-  const { later, hash } = shown;
+  const { later, hash, build } = shown;
   const former = isInHistory(replica, shown) && withFiles(replica, stateOf(replica, shown, later));
-  if (former && hashOfFiles(former.files) === hash) return { ...former, later };
+  if (former && hashOfFiles(former.files) === hash) return { ...former, later, build };
   throw new WnError('not_found', 'the published state isn’t in the history any more');
 }
 

@@ -36,6 +36,8 @@ export interface HookCall {
   readonly paths: readonly string[];
   /** True in a published folder. */
   readonly isPublishing: boolean;
+  /** The build whose files the hook sees. Null in a server if there is none, and absent elsewhere. */
+  readonly build?: string | null | undefined;
   readonly variables?: Readonly<Record<string, string>>;
 }
 
@@ -75,7 +77,7 @@ async function startHook(
   context: Context,
   { location, replica }: CopyWithHooks,
   name: HookName,
-  { folder, paths, isPublishing, variables }: HookCall,
+  { folder, paths, isPublishing, build, variables }: HookCall,
   sharesTerminal: boolean,
 ): Promise<HookFailure | null> {
   const { signal } = context.interruption;
@@ -87,7 +89,13 @@ async function startHook(
   const command = new GuardedCommand(
     { ...context, cwd: folder, env },
     { line: isPublishing ? FIXED_UMASK + line : line, input: pathList(paths) },
-    { ...WITHOUT_SYNCED_PROGRAMS, WN_HOOK: name, WN_WORKSPACE: location.root, ...variables },
+    {
+      ...WITHOUT_SYNCED_PROGRAMS,
+      WN_HOOK: name,
+      WN_WORKSPACE: location.root,
+      ...(build !== undefined && { WN_BUILD: build ?? '' }),
+      ...variables,
+    },
     {
       sharesTerminal,
       onOutput: (more) => void (tail = Buffer.concat([tail, more]).subarray(-OUTPUT_BYTES_MAX)),

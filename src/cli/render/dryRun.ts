@@ -1,13 +1,19 @@
 /** Shows what a sync, pull or push would do. */
 import { authorText } from '../../app/results/authorship.js';
 import { countWithNoun, firstFew } from '../../app/results/counted.js';
-import type { ChangesOfAuthor, DryRunResult, HistoryOnlyFile } from '../../app/history/dryRun.js';
+import type {
+  ChangesOfAuthor,
+  DryRunResult,
+  HistoryOnlyFile,
+  ReleaseToWrite,
+} from '../../app/history/dryRun.js';
 import type { UserText } from '../../core/phrase.js';
 import { wn, asTyped, workspacePath } from '../../core/hints/commandLine.js';
 import type { TextOutput } from '../output.js';
 import { renderFileChange } from './changes.js';
 import { renderFileRows } from './fileRows.js';
 import { remoteText } from './sync.js';
+import { releaseText } from '../../core/text/tagName.js';
 import { groupBy } from '../../core/collections.js';
 
 /** `withPatch` is the user's command with `-p`. */
@@ -37,6 +43,11 @@ export function renderDryRun(result: DryRunResult, withPatch: UserText, out: Tex
     out.prose`Would send, by ${authorText(author)}:`;
     renderFiles(author, false);
   }
+  const { release } = result;
+  const writesRelease = release !== undefined && release.files.length > 0;
+  if (writesRelease) renderRelease(release, out);
+  else if (release !== undefined && incoming.length > 0)
+    out.prose`No file here would change, because this copy follows the tag ${release.tag}.`;
   if (historyOnly.length > 0) renderHistoryOnly(historyOnly, out);
   if (commits && uncommitted.length > 0) {
     out.line('Would commit first:');
@@ -45,7 +56,7 @@ export function renderDryRun(result: DryRunResult, withPatch: UserText, out: Tex
   for (const remote of result.remotes.filter(({ ok }) => !ok))
     out.prose`${out.style.yellow(remote.name)}: ${remoteText(remote)}`;
   const all = [...incoming, ...outgoing, ...historyOnly];
-  const isIdle = all.length === 0 && !(commits && uncommitted.length > 0);
+  const isIdle = all.length === 0 && !writesRelease && !(commits && uncommitted.length > 0);
   if (isIdle) out.line('No file would go or come.');
   if (!commits && uncommitted.length > 0)
     out.prose`Uncommitted, so staying here: ${firstFew(uncommitted.map(out.style.path))}`;
@@ -58,6 +69,17 @@ export function renderDryRun(result: DryRunResult, withPatch: UserText, out: Tex
   if (commits && uncommitted.length > 0)
     out.nextStep('To read your uncommitted changes', wn('diff'));
   renderPurgeSteps(historyOnly, out);
+}
+
+function renderRelease(
+  { tag, state, build, files, blockedBy }: ReleaseToWrite,
+  out: TextOutput,
+): void {
+  const name = releaseText(tag, state) + (build === null ? '' : ` (build ${build})`);
+  if (blockedBy.length > 0)
+    return out.prose`Would not write ${name}, because of changes here in ${out.pathsInProse(blockedBy)}.`;
+  out.prose`Would write ${name}:`;
+  renderFileRows(files, out);
 }
 
 function renderPurgeSteps(historyOnly: readonly HistoryOnlyFile[], out: TextOutput): void {

@@ -10,6 +10,8 @@ const PATH_COLUMN_MAX = 32;
 
 export interface FileRow {
   readonly path: string;
+  /** For a row without `counts`. */
+  readonly change?: ChangedLineCounts['change'];
   /** Absent if the lines weren't counted, or the file looks as before. */
   readonly counts?: ChangedLineCounts | undefined;
   readonly conflict?: ConflictedFile | undefined;
@@ -25,7 +27,7 @@ export function renderFileRows(rows: readonly FileRow[], out: TextOutput): void 
     .reduce((most, each) => (each > PATH_COLUMN_MAX ? most : Math.max(most, each)), 0);
   for (const row of rows) {
     const { counts, conflict, remark } = row;
-    const mark = conflict ? style.red('!') : LETTERS[counts?.change ?? 'modified'];
+    const mark = conflict ? style.red('!') : LETTERS[counts?.change ?? row.change ?? 'modified'];
     const parts = conflict ? [conflictText(conflict)] : [countsText(counts), remark ?? ''];
     const rest = parts.filter((part) => part !== '').join('  ');
     const name = nameOf(row);

@@ -2,7 +2,12 @@
 import { adviceText } from '../../core/errors.js';
 import type { TagDetails } from '../../app/history/tagStates.js';
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
-import { OUTCOME_TEXTS, type Rollout, type ServerResult } from '../../app/delivery/rollout.js';
+import {
+  answerText,
+  hasRelease,
+  type Rollout,
+  type ServerResult,
+} from '../../app/delivery/rollout.js';
 import { labelsAmong } from '../../app/delivery/serverLabels.js';
 import { countWithNoun, timeAgoText } from '../../app/results/counted.js';
 import { shortStateId } from '../../core/text/tagName.js';
@@ -51,7 +56,7 @@ const SERVER_ROWS_MAX = 20;
 /** Without `listsAll`, only the servers that lack the release get a row. */
 export function renderServers(rollout: Partial<Rollout>, out: TextOutput, listsAll = false): void {
   const { servers = [], unreported = 0 } = rollout;
-  const lacking = servers.filter(({ status }) => status !== 'delivered');
+  const lacking = servers.filter((server) => !hasRelease(server));
   const having = servers.length - lacking.length;
   if (servers.length > 0) out.line`${having} of ${servers.length} servers have it.`;
   const listed = listsAll ? servers : lacking;
@@ -69,9 +74,9 @@ export function renderServers(rollout: Partial<Rollout>, out: TextOutput, listsA
 }
 
 function serverRow(label: string, server: ServerResult): readonly string[] {
-  const { status, outcome, serves, heardAgoMs, endedAgoMs } = server;
+  const { status, serves, heardAgoMs, endedAgoMs } = server;
   const unanswered = endedAgoMs === undefined ? 'no answer yet' : 'its ticket has ended';
-  const said = outcome === null ? unanswered : OUTCOME_TEXTS[outcome];
+  const said = answerText(server) ?? unanswered;
   return [
     `  ${label}`,
     status === 'silent' ? 'silent, so not awaited' : said,

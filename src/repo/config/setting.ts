@@ -198,7 +198,7 @@ export const SETTINGS = {
   ),
   'receive.localEdits': spec(
     'keep',
-    'Whether an uncommitted edit stays when a change of its file arrives, or goes to .wn/aside.',
+    'Whether an uncommitted edit stays when a change or a release of its file arrives, or goes to .wn/aside.',
     oneOf('keep', 'aside'),
   ),
   'receive.materialise': spec(

@@ -15,6 +15,7 @@ import {
   id,
   list,
   nullable,
+  optional,
   record,
   text,
   uint,
@@ -72,6 +73,8 @@ const FIELDS = {
   serves: nullable(hex('state')),
   /** The releases that it took, or that its hooks refused. Newest first. */
   tried: list('tried releases', TRIED, TRIED_RELEASES_MAX),
+  /** Present if it has taken the move, but a file was changed there. 0.8.0 ignores it. */
+  differs: optional(flag),
 };
 const BODY = record('report', FIELDS);
 

@@ -14,7 +14,8 @@ import type { ViewEntry } from '../../repo/view.js';
 import { registerOverwriteOp, registerWriteOp } from '../fields/fieldOps.js';
 import { addOpsUnlessOwned } from '../fields/owned.js';
 import { baseName, isBelowAnyFolder, parentPath } from '../paths/names.js';
-import { wholeContentValue } from '../scan/readContent.js';
+import { WHOLE_INLINE_BYTES_MAX } from '../scan/readContent.js';
+import { WN_IGNORE } from '../scan/ruleFiles.js';
 import { renderNode } from '../text/renderFile.js';
 import { fileFactsOf, type FileFacts } from '../text/taggedFiles.js';
 import { deleteOps, foldersFor } from './edit.js';
@@ -53,7 +54,21 @@ async function bodyOf(
   if (content.kind === 'link') return content.target;
   const shown = renderNode(state, node, path);
   const pieces = shown?.type === 'file' ? Array.from(shown.pieces(), (each) => each.slice()) : [];
-  return (await wholeContentValue(replica, Buffer.concat(pieces))) as Value;
+  return storeExactContent(replica, path, Buffer.concat(pieces));
+}
+
+/**
+ * Returns the value of the body. Even a small file becomes a blob, because each job fetches all commits,
+ * and no blob. But a job must be able to read the ignore rules.
+ */
+export async function storeExactContent(
+  { blobs }: Replica,
+  path: string,
+  bytes: Uint8Array,
+): Promise<Value> {
+  const isRules = baseName(path) === WN_IGNORE && bytes.byteLength <= WHOLE_INLINE_BYTES_MAX;
+  if (isRules || bytes.byteLength === 0) return bytes;
+  return encodeBlobRef(await blobs.storeSoon(bytes)) as Value;
 }
 
 export function isSameFile(a: FileFacts | undefined, b: FileFacts | undefined): boolean {
@@ -83,7 +98,9 @@ export async function commitExactFiles(
   const { replica } = work;
   const bodies = new Map<string, Value | undefined>();
   await replica.transact(async () => {
-    for (const path of paths) bodies.set(path, await wanted.get(path)?.store?.(replica));
+    await replica.blobs.withSharedPacks(async () => {
+      for (const path of paths) bodies.set(path, await wanted.get(path)?.store?.(replica));
+    });
     await replica.flush(null);
   }, work.lockTimeoutMs);
   return work.change(message, (draft) => {

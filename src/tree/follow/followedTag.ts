@@ -26,6 +26,7 @@ import {
 import type { Replica } from '../../repo/replica.js';
 import { findTag, keepingOrders, momentOfState } from '../../repo/tags/api.js';
 import { openTag } from '../text/taggedFiles.js';
+import { recordOfMove } from './moveRecord.js';
 
 export interface TaggedFiles {
   /** The hash of the tagged files. */
@@ -46,7 +47,7 @@ export class FollowedTag {
 
   /** A guest follows the tag of the copy that hosts it. */
   constructor(
-    private readonly replica: Replica,
+    readonly replica: Replica,
     private readonly owner: Pick<Replica, 'config'> = replica,
   ) {}
 
@@ -68,6 +69,12 @@ export class FollowedTag {
   get release(): string | null {
     const tag = this.name === null ? null : findTag(this.replica, this.name);
     return tag && showId(tag.state.id);
+  }
+
+  /** The name of the build that the tag names. Null unless `wn deploy` has moved the followed tag. */
+  get build(): string | null {
+    const tag = this.name === null ? null : findTag(this.replica, this.name);
+    return recordOfMove(this.replica, tag ?? undefined)?.build ?? null;
   }
 
   /** Returns the reason if the tag can't be shown. All commits made here must be flushed first. */

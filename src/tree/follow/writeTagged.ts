@@ -3,6 +3,7 @@ import { WnError, messageAndHint } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { INNER_REPOSITORY } from '../../core/innerRepository.js';
 import { say } from '../../core/phrase.js';
+import type { Storage } from '../../core/ports.js';
 import { markFollowing } from '../../repo/config/api.js';
 import type { SkippedPath } from '../paths/names.js';
 import {
@@ -10,13 +11,17 @@ import {
   putAside,
   putsEditsAside,
   type AsideListener,
+  type EditsInTheWay,
 } from '../write/editsInTheWay.js';
 import { materialise, NOTHING_MATERIALISED, type MaterialiseResult } from '../write/materialise.js';
 import type { WritePlanInput } from '../write/plan.js';
+import { statIfReadable } from '../write/onDisk.js';
 import { writeTargetsOf } from '../write/targets.js';
+import { unwrittenPaths } from '../write/upToDate.js';
 import { saveUnwrittenRecord } from '../write/unwrittenRecord.js';
 import { dropHint, replicaShowing, type FollowedTag } from './followedTag.js';
-import { noteWrite } from './writtenMove.js';
+import { ReleasedFiles } from './releasedFiles.js';
+import { lastWrite, noteWrite, type WriteResult } from './writtenMove.js';
 
 const PUT_ASIDE_HINT = say`to have wn put such changes aside: ${wn('config', ['receive.localEdits', 'aside'])}`;
 
@@ -54,7 +59,7 @@ export async function writeTagged(
       Array.from(found.repositories, (path) => ({ path, why })),
     );
   }
-  const paths = [...Array.from(found.edited, ({ path }) => path), ...found.foreign].sort();
+  const paths = editedPathsOf(found);
   if (paths.length > 0 && !putsEditsAside(replica)) {
     const unwritten = paths.map((path) => ({
       path,
@@ -64,11 +69,70 @@ export async function writeTagged(
     return stayBehind(replica, unwritten);
   }
   await putAside(input, found, onAside);
-  const result = await materialise(input);
-  const isBlocked = result.unwritten.length + result.waiting.length > 0;
-  const isLacking = result.incomplete.length > 0;
-  await noteWrite(storage, key, isBlocked ? 'blocked' : isLacking ? 'lacking' : 'whole');
+  let result = await materialise(input);
+  const isWhole = writeResultOf(result) === 'whole';
+  const released = isWhole ? ReleasedFiles.ifDue(input, followed, lastWrite(storage, key)) : null;
+  let differing = released?.differing() ?? [];
+  const repairs = released?.repairable(differing) ?? null;
+  if (released !== null && repairs !== null) {
+    await putAside(input, repairs, onAside);
+    const repaired = await materialise(input);
+    const { written, removed, unsynced } = result;
+    result = { ...repaired, written: written + repaired.written, removed, unsynced };
+    differing = released.differing();
+  }
+  await noteWrite(storage, key, writeResultOf(result), differing.length > 0);
   return result;
+}
+
+export interface TaggedWrite {
+  readonly files: readonly {
+    readonly path: string;
+    readonly change: 'added' | 'modified' | 'deleted';
+  }[];
+  /** The local changes that keep all files from being written. */
+  readonly blockedBy: readonly string[];
+}
+
+/**
+ * What `writeTagged` would do. `followed` may be that of a scratch copy, and `storage` is that of the
+ * real one. Null while the tag can't be shown.
+ */
+export function previewTagged(
+  present: Omit<WritePlanInput, 'replica'>,
+  followed: FollowedTag,
+  storage: Storage,
+): TaggedWrite | null {
+  const replica = followed.shown();
+  if (replica === null) return null;
+  const { dir, state } = present;
+  const input = { ...present, replica, isExact: true };
+  const released = ReleasedFiles.ifDue(input, followed, lastWrite(storage, followed.key));
+  const repairs = released?.repairable(released.differing());
+  const repaired = [...(repairs?.edited ?? []), ...(repairs?.missing ?? [])];
+  const paths = new Set([
+    ...unwrittenPaths(replica, state, dir),
+    ...repaired.map(({ path }) => path),
+  ]);
+  const files = [...paths].sort().flatMap((path): TaggedWrite['files'] => {
+    const entry = replica.view.entry(path);
+    if ((entry ?? state.entries.get(path))?.type === 'folder') return [];
+    const change = statIfReadable(dir, path) === null ? 'added' : 'modified';
+    return [{ path, change: entry === null ? 'deleted' : change }];
+  });
+  return {
+    files,
+    blockedBy: putsEditsAside(replica) ? [] : editedPathsOf(findEditsInTheWay(input)),
+  };
+}
+
+function editedPathsOf({ edited, foreign }: EditsInTheWay): readonly string[] {
+  return [...Array.from(edited, ({ path }) => path), ...foreign].sort();
+}
+
+function writeResultOf({ unwritten, waiting, incomplete }: MaterialiseResult): WriteResult {
+  if (unwritten.length + waiting.length > 0) return 'blocked';
+  return incomplete.length > 0 ? 'lacking' : 'whole';
 }
 
 /** Writes no file, and remembers the reasons. */

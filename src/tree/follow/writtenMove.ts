@@ -23,13 +23,18 @@ export function failureOfUpdate(error: unknown, followed: FollowedTag): UpdateFa
   return { code: rethrowIfBug(error).code, key: unlessDamaged(() => followed.key) };
 }
 
+export interface WrittenMove {
+  readonly result: WriteResult;
+  /** Present if the move is written, but a file of the release was changed here. */
+  readonly differs?: true;
+}
+
 /** Null if no update has tried the move with this `FollowedTag.key`. */
-export function resultOfWrite(storage: Storage, key: string): WriteResult | null {
-  const saved = decodeCheckedJson(storage.readSync(PATH)) as {
-    readonly key: string;
-    readonly result: WriteResult;
-  } | null;
-  return saved?.key === key ? saved.result : null;
+export function lastWrite(storage: Storage, key: string | null): WrittenMove | null {
+  const saved = decodeCheckedJson(storage.readSync(PATH)) as
+    | (WrittenMove & { readonly key: string })
+    | null;
+  return saved?.key === key ? saved : null;
 }
 
 /** The next update writes the record again, so it needn't be durable, and a full disk may refuse it. */
@@ -37,7 +42,10 @@ export async function noteWrite(
   storage: Storage,
   key: string | null,
   result: WriteResult,
+  differs = false,
 ): Promise<void> {
-  if (key === null || resultOfWrite(storage, key) === result) return;
-  await storage.replace(PATH, encodeCheckedJson({ key, result }), false).catch(rethrowIfBug);
+  const last = lastWrite(storage, key);
+  if (key === null || (last?.result === result && (last.differs ?? false) === differs)) return;
+  const bytes = encodeCheckedJson({ key, result, ...(differs && { differs }) });
+  await storage.replace(PATH, bytes, false).catch(rethrowIfBug);
 }

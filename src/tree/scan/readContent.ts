@@ -28,7 +28,7 @@ import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import type { UserText } from '../../core/phrase.js';
 
 /** Larger contents are stored as a blob instead of in the op itself. */
-const WHOLE_INLINE_BYTES_MAX = 16 * 1024;
+export const WHOLE_INLINE_BYTES_MAX = 16 * 1024;
 /** A longer text is stored as a blob if the strong log sets it or has set it. */
 export const STRONG_TEXT_BYTES_MAX = 192 * 1024;
 

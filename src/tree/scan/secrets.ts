@@ -31,6 +31,9 @@ export function isPasswordDatabase(path: string): boolean {
  */
 type MarkedPattern = readonly [pattern: RegExp, what: string, mark: RegExp];
 
+/** Sites with Firebase or Maps must publish such a key. */
+export const GOOGLE_KEY = 'a Google API key';
+
 /** Each pattern requires enough of a real secret that a mention in prose doesn't match. */
 export const SECRET_CONTENTS: readonly MarkedPattern[] = [
   [
@@ -52,7 +55,7 @@ export const SECRET_CONTENTS: readonly MarkedPattern[] = [
   [/\bgithub_pat_[A-Za-z0-9]{22}_[A-Za-z0-9]{40}/, 'a GitHub token', /github_/],
   [/\bglpat-[A-Za-z0-9_-]{20}\b/, 'a GitLab token', /glpat-/],
   [/\bxox[abeprs]-[A-Za-z0-9-]{20}/, 'a Slack token', /xox.-/],
-  [/\bAIza[A-Za-z0-9_-]{35}(?![A-Za-z0-9_-])/, 'a Google API key', /AIz/],
+  [/\bAIza[A-Za-z0-9_-]{35}(?![A-Za-z0-9_-])/, GOOGLE_KEY, /AIz/],
   [/\bsk_live_[A-Za-z0-9]{24}/, 'a Stripe key', /sk_live_/],
   [/\bsk-ant-[a-z0-9]{4,8}-[A-Za-z0-9_-]{40}/, 'an Anthropic API key', /sk-ant-/],
   [/\bnpm_[A-Za-z0-9]{36}\b/, 'an npm token', /npm_/],
@@ -84,6 +87,37 @@ export function describeLikelySecret(path: string, content: Uint8Array): string 
   if (!ANY_MARK.test(text)) return null;
   for (const [pattern, what] of SECRET_CONTENTS) if (pattern.test(text)) return what;
   return null;
+}
+
+/** Longer than any secret that a pattern needs to see. */
+const OVERLAP_CHARS = 4_096;
+
+/** Each kind of secret that a file's name or its whole content has. */
+export function allLikelySecrets(path: string, pieces: Iterable<Uint8Array>): readonly string[] {
+  const name = path.slice(path.lastIndexOf('/') + 1);
+  const kinds = new Set(NAMES.flatMap(([pattern, what]) => (pattern.test(name) ? what : [])));
+  let text = '';
+  let from = 0;
+  /** A match counts only if it begins before `end`, so that the end of a piece never passes for that of a word. */
+  const search = (end: number): void => {
+    if (!ANY_MARK.test(text)) return;
+    for (const [pattern, what] of SECRET_CONTENTS) {
+      const searching = new RegExp(pattern, `${pattern.flags}g`);
+      searching.lastIndex = from;
+      if ((searching.exec(text)?.index ?? end) < end) kinds.add(what);
+    }
+  };
+  for (const piece of pieces) {
+    if (text.length > 2 * OVERLAP_CHARS) {
+      search(text.length - OVERLAP_CHARS);
+      // One more character shows whether a word begins.
+      text = text.slice(-OVERLAP_CHARS - 1);
+      from = 1;
+    }
+    text += bufferOf(piece).toString('latin1');
+  }
+  search(text.length);
+  return [...kinds];
 }
 
 /** Like `describeLikelySecret`. Without `content`, only Git's attributes count. */

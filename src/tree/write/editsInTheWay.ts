@@ -47,10 +47,14 @@ export function putsEditsAside({ config }: Replica): boolean {
   return settingOf(config, 'receive.localEdits') === 'aside';
 }
 
-/** `held` are worknodes whose incoming changes aren't written now. */
+/**
+ * `held` are worknodes whose incoming changes aren't written now. With `rewritten`, this looks at those
+ * worknodes instead, as if each had an incoming change.
+ */
 export function findEditsInTheWay(
   input: WritePlanInput,
   held?: ReadonlySet<NodeId>,
+  rewritten?: readonly NodeId[],
 ): EditsInTheWay {
   const { replica, dir, state } = input;
   const found = {
@@ -76,14 +80,16 @@ export function findEditsInTheWay(
     if (at === null || isThere(input, at, target)) return;
     for (const path of untrackedAt(input, at)) found.foreign.add(path);
   };
-  const inner = planInnerRepositories(input, writeTargetsOf(replica, state, replica.dirtyNodes()));
+  const nodes = rewritten ?? replica.dirtyNodes();
+  const inner = planInnerRepositories(input, writeTargetsOf(replica, state, nodes));
   const forgotten = new Set(inner.forgotten.map(({ node }) => node));
   for (const [node, target] of inner.targets) {
     if (held?.has(node) === true) continue;
     const known = forgotten.has(node) ? undefined : state.entryOf(node);
     const item = target ?? known;
     if (item === undefined || whyUnsafePath(item.path) !== null || isUnsynced(item)) continue;
-    if (known !== undefined && known.path === target?.path && isUpToDate(replica, known)) continue;
+    const isInPlace = rewritten === undefined && known !== undefined && known.path === target?.path;
+    if (isInPlace && isUpToDate(replica, known)) continue;
     // `materialise` reports a path that can't be read.
     unlessPathFault(() => {
       if (known !== undefined) checkTracked(known, target);
@@ -138,7 +144,7 @@ export async function putAside(
     catchPathFault(faults, path, () => moveAside(input, path, folder));
   }
   const gone = [...missing].filter(({ path }) => !faults.has(path));
-  for (const { node } of gone) replica.markOutdated(node);
+  for (const { node } of [...gone, ...put]) replica.markOutdated(node);
   const removed = gone.map(({ path }) => path);
   await state.store(replica, put, removed);
   const paths = [...put.map(({ path }) => path), ...foreign].filter((path) => !faults.has(path));

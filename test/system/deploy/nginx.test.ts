@@ -125,6 +125,24 @@ describe('deploy/nginx/wn-nginx', () => {
     await serves('v2');
   });
 
+  it('refuses a second site, from another workspace or folder, and changes nothing', async () => {
+    const before = settings();
+    writeSite(join(web.own('srv'), 'blog.states/1'), 'blog');
+    writeSite(join(web.own('srv'), 'copy'), 'blog');
+    await web.run('mkdir /srv/copy/.wn; cp -r /srv/live/ /srv/live.states/both');
+    await web.run('cp -r /srv/blog.states/1 /srv/live.states/both/blog');
+    for (const folder of ['blog.states/1', 'copy', 'live.states/both/blog']) {
+      for (const step of ['check', 'reload']) {
+        const { exit, stderr } = await web.attempt(`${HOOK} ${step} /srv/${folder}`);
+        assert.equal(exit, 1);
+        assert.match(stderr, /nginx already serves \/srv\/live, .* only one site/);
+      }
+    }
+    assert.deepEqual(settings(), before);
+    await serves('v2');
+    await web.run(`rm -r /srv/live.states/both/conf; ${HOOK} check /srv/live.states/both/blog`);
+  });
+
   it('serves a site below a folder, with spaces in its path', async () => {
     await web.run(hookFor('v4'));
     await serves('v4');

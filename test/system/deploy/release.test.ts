@@ -78,6 +78,21 @@ describe('wn deploy, with nginx', function () {
     await fleet.serves(2);
   });
 
+  it('takes a build back if only the job’s shell is killed', async () => {
+    // wn looks at its callers ten times a second, and must have seen the shell wait twice.
+    const test = '#!/bin/sh\nsleep 3; touch testing; exec sleep 600';
+    const [runner, script] = releaseJob(6, { test });
+    const { child, ended } = fleet.start(runner, `${script.replace('exec wn', 'wn')}\necho next`);
+    await eventually(
+      'the test runs',
+      () => fs.existsSync(fleet.path(`${runner}/testing`)),
+      WAIT_MS,
+    );
+    child.kill('SIGKILL');
+    assert.match((await ended).stderr, /canary names build 2, .* live names build 2/);
+    await fleet.serves(2);
+  });
+
   it('undoes a build on a fresh runner, any number of times, and no other build', async () => {
     await undo(1, 14);
     await fleet.serves(2);

@@ -180,6 +180,81 @@ function roundsOfSeed(random: Seeded): Record<string, readonly (readonly [string
   };
 }
 
+/** Jobs release to one tag each or to both, while people change files on the servers. */
+async function releaseToChangedServers(world: SimWorld, random: Seeded, seen: Set<string>) {
+  const site = await startSite(world, 1);
+  await site.desk.ok('tag', 'canary');
+  const servers = [];
+  for (const [name, tag] of Object.entries(SERVERS)) {
+    const keeps = name === 'web1';
+    const settings = [`receive.tag=${tag}`, `receive.localEdits=${keeps ? 'keep' : 'aside'}`];
+    const machine = await site.addServer(name, { settings });
+    machine.start('sync', '--follow');
+    servers.push({ machine, tag, keeps, folder: join(machine.folder, 'site') });
+  }
+  const web1 = servers[1];
+  const LIB = 'site/vendor/dist/lib.js';
+  const builtFiles = ({ folder }) => {
+    const { 'upload.png': _upload, ...built } = filesBelow(folder);
+    return built;
+  };
+  let jobs = 0;
+  const deploy = (tags: string[], build: number, ...words: string[]) => {
+    const runner = world.machine(`runner${jobs++}`);
+    for (const [path, text] of Object.entries(filesOfBuild(build)))
+      runner.write(`dist/${path}`, text);
+    const flags = tags.flatMap((tag) => ['--tag', tag]);
+    return runner.run('deploy', ...words, ...flags, '--wait', '20s', '--ticket', site.ticket);
+  };
+  const release = async (tags: string[], build: number): Promise<boolean> => {
+    const edit =
+      tags.includes('live') && web1.machine.has(LIB) ? web1.machine.read(LIB) : 'lib();\n';
+    const { exit } = await deploy(tags, build, 'dist', '--to', 'site', '--build', `${build}`);
+    assert.equal(exit, edit === 'lib();\n' ? 0 : 3, `build ${build} to ${tags.join()}`);
+    seen.add(`exit ${exit}`);
+    if (exit !== 0) assert.equal(web1.machine.read(LIB), edit);
+    for (const server of servers.filter(({ tag }) => exit === 0 && tags.includes(tag)))
+      assert.deepEqual(builtFiles(server), filesOfBuild(build), server.machine.name);
+    return exit === 0;
+  };
+  await release(TAGS, 1);
+  for (let build = 2; build <= 9; build++) {
+    for (const { machine, keeps } of servers) {
+      const change = random.pick(['edit', 'delete', 'delete folder', 'upload', 'none']);
+      seen.add(`${change} with ${keeps ? 'keep' : 'aside'}`);
+      if (change === 'edit') machine.write(LIB, `hotfix(${build});\n`);
+      if (change === 'upload') machine.write('site/upload.png', 'Photo.\n');
+      const gone = { delete: LIB, 'delete folder': 'site/vendor' }[change];
+      if (gone) fs.rmSync(join(machine.folder, gone), { recursive: true, force: true });
+    }
+    let hasPassed = true;
+    const stages = random.pick([[TAGS], [['canary'], ['live']], [['canary']]]);
+    for (const tags of stages) hasPassed &&= await release(tags, build);
+    if (!hasPassed || random.bool()) continue;
+    assert.equal((await deploy(TAGS, build, '--undo', `${build}`)).exit, 0);
+    seen.add(`undo after ${stages.length} jobs`);
+    for (const { machine } of servers)
+      assert.notEqual(machine.read('site/index.html'), `${build}\n`, machine.name);
+  }
+}
+
+describe('wn deploy exits with 0 only if the servers have the build’s files', () => {
+  const seen = new Set<string>();
+
+  for (let seed = SEED; seed < SEED + rounds(24, 2); seed++) {
+    it(`with seed ${seed}`, () =>
+      inWorld((world) => releaseToChangedServers(world, new Seeded(seed), seen), { seed }));
+  }
+
+  it('and meets each kind of change and job', () => {
+    const wanted = ['exit 0', 'exit 3', 'edit with aside', 'delete with keep', 'undo after 2 jobs'];
+    assert.deepEqual(
+      wanted.filter((each) => !seen.has(each)),
+      [],
+    );
+  });
+});
+
 describe('wn deploy leaves only passed builds', function () {
   // After each kill, the world simulates the two minutes of the dead job's claim.
   this.timeout(600_000);

@@ -1,0 +1,71 @@
+/**
+ * Compares a server's disk with the release. An update writes only the files that a move changes, so it
+ * would miss a page that somebody has edited or deleted there.
+ */
+import type { NodeId } from '../../core/model/ids.js';
+import { settingOf } from '../../repo/config/api.js';
+import { OmittedFolders } from '../../repo/omittedFolders.js';
+import type { ViewEntry } from '../../repo/view.js';
+import { isAtOrBelow } from '../paths/names.js';
+import { findEditsInTheWay, putsEditsAside, type EditsInTheWay } from '../write/editsInTheWay.js';
+import { compareWithDisk, unlessPathFault } from '../write/onDisk.js';
+import type { WritePlanInput } from '../write/plan.js';
+import { isUpToDate } from '../write/upToDate.js';
+import { unsyncedAfterWriting } from '../write/withheld.js';
+import type { FollowedTag } from './followedTag.js';
+import { releasedFolder } from './moveRecord.js';
+import type { WrittenMove } from './writtenMove.js';
+
+export class ReleasedFiles {
+  private constructor(
+    /** Its replica shows the tagged state. */
+    private readonly input: WritePlanInput,
+    /** Null after a move by hand, which releases all files, and repairs none. */
+    private readonly folder: string | null,
+  ) {}
+
+  /**
+   * Null unless a comparison is due: once for each move, and then for as long as a file differs. With
+   * `publish.link`, the service doesn't read this folder.
+   */
+  static ifDue(
+    input: WritePlanInput,
+    followed: FollowedTag,
+    last: WrittenMove | null,
+  ): ReleasedFiles | null {
+    const { config } = input.replica;
+    if (last?.result === 'whole' && last.differs !== true) return null;
+    if (followed.name === null || settingOf(config, 'publish.link') !== '') return null;
+    return new ReleasedFiles(input, releasedFolder(followed.replica, followed.name));
+  }
+
+  /** The worknodes of the release that the disk lacks, or has in another form. Added files don't count. */
+  differing(): readonly NodeId[] {
+    const { input, folder } = this;
+    const { replica, dir, state } = input;
+    if (folder !== null && replica.view.entry(folder)?.type !== 'folder') return [];
+    const omitted = new OmittedFolders(replica);
+    const isUnsynced = unsyncedAfterWriting(input);
+    const isOnDisk = (entry: ViewEntry): boolean => {
+      const known = state.entries.get(entry.path);
+      if (known === undefined || unlessPathFault(() => compareWithDisk(dir, known).is) !== 'same')
+        return false;
+      // An ignore rule of this server has kept the release from the file.
+      return !isUnsynced(entry) || isUpToDate(replica, known);
+    };
+    const counts = (entry: ViewEntry): boolean =>
+      !omitted.has(entry) && (folder !== null || !isUnsynced(entry));
+    return [...replica.view.walk(folder ?? '')].flatMap((entry) =>
+      counts(entry) && !isOnDisk(entry) ? entry.node : [],
+    );
+  }
+
+  /** Of the differing worknodes, what `putAside` may take so that an update writes them again. */
+  repairable(nodes: readonly NodeId[]): EditsInTheWay | null {
+    if (this.folder === null || nodes.length === 0) return null;
+    const found = findEditsInTheWay(this.input, undefined, nodes);
+    if (putsEditsAside(this.input.replica)) return found;
+    const missing = [...found.missing].filter(({ path }) => !isAtOrBelow(path, found.foreign));
+    return { ...found, edited: new Set(), foreign: new Set(), missing: new Set(missing) };
+  }
+}
