@@ -38,6 +38,8 @@ describe('tree/secrets: what is refused', () => {
     ['a private key', pem('PRIVATE KEY')],
     ['a private key', pem('RSA PRIVATE KEY')],
     ['a private key', pem('OPENSSH PRIVATE KEY')],
+    ['a private key', JSON.stringify({ key: pem('PRIVATE KEY') })],
+    ['a private key', JSON.stringify(JSON.stringify(pem('PRIVATE KEY').replaceAll('\n', '\r\n')))],
     ['a private key', pem('ENCRYPTED PRIVATE KEY').replaceAll('\n', '\r\n')],
     [
       'a private key',

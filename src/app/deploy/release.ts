@@ -225,7 +225,9 @@ async function commitBuild(
   );
   if (replaced.length > 0) {
     const names = firstFew(replaced, PATHS_NAMED_MAX);
-    await deployment.warn(`the build replaces changes that were never released: ${names}`);
+    await deployment.warn(
+      `the build replaces changes that ${deployment.releases.production} doesn’t have: ${names}`,
+    );
   }
   return state;
 }

@@ -135,10 +135,24 @@ export class Releases {
     return false;
   }
 
-  /** Where an undo of the build goes if production has it. Repeats of the build don't count. */
-  lastGoodExcept(build: string): GoodRelease | null {
-    for (const release of this.good()) if (release.build !== build) return release;
+  /**
+   * Where an undo of the build goes if production has it. Repeats of the build don't count. Nor does a
+   * build that was taken back from a later stage: the last tag of its job, or `lastStage`.
+   */
+  lastGoodExcept(build: string, lastStage = this.production): GoodRelease | null {
+    for (const release of this.good()) {
+      const stages = [lastStage, ...(this.recordOf(release.move)?.tags.slice(-1) ?? [])];
+      const isTakenBack = (tag: string): boolean =>
+        tag !== this.production && this.of(tag).hasTakenBack(release);
+      if (release.build !== build && !stages.some(isTakenBack)) return release;
+    }
     return null;
+  }
+
+  private hasTakenBack({ build, folder }: GoodRelease): boolean {
+    for (const each of this.buildsAt(this.production))
+      if (each.record.build === build && each.record.folder === folder) return !this.isGood(each);
+    return false;
   }
 
   /** The tags that name a state because `wn deploy` has released to this production. */

@@ -97,8 +97,9 @@ function planUndo(deployment: Deployment, name: string): UndoPlan {
 
 /** For a tag to which another job has released the build, such as a canary before an approval. */
 function releaseBefore(deployment: Deployment, tag: string, name: string): GoodRelease {
+  const { releases } = deployment;
   const before =
-    deployment.releases.of(tag).lastGoodExcept(name) ?? deployment.releases.lastGoodExcept(name);
+    releases.of(tag).lastGoodExcept(name, releases.production) ?? releases.lastGoodExcept(name);
   if (before === null) throw noEarlierRelease(tag, name);
   return before;
 }
@@ -181,7 +182,10 @@ function foldersOf({ releases }: Deployment, undone: BuildMove): readonly BuildM
 function targetOfUndo(deployment: Deployment, tag: string, { record }: BuildMove): GoodRelease {
   const releases = deployment.releases.of(tag);
   const present = releases.lastGood();
-  const target = present?.build === record.build ? releases.lastGoodExcept(record.build) : present;
+  const target =
+    present?.build === record.build
+      ? releases.lastGoodExcept(record.build, deployment.releases.production)
+      : present;
   if (target === null) throw noEarlierRelease(tag, record.build);
   if (target.origin !== present?.origin || showId(target.move.state.id) === record.before)
     return target;

@@ -26,7 +26,8 @@ export function renderFileHeading(file: FileDiffResult, out: TextOutput): void {
   for (const change of file.attributes) out.line(attributeText(change));
   if (file.binary !== undefined) {
     const { from, to } = file.binary;
-    out.line`binary: ${from === null ? 'none' : countWithNoun(from.size, 'byte')} -> ${to === null ? 'none' : countWithNoun(to.size, 'byte')}`;
+    const kind = from?.isMissing || to?.isMissing ? 'content not downloaded' : 'binary';
+    out.line`${kind}: ${from === null ? 'none' : countWithNoun(from.size, 'byte')} -> ${to === null ? 'none' : countWithNoun(to.size, 'byte')}`;
   }
 }
 

@@ -2,7 +2,6 @@
 import { parseJson } from '../../core/encoding/json.js';
 import type { Replica } from '../../repo/replica.js';
 import { movesOfTag, type TagMove } from '../../repo/tags/api.js';
-import { shownMessageOf } from '../history/quotedMessages.js';
 
 const BUILD_NAME = /^[^\p{C}]{1,100}$/u;
 
@@ -49,7 +48,8 @@ export function messageWithRecord(title: string, record: MoveRecord): string {
 
 /** Null for a move by hand, whose message may be any text. */
 export function recordOfMove(replica: Replica, move: TagMove | undefined): MoveRecord | null {
-  const line = (move && shownMessageOf(replica, move.ref))?.split('\n').at(-1);
+  const [message] = move ? replica.fold.groups.messagesOf(replica.history.commit(move.ref)) : [];
+  const line = message?.split('\n').at(-1);
   if (line?.startsWith(RECORD_MARK) !== true) return null;
   const record = parseJson(line.slice(RECORD_MARK.length)) as MoveRecord | null;
   if (!Array.isArray(record?.tags) || !(record.build === null || isBuildName(record.build)))

@@ -32,6 +32,8 @@ export interface AttributeChange extends BeforeAndAfter<string | boolean> {
 export interface BlobSummary {
   readonly size: number;
   readonly hash: string;
+  /** Set if this copy lacks the content, which may well be text. */
+  readonly isMissing?: true;
 }
 
 export interface FileDiff {
@@ -143,5 +145,5 @@ function compareContents(before: FileContent | null, after: FileContent | null):
 }
 
 function blobOf(file: FileContent | null): BlobSummary | null {
-  return file === null ? null : { size: file.size, hash: file.hash };
+  return file && { size: file.size, hash: file.hash, ...(file.missing && { isMissing: true }) };
 }

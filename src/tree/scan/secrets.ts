@@ -37,7 +37,8 @@ export const GOOGLE_KEY = 'a Google API key';
 /** Each pattern requires enough of a real secret that a mention in prose doesn't match. */
 export const SECRET_CONTENTS: readonly MarkedPattern[] = [
   [
-    /-----BEGIN (?:[A-Z0-9]+ ){0,4}PRIVATE KEY(?: BLOCK)?-----\s{1,4}(?:[A-Za-z-]+: [^\n]*\n){0,4}\s{0,4}[A-Za-z0-9+/=]{32}/,
+    // Also in a string of code or JSON, where line breaks are escaped.
+    /-----BEGIN (?:[A-Z0-9]+ ){0,4}PRIVATE KEY(?: BLOCK)?-----(?:\s|\\{1,2}[rn]){1,4}(?:[A-Za-z-]+: [^\n]*\n){0,4}\s{0,4}[A-Za-z0-9+/=]{32}/,
     'a private key',
     /(?:KEY|BLOCK)-/,
   ],

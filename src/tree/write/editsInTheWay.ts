@@ -69,7 +69,11 @@ export function findEditsInTheWay(
       found.missing.add(known);
       if (statOf(dir, known.path) !== null && !isThere(input, known.path, target))
         found.foreign.add(known.path);
-    } else if (seen.is === 'edited' && !isThere(input, known.path, target)) found.edited.add(known);
+    } else if (seen.is === 'edited') {
+      // Without an incoming change, nothing else would set the executable bit back.
+      const hasOtherMode = rewritten !== undefined && seen.file.hash === known.hash;
+      if (hasOtherMode || !isThere(input, known.path, target)) found.edited.add(known);
+    }
   };
   const checkPlace = (target: ViewEntry): void => {
     for (let above = parentPath(target.path); above !== ''; above = parentPath(above)) {
