@@ -12,7 +12,7 @@ import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
 import { interruptedError } from '../app/workspace/failure.js';
 import { pathFromTop } from '../app/runnerHost/reading.js';
 import { runUnderRunnersClaim } from '../app/runner/runCommand.js';
-import { FILE_MESSAGES } from '../tree/history/fileMessages.js';
+import { FILE_MESSAGES } from '../tree/paths/fileMessages.js';
 import { renderFields } from '../cli/render/worknode.js';
 import { warnEvenIfQuiet } from '../app/workspace/context.js';
 

@@ -13,8 +13,13 @@ import { expectFlag } from '../cli/options/groupFlags.js';
 import { renderCommitted } from '../cli/render/committed.js';
 import { commitFiles } from '../app/sync/commitFiles.js';
 import { giveUpDisks } from '../tree/disks/mountedDisks.js';
-import { countWithNoun } from '../app/results/counted.js';
-import { dropPendingRequests, type DropResult } from '../app/strong/dropRequests.js';
+import { countWithNoun, pendingCommitName } from '../app/results/counted.js';
+import {
+  dropPendingCommits,
+  dropPendingRequests,
+  type DroppedCommits,
+  type DropResult,
+} from '../app/strong/dropRequests.js';
 import { say } from '../core/phrase.js';
 import type { ResultWithExitCode } from '../app/workspace/outcome.js';
 
@@ -48,6 +53,8 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     'wn commit: all of that at the given paths. Without a path, it takes your uncommitted changes, ' +
     'or else the file that was saved last. If that save is older than 5 minutes, or another file ' +
     'may be meant, it exits with 2 and asks for paths.\n\n' +
+    'A commit with --strong or under a token that fails stays pending. Automatic commits leave all its files out, until you commit ' +
+    'or restore them, or run wn commit --drop PATH. wn status shows the command that commits it.\n\n' +
     'If there is no quorum, wn commits nothing and exits with 13. If it says that the outcome is ' +
     'unknown, run wn commit --resume. That sends the request again, which counts only once, ' +
     'and answers as the first command would have. For several requests, settled lists the answers, oldest first, and the exit code ' +
@@ -65,7 +72,8 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     }),
     drop: Flags.boolean({
       exclusive: ['strong', 'token', 'expect', 'message', 'force', 'resume', 'disk-gone'],
-      description: 'Forget those requests instead. One that has reached the group may still count.',
+      description:
+        'Forget those requests instead. One that has reached the group may still count. With paths, drop the pending commit of those files, and keep the edits.',
     }),
     force: Flags.boolean({
       description:
@@ -93,11 +101,11 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   static override readonly reports = true;
   static override readonly result =
     `{commit, hlc, ops, level, ${noticesShape('commit', 'refused')}, remade?}; ` +
-    'with --strong also {index, term, outcome, receipt?, bound?: [{path, fields}], undecided?}; with --drop {dropped, isConfirmed}';
+    'with --strong also {index, term, outcome, receipt?, bound?: [{path, fields}], undecided?}; with --drop {dropped, isConfirmed}, and with paths also {commits: [{message, files}], toSend}';
 
   protected async execute(): Promise<CommitResult | ResultWithExitCode<CommitCommandResult>> {
     if (this.flags.resume) return resumePendingRequests(await this.group(), this.flags.timeout);
-    if (this.flags.drop) return dropPendingRequests(await this.group(), this.flags.timeout);
+    if (this.flags.drop) return this.drop();
     if (this.flags['no-verify'])
       this.context = { ...this.context, env: { ...this.context.env, WN_SKIP_CHECK: '1' } };
     const repository = await this.repository();
@@ -128,6 +136,12 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     return outcome;
   }
 
+  private async drop(): Promise<DropResult> {
+    const [group, paths, { timeout }] = [await this.group(), this.args.path ?? [], this.flags];
+    if (paths.length === 0) return dropPendingRequests(group, timeout);
+    return dropPendingCommits(group, group.repository.under(paths), timeout);
+  }
+
   protected render(result: CommitResult, out: TextOutput): void {
     if ('settled' in result) this.renderEach(result, out);
     else if ('dropped' in result) renderDropped(result, out);
@@ -145,8 +159,18 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   }
 }
 
-function renderDropped({ dropped, isConfirmed }: DropResult, out: TextOutput): void {
-  out.line`dropped ${countWithNoun(dropped, 'request')}; your files stay as they are`;
-  if (!isConfirmed)
+function renderDropped(result: DropResult | DroppedCommits, out: TextOutput): void {
+  if ('commits' in result) renderDroppedCommits(result, out);
+  else out.line`dropped ${countWithNoun(result.dropped, 'request')}; your files stay as they are`;
+  if (!result.isConfirmed)
     out.prose`the group didn’t answer; a request that has reached it may still count`;
+}
+
+function renderDroppedCommits({ commits, toSend }: DroppedCommits, out: TextOutput): void {
+  for (const { message } of commits)
+    out.prose`dropped ${pendingCommitName(message)}; your files stay as they are`;
+  const sent = new Set(toSend);
+  const waiting = new Set(commits.flatMap(({ files }) => files).filter((path) => !sent.has(path)));
+  if (sent.size > 0) out.prose`automatic commits will now send: ${toSend.join(', ')}`;
+  if (waiting.size > 0) out.prose`still only for a strong commit: ${[...waiting].join(', ')}`;
 }

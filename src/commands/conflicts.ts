@@ -12,7 +12,6 @@ import { resolveWithTool } from '../app/git/resolveWithTool.js';
 import { commitResult, partlyIfSkipped, skippedPathsMessage } from '../app/results/committed.js';
 import { countWithNoun } from '../app/results/counted.js';
 import { committerOf } from '../app/strong/commitLevel.js';
-import { readRememberedCommits } from '../app/strong/rememberedCommits.js';
 import { NOTHING_COMMITTED } from '../app/strong/strongCommit.js';
 import { STALE_SAVE_ANSWERS } from '../app/trouble/answerSaves.js';
 import { refreshConflictsFile } from '../app/trouble/conflictsFile.js';
@@ -150,7 +149,6 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
 
   private async openTool(request: ConflictRequest): Promise<Outcome<ResolvedResult>> {
     const { context, repository, path, flags } = request;
-    const lost = await readRememberedCommits(repository);
     const committer = committerOf(context, repository, flags);
     const options = { path, toolName: this.flags.tool };
     const outcome = await resolveWithTool(context, repository, committer, options);
@@ -161,7 +159,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
       ...commitResult(committed ?? NOTHING_COMMITTED),
       resolved,
       remaining: countConflicts(repository.replica) + (await listDisputes(repository.own)).length,
-      ...(decided.length > 0 && { ...(await afterDisputes(request, decided, lost)), resolved }),
+      ...(decided.length > 0 && { ...(await afterDisputes(request, decided)), resolved }),
       ...(unresolved.length > 0 && { unresolved }),
     };
     if (unresolved.length === 0) return partlyIfSkipped(result);

@@ -137,15 +137,19 @@ export const DATA_FILES: readonly DataFileRow[] = [
         'uncommitted edits that a pull or a restore replaced, and notes on their versions',
       'tree/races/': 'the disputed places of uncommitted edits that have lost a race',
       'tree/choices/': 'choices in a conflict of a strong or released text, until its last one',
-      'tree/lost-commits': 'which commits of this copy have lost a race, and wait for a choice',
+      'tree/lost-commits tree/listed-edits':
+        'which commits of this copy have lost a race, and wait for a choice',
       'former-texts/': 'texts from before a commit was completed',
     },
   ),
   ...rows(
+    { holds: 'names', purge: 'remove by name', damage: 'lost' },
+    { 'tree/pending/': 'the files, message and conditions of each pending commit' },
+  ),
+  ...rows(
     { holds: 'content', purge: 'remove', damage: 'harmless' },
     {
-      'tree/commits-to-repeat.json':
-        'the paths, messages and conditions of commits that lost a race',
+      'tree/commits-to-repeat.json': 'what 0.7 and 0.8 stored instead of pending commits',
       'damage/refused/': 'commits that were refused for their signature',
       'damage/files/': 'damaged files, until their content is back',
       'hooks/*.log hooks/failed hooks/refused': 'the output of hooks',

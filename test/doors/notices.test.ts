@@ -60,8 +60,8 @@ function editOnBoth(path: string): Step {
   return (ann, ben) => [ann, ben].forEach((each) => each.write(path, `by = ${each.name}\n`));
 }
 
-/** A row of the table without a trigger doesn't compile. */
-const TRIGGERS: Record<NoticeField, Trigger> = {
+/** A row of the table without a trigger doesn't compile. No automatic commit gives `fromPending`. */
+const TRIGGERS: Record<Exclude<NoticeField, 'fromPending'>, Trigger> = {
   late: {
     earlier: (ann) => ann.write('late.md', PARAGRAPH),
     now: (_, ben) => ben.write('late.md', NOTE.replace('First.', 'First, edited.')),

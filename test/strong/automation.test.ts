@@ -1,5 +1,9 @@
 /** Scheduled runs and autosaves between the steps of strong work. */
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { encodeCheckedJson } from '../../src/core/encoding/checkedJson.js';
+import { openDiskStorage } from '../../src/node/disk/storage.js';
+import { TreeState } from '../../src/tree/snapshot/state.js';
 import { shareFolder } from '../world/folders/devices.js';
 import { inWorld } from '../world/load.js';
 import type { SimMachine, SimWorld } from '../world/world.js';
@@ -78,9 +82,71 @@ for (const [name, run] of Object.entries(RUNS))
         assert.deepEqual(atAnn(), ['proxy.conf 8080\n', false, true]);
         await ben.ok('restore', 'rota.md', '--discard');
         await run(ben);
+        assert.deepEqual(atAnn(), ['proxy.conf 8080\n', false, true]);
+        await ben.ok('commit', '--drop', 'proxy.conf');
+        await run(ben);
         assert.deepEqual(atAnn(), ['proxy.conf 7070\n', true, false]);
       }));
   });
+
+describe('a pending commit', () => {
+  async function failOnCondition(ben: SimMachine): Promise<void> {
+    ben.write('proxy.conf', 'proxy.conf 7070\n');
+    const { exit } = await ben.run('commit', '--strong', '--expect', 'rota.md#open=yes');
+    assert.equal(exit, 14);
+  }
+
+  it('gets the changes of others under wn up, which sends it at once after a drop', () =>
+    withPair(async (ann, ben, world) => {
+      ben.write('old.conf', 'old.conf 8080\n\nlevel 1\n\nname a\n');
+      await ben.ok('sync', '-m', 'more');
+      ben.write('old.conf', 'old.conf 7070\n\nlevel 1\n\nname a\n');
+      await failOnCondition(ben);
+      const up = await ben.serve('up', '--foreground', '--listen', '127.0.0.1:5000');
+      ann.write('old.conf', 'old.conf 8080\n\nlevel 1\n\nname b\n');
+      await ann.ok('commit');
+      await world.advance(60_000);
+      assert.equal(ben.read('old.conf'), 'old.conf 7070\n\nlevel 1\n\nname b\n');
+      assert.equal(ann.read('proxy.conf'), 'proxy.conf 8080\n');
+      assert.deepEqual((await ben.ok('commit', '--drop', 'proxy.conf')).toSend, [
+        'old.conf',
+        'proxy.conf',
+      ]);
+      await world.advance(3_000);
+      assert.equal(ann.read('proxy.conf'), 'proxy.conf 7070\n');
+      await up.command.stop();
+    }));
+
+  it('has one line in wn doctor', () =>
+    withPair(async (_, ben) => {
+      await failOnCondition(ben);
+      assert.equal((await printed(ben, 'doctor')).match(/pending commit/g)?.length, 1);
+    }));
+
+  it('is imported from what 0.8.0 has stored', () =>
+    withPair(async (ann, ben) => {
+      ben.write('proxy.conf', 'proxy.conf 7070\n');
+      await loseRace(ann, ben);
+      const storage = openDiskStorage(join(ben.folder, '.wn'));
+      const { entries } = await TreeState.load(storage, () => true);
+      const files = ['proxy.conf', 'rota.md'].map((path) => ({
+        path,
+        node: entries.get(path)!.node,
+      }));
+      const edits = [`${files[1]!.node} ${entries.get('rota.md')!.hash}`];
+      const commits = [{ message: 'move', under: files, files, expect: [], edits }];
+      for (const path of await storage.list('tree/pending')) await storage.remove(path);
+      await storage.replace('tree/commits-to-repeat.json', encodeCheckedJson({ commits }));
+      storage.close();
+      for (const step of [() => ben.ok('status'), () => RUNS['a scheduled run']!(ben)]) {
+        await step();
+        const [{ commitWith }] = (await ben.ok('status')).pendingCommits;
+        assert.equal(commitWith, 'wn commit --strong -m move proxy.conf rota.md');
+      }
+      assert.equal(ann.read('proxy.conf'), 'proxy.conf 8080\n');
+      assert.ok(!ben.has('.wn/tree/commits-to-repeat.json'));
+    }));
+});
 
 describe('a lost race', () => {
   it('is mailed once, with the files that wait for it', () =>

@@ -5,7 +5,7 @@ import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import { markShown } from '../../tree/conflicts/decideDisputes.js';
 import { LostSaveError } from '../../tree/commit/lostRace.js';
 import { StrongDraft } from '../../tree/commit/strongDraft.js';
-import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
+import { FILE_MESSAGES } from '../../tree/paths/fileMessages.js';
 import { newNonce } from '../group/requests/requests.js';
 import { commitResult } from '../results/committed.js';
 import { withMemberNames, type ConflictResult } from '../results/conflict.js';

@@ -19,8 +19,7 @@ import type { ConflictResult } from '../results/conflict.js';
 import { disputeResult } from '../results/dispute.js';
 import { authorText, deviceAndMember } from '../results/authorship.js';
 import { committerOf } from '../strong/commitLevel.js';
-import type { RememberedCommit } from '../../tree/commit/rememberedCommits.js';
-import { commitsToRepeat, readRememberedCommits } from '../strong/rememberedCommits.js';
+import { commitsToRepeat } from '../strong/openCommits.js';
 import { takenNumberHint, takenNumbersAmong, placeOf } from '../strong/lostRaces.js';
 import { resolveDisputes } from '../strong/resolveRaces.js';
 import { NOTHING_COMMITTED } from '../strong/strongCommit.js';
@@ -67,10 +66,9 @@ export const LOST_RACES: ConflictSource<ListedDispute> = {
       answer.take !== 'author' || [...shown, ...hidden].some(answer.isAuthor);
     const meant = listed.filter(isMeant).map(({ dispute }) => dispute);
     const disputes = conflictsForChoice(choice, meant);
-    const lost = await readRememberedCommits(repository);
     await resolveDisputes(repository, disputes, choice);
     await warnOfUnseen(context, repository, disputes, withNamedSide(choice, disputes));
-    return afterDisputes(request, disputes, lost);
+    return afterDisputes(request, disputes);
   },
 };
 
@@ -78,21 +76,20 @@ export const LOST_RACES: ConflictSource<ListedDispute> = {
 export async function afterDisputes(
   { context, repository, flags }: ConflictRequest,
   decided: readonly RaceDispute[],
-  lost: readonly RememberedCommit[],
 ): Promise<ResolvedResult> {
   const left = await listDisputes(repository.own);
   const { replica } = repository;
-  const ready = await commitsToRepeat(repository, lost, { decided, left, token: flags.token });
+  const ready = await commitsToRepeat(repository, { decided, left, token: flags.token });
   await warnOfChangedSides(context, decided, left);
   let committed: CommitOutcome | null = null;
-  for (const { options, conditions, command } of flags.strong ? ready : [])
+  for (const { options, conditions, commitWith } of flags.strong ? ready : [])
     committed = await committerOf(context, repository, { ...flags, ...conditions })
       .commit(options)
       .catch((error: unknown) => {
         if (!(error instanceof WnError) || !UNDECIDED.has(error.code)) throw error;
         const next =
           error.code === 'no_quorum'
-            ? say`once the group can be reached: ${command}`
+            ? say`once the group can be reached: ${commitWith}`
             : nextStepOf(error);
         throw withHint(error, safeAndNext('your choice is in the file, but isn’t committed', next));
       });
@@ -104,7 +101,7 @@ export async function afterDisputes(
     remaining: left.length + shared.length,
     ...(committed === null && {
       toCommit: ready.flatMap(({ files }) => files),
-      ...nonEmpty({ commitWith: ready.map(({ command }) => command) }),
+      ...nonEmpty({ commitWith: ready.map(({ commitWith }) => commitWith) }),
     }),
   };
 }

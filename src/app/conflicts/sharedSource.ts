@@ -12,7 +12,7 @@ import { resolveConflicts } from '../../tree/conflicts/resolve.js';
 import { commitResult, notUndonePartResult } from '../results/committed.js';
 import { conflictFieldName, conflictResult, type ConflictResult } from '../results/conflict.js';
 import { committerOf } from '../strong/commitLevel.js';
-import { waitingCommit } from '../strong/rememberedCommits.js';
+import { waitingCommit } from '../strong/openCommits.js';
 import {
   isSelected,
   type ConflictRequest,
@@ -33,7 +33,7 @@ export const SHARED_CONFLICTS: ConflictSource<SourceConflict<ConflictResult>> = 
       const { shown, hidden } = rivalWrites(replica, conflict);
       const authors = { shown: authorsOf(shown), hidden: authorsOf(hidden) };
       const commit = waiting?.files.includes(conflict.path)
-        ? waiting.command
+        ? waiting.commitWith
         : wn('commit', { strong: true }, [workspacePath(conflict.path)]);
       const next = { isDecided: true, hint: say`to commit your choice: ${commit}` } as const;
       const result = conflictResult(replica, conflict);
@@ -52,7 +52,7 @@ export const SHARED_CONFLICTS: ConflictSource<SourceConflict<ConflictResult>> = 
         `you have resolved each place in ${path || 'this folder'} already`,
         {
           safe: 'nothing was changed',
-          hint: say`to commit your choice: ${waiting.command}`,
+          hint: say`to commit your choice: ${waiting.commitWith}`,
         },
       );
     }

@@ -10,6 +10,7 @@ import { choicesAt, type DisputedFiles } from '../../tree/conflicts/disputeHints
 import { strongChangesAmong } from '../../tree/conflicts/strongChanges.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
 import { ownOverruledCommits, readLostNotes } from '../../tree/commit/lostNotes.js';
+import { IN_PENDING_COMMIT } from '../../tree/commit/pendingParts.js';
 import type { StatusOptions } from '../../tree/commit/readStatus.js';
 import {
   isBelowAnyFolder,
@@ -28,7 +29,14 @@ import { lacksChunks, pathsInUse, unwrittenPathsComparedOnce } from '../../tree/
 import { countWithNoun, firstFew } from '../results/counted.js';
 import { blockedByIgnored, type BlockedPath } from '../trouble/blockedPaths.js';
 import { readFailedCommit, readHeldBackCommit, type FailedCommit } from '../workspace/heldBack.js';
-import { withWaitingCommit } from '../strong/rememberedCommits.js';
+import {
+  heldBackText,
+  listOpenCommits,
+  pendingCommitResult,
+  waysOut,
+  withPendingHints,
+  type PendingCommitResult,
+} from '../strong/openCommits.js';
 import type { Repository } from '../workspace/repository.js';
 import { finding, findingOfAdvice, type CopyFinding, type FindingKind } from './finding.js';
 import { NAMES_SHOWN } from './mergeEqual.js';
@@ -51,6 +59,8 @@ export interface FilesStatus extends Omit<WorkDirStatus, 'files' | 'bytes' | 'lo
   readonly heldBack?: string;
   /** Changes that an ordinary commit leaves out. Absent if there are none. */
   readonly needStrong?: readonly SkippedPath[];
+  /** Absent if there are none. */
+  readonly pendingCommits?: readonly PendingCommitResult[];
   /** The places at which those have lost a race. Absent if there are none. */
   readonly uncommittedConflicts?: number;
   /** Present if one answer can decide several such files. */
@@ -81,13 +91,17 @@ export async function readFilesStatus(
   const clean = tree.changes.length === 0;
   const heldBack = clean ? null : readHeldBackCommit(replica);
   const { disputes, disputedTogether, ...strong } = await strongChangesAmong(work, tree.changes);
-  const needStrong = await withWaitingCommit(repository, strong.needStrong);
+  const open = await listOpenCommits(repository, under === undefined ? tree.changes : undefined);
+  const needStrong = await withPendingHints(repository, strong.needStrong, open);
+  const pendingCommits = open
+    .filter(({ files }) => files.some((path) => matchesPathFilter(path, under)))
+    .map(pendingCommitResult);
   return {
     clean,
     ...tree,
     waiting,
     incomplete: waiting.filter((path) => lacksChunks(shown ?? replica, path)),
-    ...nonEmpty({ inUse, blocked, disputed }),
+    ...nonEmpty({ inUse, blocked, disputed, pendingCommits }),
     ...(heldBack !== null && { heldBack }),
     ...(needStrong.length > 0 && { needStrong }),
     ...(disputes > 0 && { uncommittedConflicts: disputes }),
@@ -100,6 +114,7 @@ export async function readFilesStatus(
 export function fileFindings(repository: Repository, files: FilesStatus): readonly CopyFinding[] {
   const { replica, work } = repository;
   const { changes, refused, leftOut = [], ambiguous, invalid, skippedPatterns } = files;
+  const { pendingCommits = [] } = files;
   const refusedPaths = new Set(refused.map(({ path }) => path));
   const failure = files.clean ? null : readFailedCommit(replica);
   // Without any right, one finding about the right explains all changes.
@@ -108,7 +123,11 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
     ...(changes.length > 0 ? changeFindings(files, work.followed.name === null) : []),
     ...(failure === null ? [] : [failedCommitFinding(failure)]),
     ...(files.disputedTogether ? [disputedFilesFinding(files.disputedTogether)] : []),
-    ...leftOut.filter(({ kind }) => hasRight || kind !== 'denied').map(outsideCommitFinding),
+    ...leftOut
+      .filter(({ kind }) => hasRight || kind !== 'denied')
+      .filter(({ why }) => adviceOf(why).message !== IN_PENDING_COMMIT)
+      .map(outsideCommitFinding),
+    ...pendingCommits.map((each) => pendingCommitFinding(each, replica.ports.clock.wallMs())),
     ...packageAdvice(files.packages ?? []).map((advice) => finding('packages', advice)),
     ...lostEditFindings(repository),
     ...ambiguous.map((path) =>
@@ -127,6 +146,12 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
     }),
     ...(files.waiting.length > 0 ? unwrittenFindings(repository, files) : []),
   ];
+}
+
+function pendingCommitFinding(commit: PendingCommitResult, nowMs: number): CopyFinding {
+  const [subject = ''] = commit.files;
+  const message = heldBackText(commit, nowMs);
+  return finding('needs_strong', { subject, message, repair: waysOut(commit) });
 }
 
 function disputedFilesFinding({ folder, paths }: DisputedFiles): CopyFinding {

@@ -3,7 +3,7 @@ import type { SkippedPath } from '../../tree/paths/names.js';
 import { groupBy } from '../../core/collections.js';
 import { orNull, type Advice } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
-import { say, named, type UserText } from '../../core/phrase.js';
+import { printText, say, named, type UserText } from '../../core/phrase.js';
 import { claimedByOthers, type ClaimedFile } from '../../tree/commit/claimedFiles.js';
 import { closedPathAdvice } from '../../tree/commit/closedModes.js';
 import {
@@ -19,7 +19,7 @@ import { unsyncedInWorkspace } from '../../tree/write/withheld.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
 import { markClaimedTold } from '../results/claimedTold.js';
 import { unwrittenText } from '../results/committed.js';
-import { countWithNoun, firstFew } from '../results/counted.js';
+import { countWithNoun, firstFew, pendingCommitName } from '../results/counted.js';
 import { healedText } from '../results/damage.js';
 import type { Notices } from '../results/notices.js';
 import { markOverridesTold, overriddenText, untoldOverrides } from '../results/overridden.js';
@@ -200,10 +200,28 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
     untoldAs: 'caught_bug',
   },
   refused: {
-    shape: '[{path, why, repair?, guard?, outdated?, renamedTo?, lasting?, reported?}]',
-    sentences: withReason,
+    shape: '[{path, why, repair?, guard?, outdated?, renamedTo?, lasting?, reported?, pending?}]',
+    sentences: (paths) => [
+      ...withReason(paths.filter(({ pending }) => pending === undefined)),
+      ...[
+        ...groupBy(
+          paths.flatMap(({ pending }) => pending ?? []),
+          (line) => printText(line),
+        ).values(),
+      ].map((lines) => ({ message: say`${countWithNoun(lines.length, 'file')}: ${lines[0]!}` })),
+    ],
     mark: 'left out',
     quiet: 'failure',
+  },
+  fromPending: {
+    shape: '[{message, files, left}]',
+    sentences: each(({ message, files, left }) => {
+      const [name, taken] = [pendingCommitName(message), firstFew(files, PATHS_NAMED_MAX)];
+      if (left.length === 0) return { message: `this ends ${name} of ${taken}` };
+      const rest = firstFew(left, PATHS_NAMED_MAX);
+      return { message: `this splits ${name}: it commits ${taken} without ${rest}` };
+    }),
+    place: 'stderr',
   },
   ignored: { shape: WHY, only: 'commit', sentences: withReason, mark: 'left out' },
   keptBack: {

@@ -31,7 +31,7 @@ import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';
 import { GitTool, nameForTool, writeForTool, type GitToolFiles } from './gitTool.js';
-import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
+import { FILE_MESSAGES } from '../../tree/paths/fileMessages.js';
 import { keepChange } from '../../tree/commit/endRace.js';
 import { requireUnchanged, sidesOfFile } from '../../tree/conflicts/decideDisputes.js';
 import { toDecideAt } from '../../tree/commit/lostRace.js';

@@ -42,6 +42,8 @@ export interface PendingRequest {
   readonly reported?: readonly string[];
   /** True if the rest of the change is committed already, so a refusal leaves it partly done. */
   readonly isAfterCommit?: boolean;
+  /** The pending commit that ends if the group accepts the request. */
+  readonly pendingId?: string | undefined;
 }
 
 export function pendingRequestPath(id: string): string {
@@ -74,6 +76,7 @@ export async function storeAndSettleRequest(
     more.overrules ?? false,
     more.reported ?? [],
     more.isAfterCommit ?? false,
+    more.pendingId ?? null,
   ];
   const isNew = await storage.create(path, encodeCanonical(content));
   if (!isNew && (await wasForLostGroup(group, signed))) {
@@ -148,8 +151,11 @@ export async function pendingRequests(storage: Storage): Promise<readonly Pendin
     const bytes = await storage.read(path);
     if (bytes === null) continue;
     // Earlier versions stored fewer fields.
-    const [purpose, signed, message = null, overrules = false, reported = [], isAfterCommit] =
-      asArray(decodeCanonical(bytes), 'kept request');
+    const [purpose, signed, message = null, overrules = false, reported = [], ...later] = asArray(
+      decodeCanonical(bytes),
+      'kept request',
+    );
+    const [isAfterCommit, pendingId] = later;
     pending.push({
       purpose: asText(purpose, 'purpose') as PendingRequestPurpose,
       signed: decodeSignedRequest(signed),
@@ -157,6 +163,7 @@ export async function pendingRequests(storage: Storage): Promise<readonly Pendin
       overrules: overrules === true,
       reported: asArray(reported, 'fields').map((name) => asText(name, 'field')),
       isAfterCommit: isAfterCommit === true,
+      pendingId: typeof pendingId === 'string' ? pendingId : undefined,
     });
   }
   return pending.sort((a, b) => requestCreatedAtMs(a) - requestCreatedAtMs(b));

@@ -12,6 +12,9 @@ import type { FileStat, WorkDir } from '../../core/ports.js';
 import { gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import type { FolderWatch } from '../../node/workDir/folderWatch.js';
 import { AUTOSAVE_MESSAGE } from '../../repo/history/api.js';
+import { boundFieldsOf } from '../../tree/commit/boundFiles.js';
+import { storedPendingCommits } from '../../tree/race/pendingCommits.js';
+import { withPendingHints } from '../strong/openCommits.js';
 import { DecidingError } from '../../tree/commit/decidingLock.js';
 import type { CommitOutcome } from '../../tree/commit/workCopy.js';
 import { isWrittenInPlace } from '../../tree/identity/inodes.js';
@@ -56,6 +59,9 @@ const DECIDING_RETRY_MS = 200;
 /** The system reports no mount or unmount to a folder's watch. */
 const DISK_POLL_MS = 1_000;
 
+/** Nothing announces that another process has dropped a pending commit. */
+const HOLD_POLL_MS = 500;
+
 const SAVE_PROBLEMS: ReadonlySet<LiveProblemKind> = new Set(['held_back', 'left_out', 'commit']);
 
 /** A save may close a conflict that nobody has seen, so the conflict must be recorded first. */
@@ -95,6 +101,8 @@ class SaveCommitter {
   private hasUnsettledRules = false;
   /** The signature of the mount points at the last full scan. */
   private disks = '';
+  /** What held files back for the group at the last commit. Empty if nothing did. */
+  private holds = '';
 
   constructor(
     private readonly live: LiveWorkspace,
@@ -114,6 +122,7 @@ class SaveCommitter {
       const waitMs = await this.commitDue(watch);
       if (this.inUse.size > 0) retry.schedule(IN_USE_RETRY_MS);
       if (this.disksNow() !== '') pollDisks.schedule(DISK_POLL_MS);
+      if (this.holds !== '') pollHolds.schedule(HOLD_POLL_MS);
       return waitMs;
     });
     const retry: BackgroundTask = live.start(() => {
@@ -136,6 +145,11 @@ class SaveCommitter {
     const pollDisks: BackgroundTask = live.start(() => {
       if (this.disksNow() !== this.disks) task.schedule(queue.note(''));
       return Promise.resolve(this.disksNow() === '' ? undefined : DISK_POLL_MS);
+    });
+    const pollHolds: BackgroundTask = live.start(async () => {
+      if (this.holds === '') return undefined;
+      if ((await this.holdsNow()) !== this.holds) task.schedule(queue.note(''));
+      return HOLD_POLL_MS;
     });
     this.conflicts.onAnswered = () => task.schedule(queue.note(''));
     // The user may have made the commit that was held back.
@@ -198,6 +212,16 @@ class SaveCommitter {
     return this.live.repository.own.dir.mounts?.guard?.signature() ?? '';
   }
 
+  /** Changes when a pending commit ends, or the group releases a part of a file that was left out. */
+  private async holdsNow(): Promise<string> {
+    const { repository, problems } = this.live;
+    const leftOut = problems.subjectsOf('left_out');
+    if (leftOut.length === 0) return '';
+    const pending = await storedPendingCommits(repository.replica.ports.storage);
+    const bound = leftOut.flatMap((path) => boundFieldsOf(repository.own, path));
+    return [...pending.map(({ id, files }) => `${id} ${files.length}`), ...bound].join();
+  }
+
   /** Commits these files, by default everything. */
   private async commit(under?: readonly string[]): Promise<CommitOutcome> {
     const { context, repository, problems, shared } = this.live;
@@ -227,12 +251,16 @@ class SaveCommitter {
     for (const [path] of readOpenFileWaits(storage)) this.inUse.add(path);
     const record = readPrivateRecord(storage);
     this.hasUnsettledRules = record.kept.some(({ pin }) => pin !== undefined);
-    const skipped = [...outcome.refused, ...keptBackIn(record)];
+    const skipped = [
+      ...(await withPendingHints(repository, outcome.refused)),
+      ...keptBackIn(record),
+    ];
     const leftOut = new Map(skipped.map(({ path, why }) => [path, why]));
     for (const path of under ?? problems.subjectsOf('left_out'))
       if (!leftOut.has(path)) problems.set('left_out', path, null);
     for (const [path, why] of leftOut)
       problems.set('left_out', path, new WnError('failed', say`left out ${path}: ${why}`));
+    if (under === undefined || this.holds === '') this.holds = await this.holdsNow();
     if (under === undefined) {
       this.setFailure(outcome.heldBack?.error ?? null);
       this.conflicts.refresh();

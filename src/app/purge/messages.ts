@@ -11,7 +11,7 @@ import { namesInHistory, readableCommits } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { RevokedChange } from '../../repo/upkeep/api.js';
 import { adoptionMessage, quarantineOf } from '../../tree/history/adoptions.js';
-import { pathsInFileMessage } from '../../tree/history/fileMessages.js';
+import { pathsInFileMessage } from '../../tree/paths/fileMessages.js';
 import { commitNamedIn, hasStoredQuote } from '../../tree/history/quotedMessages.js';
 import { shortCommitId } from '../../tree/history/undoMessage.js';
 import { parentPath } from '../../tree/paths/names.js';

@@ -7,7 +7,7 @@ import { say } from '../../core/phrase.js';
 import { namesOfPaths, readableCommits } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { View } from '../../repo/view.js';
-import { FormerPaths, placementsOf } from '../../tree/history/formerPath.js';
+import { FormerPaths, placementsOf } from '../../tree/paths/formerPath.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { baseName, matchesPathFilter } from '../../tree/paths/names.js';
 import type { Repository } from '../workspace/repository.js';

@@ -1,6 +1,6 @@
 /** The result of joining a workspace from a folder that already held files. */
 import type { WorkCopyWithoutCommit } from '../../tree/commit/edit.js';
-import { FormerPaths } from '../../tree/history/formerPath.js';
+import { FormerPaths } from '../../tree/paths/formerPath.js';
 import type { RenamedLocalFile, ReconciledFiles } from '../../tree/commit/adoptFiles.js';
 
 export const ADOPTED_FILES_SHAPE =

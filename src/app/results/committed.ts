@@ -78,13 +78,14 @@ export function commitResult(
 
 /** Every way to commit passes these on whole. */
 export function noticesOfCommit(committed: CommitOutcome): Notices {
-  const { refused, late, invalid, secrets } = committed;
+  const { refused, late, invalid, secrets, fromPending } = committed;
   const { unwritten, unsynced } = committed.materialised ?? {};
   const [staleSaves, claimed] = [
     committed.staleSaves?.map(staleSaveResult),
     claimedFilesOf(committed),
   ];
-  return nonEmpty({ refused, late, staleSaves, secrets, invalid, unwritten, unsynced, claimed });
+  const ofFiles = { refused, late, staleSaves, secrets, invalid, unwritten, unsynced, claimed };
+  return nonEmpty({ ...ofFiles, fromPending });
 }
 
 /** The changed files that others have claimed, each once. */

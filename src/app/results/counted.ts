@@ -25,3 +25,13 @@ export function timeAgoText(ms: number): string {
   }
   return 'just now';
 }
+
+const SUBJECT_CHARS_MAX = 50;
+
+/** Such as `the pending commit "move to 7070"`. */
+export function pendingCommitName(message: string | null): string {
+  const subject = [...(message?.split('\n')[0] ?? '')];
+  if (subject.length === 0) return 'the pending commit';
+  const more = subject.length > SUBJECT_CHARS_MAX ? '…' : '';
+  return `the pending commit "${subject.slice(0, SUBJECT_CHARS_MAX).join('')}${more}"`;
+}

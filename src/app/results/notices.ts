@@ -5,6 +5,7 @@
 import type { HealedCounts } from '../../repo/damage/record.js';
 import type { ClaimedFile } from '../../tree/commit/claimedFiles.js';
 import type { ClosedPath } from '../../tree/commit/closedModes.js';
+import type { PendingPart } from '../../tree/commit/pendingParts.js';
 import type { PrivacyChange } from '../../tree/commit/privacyChanges.js';
 import type { RevertedFile } from '../../tree/commit/revertedFiles.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
@@ -27,6 +28,8 @@ export interface Notices {
   readonly mismatched?: readonly string[];
   /** Paths that weren't committed. */
   readonly refused?: readonly SkippedPath[];
+  /** The pending commits that the commit has ended or split. */
+  readonly fromPending?: readonly PendingPart[];
   /** Named paths that a rule ignores. */
   readonly ignored?: readonly SkippedPath[];
   /** Paths that stay on this device although their ignore rule is gone. */

@@ -20,7 +20,7 @@ import {
 } from '../../repo/history/api.js';
 import { strongIndexAt, type Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { FormerPaths } from '../../tree/history/formerPath.js';
+import { FormerPaths } from '../../tree/paths/formerPath.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { StrongCommit, StrongCommitRef } from '../../repo/strong/api.js';

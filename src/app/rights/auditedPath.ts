@@ -9,7 +9,7 @@ import { frontierAtTime } from '../../repo/history/api.js';
 import { stateAtMoment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { View } from '../../repo/view.js';
-import { FormerPaths, placementsOf } from '../../tree/history/formerPath.js';
+import { FormerPaths, placementsOf } from '../../tree/paths/formerPath.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { foldersAbove } from '../../node/disk/paths.js';
 

@@ -1,11 +1,17 @@
-/** `wn commit --drop`: forgets the stored requests that the group hasn't decided, instead of sending them. */
+/** `wn commit --drop`: forgets stored requests that the group hasn't decided, and with paths pending commits. */
 import { requestId } from '../../consensus/strong/request.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { ConsensusClient } from '../group/client.js';
 import { pendingRequestPath, pendingRequests } from '../group/pendingRequests.js';
-import { countWithNoun } from '../results/counted.js';
+import { countWithNoun, firstFew } from '../results/counted.js';
+import { findPendingCommits } from '../../tree/commit/pendingFiles.js';
+import { strongChangesAmong } from '../../tree/conflicts/strongChanges.js';
+import { matchesPathFilter } from '../../tree/paths/names.js';
+import type { UncommittedChange } from '../../tree/scan/uncommitted.js';
+import { listOpenCommits } from './openCommits.js';
+import { endPendingCommit } from './whilePending.js';
 
 export interface DropResult {
   readonly dropped: number;
@@ -13,13 +19,73 @@ export interface DropResult {
   readonly isConfirmed: boolean;
 }
 
-/** Throws `conflict`, and drops nothing, if the group has accepted one of them. */
+export interface DroppedCommits extends DropResult {
+  readonly commits: readonly {
+    readonly message: string | null;
+    readonly files: readonly string[];
+  }[];
+  /** Those of the files that automatic commits will send. */
+  readonly toSend: readonly string[];
+}
+
+/** Drops each whole pending commit with a file at these paths, and its requests. Throws `not_found`. */
+export async function dropPendingCommits(
+  group: ConsensusClient,
+  under: readonly string[] | undefined,
+  timeoutMs: number,
+): Promise<DroppedCommits> {
+  const { repository } = group;
+  const { own, replica } = repository;
+  // Imports what an earlier version has stored.
+  await own.updateFiles();
+  const { changes } = await own.status();
+  const places = { replica, dir: own.dir, state: await own.treeState() };
+  const isNamed = ({ path, from = path }: UncommittedChange): boolean =>
+    matchesPathFilter(path, under) || matchesPathFilter(from, under);
+  const found = (await findPendingCommits(places, () => changes)).filter(
+    (one) =>
+      one.changes.some(isNamed) ||
+      one.commit.files.some(({ path }) => matchesPathFilter(path, under)),
+  );
+  const ids = new Set(found.map(({ commit }) => commit.id));
+  const open = (await listOpenCommits(repository, changes)).filter(({ pending }) =>
+    ids.has(pending.id),
+  );
+  if (ids.size === 0) {
+    throw new WnError(
+      'not_found',
+      `no pending commit has ${firstFew((under ?? ['']).map((path) => path || '.'))}`,
+      {
+        safe: 'nothing was changed',
+        hint: say`to see the pending commits: ${wn('status')}`,
+      },
+    );
+  }
+  const requests = await dropPendingRequests(group, timeoutMs, ids);
+  for (const id of ids) await endPendingCommit(group, id);
+  const waiting = new Set(
+    (await strongChangesAmong(own, changes)).needStrong.map(({ path }) => path),
+  );
+  const isChanged = new Set(changes.map(({ path }) => path));
+  return {
+    ...requests,
+    commits: open.map(({ pending: { message }, files }) => ({ message, files })),
+    toSend: [...new Set(open.flatMap(({ files }) => files))].filter(
+      (path) => isChanged.has(path) && !waiting.has(path),
+    ),
+  };
+}
+
+/** Drops all, or those of the pending commits. Throws `conflict` instead if the group has accepted one. */
 export async function dropPendingRequests(
   group: ConsensusClient,
   timeoutMs: number,
+  ofCommits?: ReadonlySet<string>,
 ): Promise<DropResult> {
   const { storage } = group.repository.replica.ports;
-  const all = await pendingRequests(storage);
+  const all = (await pendingRequests(storage)).filter(
+    ({ pendingId = '' }) => ofCommits?.has(pendingId) !== false,
+  );
   let [accepted, isConfirmed] = [0, true];
   for (const { signed } of all) {
     const answer = await group.answered(signed, timeoutMs).catch(rethrowIfBug);

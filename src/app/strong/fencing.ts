@@ -42,6 +42,7 @@ import {
   relativeFieldNames,
 } from './strongCommit.js';
 import { recordStrongCommitMessage } from './strongMessage.js';
+import { whilePending } from './whilePending.js';
 
 type FieldOp = Extract<Op, { op: 'field' }>;
 type FieldWrite = Extract<StrongWrite, { action: 'set' }>;
@@ -135,12 +136,18 @@ export class FencedCommitter implements ChangeCommitter<CommitOutcome> {
   }
 
   /** Commits changes on disk. Throws the same errors. */
-  async commit(options: CommitOptions): Promise<CommitOutcome> {
+  commit(options: CommitOptions): Promise<CommitOutcome> {
+    const conditions = { expect: [], token: this.token, isStrong: false };
+    return whilePending(this.group, options, conditions, (own, id) => this.commitFiles(own, id));
+  }
+
+  private async commitFiles(options: CommitOptions, pendingId: string): Promise<CommitOutcome> {
     const { own: work, replica } = this.group.repository;
     const node = await requireOwnClaimedNode(this.group, this.token, this.timeoutMs);
     const draft = new StrongDraft(replica, newNonce(replica));
     const under = this.fileOf(node).filter((path) => matchesPathFilter(path, options.under));
-    await work.plan(draft, { message: null, under, force: true });
+    const { automatic = false, repeats = new Set<string>() } = options;
+    await work.plan(draft, { message: null, under, force: true, automatic, repeats });
     const writes = this.writesForGroup(draft).filter((write) => write.node === node);
     if (writes.length === 0) {
       await this.confirm();
@@ -150,11 +157,13 @@ export class FencedCommitter implements ChangeCommitter<CommitOutcome> {
     await this.check(guarded);
     const first = await work.commit({ ...options, fieldsLeftOut: writes });
     const isAfterCommit = first.commit !== null;
-    const strong = await this.write(guarded, { message: options.message }, isAfterCommit).catch(
-      (error: unknown) => {
-        throw isAfterCommit ? fieldsNotWrittenError(replica, writes, error) : error;
-      },
-    );
+    const strong = await this.write(
+      guarded,
+      { message: options.message, pendingId },
+      isAfterCommit,
+    ).catch((error: unknown) => {
+      throw isAfterCommit ? fieldsNotWrittenError(replica, writes, error) : error;
+    });
     // The group has only the values. Their place and spelling in the front matter are text.
     const last = await work.commit({ ...options, under: this.fileOf(node) });
     const { materialised } = last;
@@ -184,11 +193,15 @@ export class FencedCommitter implements ChangeCommitter<CommitOutcome> {
   /** Has the group write the fields. The message goes with the ordinary commit, if there is one. */
   private async write(
     guarded: GuardedWrites,
-    { message, reported = [] }: Pick<PendingRequest, 'message' | 'reported'>,
+    {
+      message,
+      reported = [],
+      pendingId,
+    }: Pick<PendingRequest, 'message' | 'reported' | 'pendingId'>,
     isAfterCommit: boolean,
   ): Promise<StrongCommitInfo> {
     const { own: work } = this.group.repository;
-    const stored = { message: isAfterCommit ? null : message, reported, isAfterCommit };
+    const stored = { message: isAfterCommit ? null : message, reported, isAfterCommit, pendingId };
     const strong = await this.send(guarded, stored);
     await work.updateFiles();
     await recordStrongCommitMessage(this.group, stored, strong);

@@ -8,8 +8,7 @@ import { keyOfField, type StrongDraft } from '../../tree/commit/strongDraft.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { overruledWrites } from '../../tree/fields/overruled.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
-import { rivalTexts } from '../../tree/race/rivalTexts.js';
-import { withRivalEdit } from '../../tree/race/wholeTextPlaces.js';
+import { wholeTextPlaces, withRivalEdit } from '../../tree/race/wholeTextPlaces.js';
 import { overruledCommits } from '../../tree/race/lostCommits.js';
 import { readLostNotes } from '../../tree/commit/lostNotes.js';
 import { deviceLabel } from '../results/authorship.js';
@@ -50,7 +49,7 @@ export function missingEditWarnings(work: WorkCopy, draft: StrongDraft): readonl
     const { node, value } = write;
     if (typeof value !== 'string' || draft.isMade(node) || draft.seenBy(write)) return [];
     const overruled = new Set(overruledCommits(replica, node).map(({ log }) => log));
-    return rivalTexts(replica, node).flatMap((rival) => {
+    return (wholeTextPlaces(replica, node)?.rivals ?? []).flatMap((rival) => {
       const log = stampLog(rival.at);
       if (log === replica.author.log && readLostNotes(replica).get(node)?.isReopened) return [];
       const merged = withRivalEdit(replica, node, value, rival);

@@ -42,7 +42,7 @@ import { encodeCanonical } from '../../core/encoding/canonical.js';
 import { signedLinksOf } from '../../caps/attenuate.js';
 import { encodeSignedCap } from '../../caps/cap.js';
 import { linksFor } from '../../consensus/strong/deviceProof.js';
-import { pathsInFileMessage } from '../../tree/history/fileMessages.js';
+import { pathsInFileMessage } from '../../tree/paths/fileMessages.js';
 
 /**
  * Orders are as large as a request allows, because an anchor builds its index again after each. The

@@ -3,6 +3,7 @@ import { afterPartialChange, safeAndNext, withHint, WnError } from '../../core/e
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { CommitOptions } from '../../tree/commit/commitTypes.js';
+import { sameFileTest, storedPendingCommits } from '../../tree/race/pendingCommits.js';
 import { StrongMoveError, type StrongDraft } from '../../tree/commit/strongDraft.js';
 import { whyDeleteIgnored } from '../../tree/fields/owned.js';
 import { isBelowAnyFolder, matchesPathFilter, parentPath } from '../../tree/paths/names.js';
@@ -45,7 +46,8 @@ export async function refuseRenamed(
 /**
  * Runs `commit`. If that meets moves, commits them and runs it again. Throws `invalid` instead if the
  * moves are all there is, or if the commit `hasConditions`: the user then counts on a decision about
- * the moves, as with a move to `taken/` that is meant as a lock.
+ * the moves, as with a move to `taken/` that is meant as a lock. That isn't so for the files of a
+ * pending commit, which were renamed after the user had given its conditions.
  */
 export async function withMovesFirst<Outcome>(
   repository: Repository,
@@ -60,7 +62,7 @@ export async function withMovesFirst<Outcome>(
     if (!(error instanceof StrongMoveError)) throw error;
     refusal = error;
   }
-  const { own } = repository;
+  const { own, replica } = repository;
   const { message, under } = options;
   const state = await own.treeState();
   const { changes } = await own.status(undefined, state);
@@ -73,7 +75,15 @@ export async function withMovesFirst<Outcome>(
   const sources = new Set(moves.flatMap(({ from }) => (statOf(own.dir, from) ? [] : from)));
   const kept = under?.filter((path) => !sources.has(path) && !isBelowAnyFolder(path, sources));
   const rest = { ...options, ...(kept && { under: kept }) };
-  if (hasConditions || !hasEdits) {
+  const pending = await storedPendingCommits(replica.ports.storage);
+  const isPending = sameFileTest(pending.flatMap(({ files }) => files));
+  const arePending = moves.every(({ from }) => {
+    const entry = state.entries.get(from);
+    return (
+      pending.length > 0 && entry !== undefined && (entry.type === 'folder' || isPending(entry))
+    );
+  });
+  if ((hasConditions && !arePending) || !hasEdits) {
     const move = wn('commit', { m: message }, paths.map(workspacePath));
     const hint = hasEdits
       ? say`first commit the moves: ${move}; then: ${sameCommit(rest)}`

@@ -58,14 +58,14 @@ import { newNonce } from '../group/requests/requests.js';
 import { requireOwnClaimedNode } from '../claims/claims.js';
 import { guardWrites, retryLostRaces, sendWrites, type GuardedWrites } from './sendWrites.js';
 import { refersToChunks } from '../group/requests/basisHere.js';
-import { rememberingLoss, type CommitConditions } from './rememberedCommits.js';
+import { whilePending, type CommitConditions } from './whilePending.js';
 import { refuseRenamed, withMovesFirst } from './renamedFiles.js';
 import { commitAgainHint, followingMoves, refuseDisputes } from './lostRaces.js';
 import { settleOldBuffers, overruledByForce } from './oldBuffers.js';
 import { watchDecidedLines } from './touchedDecisions.js';
 import { warnEvenIfQuiet } from '../workspace/context.js';
 import { forgetReplacedVersions, replacedBasesOfAnyAge } from '../../tree/text/staleSave.js';
-import { mergeForStrongCommit } from '../../tree/conflicts/decideDisputes.js';
+import { mergeBeforeForce, mergeForStrongCommit } from '../../tree/conflicts/decideDisputes.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 
 export interface StrongCommitOptions extends CommitConditions {
@@ -90,8 +90,10 @@ interface StrongPlan {
 }
 
 export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
-  /** Lets autosaves go on. They must know by then if the commit has lost, or they would send its parts. */
+  /** Lets autosaves go on. */
   private endDeciding: (() => void) | null = null;
+  /** Set during a commit of files. */
+  private pendingId: string | undefined;
 
   constructor(
     private readonly group: ConsensusClient,
@@ -113,19 +115,24 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
     const hasConditions = this.options.token !== undefined || this.options.expect.length > 0;
     return repository.replica.blobs.pins.during(() =>
       withMovesFirst(repository, options, hasConditions, (rest) =>
-        rememberingLoss(repository, rest, this.options, () => this.mergeAndCommit(rest)).finally(
-          () => {
-            this.endDeciding?.();
-            this.endDeciding = null;
-          },
-        ),
+        whilePending(this.group, rest, { ...this.options, isStrong: true }, (own, id) => {
+          this.pendingId = id;
+          return this.mergeAndCommit(own);
+        }).finally(() => {
+          this.endDeciding?.();
+          this.endDeciding = null;
+          this.pendingId = undefined;
+        }),
       ),
     );
   }
 
   private async mergeAndCommit(options: CommitOptions): Promise<CommitOutcome> {
     const { repository } = this.group;
-    if (!options.force && !options.restored) await settleOldBuffers(repository, options);
+    if (!options.restored)
+      await (options.force
+        ? mergeBeforeForce(repository.own, options.under)
+        : settleOldBuffers(repository, options));
     const knownLosses = new Set(this.lostCommits(options).map(({ node }) => node));
     const reopen = (): Promise<void> =>
       reopenEdits(repository.own, this.lostCommits(options), knownLosses);
@@ -290,7 +297,13 @@ export class StrongCommitter implements ChangeCommitter<CommitOutcome> {
         lostName(replica, settled, signed) ??
         failedExpectationText(replica, signed, settled) ??
         'the strong commit',
-      stored: { purpose: 'commit', message, overrules, reported } as const,
+      stored: {
+        purpose: 'commit',
+        message,
+        overrules,
+        reported,
+        pendingId: this.pendingId,
+      } as const,
     };
     const { signed, settled, effects } = await sendWrites(
       group,

@@ -18,7 +18,7 @@ import { recordLateMessage, undescribedFiles } from './lateMessage.js';
 import { withReportedLastingPaths } from './lastingPaths.js';
 import { askAboutSaves } from './askAboutSaves.js';
 import type { Context } from '../workspace/context.js';
-import { withWaitingCommit } from '../strong/rememberedCommits.js';
+import { withPendingHints } from '../strong/openCommits.js';
 import type { Repository } from '../workspace/repository.js';
 import type { Outcome } from '../workspace/outcome.js';
 import { withDisputeHints } from '../../tree/conflicts/disputeHints.js';
@@ -74,7 +74,7 @@ export async function commitFiles(
   const keptBack = keptBackIn(readPrivateRecord(repository.replica.ports.storage), named);
   const untold = await untoldNotices(repository, ({ only }) => only !== 'exchange');
   const disputes = committed.refused.length === 0 ? [] : await listDisputes(repository.own);
-  const refused = await withWaitingCommit(
+  const refused = await withPendingHints(
     repository,
     withDisputeHints(
       await withReportedLastingPaths(repository.replica, committed.refused, under),

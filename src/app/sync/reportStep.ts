@@ -27,7 +27,7 @@ import {
 import { readTroubleElsewhere, undeliveredAtText } from '../remotes/fileTrouble.js';
 import { askAboutSilentServers } from '../remotes/reportCalls.js';
 import { noteGapsSince } from '../remotes/remotes.js';
-import { withWaitingCommit } from '../strong/rememberedCommits.js';
+import { withPendingHints } from '../strong/openCommits.js';
 import { type Repository } from '../workspace/repository.js';
 import { refusedCommitsText } from '../results/refusedCommits.js';
 import {
@@ -75,7 +75,7 @@ export async function reportSync(
   // The commit came before the exchange, so its hint may be out of date.
   const refused =
     leftOut.length > 0
-      ? await withWaitingCommit(
+      ? await withPendingHints(
           repository,
           await leftOutAfterExchange(repository.work, leftOut, disputes),
         )

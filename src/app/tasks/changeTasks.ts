@@ -31,7 +31,7 @@ import type { Repository } from '../workspace/repository.js';
 import { deviceLabel } from '../results/authorship.js';
 import { chooseTask, type TaskChoice } from './ownClaim.js';
 import { committerOf } from '../strong/commitLevel.js';
-import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
+import { FILE_MESSAGES } from '../../tree/paths/fileMessages.js';
 import type { Warn } from '../claims/findCurrent.js';
 import {
   confirmEncryptedEdits,

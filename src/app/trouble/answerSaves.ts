@@ -3,7 +3,7 @@ import { WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { CommitOutcome } from '../../tree/commit/commitTypes.js';
-import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
+import { FILE_MESSAGES } from '../../tree/paths/fileMessages.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { noteReplacedVersions } from '../../tree/text/staleSave.js';
 import {

@@ -36,8 +36,9 @@ async function decideChange(
   if (heldBack === undefined || holdOf(heldBack).digest !== digest) throw outdatedQuestionError();
   if (answer === 'other') {
     await commitUnlessBranchSwitched(repository, {
+      ...AUTOMATIC,
       message: heldBack.error.message,
-      leavesAll: true,
+      unattended: false,
     });
     return;
   }

@@ -1,10 +1,9 @@
 /** Lost races in the conflicts file and on the board, where an answer may come long after the list. */
 import { WnError } from '../../core/errors.js';
 import type { Replica } from '../../repo/replica.js';
-import { listDisputes, type RaceDispute } from '../../tree/conflicts/disputes.js';
+import type { RaceDispute } from '../../tree/conflicts/disputes.js';
 import type { ConflictChoice } from '../../tree/conflicts/resolve.js';
 import { disputeResult } from '../results/dispute.js';
-import { commitsToRepeat, readRememberedCommits } from '../strong/rememberedCommits.js';
 import { resolveDisputes } from '../strong/resolveRaces.js';
 import type { ConflictNote } from './conflictNotes.js';
 import { keyOf } from './questions.js';
@@ -29,9 +28,5 @@ export async function answerRace(
   const decided = races.filter((each) => noteOfRace(repository.replica, each).key === key);
   if (decided.length === 0)
     throw new WnError('not_found', 'this conflict has changed', { safe: 'nothing was changed' });
-  const lost = await readRememberedCommits(repository);
   await resolveDisputes(repository, decided, choice);
-  // Keeps the lost commit remembered, although its file has changed.
-  const left = await listDisputes(repository.own);
-  await commitsToRepeat(repository, lost, { decided, left, token: undefined });
 }

@@ -1,4 +1,5 @@
 /** Lists the changes of one file or of the workspace. */
+import { resolvedPathIn } from '../../tree/paths/fileMessages.js';
 import { groupBy } from '../../core/collections.js';
 import { parseId, type NodeId } from '../../core/model/ids.js';
 import { JOB_SPEC_FIELD } from '../../jobs/client/load.js';
@@ -143,7 +144,7 @@ function changedFiles(
 /** Replaces the messages that wn writes itself. */
 function messageInWords(replica: Replica, ref: CommitRef, message: string | null): string | null {
   if (undoTargetPrefix(replica, ref) !== null) return 'Undid an earlier change';
-  if (/^resolve .*: (mine|theirs|both)$/.test(message ?? '')) return 'Resolved a conflict';
+  if (resolvedPathIn(message ?? '') !== null) return 'Resolved a conflict';
   return message === AUTOSAVE_MESSAGE ? null : message;
 }
 

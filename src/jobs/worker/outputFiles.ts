@@ -21,7 +21,7 @@ import type { ModuleOutputFile, Program } from '../engine/engine.js';
 import { piecesOf, type BytesOrPieces } from '../engine/fileContent.js';
 import { JOBS_FOLDER } from '../model/job.js';
 import type { WorkerContext } from './workerContext.js';
-import { FILE_MESSAGES } from '../../tree/history/fileMessages.js';
+import { FILE_MESSAGES } from '../../tree/paths/fileMessages.js';
 import { presentPath } from '../../tree/paths/typedPath.js';
 
 export interface OutputFile extends ModuleOutputFile {

@@ -14,6 +14,7 @@ import type { StaleSave } from '../text/staleSaveNotes.js';
 import type { MaterialiseResult } from '../write/materialise.js';
 import type { BoundFile } from './boundFiles.js';
 import type { ClaimedFile } from './claimedFiles.js';
+import type { PendingPart } from './pendingParts.js';
 import type { RevertedFile } from './revertedFiles.js';
 import type { RestoredFiles } from './revival.js';
 import type { SaveKind } from './saveRecord.js';
@@ -43,6 +44,8 @@ export interface CommitOptions extends ChangeSelection, Supervision {
   readonly fieldsLeftOut?: readonly FieldOfNode[];
   /** If this device may change nothing, leaves out all changes instead of throwing `denied`. */
   readonly leavesAll?: boolean;
+  /** Set for a commit that is pending itself: its id, and those of the pending commits that it may take. */
+  readonly repeats?: ReadonlySet<string>;
   /** By path. Only `withFallbacks` sets it. */
   readonly fallbacks?: ReadonlyMap<string, Fallback>;
   /** Called for each refused path. If it throws, nothing is committed. */
@@ -102,6 +105,7 @@ export interface CommitOutcome {
   readonly claimed?: readonly ClaimedFile[];
   /** Made or moved files that look like secrets. A scan stores those that it takes instead. */
   readonly secrets?: readonly CommittedSecret[];
+  readonly fromPending?: readonly PendingPart[];
   /** The number of earlier commits that were made again because the clock had been ahead. */
   readonly remade?: number;
   readonly materialised: MaterialiseResult | null;

@@ -1,7 +1,7 @@
 /**
  * Brings back edits of the front matter that a concurrent change hides. A field hides an edit of
- * the text that it is rendered over. A rename to an ending such as `.txt` hides an edit of a field.
- * `mergeForms.ts` commits the result.
+ * the text that it is rendered over. A rename to an ending such as `.txt` hides an edit of a field,
+ * and so does front matter that isn't valid. `mergeForms.ts` commits the result.
  */
 import { groupBy } from '../../core/collections.js';
 import type { NodeId } from '../../core/model/ids.js';
@@ -21,6 +21,7 @@ import {
 } from '../fields/field.js';
 import { fieldChangeOps, fieldOps } from '../fields/fieldOps.js';
 import { isSameValue, valuesIn, type FrontMatterValues } from '../fields/frontMatterValues.js';
+import { parseFrontMatterFields } from '../fields/frontMatter.js';
 import { whyOpIgnored } from '../fields/owned.js';
 import { flowText } from '../fields/yamlText.js';
 import { renderFieldsIntoText, supportsFields } from '../text/renderFields.js';
@@ -55,13 +56,15 @@ export function mayHideFieldEdits(
     return fields.size > 0 || (supportsFields(path) && valuesIn(view.text(node)).size > 0);
   if (fields.size === 0 || !supportsFields(path)) return false;
   if (document?.heads.some(isConcurrent) !== true) return false;
+  if (isBroken(replica, node)) return true;
   const isCovered = ([key, value]: [string, FieldValue | undefined]): boolean =>
     fields.has(key) && value !== undefined && !isScalar(value);
   return [...valuesIn(view.text(node))].some(isCovered);
 }
 
 export function hiddenFieldEdits(replica: Replica, versions: ConcurrentVersions): KeepingEdit {
-  const opsOf = supportsFields(versions.path) ? textEditsAsFields : fieldEditsAsText;
+  const isShown = supportsFields(versions.path) && !isBroken(replica, versions.node);
+  const opsOf = isShown ? textEditsAsFields : fieldEditsAsText;
   return () => {
     const ops = opsOf(replica, versions).filter((op) => whyOpIgnored(replica, op) === null);
     return ops.length > 0 ? ops : null;
@@ -148,14 +151,15 @@ function itemsOf(value: FieldValue | undefined): ReadonlyMap<string, FieldValue>
 }
 
 /**
- * Writes the changed fields into the text. If the renaming side has changed one of these values,
- * too, the edit is made on the version before the rename, so that the two edits clash.
+ * Writes the changed fields into the text. If the other side has changed one of these values, too, or
+ * has made them unreadable, the edit is made on the version without that change. The texts then merge
+ * or clash.
  */
 function fieldEditsAsText(
   replica: Replica,
   { node, base, sides }: ConcurrentVersions,
 ): readonly Op[] {
-  const editors = sides.filter((side) => showsFields(side, node));
+  const editors = sides.filter((side) => showsFields(side, node) && !isBroken(side, node));
   const [before, merged] = [fieldsShown(base, node), fieldsShown(replica, node)];
   const changed = new Map<string, FieldOrUnset>();
   for (const [key, field] of editors.flatMap((side) => [...fieldsShown(side, node)])) {
@@ -164,12 +168,18 @@ function fieldEditsAsText(
   }
   if (changed.size === 0) return [];
   const [was, is] = [valuesShown(base, node), valuesIn(replica.view.text(node))];
-  const isContested = [...changed.keys()].some((key) => !isSameValue(is.get(key), was.get(key)));
+  const isContested =
+    isBroken(replica, node) ||
+    [...changed.keys()].some((key) => !isSameValue(is.get(key), was.get(key)));
   const edited = isContested ? editors.at(-1)! : replica;
   const text = edited.view.text(node);
   const fields = isContested ? new Map([...fieldsShown(edited, node), ...changed]) : changed;
   const runs = diffToTextRuns(text, renderFieldsIntoText(text, fields).text);
   return textOps(replica, node, textHeadsOf(edited, node), runs);
+}
+
+function isBroken({ view }: FoldedState, node: NodeId): boolean {
+  return !parseFrontMatterFields(view.text(node)).ok;
 }
 
 function showsFields({ view }: FoldedState, node: NodeId): boolean {

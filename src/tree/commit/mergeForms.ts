@@ -3,7 +3,8 @@
  *
  * - One side saved the file in another encoding, so it is stored as bytes.
  * - One side edited a value of the front matter as text, and the other side made a field of it.
- * - One side changed a field, and the other side renamed the file so that it shows no fields.
+ * - One side changed a field, and the other side renamed the file or broke its front matter, so that
+ *   it shows no fields.
  * - One side changed a field, and the other side saved bytes that are no text. That becomes a conflict.
  * - Both sides edited a text that the group has released, which is stored as one value.
  *
@@ -41,7 +42,8 @@ import { replaceTextOps } from './setFields.js';
 import { forEachInSteps } from '../../core/progress.js';
 import { pathKey } from '../../crdt/registry.js';
 import { mergedWholeText, openPlacesOf, wholeTextPlaces } from '../race/wholeTextPlaces.js';
-import { forgetEndedChoices } from '../race/placeChoices.js';
+import { FILE_MESSAGES } from '../paths/fileMessages.js';
+import { forgetEndedChoices, readPlaceChoices } from '../race/placeChoices.js';
 import { overruledCommits } from '../race/lostCommits.js';
 import { conflictWithFields, hidesFieldChange } from './fieldsBehindBytes.js';
 
@@ -57,6 +59,13 @@ export async function commitFormMerges(
     const merge = formMergeOf(input, node);
     if (merge !== null) edits.set(node, merge);
   });
+  for (const [node, edit] of edits) {
+    if (!hasChoices(replica, node)) continue;
+    // The message shows other devices that the places which stay as they are were decided.
+    const message = FILE_MESSAGES.resolve(replica.view.pathOf(node) ?? '', 'value');
+    edits.delete(node);
+    await commitKeeping(replica, signer, message, new Map([[node, edit]]));
+  }
   await commitKeeping(replica, signer, 'merge concurrent changes', edits);
   if (dirty.length > 0 && replica.strong.index > 0) await forgetEndedChoices(replica);
 }
@@ -101,6 +110,11 @@ function versionsAt(
   return { node, path, base: at(commonFrontier(pasts)), sides: pasts.map(at) };
 }
 
+function hasChoices(replica: Replica, node: NodeId): boolean {
+  if (Object.keys(readPlaceChoices(replica.ports.storage, node)).length === 0) return false;
+  return Object.keys(wholeTextPlaces(replica, node)?.choices ?? {}).length > 0;
+}
+
 /** Null while a place is open. Only a choice lets a log merge, since two equal merges would add up. */
 function mergeOfWholeTexts(
   { replica, schema }: WritePlanInput,
@@ -109,9 +123,14 @@ function mergeOfWholeTexts(
 ): KeepingEdit | null {
   const body = replica.view.record(node).strong?.fields.get(pathKey(BODY_FIELD_PATH));
   if (body === undefined || body.released === null) return null;
-  const places = wholeTextPlaces(replica, node);
-  if (places === null || openPlacesOf(places).length > 0) return null;
-  const isChosen = Object.keys(places.choices).length > 0;
+  const isChosen = hasChoices(replica, node);
+  // What the group has overruled comes in only by a choice, and doesn't hold up later edits.
+  const places = wholeTextPlaces(
+    replica,
+    node,
+    ({ passedAt }) => isChosen || passedAt === undefined,
+  );
+  if (places === null || openPlacesOf(places).length > 0 || places.isAnswering) return null;
   const isOverruled = overruledCommits(replica, node).length > 0;
   if (!isChosen && (isOverruled || (schema.isLog(path) && !schema.isUnion(path)))) return null;
   return () => [registerOverwriteOp(replica, node, BODY_FIELD_PATH, mergedWholeText(places))];

@@ -49,7 +49,9 @@ import {
   withoutEarlierFailures,
   type MaterialiseResult,
 } from '../write/materialise.js';
-import { withoutLostCommitParts } from './partsOfLostCommits.js';
+import { importLostCommits } from './formerLostCommits.js';
+import { endUnchangedCommits } from './pendingFiles.js';
+import { besidePendingCommits, endCommittedParts } from './pendingParts.js';
 import { permittedChanges } from './permittedChanges.js';
 import { checkDraft } from './checkDraft.js';
 import { requireMatch, withFallbacks } from './fallbacks.js';
@@ -207,6 +209,9 @@ export class WorkCopy {
     const schemaHash = hashOfSchema(state);
     await recoverInterruptedWrites(this.materialiseInput(state));
     await checkAfterNewIndex({ replica: this.shown, dir: this.dir, state });
+    const places = { replica: this.replica, dir: this.dir, state };
+    await importLostCommits(places);
+    const hasPending = await endUnchangedCommits(places);
     await noteUnrecordedModes(this.materialiseInput(state));
     if (this.followed.name === null)
       await reconcileExistingFiles(this.materialiseInput(state), this.heldFiles);
@@ -215,6 +220,7 @@ export class WorkCopy {
     if (isPurging) await finishPurgedFiles(this.materialiseInput(state));
     if (!this.replica.purges.isEmpty) await this.onPurge({ step: 'updated' });
     const result = await work(state, finished);
+    if (hasPending) await endUnchangedCommits(places);
     if (hashOfSchema(state) !== schemaHash) await this.revalidateFields(state);
     return result;
   }
@@ -328,7 +334,7 @@ export class WorkCopy {
       if (this.commitsEachSave && options.save) await refuseWhileDeciding(replica.ports.storage);
       const draft = await replica.author.draft(options.message);
       draft.spool = replica.ports.storage.openSpool?.();
-      const { last, late, marked, records, texts, ...outcome } = await this.commitScan(
+      const { last, late, marked, records, texts, pending, ...outcome } = await this.commitScan(
         state,
         draft,
         options,
@@ -349,7 +355,9 @@ export class WorkCopy {
       // Only now, because writing the restored file has noted the saved version as replaced.
       const restored = late.flatMap((path) => state.entries.get(path)?.node ?? []);
       await forgetReplacedVersions(replica.ports.storage, new Set(restored));
-      return { commit: last, ...outcome, remade, materialised, ...notices() };
+      const ended = last && !options.movesOnly ? pending : [];
+      const fromPending = await endCommittedParts({ replica, dir: this.dir, state }, ended);
+      return { commit: last, ...outcome, remade, materialised, fromPending, ...notices() };
     });
   }
 
@@ -360,7 +368,7 @@ export class WorkCopy {
   private async commitScan(state: TreeState, draft: Draft, options: CommitOptions) {
     const revived = reviveInDraft(draft, state, options.restored?.deleted ?? []);
     const recorded = await this.record(state, draft, options);
-    const { refused, late, heldBack, texts } = recorded;
+    const { refused, late, heldBack, texts, pending } = recorded;
     for (const each of refused) options.onRefused?.(each);
     const marked = recorded.put.flatMap(({ path, invalid }) => (invalid ? [path] : []));
     const { last, ops, changes } = await this.commitRecorded(state, draft, recorded);
@@ -381,7 +389,8 @@ export class WorkCopy {
     const reverted = last
       ? recorded.reverted.map((path) => ({ path, commit: showId(last.id) }))
       : [];
-    return { last, ops, refused, heldBack, late, staleSaves, reverted, marked, records, texts };
+    const reported = { ops, refused, heldBack, late, staleSaves, reverted };
+    return { ...reported, last, marked, records, texts, pending };
   }
 
   /** Returns the changes to the tree state with the bases that the commit gives the edited texts. */
@@ -404,11 +413,7 @@ export class WorkCopy {
   }
 
   /** Adds changes on disk to a draft. */
-  private async record(
-    state: TreeState,
-    draft: OpSink,
-    options: CommitOptions,
-  ): Promise<ScanToDraftResult & Pick<CommitOutcome, 'heldBack'> & { readonly reverted: Paths }> {
+  private async record(state: TreeState, draft: OpSink, options: CommitOptions) {
     const { replica, dir } = this;
     // Others rely on a strong commit, and nobody looks at the result of an automatic one.
     const isFull = draft.whole || options.save === 'automatic';
@@ -423,9 +428,7 @@ export class WorkCopy {
     options.onUnsynced?.(unsynced);
     const meant = options.force ? found : (this.options.guard?.(state, found, moves) ?? found);
     const permitted = permittedChanges(this, state, { found: meant, moves }, options);
-    const findings = options.automatic
-      ? await withoutLostCommitParts(places, permitted)
-      : permitted;
+    const { pending, ...findings } = await besidePendingCommits(places, permitted, options);
     const taken = await withoutMassChange(replica.ports.storage, state.entries, findings, options);
     const recorded = await addScanToDraft(this.materialiseInput(state), draft, options, taken);
     const faults = await checkDraft({ replica, dir, state }, draft, recorded);
@@ -433,7 +436,7 @@ export class WorkCopy {
     if (draft.size > 0 && !options.skipsCheck) await checkScan(this, taken.found, recorded.refused);
     await this.options.onRecorded?.({ state, taken, refused: recorded.refused, mismatched });
     const reverted = options.restored ? [] : findRevertedPaths(places, taken, recorded);
-    return { ...recorded, heldBack: taken.heldBack, reverted };
+    return { ...recorded, heldBack: taken.heldBack, reverted, pending };
   }
 
   /**

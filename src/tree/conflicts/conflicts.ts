@@ -13,7 +13,6 @@ import type { Placement } from '../../crdt/tree.js';
 import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
-import { isWaitingChange } from '../../crdt/text/clashes.js';
 import { readLostNotes } from '../commit/lostNotes.js';
 import { wholeTextPlaces, type WholeTextPlaces } from '../race/wholeTextPlaces.js';
 import { groupClashesByField, type FieldTextClashes } from './coveredClashes.js';
@@ -22,11 +21,12 @@ import { waitingBehindStrongText } from '../text/hiddenWaiting.js';
 import { resolveByLatestDate } from '../fields/latestDate.js';
 import { lateConflicts, type LateConflict } from './lateWork.js';
 import { joinPath, parentPath, matchesPathFilter } from '../paths/names.js';
-import { placesIn, type TextClash } from './textClashes.js';
+import type { TextClash } from './textClashes.js';
 import { fieldsWithIgnoredWrites } from '../fields/overruled.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import { editsLostToDelete } from './deletedEdits.js';
-import { waitingChanges } from './waitingChanges.js';
+import { questionsOf, textPlacesOf } from './decideText.js';
+import { strongBodyOf } from '../race/rivalTexts.js';
 import { withFirstAuthors } from './reopenedWrites.js';
 import { editsOfReplaced } from './replacedEdits.js';
 import { losingMoves, conflictingDeletes } from './treeConflicts.js';
@@ -133,34 +133,32 @@ function* inWorknode(replica: Replica, node: NodeId, path: string): Iterable<Con
 
 function* inContentOf(replica: Replica, node: NodeId, path: string): Iterable<Conflict> {
   const { open, covered } = groupClashesByField(replica, node, path);
-  yield* inText({ node, path }, open, waitingChanges(replica, node));
   const inFields = [...inFieldsOf(replica, node, path, covered)];
-  const whole = inFields.some(({ kind }) => kind === 'body') ? placesToList(replica, node) : null;
-  if (whole === null) return yield* inFields;
-  const disputed = placesIn(replica, whole, (clash) => !isWaitingChange(clash));
-  yield* inText({ node, path, whole }, disputed, placesIn(replica, whole, isWaitingChange));
-  yield* inFields.filter(({ kind }) => kind !== 'body');
-}
-
-function inText(
-  file: Pick<Extract<Conflict, { kind: 'text' }>, 'node' | 'path' | 'whole'>,
-  open: readonly TextClash[],
-  waiting: readonly TextClash[],
-): readonly Conflict[] {
-  return (open.length > 0 ? open : waiting).map((place) => ({
-    ...file,
-    kind: 'text',
-    place,
-    ...(place === open.at(-1) && waiting.length > 0 && { waiting }),
-  }));
+  const whole = placesToList(
+    replica,
+    node,
+    inFields.some(({ kind }) => kind === 'body'),
+  );
+  const places = textPlacesOf(replica, node, whole);
+  const { disputed, waiting } = whole ? places : { ...places, disputed: open };
+  for (const place of questionsOf({ disputed, waiting, whole })) {
+    const isLast = place === disputed.at(-1) && waiting.length > 0;
+    yield { node, path, kind: 'text', place, ...(whole && { whole }), ...(isLast && { waiting }) };
+  }
+  yield* whole ? inFields.filter(({ kind }) => kind !== 'body') : inFields;
 }
 
 /** The loser of a race decides in the file, and `disputes.ts` lists those places. */
-function placesToList(replica: Replica, node: NodeId): WholeTextPlaces | null {
-  const whole = wholeTextPlaces(replica, node);
-  if (whole === null || whole.clashes.length === 0) return null;
+function placesToList(
+  replica: Replica,
+  node: NodeId,
+  hasBodyConflict: boolean,
+): WholeTextPlaces | undefined {
+  const isReleased = (strongBodyOf(replica, node)?.released ?? null) !== null;
+  const whole = hasBodyConflict || isReleased ? wholeTextPlaces(replica, node) : null;
+  if (whole === null || whole.clashes.length === 0) return undefined;
   const { log } = readLostNotes(replica).get(node) ?? {};
-  return whole.rivals.every(({ at }) => stampLog(at) === log) ? null : whole;
+  return whole.rivals.every(({ at }) => stampLog(at) === log) ? undefined : whole;
 }
 
 function* inFieldsOf(

@@ -9,6 +9,7 @@ import { say } from '../../core/phrase.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { WorkCopy } from '../commit/workCopy.js';
 import { compareWithDisk, fileOnDisk, statOf } from '../write/onDisk.js';
+import { matchesPathFilter } from '../paths/names.js';
 import { bothVersions } from './keepBoth.js';
 import type { ConflictChoice } from './resolve.js';
 import { withSpaceOfPlace } from './typedText.js';
@@ -23,7 +24,12 @@ import { savedCopyPath } from '../write/materialise.js';
 import { isUpToDate } from '../write/upToDate.js';
 import { disputeInputOf, listDisputes, winnerHash, type RaceDispute } from './disputes.js';
 import { isOpen, withFieldValues, type PlaceState, type TextRace } from '../race/mergeRace.js';
-import { DELETE_NOTE, writeRaceNote, type RaceNote } from '../race/raceNotes.js';
+import {
+  DELETE_NOTE,
+  nodesWithRaceNotes,
+  writeRaceNote,
+  type RaceNote,
+} from '../race/raceNotes.js';
 import { mergedContent, racedFile } from '../write/racedFile.js';
 import { reopenEdits } from './reopenEdits.js';
 import { overlap, replacePlaces } from '../race/textPlaces.js';
@@ -57,6 +63,38 @@ export async function mergeForStrongCommit(
   });
   await work.updateFiles();
   return listDisputes(work);
+}
+
+/**
+ * Code and settings lack the winner's other changes while a place is disputed. This writes those changes
+ * into the files at `under`, so that a forced commit wins only at the disputed places.
+ */
+export async function mergeBeforeForce(
+  work: WorkCopy,
+  under: readonly string[] | undefined,
+): Promise<void> {
+  const { replica, dir } = work;
+  const { storage, clock } = replica.ports;
+  await work.transact(async (state) => {
+    const input = await disputeInputOf(work, state);
+    for (const node of await nodesWithRaceNotes(storage)) {
+      const known = state.entryOf(node);
+      if (known?.type !== 'file' || !matchesPathFilter(known.path, under)) continue;
+      const { path } = known;
+      const [stat, mine, theirs] = [
+        statOf(dir, path),
+        fileOnDisk(dir, path),
+        renderNode(replica, node, path),
+      ];
+      if (stat === null || mine === null || theirs?.type !== 'file') continue;
+      const file = racedFile(input, { known, mine, theirs });
+      const merged = file && mergedContent(input, path, file, false);
+      if (merged === null || merged.note.mine === mine.hash) continue;
+      const saveAs = savedCopyPath(storage, clock.wallMs(), node);
+      dir.write(path, merged.bytes, { saveAs, executable: stat.executable });
+      await storeNote(work, node, merged.note);
+    }
+  });
 }
 
 async function storeNote(

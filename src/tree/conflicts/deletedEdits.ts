@@ -14,7 +14,10 @@ import type { Replica } from '../../repo/replica.js';
 import { isKeepingOp } from '../commit/keepEdited.js';
 import type { CrdtName } from '../fields/field.js';
 import { fieldChangeOps } from '../fields/fieldOps.js';
-import { endWaitingOps, textWithWaiting, waitingBehindStrongText } from '../text/hiddenWaiting.js';
+import { rangesOverlap, type OpenClash, type TextWithClashes } from '../../crdt/text/clashes.js';
+import { isChoiceFor } from '../paths/choiceCommits.js';
+import { mergedWholeText, openPlacesOf, wholeTextPlaces } from '../race/wholeTextPlaces.js';
+import { endWaitingOps, textWithWaiting } from '../text/hiddenWaiting.js';
 import { textOps } from '../text/textOps.js';
 import { stampOfTextOp } from '../text/wholeTextWrites.js';
 
@@ -31,11 +34,24 @@ export function waitingInDeletedFile(replica: Replica, node: NodeId): readonly S
   const { shown, deletes, strong } = view.record(node);
   if (shown || (deletes.length === 0 && strong?.deleted !== true)) return [];
   const [strongText] = fold.wholeTexts.strongTexts(node);
-  if (strongText !== undefined && waitingBehindStrongText(replica, node).length === 0) return [];
-  return fold.documents
-    .clashes(node)
+  const clashes =
+    strongText === undefined
+      ? fold.documents.clashes(node)
+      : (waitingInWholeText(replica, node)?.clashes ?? []);
+  return clashes
     .filter(({ waiting }) => waiting !== undefined)
     .map(({ lostBy }) => stampOfTextOp(replica, lostBy));
+}
+
+/** For a deleted file that the group has decided at some time. */
+function waitingInWholeText(replica: Replica, node: NodeId): TextWithClashes | null {
+  const places = wholeTextPlaces(replica, node);
+  if (places === null) return null;
+  if (replica.view.record(node).deletes.some((ref) => isChoiceFor(replica, node, ref))) return null;
+  const open = openPlacesOf(places);
+  const isFree = ({ range }: OpenClash): boolean =>
+    !open.some((clash) => rangesOverlap(clash.range, range));
+  return { text: places.text, clashes: places.clashes.filter(isFree) };
 }
 
 /** The newest such edit of each log. None for a folder, whose new files stay by themselves. */
@@ -60,7 +76,9 @@ export function settleLostEdits(
   const { view, fold } = replica;
   const { placed, fields, document } = view.record(node);
   const hasWaiting = waitingInDeletedFile(replica, node).length > 0;
-  const waiting = hasWaiting ? textWithWaiting(replica, node)?.value : undefined;
+  const whole = hasWaiting ? waitingInWholeText(replica, node) : null;
+  const inDocument = hasWaiting ? textWithWaiting(replica, node)?.value : undefined;
+  const waiting = whole === null ? inDocument : mergedWholeText(whole);
   const text = typeof waiting === 'string' ? waiting : fold.documents.text(node, document);
   for (const op of hasWaiting ? endWaitingOps(replica, node) : []) draft.add(op);
   draft.add({ op: 'delete', node });

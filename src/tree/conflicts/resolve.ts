@@ -35,10 +35,9 @@ import { whyUnsafeName, baseName, joinPath, parentPath } from '../paths/names.js
 import { addOpsUnlessOwned } from '../fields/owned.js';
 import { fieldsShown } from '../text/renderFile.js';
 import { chosenClashText, type ChosenVersion } from './textClashes.js';
-import { decideWholeText } from './decideWholeText.js';
+import { decideText, textPlacesOf, type TextDecision } from './decideText.js';
 import { writePlaceChoices, type PlaceChoices } from '../race/placeChoices.js';
 import { withSpaceOfPlace } from './typedText.js';
-import { decisionOps } from './waitingChanges.js';
 import { endWaitingOps } from '../text/hiddenWaiting.js';
 import type { Value } from '../../crdt/value.js';
 import { markedWith } from '../text/textOps.js';
@@ -48,7 +47,7 @@ import { stampLog, type Stamp } from '../../core/model/hlc.js';
 import { overruledCommits, withLostEdit } from '../race/lostCommits.js';
 import { losingVersions } from './versionCopies.js';
 import { addFileBeside } from '../commit/fileBeside.js';
-import { FILE_MESSAGES } from '../history/fileMessages.js';
+import { FILE_MESSAGES } from '../paths/fileMessages.js';
 
 export type ConflictChoice =
   | { readonly take: SideName }
@@ -304,13 +303,12 @@ function textDecision(
   conflict: Conflict,
   chosen: readonly ChosenVersion[],
   { dropsWaiting = false }: ResolveRequest,
-): { readonly ops: readonly Op[]; readonly choices?: PlaceChoices } {
+): TextDecision {
   const [{ replica }, { node, path }] = [work, conflict];
-  if (conflict.kind === 'text' && conflict.whole !== undefined)
-    return decideWholeText(replica, node, conflict.whole, chosen, dropsWaiting);
-  const ops = decisionOps(replica, node, chosen, dropsWaiting);
-  const byLines = work.schemaInForce().mergesByLines(path);
-  return { ops: byLines ? markedWith({ byLines }, ops) : ops };
+  const places = textPlacesOf(replica, node, conflict.kind === 'text' ? conflict.whole : undefined);
+  const decision = decideText(replica, node, places, chosen, dropsWaiting);
+  const byLines = places.whole === undefined && work.schemaInForce().mergesByLines(path);
+  return byLines ? { ops: markedWith({ byLines }, decision.ops) } : decision;
 }
 
 function textChosen(

@@ -2,7 +2,8 @@
 import { orNull } from '../../core/errors.js';
 import { changesNeedingStrong } from '../commit/boundFiles.js';
 import type { WorkCopyWithoutCommit } from '../commit/edit.js';
-import { asPartOfLostCommit, lostCommitPartTest } from '../commit/partsOfLostCommits.js';
+import { findPendingCommits } from '../commit/pendingFiles.js';
+import { inPendingCommit } from '../commit/pendingParts.js';
 import type { SkippedPath } from '../paths/names.js';
 import {
   filesForOneAnswer,
@@ -31,11 +32,16 @@ export async function strongChangesAmong(
   const disputed = leftOutAsDisputed(disputes);
   const others = changes.filter(({ path }) => !paths.has(path));
   const state = await work.treeState();
-  const bound = changesNeedingStrong(work, state, others);
-  for (const { path } of bound) paths.add(path);
-  const isPart = await lostCommitPartTest({ replica: work.replica, dir: work.dir, state });
-  const parts = others.filter(({ path }) => !paths.has(path) && isPart?.(path) === true);
-  const needStrong = [...disputed, ...bound, ...parts.map(({ path }) => asPartOfLostCommit(path))];
+  const found = await findPendingCommits(
+    { replica: work.replica, dir: work.dir, state },
+    () => changes,
+  );
+  const pending = new Set(found.flatMap((each) => each.changes));
+  const rest = others.filter((change) => !pending.has(change));
+  const parts = others.flatMap((change) =>
+    pending.has(change) ? inPendingCommit(change.path) : [],
+  );
+  const needStrong = [...disputed, ...changesNeedingStrong(work, state, rest), ...parts];
   return {
     needStrong,
     disputes: countDisputes(work.replica, disputes),

@@ -25,7 +25,7 @@ import type { Conflict } from './conflicts.js';
 import { stampOfTextOp } from '../text/wholeTextWrites.js';
 import { chosenClashText } from './textClashes.js';
 import { piecesOf } from './versionCopies.js';
-import { apartFrom } from './waitingChanges.js';
+import { apartFrom } from './decideText.js';
 
 /** A conflict between versions of a file's content. */
 export type ContentConflict = Extract<Conflict, { kind: 'text' | 'field' | 'type' | 'body' }>;

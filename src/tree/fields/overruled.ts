@@ -89,20 +89,28 @@ export function overruledWrites(
   node: NodeId,
   field: StrongField,
 ): readonly NodeOp[] {
-  const { index, history, fold } = replica;
+  const { lost, later } = writesAround(replica, node, field);
+  // The newest decision of each log has all the earlier ones in its past.
+  const decisions = new Map(later.filter(decidesValue).map(({ ref }) => [ref.log, ref]));
+  return lost.filter(
+    (write) =>
+      ![...decisions.values()].some((decision) => replica.history.inPast(write.ref, decision)),
+  );
+}
+
+/** The ordinary writes that the group has overruled, and those that count since its release. Oldest first. */
+export function writesAround(
+  replica: Replica,
+  node: NodeId,
+  field: StrongField,
+): Readonly<Record<'lost' | 'later', readonly NodeOp[]>> {
+  const { index, fold } = replica;
   const counts = ({ ref }: NodeOp): boolean =>
     field.released !== null && index.strongIndexSeenAt(ref) >= field.released;
   const writes = ordinaryWritesTo(replica, node, field.path);
-  // The newest decision of each log has all the earlier ones in its past.
-  const decisions = new Map(
-    writes.filter((each) => counts(each) && decidesValue(each)).map(({ ref }) => [ref.log, ref]),
-  );
-  return writes.filter(
-    (write) =>
-      !counts(write) &&
-      (write.at > field.at || fold.unseen.missed(node, field, write.ref)) &&
-      ![...decisions.values()].some((decision) => history.inPast(write.ref, decision)),
-  );
+  const isLost = (write: NodeOp): boolean =>
+    !counts(write) && (write.at > field.at || fold.unseen.missed(node, field, write.ref));
+  return { lost: writes.filter(isLost), later: writes.filter(counts) };
 }
 
 /**

@@ -4,7 +4,6 @@
  */
 import type { NodeId } from '../../core/model/ids.js';
 import type { Op } from '../../core/model/op.js';
-import { diffToTextRuns } from '../../crdt/diff/diff.js';
 import { diffByLine } from '../../crdt/diff/lines.js';
 import { isNote } from '../../crdt/merge/cautious/fileKinds.js';
 import {
@@ -24,7 +23,7 @@ import { liveOpsAmong, type NodeOp } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { parseFrontMatterFields } from '../fields/frontMatter.js';
 import { lastKnownPath } from '../paths/lastPath.js';
-import { IDLE_RUNS, markedWith, textOps } from '../text/textOps.js';
+import { IDLE_RUNS, markedWith, textOps, textOpsVia } from '../text/textOps.js';
 import { conflictsOfUndo, type TextEdit } from './undoneConflicts.js';
 import type { UndoneCommits } from './undoneCommits.js';
 
@@ -65,14 +64,28 @@ export function inverseText(
   const { text, isPartial } = result;
   const undoes = conflicts.opsToName(isPartial);
   if (text === now && undoes.length === 0) return { ops: [], isPartial };
-  const runs = text === now ? IDLE_RUNS : diffToTextRuns(now, text);
-  const ops = textOps(replica, node, document.heads, runs);
+  // In one step, a diff may take an insertion for a part of the next line's change, and leave its conflict open.
+  const start = withLostVersions(now, result.inserted);
+  const ops =
+    text === now
+      ? textOps(replica, node, document.heads, IDLE_RUNS)
+      : textOpsVia(replica, node, document.heads, [now, start, text]);
   // The conflicts come back in the final text, which only the last op has.
   const [first, last] = [ops.slice(0, -1), ops.slice(-1)];
   return {
     ops: [...markedWith({ undoes: [] }, first), ...markedWith({ undoes }, last)],
     isPartial,
   };
+}
+
+/** The old lines of which a conflict's lost version is an edit. Empty if it has replaced none. */
+function linesReplacedBy(replica: Replica, node: NodeId, { lost, lostBy }: OpenClash): string {
+  const [edit] = textEdits(replica, node, [{ ref: lostBy, index: lostBy.index }]);
+  if (edit === undefined) return '';
+  const change = lineReplacements(edit.before, edit.after).find(
+    ({ by }) => by.trim() === lost.trim(),
+  );
+  return change === undefined ? '' : edit.before.slice(...change.range);
 }
 
 function passedOverTextOps(
@@ -95,7 +108,7 @@ function textWithout(
   { now, withdrawn }: { readonly now: string; readonly withdrawn: readonly OpenClash[] },
   changes: readonly NodeOp[],
   { isPassedOver }: UndoneCommits,
-): { readonly text: string; readonly isPartial: boolean } {
+): { readonly text: string; readonly isPartial: boolean; readonly inserted: readonly Clash[] } {
   const { documents } = replica.fold;
   const { document } = replica.view.record(node);
   const path = lastKnownPath(replica.view, node);
@@ -117,6 +130,14 @@ function textWithout(
   };
   const returning = hidden(documents.clashes(node));
   let text = withLostVersions(now, returning);
+  // Where the undone edit had deleted what a rival has changed, only the rival's lines come back.
+  const atDeletes = returning.filter(
+    (clash) => clash.range[0] === clash.range[1] && !isWaitingChange(clash) && clash.lost !== '',
+  );
+  const inserted = [
+    ...new Map(atDeletes.toReversed().map((clash) => [clash.range[0], clash])).values(),
+  ];
+  const outdated = inserted.map((clash) => linesReplacedBy(replica, node, clash)).filter(Boolean);
   // A rival's version always clashes with the undone one, but leaves nothing to undo. So whether
   // a part stays is judged on the text that has the undone versions of these conflicts.
   const conflicts = [...withdrawn, ...returning.filter((clash) => !isWaitingChange(clash))];
@@ -128,7 +149,12 @@ function textWithout(
   const edits = textEdits(replica, node, changes);
   for (const { base, before, after } of edits.toReversed()) {
     const clashes = base === edits[0]?.base ? [] : documents.clashesAt(node, document, base);
-    const former = withLostVersions(before, hidden(clashes));
+    const former = outdated
+      .filter((lines) => !after.includes(lines))
+      .reduce(
+        (rest, lines) => `\n${rest}`.replace(`\n${lines}`, '\n').slice(1),
+        withLostVersions(before, hidden(clashes)),
+      );
     const takeOutOf = (present: string) => {
       const merged = mergeBackwards(merge, path, { before: former, after, now: present });
       // A merge may bring back what others have deleted, as the frame for an addition.
@@ -140,7 +166,7 @@ function textWithout(
     [text, undisputed] = [result.text, judged.text];
     isPartial ||= result.hasClash && judged.hasClash;
   }
-  return { text, isPartial };
+  return { text, isPartial, inserted };
 }
 
 function withLostVersions(text: string, clashes: readonly Clash[]): string {

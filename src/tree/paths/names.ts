@@ -214,6 +214,8 @@ export interface SkippedPath {
   readonly why: UserText;
   /** The end of `why` that says what to do, if it has one. */
   readonly repair?: UserText;
+  /** Present if the path is in a pending commit: the one line about all its files. */
+  readonly pending?: UserText;
   /** Present if Git has put back an old version of the file, which `wn restore` may replace. */
   readonly outdated?: true;
   /** Present if the path is new, and the user can let it in. */

@@ -5,7 +5,13 @@ import { BODY_FIELD_PATH } from '../../core/model/op.js';
 import { pathKey, shownFieldAt } from '../../crdt/registry.js';
 import { isWaitingChange, type OpenClash } from '../../crdt/text/clashes.js';
 import type { Replica } from '../../repo/replica.js';
-import { overruledWrites } from '../fields/overruled.js';
+import { groupBy } from '../../core/collections.js';
+import { orNull } from '../../core/errors.js';
+import { register } from '../../crdt/register.js';
+import type { NodeOp, StrongField } from '../../repo/fold/api.js';
+import { commitOfStamp, type CommitRef } from '../../repo/history/api.js';
+import { writesAround } from '../fields/overruled.js';
+import { isChoiceFor } from '../paths/choiceCommits.js';
 import { lostCommitsAmong, statesAround } from './lostCommits.js';
 import { textWithWaiting, waitingBehindStrongText } from '../text/hiddenWaiting.js';
 import { commonText, wholeTextWrites, type WholeTextWrite } from '../text/wholeTextWrites.js';
@@ -17,6 +23,11 @@ export interface RivalText {
   readonly base: string | null;
   /** The places of `base` whose conflict with this text was never decided. */
   readonly disputed?: readonly OpenClash[];
+  /**
+   * Set if somebody who had this rival has edited the released text, without a choice: the text before
+   * that edit. The disputed places that have changed since are decided, and all else goes on waiting.
+   */
+  readonly passedAt?: string;
 }
 
 /** Oldest first. Empty unless the file shows a whole text, and all its other versions are texts. */
@@ -35,7 +46,7 @@ type Found = readonly (RivalText | null)[];
 function concurrentTexts(replica: Replica, node: NodeId): Found {
   const shown = shownFieldAt(replica.view.record(node).fields, BODY_FIELD_PATH);
   if (shown === undefined || shown.losers.length === 0) return [];
-  const writes = wholeTextWrites(replica, node);
+  const writes = withReopenedAsEdits(replica, wholeTextWrites(replica, node));
   return shown.losers.map(({ value: text, at }) => {
     if (typeof text !== 'string') return null;
     // `wholeTextOps` may have repeated the write.
@@ -46,28 +57,86 @@ function concurrentTexts(replica: Replica, node: NodeId): Found {
   });
 }
 
+/**
+ * The undo of a choice writes each version again, in place of the chosen text. With that text as their
+ * base, each would seem to delete the other's lines. So each counts as an edit of its first write.
+ */
+function withReopenedAsEdits(
+  { history }: Replica,
+  writes: ReadonlyMap<Stamp, WholeTextWrite>,
+): ReadonlyMap<Stamp, WholeTextWrite> {
+  const result = new Map(writes);
+  const siblings = groupBy(writes, ([at, { replaces }]) => {
+    const ref = commitOfStamp(history, at);
+    return ref === null ? at : `${ref.log} ${ref.seq} ${replaces.join()}`;
+  });
+  for (const [at, { text }] of [...siblings.values()].filter((all) => all.length > 1).flat()) {
+    const earlier = [...writes].filter(([other, write]) => other < at && write.text === text);
+    const first = earlier
+      .map(([other]) => other)
+      .sort()
+      .at(-1);
+    if (first !== undefined) result.set(at, { text, replaces: [first] });
+  }
+  return result;
+}
+
 /** Ordinary commits that a strong commit hadn't seen. Those of one log make one version. */
 function overruledTexts(replica: Replica, node: NodeId): Found {
-  const body = replica.view.record(node).strong?.fields.get(pathKey(BODY_FIELD_PATH));
-  const writes = body?.ignored === true ? overruledWrites(replica, node, body) : [];
+  const body = strongBodyOf(replica, node);
+  if (body?.ignored !== true) return [];
+  const { lost: all, later } = writesAround(replica, node, body);
+  const choices = later.filter((write) => endsWaiting(replica, node, write));
+  const writes = all.filter(({ ref }) => firstToSee(replica, ref, choices) === undefined);
   const commits = writes.map(({ ref }) => ref);
-  return lostCommitsAmong(node, commits).map((lost) => {
+  return lostCommitsAmong(node, commits).flatMap((lost) => {
+    const passer = firstToSee(replica, { log: lost.log, seq: lost.last }, later);
     const [before, after] = statesAround(replica, lost).map(({ view }) => view.content(node));
-    if (after?.kind !== 'text') return null;
+    if (after?.kind !== 'text') return passer ? [] : [null];
     const { at } = writes.findLast((write) => stampLog(write.at) === lost.log)!;
     const base = before?.kind === 'text' && before.text !== '' ? before.text : null;
-    return { text: after.text, at, base };
+    return { text: after.text, at, base, ...passedBy(replica, node, passer) };
   });
 }
 
 /** Changes that waited behind a conflict when the file got its first strong commit. */
 function waitingTexts(replica: Replica, node: NodeId): Found {
-  const { view, fold } = replica;
-  const { strong, fields, document } = view.record(node);
-  const decidedAt = strong?.fields.get(pathKey(BODY_FIELD_PATH))?.at;
-  if (shownFieldAt(fields, BODY_FIELD_PATH)?.at !== decidedAt) return [];
-  if (waitingBehindStrongText(replica, node).length === 0) return [];
+  const { view, fold, history } = replica;
+  const body = strongBodyOf(replica, node);
+  if (body === undefined || waitingBehindStrongText(replica, node).length === 0) return [];
   const { value, at } = textWithWaiting(replica, node)!;
+  const { later } = writesAround(replica, node, body);
+  const ref = commitOfStamp(history, at);
+  const seeing = later.filter((write) => ref === null || history.inPast(ref, write.ref));
+  if (seeing.some((write) => endsWaiting(replica, node, write))) return [];
   const disputed = fold.documents.clashes(node).filter((clash) => !isWaitingChange(clash));
-  return [{ text: value as string, at, base: fold.documents.text(node, document), disputed }];
+  const base = fold.documents.text(node, view.record(node).document);
+  return [{ text: value as string, at, base, disputed, ...passedBy(replica, node, seeing[0]) }];
+}
+
+export function strongBodyOf({ view }: Replica, node: NodeId): StrongField | undefined {
+  return view.record(node).strong?.fields.get(pathKey(BODY_FIELD_PATH));
+}
+
+function firstToSee(
+  { history }: Replica,
+  lost: CommitRef,
+  writes: readonly NodeOp[],
+): NodeOp | undefined {
+  return writes.find(({ ref }) => history.inPast(lost, ref));
+}
+
+/** A choice does, and so does a content that is no text. */
+function endsWaiting(replica: Replica, node: NodeId, { op, ref }: NodeOp): boolean {
+  if (op.op !== 'field') return false;
+  const written = orNull(() => register.decode(op.arg, ref.log));
+  return typeof written?.value !== 'string' || isChoiceFor(replica, node, ref);
+}
+
+function passedBy(replica: Replica, node: NodeId, write?: NodeOp): Pick<RivalText, 'passedAt'> {
+  if (write === undefined) return {};
+  const writes = wholeTextWrites(replica, node);
+  const [edited = ''] = writes.get(write.at)?.replaces ?? [];
+  const [decided] = replica.fold.wholeTexts.strongTexts(node);
+  return { passedAt: (writes.get(edited) ?? decided)?.text ?? '' };
 }

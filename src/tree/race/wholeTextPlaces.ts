@@ -34,14 +34,45 @@ export interface WholeTextPlaces extends TextWithClashes {
   readonly rivals: readonly RivalText[];
   /** This copy's choices, without those whose place is gone. */
   readonly choices: PlaceChoices;
+  /** The waiting changes that those choices have made. */
+  readonly answered: ReadonlySet<OpenClash>;
+  /** True once this copy has answered a change that waits. The others then need an answer, too. */
+  readonly isAnswering: boolean;
 }
 
 /** Null if no other text competes with the one that shows. */
-export function wholeTextPlaces(replica: Replica, node: NodeId): WholeTextPlaces | null {
-  const rivals = rivalTexts(replica, node);
+export function wholeTextPlaces(
+  replica: Replica,
+  node: NodeId,
+  isMeant: (rival: RivalText) => boolean = () => true,
+): WholeTextPlaces | null {
+  const found = rivalTexts(replica, node).filter(isMeant);
+  const shown = found.length === 0 ? '' : replica.view.text(node);
+  const rivals = found.flatMap((rival) => withoutChangedPlaces(replica, node, shown, rival) ?? []);
   if (rivals.length === 0) return null;
-  const all = placesAgainst(replica, node, replica.view.text(node), rivals);
+  const all = placesAgainst(replica, node, shown, rivals);
   return { ...withChoices(all, readPlaceChoices(replica.ports.storage, node)), rivals };
+}
+
+/** A rival without the disputed places that somebody has typed over. Null if the text lacks nothing else. */
+function withoutChangedPlaces(
+  replica: Replica,
+  node: NodeId,
+  shown: string,
+  rival: RivalText,
+): RivalText | null {
+  const { passedAt: base } = rival;
+  if (base === undefined) return rival;
+  const edits = editsBetween(base, shown);
+  const left = placesAgainst(replica, node, base, [rival]).clashes.filter(
+    (clash) => isWaitingChange(clash) || !edits.some((edit) => decides(edit, clash, base, shown)),
+  );
+  const disputed = left.filter((clash) => !isWaitingChange(clash));
+  const isFree = ({ range }: OpenClash): boolean =>
+    !disputed.some((other) => rangesOverlap(other.range, range));
+  const clashes = [...disputed, ...left.filter(isFree)];
+  const rest = { ...rival, base, text: mergedWholeText({ text: base, clashes }), disputed };
+  return placesAgainst(replica, node, shown, [rest]).clashes.length > 0 ? rest : null;
 }
 
 export function openPlacesOf({ clashes }: TextWithClashes): readonly OpenClash[] {
@@ -54,14 +85,13 @@ export function mergedWholeText({ text, clashes }: TextWithClashes): string {
   return applyTextReplacements(text, changes);
 }
 
-/** The places after further choices, each of which has an open place and its new text. */
-export function afterChoices(
+/** This copy's choices with further ones, each of which has a place and its new text. */
+export function withFurtherChoices(
   places: WholeTextPlaces,
   chosen: readonly (readonly [OpenClash, string])[],
-): WholeTextPlaces {
+): PlaceChoices {
   const fresh = Object.fromEntries(chosen.map(([clash, text]) => [keyOf(places, clash), text]));
-  const after = withChoices(places, fresh);
-  return { ...places, ...after, choices: { ...places.choices, ...after.choices } };
+  return { ...places.choices, ...fresh };
 }
 
 /** This copy's choices once it has edited the shown text, which decides the edited places. */
@@ -96,17 +126,22 @@ function withChoices(
 ): Omit<WholeTextPlaces, 'rivals'> {
   const { text } = places;
   const choices: Record<string, string> = {};
+  const answered = new Set<OpenClash>();
   let { clashes } = places;
-  for (const clash of openPlacesOf(places)) {
+  const waiting = Object.keys(stored).length === 0 ? [] : clashes.filter(isWaitingChange);
+  for (const clash of [...openPlacesOf(places), ...waiting]) {
     const key = keyOf(places, clash);
     const chosen = stored[key];
     if (chosen === undefined || !clashes.includes(clash)) continue;
     choices[key] = chosen;
     clashes = clashes.filter(({ range }) => !rangesOverlap(range, clash.range));
-    if (chosen !== text.slice(...clash.range))
-      clashes = [...clashes, { ...clash, lost: chosen, waiting: 'parked' }];
+    if (chosen === text.slice(...clash.range)) continue;
+    const parked: OpenClash = { ...clash, lost: chosen, waiting: 'parked' };
+    answered.add(parked);
+    clashes = [...clashes, parked];
   }
-  return { text, clashes: clashes.toSorted(compareClashes), choices };
+  const isAnswering = waiting.some((clash) => keyOf(places, clash) in choices);
+  return { text, clashes: clashes.toSorted(compareClashes), choices, answered, isAnswering };
 }
 
 /** Merges the rivals one by one, and then holds back all that `shown` lacks. */

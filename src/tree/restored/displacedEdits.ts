@@ -6,7 +6,7 @@ import { unlessDamaged } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { encodeText } from '../../core/text/textForm.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
-import type { FormerPaths } from '../history/formerPath.js';
+import type { FormerPaths } from '../paths/formerPath.js';
 import { isAnotherDocument } from '../identity/likeness.js';
 import type { Findings } from '../scan/moves.js';
 import type { ScannedItem } from '../scan/scan.js';

@@ -6,7 +6,7 @@
 import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { FileStat, Storage } from '../../core/ports.js';
-import { FormerPaths } from '../history/formerPath.js';
+import { FormerPaths } from '../paths/formerPath.js';
 import type { ScannedItem } from '../scan/scan.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { statIfReadable } from '../write/onDisk.js';

@@ -8,7 +8,7 @@ import { isDatedBefore } from '../../core/fileStat.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { encodeText } from '../../core/text/textForm.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
-import { FormerPaths } from '../history/formerPath.js';
+import { FormerPaths } from '../paths/formerPath.js';
 import { isAnotherDocument } from '../identity/likeness.js';
 import { parentPath } from '../paths/names.js';
 import type { Findings } from '../scan/moves.js';

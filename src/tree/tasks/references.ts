@@ -15,7 +15,7 @@ import { isList, isMap, type FieldValue } from '../fields/field.js';
 import type { Schema } from '../fields/schema.js';
 import { isAmong, STATUS } from '../fields/taskRules.js';
 import { flowText } from '../fields/yamlText.js';
-import { FormerPaths, placementsOf } from '../history/formerPath.js';
+import { FormerPaths, placementsOf } from '../paths/formerPath.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import { baseName, joinPath, parentPath } from '../paths/names.js';
 import { fieldOfFile, readField, type SummarisedFile } from '../text/readFields.js';

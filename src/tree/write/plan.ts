@@ -454,7 +454,8 @@ function stepTo(
   if (known.path === entry.path && showsOwnStrongContent(replica, sent, entry)) {
     return { ...step, executable: mode, mine: seen.file, edited, writes: false };
   }
-  if (planning.commitsEachSave && known.path === entry.path && waitsForCommit(planning, known)) {
+  const isSavedSoon = planning.commitsEachSave && !planning.pending.has(known.node);
+  if (isSavedSoon && known.path === entry.path && waitsForCommit(planning, known)) {
     planning.unmerged.push(known.path);
     return { ...step, entry: known, executable: mode, mine: seen.file, edited, writes: false };
   }

@@ -3,6 +3,7 @@
  * disputed, the file keeps its entry. Otherwise it would count as an edit of the winner's version, and
  * the loser's strong commit would succeed, too.
  */
+import { storedPendingCommits } from '../race/pendingCommits.js';
 import { findOldBuffer } from '../text/oldBuffer.js';
 import { nodesWithRaceNotes, writeRaceNote, type RaceNote } from '../race/raceNotes.js';
 import { mergedContent, racedFile } from './racedFile.js';
@@ -23,6 +24,8 @@ export interface OpenRequests {
   readonly sent: StrongSentFiles;
   /** The worknodes with a `RaceNote`. */
   readonly raced: ReadonlySet<NodeId>;
+  /** The worknodes of pending commits, whose edits no autosave takes. */
+  readonly pending: ReadonlySet<NodeId | undefined>;
 }
 
 /** Removes the notes of files that are gone. Call it under the writer lock. */
@@ -31,7 +34,9 @@ export async function readOpenRequests({ replica, state }: WritePlanInput): Prom
   const raced = await nodesWithRaceNotes(storage);
   for (const node of raced)
     if (state.pathOf(node) === null) await writeRaceNote(storage, node, null);
-  return { sent: await readStrongSentFiles(storage), raced };
+  const pending = (await storedPendingCommits(storage)).flatMap(({ files }) => files);
+  const sent = await readStrongSentFiles(storage);
+  return { sent, raced, pending: new Set(pending.map(({ node }) => node)) };
 }
 
 /** Call it once the steps are done. */

@@ -1,7 +1,7 @@
 /** Messages that a purge erases: those that the user names or that name a purged file, and their quotes. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { FILE_MESSAGES, pathsInFileMessage } from '../../../src/tree/history/fileMessages.js';
+import { FILE_MESSAGES, pathsInFileMessage } from '../../../src/tree/paths/fileMessages.js';
 import { inWorld } from '../load.js';
 import type { SimMachine, SimWorld } from '../world.js';
 import { assertCopiesAgree, BUCKET, invite, secretsIn } from './secrets.js';

@@ -11,7 +11,7 @@ import { decodeText, encodeText } from '../../../core/text/textForm.js';
 import { say, type UserText } from '../../../core/phrase.js';
 import { declareTypes, folderPattern } from '../../../tree/fields/declareTypes.js';
 import { SCHEMA_PATH } from '../../../tree/fields/committedSchema.js';
-import { FormerPaths } from '../../../tree/history/formerPath.js';
+import { FormerPaths } from '../../../tree/paths/formerPath.js';
 import { joinPath, matchesPathFilter, whyUnsafePath } from '../../../tree/paths/names.js';
 import { isIgnored } from '../../../tree/scan/ruleFiles.js';
 import { committerOf } from '../../strong/commitLevel.js';

@@ -3,11 +3,23 @@
  * file must recognise and erase them. Histories keep a form after `wn` has stopped writing it.
  */
 
+const WAYS_TO_RESOLVE = [
+  'mine',
+  'theirs',
+  'kept',
+  'lost',
+  'both',
+  'value',
+  'author',
+  'merge tool',
+] as const;
+
 export const FILE_MESSAGES = {
   note: (path: string): string => `note on ${path}`,
   work: (path: string): string => `work on ${path}`,
   keptSave: (path: string): string => `keep the save of ${path}`,
-  resolve: (path: string, how: string): string => `resolve ${path}: ${how}`,
+  resolve: (path: string, how: (typeof WAYS_TO_RESOLVE)[number]): string =>
+    `resolve ${path}: ${how}`,
   underClaim: (path: string, program: string): string => `${program} under the claim on ${path}`,
   jobOutputs: (name: string): string => `job ${name}`,
 };
@@ -23,4 +35,10 @@ export function pathsInFileMessage(message: string): readonly string[] {
   const job = /^job (.+)$/.exec(message)?.[1];
   const paths = FORMS.flatMap((form) => form.exec(message)?.[1] ?? []);
   return job === undefined ? paths : [...paths, `jobs/${job}.md`];
+}
+
+/** The path in a message that `FILE_MESSAGES.resolve` can have written. Null for any other message. */
+export function resolvedPathIn(message: string): string | null {
+  const [, path = null, how] = /^resolve (.*): ([a-z ]+)$/s.exec(message) ?? [];
+  return WAYS_TO_RESOLVE.some((way) => way === how) ? path : null;
 }

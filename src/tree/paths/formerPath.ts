@@ -8,7 +8,7 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { Placement } from '../../crdt/tree.js';
 import { liveOpsExceptText, type NodeRecord } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { splitPath } from '../paths/names.js';
+import { splitPath } from './names.js';
 
 /** The time during which a worknode had one parent and name, from one stamp to the next. */
 interface PlacementInterval {

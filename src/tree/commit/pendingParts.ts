@@ -1,0 +1,113 @@
+/**
+ * Keeps a pending commit in one piece, as a proxy's port belongs with the setting of its server. An
+ * automatic commit leaves its files out. A commit that a person has typed takes them, and says so.
+ */
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
+import type { Storage } from '../../core/ports.js';
+import { skippedPath, type SkippedPath } from '../paths/names.js';
+import { deletedEntries, withoutDeletes } from '../scan/leftOut.js';
+import { unchangedItem, type Findings } from '../scan/moves.js';
+import { uncommittedChangesOf } from '../scan/uncommitted.js';
+import type { TrackedFolder } from '../write/plan.js';
+import type { CommitOptions } from './commitTypes.js';
+import {
+  changePendingCommits,
+  sameFileTest,
+  withoutFiles,
+  type PendingCommit,
+  type FileOfCommit,
+} from '../race/pendingCommits.js';
+import { findPendingCommits, mayBeChangedTest } from './pendingFiles.js';
+
+export const IN_PENDING_COMMIT = 'is part of a pending commit';
+
+/** What a commit has taken of a pending one. */
+export interface PendingPart {
+  readonly message: string | null;
+  readonly files: readonly string[];
+  /** The files that go on waiting. If there are none, the pending commit has ended. */
+  readonly left: readonly string[];
+}
+
+export function inPendingCommit(path: string): SkippedPath {
+  const repair = say`to see how to commit or drop it: ${wn('status')}`;
+  return skippedPath(path, { message: IN_PENDING_COMMIT, repair });
+}
+
+/** The findings that a commit may take, and the pending commits with their changed files. Needs the lock. */
+export async function besidePendingCommits(
+  places: TrackedFolder,
+  findings: Findings,
+  { under, automatic = false, repeats }: CommitOptions,
+): Promise<Findings & { readonly pending: readonly PendingCommit[] }> {
+  const { storage } = places.replica.ports;
+  const all = await findPendingCommits(places, () => uncommittedChangesOf(findings));
+  if (all.length === 0) return { ...findings, pending: [] };
+  const byId = new Map(all.map(({ commit }) => [commit.id, commit]));
+  // Only a full scan can tell what has become of a vanished file.
+  if (under === undefined) await changePendingCommits(storage, (one) => byId.get(one.id) ?? one);
+  const others = all.filter(({ commit }) => repeats?.has(commit.id) !== true);
+  if (automatic) {
+    const held = others.flatMap(({ changes }) => changes.map(({ path }) => path));
+    return { ...withoutPaths(findings, new Set(held)), pending: [] };
+  }
+  const isChanged = mayBeChangedTest(places);
+  const pending = all.map(({ commit }) => ({ ...commit, files: commit.files.filter(isChanged) }));
+  return { ...findings, pending: repeats === undefined ? pending : [] };
+}
+
+/** New folders and moves are still taken, since a strong commit needs them to come first. */
+function withoutPaths(findings: Findings, held: ReadonlySet<string>): Findings {
+  if (held.size === 0) return findings;
+  const gone = deletedEntries(findings);
+  const staying = gone.filter(({ path }) => held.has(path));
+  const { found, moves } = withoutDeletes(findings, gone, staying);
+  const added = found.added.flatMap((item) => {
+    if (item.type === 'folder' || !held.has(item.path)) return item;
+    const from = moves.moved.get(item.path);
+    return from === undefined ? [] : unchangedItem(from, item.path);
+  });
+  const modified = found.modified.filter(({ path }) => !held.has(path));
+  const refused = [...found.refused, ...[...held].sort().map(inPendingCommit)];
+  return { found: { ...found, added, modified, refused }, moves };
+}
+
+/** Call it after a typed commit, with what `besidePendingCommits` has returned. */
+export async function endCommittedParts(
+  places: TrackedFolder,
+  pending: readonly PendingCommit[],
+): Promise<readonly PendingPart[]> {
+  if (pending.length === 0) return [];
+  const isChanged = mayBeChangedTest(places);
+  const committed = pending.flatMap(({ files }) => files.filter((file) => !isChanged(file)));
+  return takeFromPending(places.replica.ports.storage, pending, committed);
+}
+
+/** `pending` has the commits with the files that were changed before `taken` were committed. */
+export async function takeFromPending(
+  storage: Storage,
+  pending: readonly PendingCommit[],
+  taken: readonly FileOfCommit[],
+): Promise<readonly PendingPart[]> {
+  if (taken.length === 0) return [];
+  await changePendingCommits(storage, (commit) => withoutFiles(commit, taken));
+  const isTaken = sameFileTest(taken);
+  const pathsOf = (files: readonly FileOfCommit[]): string[] => files.map(({ path }) => path);
+  return withoutRepeated(pending).flatMap(({ message, files }) => {
+    const left = pathsOf(files.filter((file) => !isTaken(file)));
+    return left.length < files.length
+      ? { message, files: pathsOf(files.filter(isTaken)), left }
+      : [];
+  });
+}
+
+/** Leaves out each commit that a later one repeats with all its files, as after a kill. */
+export function withoutRepeated<Commit extends Pick<PendingCommit, 'files'>>(
+  commits: readonly Commit[],
+): readonly Commit[] {
+  const tests = commits.map(({ files }) => sameFileTest(files));
+  return commits.filter(({ files }, index) =>
+    tests.slice(index + 1).every((isInLater) => !files.every(isInLater)),
+  );
+}
