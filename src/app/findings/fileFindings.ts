@@ -115,12 +115,13 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
   const { replica, work } = repository;
   const { changes, refused, leftOut = [], ambiguous, invalid, skippedPatterns } = files;
   const { pendingCommits = [] } = files;
+  const mayCommitAll = work.followed.name === null && pendingCommits.length === 0;
   const refusedPaths = new Set(refused.map(({ path }) => path));
   const failure = files.clean ? null : readFailedCommit(replica);
   // Without any right, one finding about the right explains all changes.
   const hasRight = replica.author.held.length > 0;
   return [
-    ...(changes.length > 0 ? changeFindings(files, work.followed.name === null) : []),
+    ...(changes.length > 0 ? changeFindings(files, mayCommitAll) : []),
     ...(failure === null ? [] : [failedCommitFinding(failure)]),
     ...(files.disputedTogether ? [disputedFilesFinding(files.disputedTogether)] : []),
     ...leftOut

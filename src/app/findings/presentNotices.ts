@@ -6,7 +6,7 @@ import { mergeNotices, type Notices } from '../results/notices.js';
 import { closeRepositorySession, warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import { openRepositoryToHeal, Repository } from '../workspace/repository.js';
 import { finding, type CopyFinding } from './finding.js';
-import { NOTICE_ROWS, type NoticeRow } from './noticeTable.js';
+import { NOTICE_ROWS, NOTICES, type NoticeRow } from './noticeTable.js';
 
 /**
  * `full` is a result as text or JSON. On a `screen`, the list of files marks new conflicts. `quiet`
@@ -74,8 +74,11 @@ export async function presentNotices(
   const { session } = context.shared;
   if (!(session instanceof Repository)) return () => Promise.resolve();
 
-  const isOnStderr: RowTest = ({ quiet, place }) =>
-    output === 'quiet' ? quiet === 'stderr' : output === 'full' && place === 'stderr';
+  const isOnStderr: RowTest = (row) => {
+    if (output === 'quiet') return row.quiet === 'stderr';
+    const isMarked = output === 'screen' && row === NOTICES.conflicted;
+    return typeof output === 'string' && row.place === 'stderr' && !isMarked;
+  };
   for (const { row, value } of noticesIn(result)) {
     await row.record?.keep?.(session, value);
     const prefix = context.inBatch || row.place === 'note' ? '' : 'wn: ';

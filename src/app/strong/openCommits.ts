@@ -165,7 +165,7 @@ export function heldBackText(
 
 export function waysOut({ commitWith, dropWith, isDisputed }: PendingCommitResult): UserText {
   const first = isDisputed ? 'to commit it after your choice' : 'to commit it';
-  return say`${first}: ${commitWith}; to drop it and keep the edits: ${dropWith}`;
+  return say`${first}: ${commitWith}; to drop all of it and keep the edits: ${dropWith}`;
 }
 
 export function pendingCommitResult(open: OpenCommit): PendingCommitResult {

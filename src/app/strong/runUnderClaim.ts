@@ -166,7 +166,9 @@ class ClaimEnding {
     repository.replica.catchUp();
     for (const { path, why } of this.refused) await notice(context, say`left out ${path}: ${why}`);
     const left = await uncommittedWork(repository, this.held.claimed.path, this.hasChanged);
-    if (left.length > 0) await notice(context, uncommittedWorkText(left));
+    // The error of a failed commit has the next step.
+    if (left.length > 0 && this.commitFault === null)
+      await notice(context, uncommittedWorkText(left));
   }
 
   checkHandedIn(releaseFault: WnError | null): void {
@@ -176,11 +178,11 @@ class ClaimEnding {
     if (commitFault !== null) {
       const isHeld = commitFault.code !== 'fenced';
       const next = isHeld
-        ? say`while the claim lasts: ${shell`${wn('commit', { token })} && ${wn('release', { token })}`}; later: `
-        : 'to send them: ';
+        ? say`while the claim lasts: ${shell`${wn('commit', { token })} && ${wn('release', { token })}`}; later, see how to commit them: `
+        : 'to see how to commit them: ';
       const message = `the command succeeded, but its changes aren’t committed: ${commitFault.message}`;
       throw new WnError(commitFault.code, message, {
-        hint: say`they are in your files; ${next}${wn('sync', { m: 'MESSAGE' })}`,
+        hint: say`they are in your files; ${next}${wn('status')}`,
         cause: commitFault,
       });
     }

@@ -4,6 +4,9 @@
  */
 import { toHex } from '../../core/bytes.js';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
+import { notice } from '../workspace/context.js';
 import { checkCommitMessage } from '../../core/model/gate.js';
 import type { Replica } from '../../repo/replica.js';
 import type { CommitOptions, CommitOutcome } from '../../tree/commit/commitTypes.js';
@@ -78,7 +81,14 @@ export async function whilePending(
       pending,
     ).catch(rethrowIfBug);
     const failed = again instanceof WnError ? pending : again.pending;
-    if (failed !== null) await locked(() => keepFailed(replica, failed));
+    if (failed === null) throw error;
+    await locked(() => keepFailed(replica, failed));
+    // The hint of a lost race has all the steps.
+    if (error.code === 'conflict' && terms.expect.length === 0) throw error;
+    await notice(
+      group.context,
+      say`the commit stays pending, so automatic commits leave its files out; see: ${wn('status')}`,
+    );
     throw error;
   });
   if (pending === null) return outcome;

@@ -9,6 +9,7 @@ import { orNull } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { FILE_CHANGE_RIGHTS } from '../../repo/author.js';
+import { withPendingHints } from '../strong/openCommits.js';
 import { strongChangesAmong } from '../../tree/conflicts/strongChanges.js';
 
 export interface BlockedPath {
@@ -39,13 +40,14 @@ export async function blockedAmong(
 
 /** Finds the waiting paths whose local change an ordinary commit would leave out. */
 async function blockedByStrong(
-  { replica, work }: Repository,
+  repository: Repository,
   waiting: readonly string[],
 ): Promise<readonly BlockedPath[]> {
+  const { replica, work } = repository;
   if (waiting.length === 0 || replica.strong.index === 0) return [];
   const paths = new Set(waiting);
   const { needStrong } = await strongChangesAmong(work, (await work.status()).changes);
-  return needStrong.flatMap(({ path, why }) =>
+  return (await withPendingHints(repository, needStrong)).flatMap(({ path, why }) =>
     paths.has(path) ? { path, hint: why, strong: true } : [],
   );
 }

@@ -201,6 +201,7 @@ function disputesOf(
     return winnerOf(replica, { node }).author === replica.device
       ? []
       : [{ node, path, kind: 'delete' }];
+  if (!shown) return [{ node, path, kind: 'delete' }];
   if (known.type === 'file') return disputesOfEdit(input, known);
   if (isUpToDate(replica, known)) return [];
   return [{ node, path, kind: 'body', file: null, mine: null, theirs: null }];

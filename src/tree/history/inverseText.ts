@@ -128,7 +128,18 @@ function textWithout(
     );
     return [...conflicts.filter(hidesOthers), ...(conflicts.every(hidesOthers) ? parked : [])];
   };
-  const returning = hidden(documents.clashes(node));
+  const edits = textEdits(replica, node, changes);
+  // The version that shows may also have lines of a third person, which the rival's version would drop.
+  const isOnlyUndone = (clash: OpenClash): boolean => {
+    if (isWaitingChange(clash) || !hidesOthers(clash)) return true;
+    const [rival] = textEdits(replica, node, [{ ref: clash.lostBy, index: clash.lostBy.index }]);
+    const lines = now.slice(...clash.range).split('\n');
+    return lines.every(
+      (line) => rival?.before.includes(line) !== false || edits[0]?.before.includes(line) !== true,
+    );
+  };
+  const open = documents.clashes(node);
+  const returning = open.every(isOnlyUndone) ? hidden(open) : [];
   let text = withLostVersions(now, returning);
   // Where the undone edit had deleted what a rival has changed, only the rival's lines come back.
   const atDeletes = returning.filter(
@@ -146,7 +157,6 @@ function textWithout(
   const waited = returning.filter((clash) => isWaitingChange(clash) && isApart(clash));
   let undisputed = withLostVersions(now, [...withdrawn, ...waited]);
   let isPartial = false;
-  const edits = textEdits(replica, node, changes);
   for (const { base, before, after } of edits.toReversed()) {
     const clashes = base === edits[0]?.base ? [] : documents.clashesAt(node, document, base);
     const former = outdated
