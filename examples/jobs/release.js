@@ -7,8 +7,9 @@
 //
 //   RELEASE_TOKEN: {value: Bearer abc, for: ['https://hooks.example/']}
 
-export default async function (job, { version, at = 'HEAD', announce }) {
-  // The build gets a folder with exactly the files of that revision.
+export default async function (job, { version, at, announce }) {
+  // The build gets a folder with exactly the files of that revision, by default those of the submit.
+  at ??= await job.state();
   await job.submit(['make', 'dist'], { at, output: 'dist', env: { VERSION: version } });
   if (!(await job.ask(`Ship ${version}?`))) return 'not shipped';
   if (announce !== undefined) {

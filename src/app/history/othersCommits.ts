@@ -175,7 +175,7 @@ export async function ownChangeAtHead(
   head: TimelineCommit | null,
   yes: boolean,
 ): Promise<CommitRef | null> {
-  const own = newestUndoableChange(replica);
+  const own = newestUndoableChange(replica, true);
   if (own === null || head === null) return own;
   if (!('at' in head) && commitKey(own) === commitKey(head)) return own;
   const headText = labelText(commitLabel(replica, head));

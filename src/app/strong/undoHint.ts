@@ -15,6 +15,7 @@ import type { FoldedState } from '../../repo/past/api.js';
 import { equalValues, isScalar } from '../../tree/fields/field.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { fieldShown } from '../../tree/text/renderFile.js';
+import { areOnlyJobFiles } from '../../tree/history/jobRecords.js';
 import { newestUndoableChange } from '../../tree/history/undo.js';
 import { shortCommitId } from '../../tree/history/undoMessage.js';
 import { parseValue } from '../../tree/fields/assignments.js';
@@ -39,14 +40,24 @@ export async function refuseUndoIfNewestIsStrong(repository: Repository): Promis
   if (strong !== null) await refuseUndoOfStrongCommit(repository, strong, older);
 }
 
-/** This device's newest strong commit, if it is newer than the ordinary one. */
+/** This device's newest strong commit of more than jobs, if it is newer than the ordinary one. */
 export function newerOwnStrongCommit(
-  { strong, device }: Replica,
+  replica: Replica,
   ordinary: CommitRefWithRecord | null,
 ): StrongCommit | null {
   const since = ordinary === null ? undefined : ordinary.record.hlc - 1n;
-  for (const { author, index } of strong.history.commits({ since }))
-    if (author === device) return strong.history.commit(index);
+  const { strong, device } = replica;
+  for (const { author, index } of strong.history.commits({ since })) {
+    if (author !== device) continue;
+    const commit = strong.history.commit(index);
+    if (
+      !areOnlyJobFiles(
+        replica,
+        commit.writes.map(({ node }) => node),
+      )
+    )
+      return commit;
+  }
   return null;
 }
 

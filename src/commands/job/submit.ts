@@ -50,10 +50,10 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     'first, then the oldest.\n\n' +
     'Write the command after --. No shell reads it; if you need one, write -- sh -c "…".\n\n' +
     'With --at, each attempt gets a fresh folder with exactly the files of that revision, except ' +
-    'jobs/. Use it for builds and tests. After exit code 0, the worker commits the files that the ' +
-    'command has created or changed at each --output. It commits none, and the job fails, if one of ' +
-    'them has changed in the workspace since that revision, is a link, is ignored, or looks like a ' +
-    'secret. It also fails if nothing is at an --output. Workers and anchors whose wn lacks --at ' +
+    'jobs/. Use it for builds and tests. Over those files, it gets the outputs of the jobs in --after. ' +
+    'After exit code 0, the worker commits the files at each --output. It commits none, and the job fails, ' +
+    'if a build of a later state is there, or if one of them is a link, is ignored, looks like a secret, or was changed by a person since that revision. ' +
+    'It also fails if nothing is at an --output. Workers and anchors whose wn lacks --at ' +
     'don’t run such a job.\n\n' +
     'A script is a JavaScript file such as release.js. Each of its steps is recorded: if its worker ' +
     'dies, another continues after the last one. wn stores the script and its imports with the ' +
@@ -194,7 +194,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     await repository.flush();
     const revision = await revisionUpTo(this.context, replica, at);
     const paths = output.map((path) => repository.newPath(path));
-    const spec = stateSpecOf(replica, at, revision, paths);
+    const spec = stateSpecOf(repository, at, revision, paths);
     const isPresent = !revision.tag && includesAll(revision.frontier, frontierNow(replica.history));
     const changed = (isPresent ? (await own.status()).changes : [])
       .map(({ path }) => path)

@@ -7,6 +7,7 @@ import { basename } from 'node:path';
 import { capPermits } from '../../caps/verdict.js';
 import { hlcMs, stampLog, stampTime } from '../../core/model/hlc.js';
 import { showId, type DeviceId, type NodeId } from '../../core/model/ids.js';
+import { JOB_SPEC_FIELD } from '../../core/model/jobFiles.js';
 import { pathKey, shownFieldAt, type ShownField } from '../../crdt/registry.js';
 import {
   childJobName,
@@ -36,7 +37,7 @@ const JOB_ATTEMPTS_MAX = 100_000;
 export const JOB_EXTENSION = '.md';
 export const DEFAULT_QUEUE = 'default';
 
-export const JOB_SPEC_FIELD = 'run';
+export { JOB_SPEC_FIELD };
 export const PROGRESS_FIELDS = [
   'state',
   'attempt',
@@ -86,6 +87,13 @@ export function findJob(replica: Replica, name: string): LoadedJob | null {
   return entry === null ? null : jobAt(replica, entry);
 }
 
+/** Also finds a job that was cleared away. */
+export function jobOfNode(replica: Replica, node: NodeId): LoadedJob | null {
+  const name = replica.view.record(node).created?.name;
+  if (name === undefined) return null;
+  return jobAt(replica, { node, name, path: `${JOBS_FOLDER}/${name}`, type: 'file' });
+}
+
 /** Null if there is no job, or if workers may not run it. */
 export function runnableJob(found: LoadedJob | null): Job | null {
   return found?.refusal === null ? found.job : null;
@@ -105,7 +113,10 @@ export function isJobCancelled(replica: Replica, node: NodeId): boolean {
 }
 
 /** Null if the file isn't a job. */
-export function jobAt(replica: Replica, { node, name, path, type }: ViewEntry): LoadedJob | null {
+export function jobAt(
+  replica: Replica,
+  { node, name, path, type }: Omit<ViewEntry, 'united'>,
+): LoadedJob | null {
   if (type !== 'file' || !name.endsWith(JOB_EXTENSION)) return null;
   const { created } = replica.view.record(node);
   const readField: FieldReader = (key) => readJobField(replica, node, key);
@@ -293,9 +304,10 @@ type FieldReader = (key: string) => FieldValue;
 function parseSpec(run: ReadonlyMap<string, FieldValue>): JobSpec | null {
   const value: FieldReader = (key) => run.get(key) ?? null;
   const [script, at] = [parseScript(value), parseStateSpec(value)];
-  if (at === null ? run.has('exec') : script !== null) return null;
+  if (at === null ? run.has('exec') || run.has('execAfter') : script !== null) return null;
+  const words = at === null ? value('command') : (value('exec') ?? value('execAfter'));
   const [command, env, after] = [
-    script === null ? value(at === null ? 'command' : 'exec') : [script.name],
+    script === null ? words : [script.name],
     value('env') ?? new Map(),
     value('after') ?? new Map(),
   ];

@@ -2,7 +2,12 @@
 import { commitOfRevision, type Revision } from '../../app/results/revision.js';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.js';
 import { WnError } from '../../core/errors.js';
-import { showId } from '../../core/model/ids.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { showId, type NodeId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
+import { commitOfStamp } from '../../repo/history/api.js';
+import { ruleAgainstNewPath } from '../../tree/scan/whyIgnored.js';
+import type { Repository } from '../../app/workspace/repository.js';
 import type { Replica } from '../../repo/replica.js';
 import { describeMoment, STORED_MOMENT_CODEC, type StoredMoment } from '../../repo/tags/api.js';
 import { splitPath } from '../../tree/paths/names.js';
@@ -12,21 +17,45 @@ const ID_CHARS = 10;
 
 /** `typed` is the revision as the user gave it. All commits made here must be flushed. Throws `usage`. */
 export function stateSpecOf(
-  replica: Replica,
+  repository: Repository,
   typed: string,
   revision: Revision,
   output: readonly string[],
 ): JobStateSpec {
-  if (output.some((path) => splitPath(path)[0]?.toLowerCase() === JOBS_FOLDER)) {
-    throw new WnError('usage', `a job may not write in ${JOBS_FOLDER}/`, {
-      safe: 'nothing was submitted',
-      hint: 'choose another path for its output',
-    });
-  }
-  const moment = revision.tag?.state ?? describeMoment(replica, revision);
-  const bytes = encodeCanonical(STORED_MOMENT_CODEC.encode(moment));
-  const state = Buffer.from(bytes).toString('base64url');
+  const { replica } = repository;
+  for (const path of output) checkOutputPath(repository, path);
+  const state = encodeStoredState(revision.tag?.state ?? describeMoment(replica, revision));
   return { revision: lastingName(replica, revision) ?? typed, state, output };
+}
+
+/** Refuses now what would make the worker throw a finished build away. */
+function checkOutputPath({ replica, own }: Repository, path: string): void {
+  const safe = 'nothing was submitted';
+  if (splitPath(path)[0]?.toLowerCase() === JOBS_FOLDER) {
+    const hint = 'choose another path for its output';
+    throw new WnError('usage', `a job may not write in ${JOBS_FOLDER}/`, { safe, hint });
+  }
+  const found = replica.view.entry(path) === null ? ruleAgainstNewPath(own.dir, path) : null;
+  if (found === null) return;
+  const { rule, line, file } = found;
+  throw new WnError('usage', `the output ${path} is ignored by ${rule}, so it couldn’t be kept`, {
+    safe,
+    hint: say`to sync it, add the line ${line} to ${file}, and run: ${wn('commit', [workspacePath(file)])}`,
+  });
+}
+
+export function encodeStoredState(moment: StoredMoment): string {
+  return Buffer.from(encodeCanonical(STORED_MOMENT_CODEC.encode(moment))).toString('base64url');
+}
+
+/** The id of the commit that has submitted a job. As a revision, it names the files that its author had. */
+export function submissionRevision({ view, history, strong }: Replica, node: NodeId): string {
+  const record = view.record(node);
+  const decided = record.strong?.created;
+  if (decided != null) return showId(strong.history.commit(decided.index).request);
+  const ref = record.created && commitOfStamp(history, record.created.at);
+  if (ref === null) throw new WnError('not_found', 'the commit of this job hasn’t arrived here');
+  return showId(history.commit(ref).id);
 }
 
 /** `HEAD` will soon mean something else. */
@@ -40,7 +69,7 @@ function lastingName({ history }: Replica, revision: Revision): string | null {
 }
 
 /** Throws `invalid`. */
-export function decodeStoredState({ state }: JobStateSpec): StoredMoment {
+export function decodeStoredState({ state }: Pick<JobStateSpec, 'state'>): StoredMoment {
   return STORED_MOMENT_CODEC.decode(decodeCanonical(Buffer.from(state, 'base64url')));
 }
 
@@ -52,7 +81,7 @@ export function checkStateOptions(
   const safe = 'nothing was submitted';
   if (given.isScript && (given.hasState || given.hasOutput)) {
     const message = `${given.hasState ? at : output} is for commands, because a script or module may resume on another worker`;
-    const hint = "in a script, write: job.submit(['make'], { at: 'HEAD' })";
+    const hint = "in a script, write: job.submit(['make'], { at: await job.state() })";
     throw new WnError('usage', message, { safe, hint });
   }
   if (given.hasOutput && !given.hasState)

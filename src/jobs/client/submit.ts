@@ -31,6 +31,7 @@ import {
   type AttachmentKind,
   type PackedProgram,
 } from './program.js';
+import { hasOutputs, predecessorsOf } from './predecessors.js';
 import { findClearedKey } from './clearedKeys.js';
 import { findJobOrThrow, programWord } from './findByName.js';
 import { findJob, jobPath, JOB_SPEC_FIELD } from './load.js';
@@ -146,8 +147,13 @@ export function commandJobSpec(
   const settings = givenSettings(replica, flags);
   if (at === null) return new Map<string, Value>([['command', command], ...settings]);
   // 0.7.0 ignores unknown keys. With `command`, its workers would run the job in their own folder.
+  // In the same way, those of 0.8.0 would run `exec` without the outputs of the jobs before it.
+  const after = Object.fromEntries(
+    (flags.after ?? []).flatMap((name) => dependency(replica, name)),
+  );
+  const getsOutputs = [...predecessorsOf(replica, after).values()].some(hasOutputs);
   return new Map<string, Value>([
-    ['exec', command],
+    [getsOutputs ? 'execAfter' : 'exec', command],
     ['at', at.revision],
     ...(at.output.length > 0 ? [['output', at.output] as const] : []),
     ...settings,

@@ -13,10 +13,7 @@ import {
   JOB_RETRY_BACK_OFF,
 } from './limits.js';
 
-/** The top-level folder for jobs. */
-export const JOBS_FOLDER = 'jobs';
-/** Matches the endings of the files beside a job: its output, its module and the module's input. */
-export const FILE_BESIDE_JOB = /\.(?:\d+\.txt|wasm|in)$/;
+export { FILE_BESIDE_JOB, JOBS_FOLDER } from '../../core/model/jobFiles.js';
 
 export const JOB_STATES = [
   'queued',
@@ -50,7 +47,7 @@ export interface JobStateSpec {
   readonly revision: string;
   /** See `client/storedState.ts`. */
   readonly state: string;
-  /** The files and folders whose changes the worker commits. */
+  /** The files and folders that the worker commits. */
   readonly output: readonly string[];
 }
 

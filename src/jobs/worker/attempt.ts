@@ -25,7 +25,7 @@ import { BoundedOutput } from '../model/output.js';
 import { claimResult, type LeaseOptions } from '../../app/claims/claims.js';
 import type { ActiveClaim } from '../../app/group/requests/claimsHere.js';
 import { LeaseKeeper } from '../../app/claims/keeper.js';
-import { writeResultAndRelease } from '../client/transitions.js';
+import { toStrongWrites, writeResultAndRelease, writeUnderClaim } from '../client/transitions.js';
 import { storeOutput, readOutput } from '../client/logs.js';
 import type { JobToStart } from './checkOffer.js';
 import type { WorkerContext } from './workerContext.js';
@@ -75,6 +75,8 @@ export interface JobEnvAndOutput {
   readonly limitTime: (ms: number) => () => void;
   /** Call this before a command starts, because it may read the file at `WN_TASK`. */
   readonly writeJobFile: () => Promise<unknown>;
+  /** Returns the entry. Waits while the group is away, and throws `fenced` if the claim has ended. */
+  readonly writeFields: (changes: JobFieldUpdates) => Promise<number>;
 }
 
 export class Attempt {
@@ -108,6 +110,10 @@ export class Attempt {
     this.jobRun = createRun({
       env,
       writeJobFile,
+      writeFields: (changes) => {
+        const held = { ...this.found, token: this.claim.token, timeoutMs: options.timeoutMs };
+        return writeUnderClaim(worker.group, held, toStrongWrites(held.node, changes));
+      },
       print: (bytes) => this.output.add(bytes),
       limitTime: (ms) => this.limitTime(ms),
     });

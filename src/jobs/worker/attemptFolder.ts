@@ -3,7 +3,7 @@ import { fetchBlobs } from '../../app/remotes/oldVersions.js';
 import { openFolder } from '../../app/workspace/repository.js';
 import { hasCode, rethrowIfBug, WnError } from '../../core/errors.js';
 import { SECRET_SCAN_BYTES } from '../../core/limits.js';
-import type { FileStat, WorkDir } from '../../core/ports.js';
+import type { WorkDir } from '../../core/ports.js';
 import { backOffMs, sleep, type BackOff } from '../../core/retry.js';
 import { utf8 } from '../../core/bytes.js';
 import { toFileError } from '../../node/disk/faults.js';
@@ -21,13 +21,17 @@ import { blockingPath } from '../../tree/write/onDisk.js';
 import type { LoadedJob } from '../client/load.js';
 import { decodeStoredState } from '../client/storedState.js';
 import type { JobStateSpec } from '../model/job.js';
-import { commitOutputFiles, notKept, type OutputFile } from './outputFiles.js';
+import { withHandedOn } from './handedOn.js';
+import { isSameVersion, keepBuild, type BuiltFile, type KeptBuild } from './keepBuild.js';
+import { notKept } from './outputFiles.js';
 import type { StateListing } from './stateFiles.js';
 import type { WorkerContext } from './workerContext.js';
 
 /** The content of a large file follows its commit, and its submitter may have gone offline. */
 const ARRIVAL_MS = 10 * 60_000;
 const ASK_AGAIN: BackOff = { firstMs: 250, maxMs: 10_000 };
+/** A shorter wait for the turn isn't worth a line. */
+const NOTED_TRY = 4;
 
 export class AttemptFolder {
   private made: JobFolder | null = null;
@@ -35,6 +39,7 @@ export class AttemptFolder {
 
   constructor(
     private readonly worker: WorkerContext,
+    private readonly found: LoadedJob,
     private readonly spec: JobStateSpec,
     /** Adds a line to the job's output. */
     private readonly note: (line: string) => void,
@@ -50,11 +55,10 @@ export class AttemptFolder {
     return this.made.files;
   }
 
-  /** Commits all files that the command has created or changed at the job's outputs, or throws `invalid`. */
-  async commitOutputs(found: LoadedJob): Promise<void> {
-    if (this.spec.output.length === 0) return;
+  /** The files that the command has left at the job's outputs, the changed ones first. Throws `invalid`. */
+  builtFiles(): readonly BuiltFile[] {
     const dir = openFolder(this.worker.context, this.made!.files);
-    const changed = new Map<string, OutputFile>();
+    const files = new Map<string, BuiltFile>();
     for (const top of this.spec.output) {
       const why = top === '' ? null : whyUnsafePath(top);
       if (why !== null) throw notKept(top, `its name ${why}`);
@@ -62,17 +66,38 @@ export class AttemptFolder {
       if (above !== null && above !== top) throw notKept(top, `${above} is not a folder`);
       if (dir.stat(top) === null)
         throw new WnError('invalid', `the command ran in the top folder, and has left no ${top}`);
-      for (const file of this.changedFiles(dir, top)) changed.set(file.path, file);
+      for (const file of this.filesAt(dir, top)) files.set(file.path, file);
     }
-    const describeSecret = secretTest(dir, undefined, () => [...changed.keys()]);
-    for (const path of changed.keys()) {
+    const isAsGiven = ({ version, given }: BuiltFile): boolean => isSameVersion(version, given);
+    const changed = [...files.values()].filter((file) => !isAsGiven(file));
+    const describeSecret = secretTest(dir, undefined, () => changed.map(({ path }) => path));
+    for (const { path } of changed) {
       const looksLike = describeSecret(path, dir.read(path, SECRET_SCAN_BYTES));
       if (looksLike !== null) throw notKept(path, `it looks like ${looksLike}`);
     }
-    // Only a current copy shows whether somebody has changed these files.
-    if (changed.size > 0) await this.worker.catchUp();
-    await commitOutputFiles(this.worker, found, [...changed.values()]);
-    for (const path of changed.keys()) this.note(`committed ${path}`);
+    return [...changed, ...[...files.values()].filter(isAsGiven)];
+  }
+
+  /** Tries again while other jobs come first or the anchors are away. Null after an abort. */
+  async keep(
+    files: readonly BuiltFile[],
+    turn: number,
+    signal: AbortSignal,
+  ): Promise<KeptBuild | null> {
+    const { worker, found } = this;
+    for (let tries = 1; !signal.aborted; tries++) {
+      // Only a current copy shows whether somebody has changed these files.
+      const behind = await worker.catchUp().catch(rethrowIfBug);
+      if (signal.aborted) break;
+      const kept = behind ?? (await keepBuild(worker, found, files, turn).catch(rethrowIfBug));
+      if (!(kept instanceof WnError)) return kept;
+      const isOver = kept.code === 'not_found' && tries * ASK_AGAIN.maxMs > ARRIVAL_MS;
+      if (isOver || (behind === undefined && kept.code !== 'busy' && kept.code !== 'not_found'))
+        throw kept;
+      if (tries === NOTED_TRY) this.note(`waiting, because ${kept.message}`);
+      await sleep(worker.context.clock, backOffMs(ASK_AGAIN, tries, null), signal);
+    }
+    return null;
   }
 
   async remove(): Promise<void> {
@@ -103,7 +128,8 @@ export class AttemptFolder {
 
   private async listIfComplete(stored: StoredMoment): Promise<StateListing> {
     const { context, repository, live, stateFiles } = this.worker;
-    const listing = await stateFiles.list(stored);
+    const own = await stateFiles.list(stored);
+    const listing = await live.read(() => withHandedOn(repository.replica, this.found, own));
     const large = [...listing].flatMap(([path, { blob }]) => (blob === null ? [] : { path, blob }));
     const findMissing = (): typeof large =>
       large.filter(({ blob }) => !repository.replica.view.holdsBlob(blob));
@@ -116,7 +142,7 @@ export class AttemptFolder {
   }
 
   /** A file in a new private folder counts as private, because the worker commits only files. */
-  private *changedFiles(dir: WorkDir, path: string, isShut = false): Generator<OutputFile> {
+  private *filesAt(dir: WorkDir, path: string, isShut = false): Generator<BuiltFile> {
     const why = path === '' ? null : whyUnsafePath(path);
     if (why !== null) throw notKept(path, `its name ${why}`);
     const stat = dir.stat(path);
@@ -127,22 +153,20 @@ export class AttemptFolder {
       )) {
         if (kind === 'other')
           throw notKept(joinPath(path, name), 'it is no regular file, or its name isn’t UTF-8');
-        yield* this.changedFiles(dir, joinPath(path, name), shuts);
+        yield* this.filesAt(dir, joinPath(path, name), shuts);
       }
-    } else if (stat !== null && !this.isAsGiven(dir, path, stat)) {
+    } else if (stat !== null) {
+      const { type, version } = this.listing.get(path) ?? {};
+      const given = type === stat.kind ? version : undefined;
+      if (stat.kind === 'symlink' && fileHash(utf8(dir.readLink(path) ?? '')) === given?.hash)
+        return;
       if (stat.kind !== 'file')
         throw notKept(path, stat.kind === 'symlink' ? 'it is a link' : 'it is no regular file');
+      const { executable } = stat;
       const data = { byteLength: stat.size, pieces: () => dir.readPieces(path) };
-      const base = this.listing.get(path)?.version ?? null;
       const isPrivate = isShut || stat.isPrivate === true;
-      yield { path, data, isEdit: false, executable: stat.executable, isPrivate, base };
+      const now = { hash: hashOfFile(dir, path) ?? '', isExecutable: executable };
+      yield { path, data, isEdit: false, executable, isPrivate, version: now, given: version };
     }
-  }
-
-  private isAsGiven(dir: WorkDir, path: string, { kind, executable }: FileStat): boolean {
-    const { type, version } = this.listing.get(path) ?? {};
-    if (version === undefined || type !== kind) return false;
-    if (kind === 'symlink') return fileHash(utf8(dir.readLink(path) ?? '')) === version.hash;
-    return executable === version.isExecutable && hashOfFile(dir, path) === version.hash;
   }
 }

@@ -1,6 +1,7 @@
 /** Deletes expired jobs with their files. The history keeps them, as it keeps every deleted file. */
 import type { BackgroundTask } from '../../core/backgroundTask.js';
 import type { StrongWrite } from '../../core/model/strong.js';
+import { CLEARING_MESSAGE } from '../../core/model/jobFiles.js';
 import { isRetryable } from '../../core/retry.js';
 import type { Replica } from '../../repo/replica.js';
 import { deleteOps } from '../../tree/commit/edit.js';
@@ -101,7 +102,7 @@ async function deleteFiles(
   if (paths.length === 0) return;
   await live.commit(async () =>
     repository.own.change(
-      'Clear ended jobs away',
+      CLEARING_MESSAGE,
       (draft) => {
         for (const path of paths)
           for (const op of deleteOps(repository.replica, path)) draft.add(op);

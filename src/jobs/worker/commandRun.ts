@@ -3,10 +3,17 @@ import { join } from 'node:path';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
 import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
 import type { LoadedJob } from '../client/load.js';
-import { changesForCommandEnd, type JobStateSpec, type StopReason } from '../model/job.js';
+import {
+  changesForCommandEnd,
+  type JobFieldUpdates,
+  type JobStateSpec,
+  type StopReason,
+} from '../model/job.js';
 import type { GuardedCommand } from '../../app/workspace/guardedCommand.js';
 import type { JobEnvAndOutput, JobRunner } from './attempt.js';
 import { AttemptFolder } from './attemptFolder.js';
+import { BUILT_FIELD } from './builds.js';
+import { TURN_FIELD } from './keepBuild.js';
 import { toShownText } from './stepArguments.js';
 import type { WorkerContext } from './workerContext.js';
 
@@ -16,6 +23,7 @@ export class CommandRun implements JobRunner {
   /** Null if the command couldn't be started. */
   private exit: number | null = null;
   private fault: string | undefined;
+  private ofBuild: JobFieldUpdates = {};
 
   constructor(
     private readonly worker: WorkerContext,
@@ -37,7 +45,7 @@ export class CommandRun implements JobRunner {
     const { env, print } = this.environment;
     const { signal } = this.stopping;
     const note = (line: string): void => print(Buffer.from(`wn: ${line}\n`));
-    const folder = new AttemptFolder(worker, at, note);
+    const folder = new AttemptFolder(worker, found, at, note);
     try {
       const path = await folder.fill(signal);
       const WN_TASK = join(worker.repository.location.root, found.path);
@@ -45,7 +53,13 @@ export class CommandRun implements JobRunner {
       const unset = worker.context.env['WN_DIR'] === undefined ? {} : { WN_DIR: '' };
       if (!signal.aborted) await this.runCommand({ ...unset, ...env, PWD: path, WN_TASK }, path);
       cancelTimeout();
-      if (this.exit === 0 && !signal.aborted) await folder.commitOutputs(found);
+      if (this.exit !== 0 || signal.aborted || at.output.length === 0) return;
+      const files = folder.builtFiles();
+      const turn = await this.environment.writeFields({ [TURN_FIELD]: found.job.attempt });
+      this.ofBuild = { [TURN_FIELD]: null };
+      const kept = await folder.keep(files, turn, signal);
+      if (kept !== null) this.ofBuild = { ...this.ofBuild, [BUILT_FIELD]: kept.state };
+      for (const file of kept?.paths ?? []) note(`committed ${file}`);
     } catch (error) {
       const { message } = rethrowIfBug(error);
       this.fault = toShownText(
@@ -79,9 +93,7 @@ export class CommandRun implements JobRunner {
   changes(stop: StopReason | null, printed: number): ReturnType<JobRunner['changes']> {
     const { exit, fault } = this;
     const nowMs = this.worker.context.clock.wallMs();
-    return Promise.resolve({
-      changes: changesForCommandEnd(this.found.job, { exit, stop, fault, printed }, nowMs),
-      more: [],
-    });
+    const changes = changesForCommandEnd(this.found.job, { exit, stop, fault, printed }, nowMs);
+    return Promise.resolve({ changes: { ...changes, ...this.ofBuild }, more: [] });
   }
 }

@@ -27,14 +27,12 @@ import { presentPath } from '../../tree/paths/typedPath.js';
 export interface OutputFile extends ModuleOutputFile {
   /** The file that the module got at this path, if it got one. */
   readonly input?: BytesOrPieces | undefined;
-  /** For a command: the file in the job's state. Null if there was none. */
-  readonly base?: { readonly hash: string } | null;
   readonly executable?: boolean;
   /** If false, a file that is private in the workspace stays so. */
   readonly isPrivate?: boolean;
 }
 
-/** Like `commitOutputFiles`. Returns the files' paths in the workspace. */
+/** Like `commitOutputFiles`, with the lock. Returns the files' paths in the workspace. */
 export async function commitModuleOutputs(
   worker: WorkerContext,
   found: LoadedJob,
@@ -46,33 +44,33 @@ export async function commitModuleOutputs(
     const path = presentPath(worker.repository.own, joinPath(program.folder ?? '', file.path));
     return { ...file, path, input: inputs.get(file.path) };
   });
-  await commitOutputFiles(worker, found, outputs);
+  const { repository, live } = worker;
+  if (outputs.length > 0)
+    await live.commit(async () => {
+      await repository.own.updateFiles();
+      await commitOutputFiles(repository, found, outputs);
+    });
   return outputs.map(({ path }) => path);
 }
 
-/** Throws `invalid` and commits none of the files if one of them may not be kept. */
+/** Call it in `live.commit`, on updated files. Throws `invalid` and commits none if one may not be kept. */
 export async function commitOutputFiles(
-  { repository, live }: WorkerContext,
+  repository: Repository,
   { node, job }: LoadedJob,
   outputs: readonly OutputFile[],
 ): Promise<void> {
   if (outputs.length === 0) return;
-  const { own, replica } = repository;
-  await live.commit(async () => {
-    await own.updateFiles();
-    const submitter = submitterOf(replica, node);
-    for (const output of outputs) {
-      const why =
-        whyNoPlaceForFile(repository, output.path) ??
-        (mayWritePath(replica, submitter, output.path) ? null : 'its submitter may not write it') ??
-        (mayWritePath(replica, replica.device, output.path)
-          ? null
-          : 'its worker may not write it') ??
-        whyWorkWouldBeLost(repository, output, job.submittedMs);
-      if (why !== null) throw notKept(output.path, why);
-    }
-    await writeAllOrNone(repository, outputs, FILE_MESSAGES.jobOutputs(job.name));
-  });
+  const { replica } = repository;
+  const submitter = submitterOf(replica, node);
+  for (const output of outputs) {
+    const why =
+      whyNoPlaceForFile(repository, output.path) ??
+      (mayWritePath(replica, submitter, output.path) ? null : 'its submitter may not write it') ??
+      (mayWritePath(replica, replica.device, output.path) ? null : 'its worker may not write it') ??
+      whyWorkWouldBeLost(repository, output, job.submittedMs);
+    if (why !== null) throw notKept(output.path, why);
+  }
+  await writeAllOrNone(repository, outputs, FILE_MESSAGES.jobOutputs(job.name));
 }
 
 /** Only a commit finds some reasons against a file, such as a strong field. So this can undo its writes. */
@@ -156,14 +154,10 @@ function whyNoPlaceForFile({ own: { dir } }: Repository, path: string): string |
 /** A repeated attempt finds its own output, which is no loss. */
 function whyWorkWouldBeLost(
   { replica, own: { dir } }: Repository,
-  { path, data, isEdit, input, base }: OutputFile,
+  { path, data, isEdit, input }: OutputFile,
   submittedMs: number,
 ): string | null {
   const committed = committedHash(replica, path);
-  const isThere = replica.view.entry(path) !== null;
-  const isAsGiven = base === null ? !isThere : committed === base?.hash;
-  if (base !== undefined && !isAsGiven && committed !== hashOfContent(data))
-    return 'somebody has changed it since the job’s revision';
   if (committed === null && new LocalPaths(replica.ports.storage, dir).has(path, false))
     return 'that path is ignored';
   const saved = hashOfFile(dir, path);

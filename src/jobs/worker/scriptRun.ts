@@ -333,6 +333,7 @@ export class ScriptRun implements JobRunner {
     const { id, attempt } = this.job;
     return {
       worker: this.worker,
+      node: this.claimedJob.found.node,
       env: this.options.env,
       stepKey: `${id}-${attempt}-${step}`,
       print: this.options.print,

@@ -4,6 +4,7 @@
  */
 import * as fs from 'node:fs';
 import type { LiveWorkspace } from '../../app/live/liveWorkspace.js';
+import { getOrInsert } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { NodeType } from '../../core/model/op.js';
@@ -16,26 +17,43 @@ import type { BlobRef } from '../../repo/blobs/api.js';
 import {
   possiblyDifferingNodes,
   stateAtMomentSync,
+  type Moment,
   type StateAtMoment,
 } from '../../repo/past/api.js';
+import type { Replica } from '../../repo/replica.js';
 import { momentOfState, type StoredMoment } from '../../repo/tags/api.js';
 import type { ViewEntry } from '../../repo/view.js';
-import { linkStaysInWorkspace, whyUnsafePath } from '../../tree/paths/names.js';
+import { linkStaysInWorkspace, parentPath, whyUnsafePath } from '../../tree/paths/names.js';
 import { renderNode, type RenderedNode } from '../../tree/text/renderFile.js';
-import { isJobsFolder } from '../client/load.js';
 import { JOBS_FOLDER } from '../model/job.js';
+import { BuildHistory, isOnlyOfJobs, type BuildWrite } from './builds.js';
 
 const CACHED_BYTES_MAX = 64 * 1024 * 1024;
 const CACHED_MS = 5 * 60_000;
 /** Then the worker renews its claims, and serves its other jobs. */
 const SLICE_MS = 200;
+const YEAR_MS = 365 * 24 * 3_600_000;
 
-interface ListedFile {
+/** Earlier builds are older than all sources, so that `make` builds them again. They keep their order. */
+export function builtLongAgoMs({ timeMs }: BuildWrite): number {
+  return timeMs - YEAR_MS;
+}
+
+export interface JobFileVersion {
+  readonly hash: string;
+  readonly isExecutable: boolean;
+}
+
+export interface ListedFile {
   readonly node: NodeId;
   readonly type: NodeType;
   readonly blob: BlobRef | null;
+  /** The time that the file gets. Null for the present. */
+  readonly dateMs: number | null;
+  /** The state that has the file, if that isn't the job's own. */
+  readonly from?: Moment;
   /** Set once the file was written. */
-  version?: { readonly hash: string; readonly isExecutable: boolean };
+  version?: JobFileVersion;
   /** Absent for a blob, and beyond the limit of memory. */
   shown?: RenderedNode | undefined;
 }
@@ -66,8 +84,10 @@ export class StateFiles {
       const era = `${replica.purges.all.length} ${replica.authority.revocations.all.length} ${replica.history.allLogs().length}`;
       const last = this.cached?.era === era ? this.cached : null;
       const changed = last === null ? [] : [...possiblyDifferingNodes(replica, last.state, state)];
-      const isSame = last !== null && changed.every((node) => this.isOnlyOfJobs(node));
-      const listing = isSame ? last.listing : listingOf(state, last?.listing, new Set(changed));
+      const isSame = last !== null && changed.every((node) => isOnlyOfJobs(replica, node));
+      const listing = isSame
+        ? last.listing
+        : listingOf(replica, state, last?.listing, new Set(changed));
       this.remember({ state, listing, era });
       return listing;
     });
@@ -81,15 +101,20 @@ export class StateFiles {
     signal: AbortSignal,
   ): Promise<void> {
     const { clock, umask } = this.live.context;
+    const { replica } = this.live.repository;
     const entries = listing.entries();
     let room = CACHED_BYTES_MAX;
     const writeSlice = (): boolean => {
-      let state: StateAtMoment | undefined;
+      const states = new Map<Moment | undefined, StateAtMoment>();
+      const stateOf = ({ from }: ListedFile): StateAtMoment =>
+        getOrInsert(states, from, () =>
+          from ? stateAtMomentSync(replica, from) : this.open(stored),
+        );
       for (const untilMs = clock.monotonicMs() + SLICE_MS; clock.monotonicMs() < untilMs;) {
         const next = entries.next();
         if (next.done === true) return false;
         const [path, file] = next.value;
-        const shown = file.shown ?? renderNode((state ??= this.open(stored)), file.node, path);
+        const shown = file.shown ?? renderNode(stateOf(file), file.node, path);
         if (shown === null) throw new WnError('not_found', `the content of ${path} isn’t here`);
         writeEntry(folder, path, shown);
         if (shown.type !== 'folder')
@@ -107,6 +132,7 @@ export class StateFiles {
       fs.mkdirSync(folder);
       while (!signal.aborted && (await this.live.read(() => withUmask(umask, writeSlice))))
         await sleep(clock, 0);
+      if (!signal.aborted) dateEarlierBuilds(folder, listing);
     } catch (error) {
       throw toFileError(error, folder);
     }
@@ -115,17 +141,6 @@ export class StateFiles {
   private open(stored: StoredMoment): StateAtMoment {
     const { replica } = this.live.repository;
     return stateAtMomentSync(replica, momentOfState(replica, stored, 'its state'));
-  }
-
-  /** True for `jobs/`, and for a file that was made there and has never moved. */
-  private isOnlyOfJobs(node: NodeId): boolean {
-    const { replica } = this.live.repository;
-    const isUnmoved = (each: NodeId): boolean => {
-      const { created, placed } = replica.view.record(each);
-      return created?.at === placed?.at;
-    };
-    const folder = isJobsFolder(replica, node) ? node : replica.view.record(node).created?.parent;
-    return isJobsFolder(replica, folder) && isUnmoved(node) && isUnmoved(folder!);
   }
 
   private remember(state: CachedState): void {
@@ -138,19 +153,21 @@ export class StateFiles {
 
 /** Takes the files whose worknodes haven't changed from `last`. */
 function listingOf(
-  { view }: StateAtMoment,
+  replica: Replica,
+  state: StateAtMoment,
   last: StateListing | undefined,
   changed: ReadonlySet<NodeId>,
 ): StateListing {
+  const [{ view }, history] = [state, new BuildHistory(replica)];
   const listing = new Map<string, ListedFile>();
   const add = ({ node, path, type }: ViewEntry): void => {
     const why = whyUnsafePath(path);
     if (why !== null) throw new WnError('invalid', `the name ${path} ${why}`);
     const known = type === 'folder' || changed.has(node) ? undefined : last?.get(path);
-    listing.set(
-      path,
-      known?.node === node ? known : { node, type, blob: view.blobOf(node) ?? null },
-    );
+    if (known?.node === node) return void listing.set(path, known);
+    const write = history.lastWrite(state, node);
+    const dateMs = write && builtLongAgoMs(write);
+    listing.set(path, { node, type, blob: view.blobOf(node) ?? null, dateMs });
   };
   for (const top of view.children('') ?? []) {
     if (top.path === JOBS_FOLDER) continue;
@@ -158,6 +175,19 @@ function listingOf(
     if (top.type === 'folder') for (const entry of view.walk(top.path)) add(entry);
   }
   return listing;
+}
+
+/** A folder is a build, too, if a job has made it, or all that is in it. */
+function dateEarlierBuilds(folder: string, listing: StateListing): void {
+  if (![...listing.values()].some(({ dateMs }) => dateMs !== null)) return;
+  const oldestIn = new Map<string, number | null>();
+  for (const [path, { dateMs: own }] of [...listing].reverse()) {
+    const dateMs = oldestIn.get(path) ?? own;
+    if (dateMs !== null) fs.lutimesSync(`${folder}/${path}`, dateMs / 1_000, dateMs / 1_000);
+    const beside = oldestIn.get(parentPath(path));
+    const isMixed = dateMs === null || beside === null;
+    oldestIn.set(parentPath(path), isMixed ? null : Math.min(dateMs, beside ?? dateMs));
+  }
 }
 
 /** The rendered bytes may be a part of a much larger buffer. */

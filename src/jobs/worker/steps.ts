@@ -18,6 +18,8 @@ import { parseFrontMatterFields } from '../../tree/fields/frontMatter.js';
 import { whyUnsafePath } from '../../tree/paths/names.js';
 import { bodyText } from '../../tree/text/readFile.js';
 import { supportsFields } from '../../tree/text/renderFields.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { submissionRevision } from '../client/storedState.js';
 import { prepareScriptQuery } from '../client/query.js';
 import { listItemResult } from '../../app/results/listing.js';
 import { toWnError } from '../../app/workspace/failure.js';
@@ -39,6 +41,8 @@ import { secretWarnings, warnOfScannedSecrets } from '../../app/workspace/secret
 /** The worker and the job for which a step runs. */
 export interface StepContext {
   readonly worker: WorkerContext;
+  /** The job's file. */
+  readonly node: NodeId;
   /** Environment variables of the job, for its commands. */
   readonly env: Readonly<Record<string, string>>;
   /** The step's idempotency key, which stays the same if the step is repeated. */
@@ -56,6 +60,8 @@ const STEPS: Readonly<Record<string, StepAction>> = {
   read: (scope, [path]) => readSaved(scope.worker, expectPath(scope, path)),
   list: ({ worker: { live, repository } }, [query]) =>
     live.read(() => queryCommittedFiles(repository.replica, expectText(query ?? '', 'a query'))),
+  state: ({ worker: { live, repository }, node }) =>
+    live.read(() => submissionRevision(repository.replica, node)),
   set: setFile,
   write: writeFile,
   log: (scope, words) => {
@@ -79,7 +85,7 @@ export function findStepHandler(call: string): StepAction | null {
 /** True for a step that changes nothing. */
 export function isReadingStep({ call, args }: Pick<StepRequest, 'call' | 'args'>): boolean {
   if (call === 'http') return ['GET', 'HEAD'].includes(String(args[0]));
-  return call === 'read' || call === 'list';
+  return call === 'read' || call === 'list' || call === 'state';
 }
 
 /**
@@ -108,7 +114,7 @@ export function needsCurrentCopy(
   { call, args: [first, options] }: StepRequest,
   inherited: readonly JobVariables[],
 ): boolean {
-  if (call === 'list') return true;
+  if (call === 'list' || call === 'state') return true;
   if (call === 'run')
     return needsOtherJobFiles([(readOption(options, 'env') ?? {}) as JobVariables, ...inherited]);
   return (

@@ -220,7 +220,7 @@ function expectState(
   });
   return live.write(async () => {
     const revision = await resolveRevisionUpTo(replica, typed, context.clock.wallMs());
-    return stateSpecOf(replica, typed, revision, paths);
+    return stateSpecOf(repository, typed, revision, paths);
   });
 }
 

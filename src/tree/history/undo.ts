@@ -20,6 +20,7 @@ import {
 import type { Replica } from '../../repo/replica.js';
 import { isTagCommit, moveInCommit } from '../../repo/tags/api.js';
 import { restampFutureCommits } from '../commit/clockAhead.js';
+import { onlyRecordsJobs } from './jobRecords.js';
 import { keepingFiles } from './keepFiles.js';
 import type { Op } from '../../core/model/op.js';
 import { wn } from '../../core/hints/commandLine.js';
@@ -76,9 +77,17 @@ export function redo(work: WorkCopy, options: UndoOptions = {}): Promise<UndoOut
   return undoTarget(work, options, () => targetOf(work.replica, null, 'undo'));
 }
 
-/** The change that `wn undo` takes back by default: this device's newest one that isn't undone. */
-export function newestUndoableChange(replica: Replica): CommitRefWithRecord | null {
-  for (const commit of ownCommits(replica)) if (commit.stands === 'change') return commit;
+/**
+ * The change that `wn undo` takes back by default: this device's newest one that isn't undone. Without
+ * `countsJobs`, it passes over the commits that only record jobs.
+ */
+export function newestUndoableChange(
+  replica: Replica,
+  countsJobs = false,
+): CommitRefWithRecord | null {
+  for (const commit of ownCommits(replica))
+    if (commit.stands === 'change' && (countsJobs || !onlyRecordsJobs(replica, commit)))
+      return commit;
   return null;
 }
 
@@ -133,7 +142,8 @@ function targetOf(replica: Replica, wished: CommitRef | null, kind: 'change' | '
   for (const commit of ownCommits(replica)) {
     const here = commit.log === wished?.log && commit.seq === wished.seq;
     if (here && commit.stands === 'void') throw alreadyUndone(commit);
-    if (wished === null && commit.stands === kind) return { ref: commit };
+    const isNewest = wished === null && commit.stands === kind;
+    if (isNewest && !onlyRecordsJobs(replica, commit)) return { ref: commit };
     if (hlc !== null && commit.record.hlc <= hlc) break;
   }
   if (wished !== null) return { ref: checkedTarget(replica, wished) };

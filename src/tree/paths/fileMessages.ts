@@ -32,13 +32,18 @@ const FORMS: readonly RegExp[] = [
 
 /** What stands in the place of the path, if the message has one of the forms. A user may have typed it. */
 export function pathsInFileMessage(message: string): readonly string[] {
-  const job = /^job (.+)$/.exec(message)?.[1];
+  const job = jobNamedIn(message);
   const paths = FORMS.flatMap((form) => form.exec(message)?.[1] ?? []);
-  return job === undefined ? paths : [...paths, `jobs/${job}.md`];
+  return job === null ? paths : [...paths, `jobs/${job}.md`];
 }
 
 /** The path in a message that `FILE_MESSAGES.resolve` can have written. Null for any other message. */
 export function resolvedPathIn(message: string): string | null {
   const [, path = null, how] = /^resolve (.*): ([a-z ]+)$/s.exec(message) ?? [];
   return WAYS_TO_RESOLVE.some((way) => way === how) ? path : null;
+}
+
+/** The name in a message that `FILE_MESSAGES.jobOutputs` can have written. */
+export function jobNamedIn(message: string): string | null {
+  return /^job (.+)$/.exec(message)?.[1] ?? null;
 }

@@ -71,6 +71,23 @@ function whyIgnored(dir: WorkDir, { entries }: TrackedPaths, path: string): User
   return null;
 }
 
+/** The rule that would ignore a new file or folder at this path, and the line that overrides it. */
+export function ruleAgainstNewPath(
+  dir: WorkDir,
+  path: string,
+): Readonly<Record<'rule' | 'line' | 'file', string>> | null {
+  let rules = IgnoreRules.root({ caseInsensitive: dir.rulesIgnoreCase() }, dir.outerRules());
+  let at = '';
+  for (const name of splitPath(path)) {
+    rules = rulesInFolder(dir, at, rules);
+    at = joinPath(at, name);
+    const rule = rules.ruleFor(at, true);
+    if (rule === null) continue;
+    return { rule: `the rule ${rule.pattern} in ${sourceOf(dir, rule)}`, ...includingLine(at) };
+  }
+  return null;
+}
+
 function whyFolderRefused(dir: WorkDir, folder: string): string | null {
   const why = whyUnsafeName(baseName(folder));
   if (why !== null) return `the name of ${folder} ${why}; rename it`;
@@ -78,9 +95,14 @@ function whyFolderRefused(dir: WorkDir, folder: string): string | null {
 }
 
 /** The last line of the nearest `.wnignore` overrides every other rule. */
+function includingLine(path: string): Readonly<Record<'line' | 'file', string>> {
+  const line = `!${patternOfPath(baseName(path))}`;
+  return { line, file: joinPath(parentPath(path), WN_IGNORE) };
+}
+
 function includeHint(path: string): string {
-  const file = joinPath(parentPath(path), WN_IGNORE);
-  return `to sync it, add the line !${patternOfPath(baseName(path))} to ${file}`;
+  const { line, file } = includingLine(path);
+  return `to sync it, add the line ${line} to ${file}`;
 }
 
 function sourceOf(dir: WorkDir, { folder, pattern }: { folder: string; pattern: string }): string {

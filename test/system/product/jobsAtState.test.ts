@@ -178,6 +178,40 @@ describe('a job’s files', function () {
     });
   }
 
+  it('let make use each of ten edits, and the test after it see that build', async function () {
+    if (spawnSync('make', ['--version']).status !== 0) skip(this, 'make is missing');
+    const rules =
+      'site/page: page.md\n\tmkdir -p site && cp page.md $@\ntest: site/page\n\t@cat $<\n';
+    for (let round = 0; round < 10; round++) {
+      await commit(desk, { Makefile: rules, 'page.md': `round ${round}\n` });
+      const build = await submit('make', '--at', 'HEAD', '--output', 'site');
+      const test = await run('make test', '--at', 'HEAD', '--after', build);
+      assert.deepEqual([test.state, test.output], ['succeeded', `round ${round}\n`]);
+    }
+    await commit(desk, { 'page.md': 'not built yet\n' });
+    assert.match((await run('make test', '--at', 'HEAD')).output, /not built yet/);
+  });
+
+  it('of two jobs of one state share a folder, and both reach the job after them', async () => {
+    await run('mkdir bin; echo old | tee bin/mac > bin/linux', '--at', 'HEAD', '--output', 'bin');
+    await commit(desk, { version: '2\n' });
+    await desk.json(['tag', 'two']);
+    const build = (script: string) => submit(script, '--at', 'two', '--output', 'bin');
+    const [mac, linux] = [await build('echo mac > bin/mac'), await build('echo linux > bin/linux')];
+    const between = await submit('true', '--after', mac);
+    const { output } = await run('cat bin/*', '--at', 'two', '--after', between, '--after', linux);
+    assert.equal(output, 'linux\nmac\n');
+    assert.deepEqual(
+      ['mac', 'linux'].map((name) => textOf(join(desk.root, 'bin', name))),
+      ['mac\n', 'linux\n'],
+    );
+
+    const rival = await build('echo other > bin/mac');
+    const { state, reason } = await run('true', '--at', 'two', '--after', mac, '--after', rival);
+    assert.equal(state, 'failed');
+    assert.match(String(reason), /different versions of bin\/mac/);
+  });
+
   it('are those that a script names for its command', async () => {
     const step = `job.submit(['cp', 'client', 'old'], { at: 'one', output: 'old' })`;
     await commit(desk, { 'copy.js': `export default (job) => ${step};` });

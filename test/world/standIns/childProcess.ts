@@ -3,10 +3,12 @@
  *
  *     sleep SECONDS [WORD…]    ends after that much virtual time; the words only label the run
  *     test ! -e PATH           fails if the file exists
+ *     build SECONDS            after that time, copies the files of src/ into dist/
+ *     cat PATH…
  *     echo WORD…, true, false
  */
 import { EventEmitter } from 'node:events';
-import { existsSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { currentProcess, type ChildRecord } from '../process.js';
 
@@ -30,15 +32,16 @@ class Child extends EventEmitter {
 export function spawn(
   line: string,
   words: readonly string[] | { shell: true; cwd?: string },
+  options?: { cwd?: string },
 ): Child {
-  // No keys are pressed here, so a shell's traps don't matter, and no program here makes files.
+  // No keys are pressed here, so a shell's traps don't matter. Nor does its umask.
   const [program = '', ...args] =
     'shell' in words ? line.replace(/^((trap|umask) [^;]*; )+/, '').split(' ') : [line, ...words];
   const child = new Child();
   const parent = currentProcess();
   // The shell that kills a command when `wn` dies. Here the parent's end does that.
   if (program === '/bin/sh') return child;
-  if (!['sleep', 'echo', 'true', 'false', 'test'].includes(program)) {
+  if (!['sleep', 'echo', 'true', 'false', 'test', 'build', 'cat'].includes(program)) {
     const error = Object.assign(new Error(`spawn ${program} ENOENT`), { code: 'ENOENT' });
     parent.clock.after(0, () => child.emit('error', error));
     return child;
@@ -60,14 +63,20 @@ export function spawn(
     parent.clock.after(0, () => {
       Object.assign(child, { exitCode: code, signalCode: signal });
       if (program === 'echo') child.stdout.emit('data', Buffer.from(`${args.join(' ')}\n`));
+      if (program === 'cat' && code === 0)
+        for (const path of args) child.stdout.emit('data', readFileSync(resolve(cwd, path)));
       child.emit('exit', code, signal);
       child.emit('close', code, signal);
     });
   };
-  const lastsMs = program === 'sleep' ? Number(args[0]) * 1_000 : 1;
-  const cwd = ('cwd' in words && words.cwd) || '/';
+  const lastsMs = program === 'sleep' || program === 'build' ? Number(args[0]) * 1_000 : 1;
+  const cwd = ('cwd' in words && words.cwd) || options?.cwd || '/';
   const fails = program === 'test' ? existsSync(resolve(cwd, args.at(-1)!)) : program === 'false';
-  const cancel = clock.after(lastsMs, () => end(fails ? 1 : 0, null));
+  const cancel = clock.after(lastsMs, () => {
+    if (program === 'build') cpSync(resolve(cwd, 'src'), resolve(cwd, 'dist'), { recursive: true });
+    const isMissing = program === 'cat' && !args.every((path) => existsSync(resolve(cwd, path)));
+    end(fails || isMissing ? 1 : 0, null);
+  });
   child.pid = pid;
   kernel.children.push(run);
   kernel.signalHandlers.set(pid, (signal) => typeof signal === 'string' && end(null, signal));

@@ -100,7 +100,7 @@ export const PRELUDE = String.raw`(send) => {
   };
 
   const job = {};
-  for (const call of ['run', 'read', 'list', 'set', 'write', 'sleep', 'until', 'ask', 'waitFor', 'submit']) {
+  for (const call of ['run', 'read', 'list', 'set', 'write', 'sleep', 'until', 'ask', 'waitFor', 'submit', 'state']) {
     job[call] = (...args) => step(call, args);
   }
   job.http = { request: (method, url, options) => step('http', [method, url, options]) };

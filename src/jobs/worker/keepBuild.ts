@@ -1,0 +1,174 @@
+/** Commits a command's outputs, unless the workspace has a later build (docs/design/job-folders.md). */
+import { getOrInsert } from '../../core/collections.js';
+import { WnError } from '../../core/errors.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { shownFieldAt, pathKey } from '../../crdt/registry.js';
+import { commitOfStamp, frontierNow, includes } from '../../repo/history/api.js';
+import { hasOpsBeyond, type Moment } from '../../repo/past/api.js';
+import type { Replica } from '../../repo/replica.js';
+import { describeMoment } from '../../repo/tags/api.js';
+import { overlapsPathFilter } from '../../tree/paths/names.js';
+import { renderNode } from '../../tree/text/renderFile.js';
+import { loadJobs, type LoadedJob } from '../client/load.js';
+import { predecessorsOf } from '../client/predecessors.js';
+import { encodeStoredState } from '../client/storedState.js';
+import {
+  BuildHistory,
+  compareStates,
+  stateOfJob,
+  stateWithBuild,
+  type StateOrder,
+} from './builds.js';
+import { commitOutputFiles, notKept, type OutputFile } from './outputFiles.js';
+import type { JobFileVersion } from './stateFiles.js';
+import type { WorkerContext } from './workerContext.js';
+
+/** Has the attempt that is about to commit. Jobs with one output take turns, in the order of these writes. */
+export const TURN_FIELD = 'committing';
+
+const CHANGED = 'somebody has changed it since the job’s revision';
+
+/** A file that the job's folder has at an output. */
+export interface BuiltFile extends OutputFile {
+  readonly version: JobFileVersion;
+  /** What the job got at that path. */
+  readonly given: JobFileVersion | undefined;
+}
+
+export function isSameVersion(
+  a: JobFileVersion | undefined,
+  b: JobFileVersion | undefined,
+): boolean {
+  return a?.hash === b?.hash && a?.isExecutable === b?.isExecutable;
+}
+
+export interface KeptBuild {
+  readonly paths: readonly string[];
+  /** For the job's field `built`. */
+  readonly state: string;
+}
+
+/**
+ * `turn` is the entry that has written the job's `TURN_FIELD`. Throws `busy` or `not_found` if it has to
+ * be called again later, and `invalid` if the build can't be kept.
+ */
+export function keepBuild(
+  { repository, live }: WorkerContext,
+  found: LoadedJob,
+  files: readonly BuiltFile[],
+  turn: number,
+): Promise<KeptBuild> {
+  const { own, replica } = repository;
+  return live.commit(async () => {
+    await own.updateFiles();
+    if (replica.strong.index < turn) throw new WnError('busy', 'this copy isn’t up to date');
+    const rivals = new Rivals(replica, found);
+    const others = rivals.otherBuilds(turn);
+    const outputs = files.filter((file) => rivals.isToWrite(file));
+    // A later build may have changed no file, so the files alone can't tell.
+    for (const other of others) rivals.requireEarlier(other);
+    await commitOutputFiles(repository, found, outputs);
+    const [frontier, strongIndex] = [frontierNow(replica.history), replica.strong.index];
+    const now = describeMoment(replica, { frontier, strongIndex, time: 0n, strong: null });
+    return { paths: outputs.map(({ path }) => path), state: encodeStoredState(now) };
+  });
+}
+
+/** Judges what others have put at a job's outputs since its state. */
+class Rivals {
+  private readonly state: Moment;
+  private readonly history: BuildHistory;
+  private readonly orders = new Map<string, StateOrder>();
+
+  constructor(
+    private readonly replica: Replica,
+    private readonly found: LoadedJob,
+  ) {
+    this.state = stateOfJob(replica, found);
+    this.history = new BuildHistory(replica);
+    const { job } = found;
+    // An earlier attempt, and the jobs whose outputs this one has got, give way whatever their state is.
+    for (const id of [job.id, ...predecessorsOf(replica, job.after).keys()])
+      this.orders.set(id, 'earlier');
+  }
+
+  /** The jobs that have built at these outputs since. Throws `busy` while one has its turn. */
+  otherBuilds(turn: number): readonly LoadedJob[] {
+    const { replica, found } = this;
+    const others: LoadedJob[] = [];
+    for (const other of loadJobs(replica)) {
+      const { node, job } = other;
+      const output = node === found.node ? [] : (job.at?.output ?? []);
+      if (!output.some((path) => overlapsPathFilter(path, found.job.at!.output))) continue;
+      if (job.claimed && turnOf(replica, other) < turn)
+        throw new WnError('busy', `${job.name} is committing its build`);
+      if (job.state !== 'succeeded' || this.hasEndedBefore(other)) continue;
+      // Its commit may arrive after its result.
+      stateWithBuild(replica, other);
+      others.push(other);
+    }
+    return others;
+  }
+
+  isToWrite({ path, version, given }: BuiltFile): boolean {
+    const { replica, state } = this;
+    const entry = replica.view.entry(path);
+    const shown = entry && renderNode(replica, entry.node, path);
+    if (entry?.type === 'file' && shown === null)
+      throw new WnError('not_found', `the content of ${path} hasn’t arrived here`);
+    const present =
+      shown?.type === 'file' ? { hash: shown.hash, isExecutable: shown.executable } : undefined;
+    if (isSameVersion(present, version)) return false;
+    const builder = entry && this.builderSince(entry.node);
+    const order = builder && this.requireEarlier(builder, path);
+    // A job of the same state has made that version, and this one has only left the file alone.
+    if (order === 'same' && isSameVersion(version, given)) return false;
+    if (
+      order !== null ||
+      (isSameVersion(present, given) && (entry === null || given !== undefined))
+    )
+      return true;
+    const isInState =
+      entry !== null && !hasOpsBeyond(replica.view.record(entry.node), state.frontier);
+    // The job has got another version from a job before it.
+    if (isInState && !replica.strong.history.touches(entry.node, state.strongIndex ?? 0))
+      return true;
+    throw notKept(path, CHANGED);
+  }
+
+  /** The job with `--at` that has last written the worknode, if that isn't part of this job's state. */
+  private builderSince(node: NodeId): LoadedJob | null {
+    const { replica, history, state } = this;
+    if (!hasOpsBeyond(replica.view.record(node), state.frontier)) return null;
+    const write = history.lastWrite(replica, node);
+    const builder = write && history.jobOf(write);
+    return builder?.job.at == null ? null : builder;
+  }
+
+  requireEarlier(other: LoadedJob, path?: string): StateOrder {
+    const { replica, state } = this;
+    const order = getOrInsert(this.orders, other.job.id, () =>
+      compareStates(replica, stateOfJob(replica, other), state),
+    );
+    if (order === 'earlier' || order === 'same') return order;
+    const why = `${other.job.name} has built a ${order} state`;
+    if (path !== undefined) throw notKept(path, `${CHANGED}: ${why}`);
+    throw new WnError('invalid', `its files can’t be kept: ${why}`);
+  }
+
+  /** True if the other job had ended in this job's state, which so has the other's state. */
+  private hasEndedBefore({ node, decidedAt }: LoadedJob): boolean {
+    const { replica, state } = this;
+    const { created } = replica.view.record(node);
+    const ref = created && commitOfStamp(replica.history, created.at);
+    const hasEnded = (decidedAt ?? Infinity) <= (state.strongIndex ?? 0);
+    return hasEnded && (ref === null || includes(state.frontier, ref));
+  }
+}
+
+/** Infinite unless the job's present attempt has asked for its turn. */
+function turnOf({ view }: Replica, { node, job }: LoadedJob): number {
+  const { fields, strong } = view.record(node);
+  if (shownFieldAt(fields, [TURN_FIELD])?.value !== job.attempt) return Infinity;
+  return strong?.fields.get(pathKey([TURN_FIELD]))?.index ?? Infinity;
+}
