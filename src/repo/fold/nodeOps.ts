@@ -1,4 +1,5 @@
 /** The live ops on one worknode, in the order of their stamps. */
+import { compareStrings } from '../../core/collections.js';
 import { stamp, type Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { isModifiedTimesOp } from '../../core/model/modifiedTimes.js';
@@ -46,6 +47,23 @@ export function liveOpsOnNode(source: Source, node: NodeId, order?: Order): Iter
 export function liveOpsExceptText(source: Source, node: NodeId): Iterable<NodeOp> {
   const touches = opRefsOfNode(source.tables, node).filter(({ isText }) => !isText);
   return liveOpsAmong(source, touches);
+}
+
+/**
+ * Like `liveOpsExceptText` for many worknodes, commit by commit. One worknode after the other would
+ * read each commit again for each of them, once the history is larger than the cache.
+ */
+export function liveOpsOnNodesExceptText(
+  source: Source,
+  nodes: readonly NodeId[],
+): Iterable<NodeOp> {
+  const places = nodes
+    .flatMap((node) => opRefsOfNode(source.tables, node))
+    .flatMap((touch) => (touch.isText ? [] : liveLocation(source.history, touch)));
+  return liveOpsAt(
+    source,
+    places.sort((a, b) => compareStrings(a.at, b.at)),
+  );
 }
 
 export function liveOpsAmong(source: Source, touches: readonly NodeOpRef[]): Iterable<NodeOp> {

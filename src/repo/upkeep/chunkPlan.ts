@@ -12,7 +12,7 @@ import { currentBlobRefs } from '../blobs/wanted.js';
 import { settingOf } from '../config/setting.js';
 import { key } from '../index/tables.js';
 import type { Replica } from '../replica.js';
-import { bodyChanges } from './largeFiles.js';
+import { bodyChangesByNode } from './largeFiles.js';
 
 /** More chunks of small files than this count as large data. */
 const FEW_CHUNKS_MAX = 16;
@@ -166,10 +166,12 @@ function missingVersions(replica: Replica, missing: ReadonlySet<string>) {
   const { tables, fold, blobs } = replica;
   const versions: MissingVersion[] = [];
   let unlistedBytes = 0;
-  for (const node of tables.suffixes(key.table('largeFile'))) {
-    // A damaged commit must not stop the exchange that heals it. Its chunks count as small files.
+  const nodes = tables.suffixes(key.table('largeFile'));
+  // A damaged commit must not stop the exchange that heals it. Chunks then count as small files.
+  const changesByNode = unlessDamaged(() => bodyChangesByNode(replica, nodes));
+  for (const node of nodes) {
     const current = unlessDamaged(() => currentBlobRefs(fold.node(node))) ?? [];
-    const changes = unlessDamaged(() => [...bodyChanges(replica, node)]) ?? [];
+    const changes = changesByNode?.get(node) ?? [];
     const all = changes.flatMap(({ ref }) => ref ?? []).concat(current);
     for (const ref of new Map(all.map((each) => [each.hash, each])).values()) {
       const chunks = blobs.chunksOf(ref) ?? [];

@@ -6,7 +6,7 @@ import { ATTRIBUTE } from '../../core/model/op.js';
 import type { StrongChange } from '../../core/model/strong.js';
 import { commitsBeyond, frontierNow } from '../history/frontier.js';
 import { key } from '../index/tables.js';
-import { liveOpsExceptText } from '../fold/nodeOps.js';
+import { liveOpsOnNodesExceptText } from '../fold/nodeOps.js';
 import type { ReplicaState } from '../replicaState.js';
 import { decodeBlobRef, type BlobRef } from '../blobs/blobs.js';
 import {
@@ -36,6 +36,7 @@ export interface LargeFile {
 }
 
 interface BodyChange {
+  readonly node: NodeId;
   readonly timeMs: number;
   /** Null if the file got another kind of content, or was deleted. */
   readonly ref: BlobRef | null;
@@ -46,10 +47,11 @@ export async function largeFiles(replica: ReplicaState): Promise<readonly LargeF
   const nodes = replica.tables.suffixes(key.table('largeFile'));
   if (nodes.length === 0) return [];
   const strong = groupBy(strongBodyChanges(await strongChangesOf(replica)), ({ node }) => node);
+  const ordinary = bodyChangesByNode(replica, nodes);
   const omitted = new OmittedFolders(replica);
   return nodes.flatMap((node) => {
     const record = replica.fold.node(node);
-    const changes = [...bodyChanges(replica, node), ...(strong.get(node) ?? [])];
+    const changes = [...(ordinary.get(node) ?? []), ...(strong.get(node) ?? [])];
     changes.sort((a, b) => a.timeMs - b.timeMs);
     const updatedMs = record.updated === null ? 0 : hlcMs(stampTime(record.updated));
     const old = new Map<string, OldVersion>();
@@ -65,16 +67,19 @@ export async function largeFiles(replica: ReplicaState): Promise<readonly LargeF
   });
 }
 
-export function* bodyChanges(replica: ReplicaState, node: NodeId): Generator<BodyChange> {
-  for (const { op, at } of liveOpsExceptText(replica, node)) {
+export function bodyChangesByNode(
+  replica: ReplicaState,
+  nodes: readonly NodeId[],
+): ReadonlyMap<NodeId, readonly BodyChange[]> {
+  const changes: BodyChange[] = [];
+  for (const { op, at } of liveOpsOnNodesExceptText(replica, nodes)) {
     if (op.op !== 'field' || op.path[0] !== ATTRIBUTE.body) continue;
-    yield { timeMs: hlcMs(stampTime(at)), ref: blobOfBodyOp(op) };
+    changes.push({ node: op.node, timeMs: hlcMs(stampTime(at)), ref: blobOfBodyOp(op) });
   }
+  return groupBy(changes, ({ node }) => node);
 }
 
-function* strongBodyChanges(
-  changes: readonly StrongChange[],
-): Generator<BodyChange & { readonly node: NodeId }> {
+function* strongBodyChanges(changes: readonly StrongChange[]): Generator<BodyChange> {
   for (const { effects, timeMs } of changes) {
     for (const each of effects) {
       if (each.effect === 'deleted') yield { node: each.node, timeMs, ref: null };
