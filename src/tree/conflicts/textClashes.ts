@@ -132,7 +132,7 @@ export function pathsClashingInCommit(
 export function chosenClashText(
   replica: Replica,
   node: NodeId,
-  { clash, all, kept }: TextClash,
+  { clash, all, kept, before }: TextClash,
   take: SideName,
 ): string {
   if (take === 'kept') return kept;
@@ -156,7 +156,23 @@ export function chosenClashText(
   const shown = { at: stampOfTextOp(replica, clash.keptBy), text: keptOnly ?? kept, rival: lost };
   const other = { at: stampOfTextOp(replica, clash.lostBy), text: lost, rival: shown.text };
   const { text, rival } = chooseSide(replica, node, [shown, other], take, rivals);
-  return keptOnly === undefined ? text : withoutRivalLines(kept, text, rival);
+  if (keptOnly !== undefined) return withoutRivalLines(kept, text, rival);
+  return text === lost ? withoutLineAbove(replica, node, clash, before) : text;
+}
+
+/** After several merges, the lost version may begin with a line that the file has just above the place. */
+function withoutLineAbove(
+  { view, fold }: Replica,
+  node: NodeId,
+  { lost, lostBy }: OpenClash,
+  above: string | null,
+): string {
+  if (above === null || !lost.startsWith(`${above}\n`) || view.strongText(node) !== null)
+    return lost;
+  const ofAuthor = fold.documents.textAt(node, view.record(node).document, [lostBy]).split('\n');
+  return ofAuthor.filter((line) => line === above).length === 1
+    ? lost.slice(above.length + 1)
+    : lost;
 }
 
 /** At a place that has the lines of both sides, a third author's lines may have come between them. */
