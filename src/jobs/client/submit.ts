@@ -372,7 +372,10 @@ function addJobFile(
   if (replica.view.entry(jobPath(name)) !== null) {
     throw new WnError('exists', `there is a job called ${name}`, {
       safe: 'nothing was submitted',
-      hint: say`choose another name, or run it again: ${wn('job retry', [name])}`,
+      hint:
+        findJob(replica, name)?.job.at == null
+          ? say`choose another name, or run it again: ${wn('job retry', [name])}`
+          : 'choose another name, or leave out --name; a retry would use the earlier job’s revision',
     });
   }
   if ((replica.view.entry(JOBS_FOLDER)?.type ?? 'folder') !== 'folder') {

@@ -51,7 +51,8 @@ export class AttemptFolder {
     this.listing = await this.waitForState(stored, signal);
     noteWhereJobFoldersAre(this.worker.repository.location.data);
     this.made = await makeJobFolder();
-    await this.worker.stateFiles.write(stored, this.listing, this.made.files, signal);
+    const outputs = this.found.job.at!.output;
+    await this.worker.stateFiles.write(stored, this.listing, this.made.files, outputs, signal);
     return this.made.files;
   }
 

@@ -7,10 +7,10 @@ import { commitOfStamp, frontierNow, includes } from '../../repo/history/api.js'
 import { hasOpsBeyond, type Moment } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { describeMoment } from '../../repo/tags/api.js';
-import { overlapsPathFilter } from '../../tree/paths/names.js';
+import { matchesPathFilter, overlapsPathFilter } from '../../tree/paths/names.js';
 import { renderNode } from '../../tree/text/renderFile.js';
 import { loadJobs, type LoadedJob } from '../client/load.js';
-import { predecessorsOf } from '../client/predecessors.js';
+import { hasOutputs, predecessorsOf } from '../client/predecessors.js';
 import { encodeStoredState } from '../client/storedState.js';
 import {
   BuildHistory,
@@ -78,6 +78,7 @@ export function keepBuild(
 class Rivals {
   private readonly state: Moment;
   private readonly history: BuildHistory;
+  private readonly predecessors: readonly LoadedJob[];
   private readonly orders = new Map<string, StateOrder>();
 
   constructor(
@@ -86,10 +87,9 @@ class Rivals {
   ) {
     this.state = stateOfJob(replica, found);
     this.history = new BuildHistory(replica);
-    const { job } = found;
+    this.predecessors = [...predecessorsOf(replica, found.job.after).values()];
     // An earlier attempt, and the jobs whose outputs this one has got, give way whatever their state is.
-    for (const id of [job.id, ...predecessorsOf(replica, job.after).keys()])
-      this.orders.set(id, 'earlier');
+    for (const { job } of [found, ...this.predecessors]) this.orders.set(job.id, 'earlier');
   }
 
   /** The jobs that have built at these outputs since. Throws `busy` while one has its turn. */
@@ -111,7 +111,7 @@ class Rivals {
   }
 
   isToWrite({ path, version, given }: BuiltFile): boolean {
-    const { replica, state } = this;
+    const { replica } = this;
     const entry = replica.view.entry(path);
     const shown = entry && renderNode(replica, entry.node, path);
     if (entry?.type === 'file' && shown === null)
@@ -119,6 +119,7 @@ class Rivals {
     const present =
       shown?.type === 'file' ? { hash: shown.hash, isExecutable: shown.executable } : undefined;
     if (isSameVersion(present, version)) return false;
+    if (entry !== null && isSameVersion(version, given)) this.requireNoLaterBuild(entry.node, path);
     const builder = entry && this.builderSince(entry.node);
     const order = builder && this.requireEarlier(builder, path);
     // A job of the same state has made that version, and this one has only left the file alone.
@@ -128,12 +129,43 @@ class Rivals {
       (isSameVersion(present, given) && (entry === null || given !== undefined))
     )
       return true;
-    const isInState =
-      entry !== null && !hasOpsBeyond(replica.view.record(entry.node), state.frontier);
+    if (entry === null || !this.isInState(entry.node)) throw notKept(path, CHANGED);
     // The job has got another version from a job before it.
-    if (isInState && !replica.strong.history.touches(entry.node, state.strongIndex ?? 0))
-      return true;
-    throw notKept(path, CHANGED);
+    const [giver] = given === undefined ? [] : this.giversOf(path);
+    if (giver === undefined || this.history.lastWrite(replica, entry.node) !== null) return true;
+    throw notKept(path, `somebody has changed it since ${giver.job.name} has built it`);
+  }
+
+  private isInState(node: NodeId): boolean {
+    const { replica, state } = this;
+    const isChanged = hasOpsBeyond(replica.view.record(node), state.frontier);
+    return !isChanged && !replica.strong.history.touches(node, state.strongIndex ?? 0);
+  }
+
+  /** The jobs before this one with the path among their outputs, the last one first. */
+  private giversOf(path: string): readonly LoadedJob[] {
+    return this.predecessors
+      .filter((other) => hasOutputs(other) && matchesPathFilter(path, other.job.at!.output))
+      .reverse();
+  }
+
+  /** A file that this job has only passed on belongs to the state of the job that has built it. */
+  private requireNoLaterBuild(node: NodeId, path: string): void {
+    const { replica, history } = this;
+    const givers = this.giversOf(path);
+    const write = givers.length === 0 ? null : history.lastWrite(replica, node);
+    const builder = write && history.jobOf(write);
+    if (builder?.job.at == null) return;
+    const isAsNew = (giver: LoadedJob): boolean =>
+      ['earlier', 'same'].includes(
+        compareStates(replica, stateOfJob(replica, builder), stateOfJob(replica, giver)),
+      );
+    if (this.isOwnOrBefore(builder) || givers.some(isAsNew)) return;
+    throw notKept(path, `${builder.job.name} has replaced the build of ${givers[0]!.job.name}`);
+  }
+
+  private isOwnOrBefore({ node }: LoadedJob): boolean {
+    return [this.found, ...this.predecessors].some((other) => other.node === node);
   }
 
   /** The job with `--at` that has last written the worknode, if that isn't part of this job's state. */

@@ -23,7 +23,12 @@ import {
 import type { Replica } from '../../repo/replica.js';
 import { momentOfState, type StoredMoment } from '../../repo/tags/api.js';
 import type { ViewEntry } from '../../repo/view.js';
-import { linkStaysInWorkspace, parentPath, whyUnsafePath } from '../../tree/paths/names.js';
+import {
+  linkStaysInWorkspace,
+  matchesPathFilter,
+  parentPath,
+  whyUnsafePath,
+} from '../../tree/paths/names.js';
 import { renderNode, type RenderedNode } from '../../tree/text/renderFile.js';
 import { JOBS_FOLDER } from '../model/job.js';
 import { BuildHistory, isOnlyOfJobs, type BuildWrite } from './builds.js';
@@ -32,11 +37,33 @@ const CACHED_BYTES_MAX = 64 * 1024 * 1024;
 const CACHED_MS = 5 * 60_000;
 /** Then the worker renews its claims, and serves its other jobs. */
 const SLICE_MS = 200;
-const YEAR_MS = 365 * 24 * 3_600_000;
+const DAY_MS = 24 * 3_600_000;
+const YEAR_MS = 365 * DAY_MS;
+const OWN_OUTPUT_MS = 10 * YEAR_MS;
 
 /** Earlier builds are older than all sources, so that `make` builds them again. They keep their order. */
 export function builtLongAgoMs({ timeMs }: BuildWrite): number {
   return timeMs - YEAR_MS;
+}
+
+/**
+ * Makes a job's own outputs older than its sources, also if a person has last committed an output, or
+ * a job has last written a source. Those that jobs have built are the oldest files of all.
+ */
+function datesOfOutputs(
+  listing: StateListing,
+  outputs: readonly string[],
+  nowMs: number,
+): ReadonlyMap<string, number> {
+  const dated = (file: ListedFile): number =>
+    file.dateMs === null ? nowMs - DAY_MS : file.dateMs - OWN_OUTPUT_MS;
+  // What a job before this one has built from the same state is current.
+  const isDated = (path: string, { from, dateMs }: ListedFile): boolean =>
+    matchesPathFilter(path, outputs) && (from === undefined || dateMs !== null);
+  const dates = new Map<string, number>();
+  if (outputs.length === 0) return dates;
+  for (const [path, file] of listing) if (isDated(path, file)) dates.set(path, dated(file));
+  return dates;
 }
 
 export interface JobFileVersion {
@@ -98,6 +125,7 @@ export class StateFiles {
     stored: StoredMoment,
     listing: StateListing,
     folder: string,
+    outputs: readonly string[],
     signal: AbortSignal,
   ): Promise<void> {
     const { clock, umask } = this.live.context;
@@ -132,7 +160,8 @@ export class StateFiles {
       fs.mkdirSync(folder);
       while (!signal.aborted && (await this.live.read(() => withUmask(umask, writeSlice))))
         await sleep(clock, 0);
-      if (!signal.aborted) dateEarlierBuilds(folder, listing);
+      if (!signal.aborted)
+        dateEarlierBuilds(folder, listing, datesOfOutputs(listing, outputs, clock.wallMs()));
     } catch (error) {
       throw toFileError(error, folder);
     }
@@ -178,11 +207,15 @@ function listingOf(
 }
 
 /** A folder is a build, too, if a job has made it, or all that is in it. */
-function dateEarlierBuilds(folder: string, listing: StateListing): void {
-  if (![...listing.values()].some(({ dateMs }) => dateMs !== null)) return;
+function dateEarlierBuilds(
+  folder: string,
+  listing: StateListing,
+  ofOutputs: ReadonlyMap<string, number>,
+): void {
+  if (ofOutputs.size === 0 && ![...listing.values()].some(({ dateMs }) => dateMs !== null)) return;
   const oldestIn = new Map<string, number | null>();
   for (const [path, { dateMs: own }] of [...listing].reverse()) {
-    const dateMs = oldestIn.get(path) ?? own;
+    const dateMs = oldestIn.get(path) ?? ofOutputs.get(path) ?? own;
     if (dateMs !== null) fs.lutimesSync(`${folder}/${path}`, dateMs / 1_000, dateMs / 1_000);
     const beside = oldestIn.get(parentPath(path));
     const isMixed = dateMs === null || beside === null;

@@ -170,9 +170,7 @@ function withoutLineAbove(
   if (above === null || !lost.startsWith(`${above}\n`) || view.strongText(node) !== null)
     return lost;
   const ofAuthor = fold.documents.textAt(node, view.record(node).document, [lostBy]).split('\n');
-  return ofAuthor.filter((line) => line === above).length === 1
-    ? lost.slice(above.length + 1)
-    : lost;
+  return ofAuthor.filter((line) => line === above).length < 2 ? lost.slice(above.length + 1) : lost;
 }
 
 /** At a place that has the lines of both sides, a third author's lines may have come between them. */

@@ -192,6 +192,40 @@ describe('a job’s files', function () {
     assert.match((await run('make test', '--at', 'HEAD')).output, /not built yet/);
   });
 
+  it('let make build again after a person has committed the output, or a job the source', async function () {
+    if (spawnSync('make', ['--version']).status !== 0) skip(this, 'make is missing');
+    await commit(desk, { 'site/page': 'by hand\n', 'page.md': 'typed\n' });
+    const build = async () => {
+      assert.equal((await run('make', '--at', 'HEAD', '--output', 'site')).state, 'succeeded');
+      await desk.json(['sync']);
+      return textOf(join(desk.root, 'site/page'));
+    };
+    assert.equal(await build(), 'typed\n');
+    await desk.json(['tag', 'typed']);
+    await run('echo formatted > page.md', '--at', 'typed', '--output', 'page.md');
+    await run('echo late > site/page', '--at', 'typed', '--output', 'site');
+    await desk.json(['sync']);
+    assert.equal(await build(), 'formatted\n');
+  });
+
+  it('that were handed on replace neither a later build nor a person’s commit', async () => {
+    const build = ['--at', 'HEAD', '--output', 'pack'];
+    const first = await submit('mkdir pack; echo 1 > pack/app', ...build);
+    await endOf(first);
+    await commit(desk, { version: '1.1\n' });
+    await run('echo 2 > pack/app', ...build);
+    await desk.json(['sync']);
+    const signed = await run('touch pack/sum', ...build, '--after', first);
+    assert.match(String(signed.reason), /pack\/app can’t be kept: \w+ has replaced the build of/);
+    await commit(desk, { 'pack/app': 'mine\n' });
+    const changed = await run('echo more >> pack/app', ...build, '--after', first);
+    assert.match(String(changed.reason), /pack\/app can’t be kept: somebody has changed it/);
+    await desk.json(['sync']);
+    assert.equal(textOf(join(desk.root, 'pack/app')), 'mine\n');
+    const again = await desk.run(['job', 'submit', '--name', first, ...build, '--', 'true']);
+    assert.match(again.stderr, /a retry would use the earlier job’s revision/);
+  });
+
   it('of two jobs of one state share a folder, and both reach the job after them', async () => {
     await run('mkdir bin; echo old | tee bin/mac > bin/linux', '--at', 'HEAD', '--output', 'bin');
     await commit(desk, { version: '2\n' });
