@@ -167,10 +167,13 @@ function withoutLineAbove(
   { lost, lostBy }: OpenClash,
   above: string | null,
 ): string {
-  if (above === null || !lost.startsWith(`${above}\n`) || view.strongText(node) !== null)
-    return lost;
+  if (above === null || view.strongText(node) !== null) return lost;
+  // In nested data, a place begins after the indentation.
+  const rotated = `${above.trimStart()}\n${above.slice(0, -above.trimStart().length)}`;
+  const doubled = [`${above}\n`, rotated].find((line) => lost.startsWith(line));
+  if (doubled === undefined) return lost;
   const ofAuthor = fold.documents.textAt(node, view.record(node).document, [lostBy]).split('\n');
-  return ofAuthor.filter((line) => line === above).length < 2 ? lost.slice(above.length + 1) : lost;
+  return ofAuthor.filter((line) => line === above).length < 2 ? lost.slice(doubled.length) : lost;
 }
 
 /** At a place that has the lines of both sides, a third author's lines may have come between them. */
