@@ -99,8 +99,13 @@ export function memoize<K, V>(most: number, make: (key: K) => V): (key: K) => V 
 export class RecentCache<K, V> {
   private fresh = new Map<K, V>();
   private old = new Map<K, V>();
+  private freshWeight = 0;
 
-  constructor(private readonly least: number) {}
+  /** With `weightOf`, `least` is the weight of the entries instead of their number. */
+  constructor(
+    private readonly least: number,
+    private readonly weightOf: (value: V) => number = () => 1,
+  ) {}
 
   get(key: K): V | undefined {
     const fresh = this.fresh.get(key);
@@ -111,17 +116,21 @@ export class RecentCache<K, V> {
   }
 
   set(key: K, value: V): void {
-    if (this.fresh.size >= this.least) [this.old, this.fresh] = [this.fresh, new Map<K, V>()];
+    if (this.freshWeight >= this.least)
+      [this.old, this.fresh, this.freshWeight] = [this.fresh, new Map<K, V>(), 0];
+    if (!this.fresh.has(key)) this.freshWeight += this.weightOf(value);
     this.fresh.set(key, value);
   }
 
   delete(key: K): void {
-    this.fresh.delete(key);
+    const fresh = this.fresh.get(key);
+    if (this.fresh.delete(key)) this.freshWeight -= this.weightOf(fresh as V);
     this.old.delete(key);
   }
 
   clear(): void {
     this.fresh.clear();
+    this.freshWeight = 0;
     this.old.clear();
   }
 }

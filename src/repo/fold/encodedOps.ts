@@ -14,6 +14,10 @@ export class EncodedOps {
 
   constructor(private readonly groups: readonly FramedGroup[]) {}
 
+  get bytes(): number {
+    return this.groups.reduce((sum, { readable }) => sum + (readable?.byteLength ?? 0), 0);
+  }
+
   /** The messages of the readable groups. */
   messages(): readonly string[] {
     return this.groups.flatMap(({ readable }) => (readable && decodeGroupMessage(readable)) ?? []);

@@ -16,6 +16,8 @@ import type { PurgeOrders } from '../history/purgeOrders.js';
 import { EncodedOps } from './encodedOps.js';
 
 const GROUPS_CACHED_MIN = 128;
+/** What a commit counts in the cache of encoded ops. */
+const ENCODED_BYTES = { least: 16 * 1024, most: 256 * 1024 };
 /** A larger commit is a part of a large change, whose parts together may not fit into memory. */
 const SMALL_COMMIT_BYTES_MAX = 8 * 1024;
 
@@ -24,7 +26,11 @@ export class OpGroupCache {
     GROUPS_CACHED_MIN,
   );
 
-  private readonly encoded = new RecentCache<CommitId, EncodedOps>(GROUPS_CACHED_MIN);
+  /** Holds more commits if they are small. Each file of a build has an op in each release. */
+  private readonly encoded = new RecentCache<CommitId, EncodedOps>(
+    GROUPS_CACHED_MIN * ENCODED_BYTES.most,
+    ({ bytes }) => Math.min(Math.max(bytes, ENCODED_BYTES.least), ENCODED_BYTES.most),
+  );
 
   constructor(private readonly purges?: PurgeOrders) {}
 
