@@ -252,7 +252,7 @@ function sides(replica: Replica, conflict: Conflict, sideAt: DescribeSide): Side
     }
     case 'text': {
       const { clash, shown: kept, shownBy, line, before, after } = conflict.place;
-      const text = isNote(conflict.path) ? '' : view.text(conflict.node);
+      const text = isNote(conflict.path) ? '' : conflict.place.text;
       const { lead, tail } = restOfLine(text, clash.range);
       const { value: _, ...keptBy } = sideAt(kept, commitStampOf(replica, shownBy));
       return {

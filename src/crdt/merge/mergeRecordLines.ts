@@ -30,7 +30,10 @@ export function mergeRecordLines(
       ? byUnits
       : (withAllAdditions(new LineComparison(path, texts)) ?? byUnits);
   const listed = withNamesakesListed(merged, texts, format);
-  const named = format === leadingName ? listed : withNamesakesAsConflicts(listed, texts, format);
+  const isDone = format === leadingName || (listed === null && merged.text.endsWith('\n'));
+  const named = isDone
+    ? (listed ?? merged)
+    : withNamesakesAsConflicts(listed ?? merged, texts, format);
   return withMergedEnding(named, saved);
 }
 

@@ -6,6 +6,7 @@ import { editsBetween } from '../diff/diff.js';
 import type { DiffEdit } from '../diff/myers.js';
 import type { Clash } from '../merge/common/merged.js';
 import type { TextOpId } from './op.js';
+import { occursIn } from './pieceSearch.js';
 
 /** A conflict between two versions that no author has decided yet. */
 export interface OpenClash extends Clash {
@@ -132,13 +133,13 @@ export function withDistinctNames(clashes: readonly OpenClash[]): readonly OpenC
 
 /** Checks whether a text contains a piece that isn't part of longer words. */
 export function containsWholeWords(text: string, piece: string): boolean {
+  return occursIn(text, piece, isWholeWords);
+}
+
+export function isWholeWords(text: string, piece: string, start: number): boolean {
   const isWord = (at: number): boolean => /[\p{L}\p{N}_]/u.test(text.charAt(at));
-  for (let at = text.indexOf(piece); at >= 0; at = text.indexOf(piece, at + 1)) {
-    const end = at + piece.length;
-    const isCut = (isWord(at - 1) && isWord(at)) || (isWord(end - 1) && isWord(end));
-    if (!isCut) return true;
-  }
-  return false;
+  const end = start + piece.length;
+  return !(isWord(start - 1) && isWord(start)) && !(isWord(end - 1) && isWord(end));
 }
 
 export function movedByEdits<T extends Pick<Clash, 'range'>>(

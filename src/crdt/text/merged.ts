@@ -11,6 +11,7 @@ import { setBounded } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { MERGE_RULES } from '../../core/model/op.js';
 import { diffToTextRuns } from '../diff/diff.js';
+import { applyRuns } from './buffer.js';
 import {
   CHECKPOINT_OPS,
   EARLIER_LIVE,
@@ -336,9 +337,17 @@ export class ConcurrentText {
     if (known !== undefined) return known;
     if (version.length === 0) return '';
     this.#graph.requireFloor(version);
-    const text = this.#engineFor(version).text(version);
+    const text = this.#fromParent(version) ?? this.#engineFor(version).text(version);
     this.#keep(key, text);
     return text;
+  }
+
+  /** An engine would go through the whole text. Null unless the text of the op's one parent is cached. */
+  #fromParent(version: Version): string | null {
+    if (version.length !== 1 || this.#needsTombstones || this.hasDead) return null;
+    const [runs, parents] = [this.#runs[version[0]!], this.#graph.parents(version[0]!)];
+    const before = parents.length === 1 ? this.#texts.get(parents.join()) : undefined;
+    return runs === undefined || before === undefined ? null : applyRuns(before, runs);
   }
 
   #keep(key: string, text: string): void {

@@ -2,6 +2,7 @@
  * Clashes: places in texts that several people changed concurrently. The file shows one version,
  * and the other is listed until somebody decides. `crdt/text/versions.ts` finds them.
  */
+import { lowerBound } from '../../core/collections.js';
 import type { Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Op, TextRun } from '../../core/model/op.js';
@@ -27,6 +28,8 @@ export interface TextClash {
   readonly clash: OpenClash;
   /** All clashes of the text. */
   readonly all: readonly OpenClash[];
+  /** The whole text. */
+  readonly text: string;
   /** The line in the document, from 1. */
   readonly line: number;
   /** The version of `clash.keptBy`. It differs from `shown` if a part of it waits. */
@@ -86,6 +89,7 @@ export function placesIn(
     return {
       clash,
       all,
+      text,
       line,
       kept: paired?.lost ?? shown,
       shown,
@@ -128,6 +132,27 @@ export function pathsClashingInCommit(
   });
 }
 
+const reachesOfClashes = new WeakMap<readonly OpenClash[], readonly number[] | null>();
+
+/** A part of `all` with each clash that overlaps this one, since a text may have thousands. */
+function clashesNear(all: readonly OpenClash[], { range }: OpenClash): readonly OpenClash[] {
+  if (!reachesOfClashes.has(all)) {
+    const isSorted = all.every((each, at) => at === 0 || all[at - 1]!.range[0] <= each.range[0]);
+    let end = 0;
+    reachesOfClashes.set(
+      all,
+      isSorted ? all.map((each) => (end = Math.max(end, each.range[1]))) : null,
+    );
+  }
+  const reaches = reachesOfClashes.get(all);
+  if (reaches == null) return all;
+  const first = lowerBound(all.length, (at) => reaches[at]! < range[0]);
+  return all.slice(
+    first,
+    lowerBound(all.length, (at) => all[at]!.range[0] <= range[1]),
+  );
+}
+
 /** The version of a clash that a word after `--resolve` means. */
 export function chosenClashText(
   replica: Replica,
@@ -140,7 +165,7 @@ export function chosenClashText(
     rangesOverlap(other.range, clash.range) && !isWaitingChange(other);
   // A place with three versions has two clashes.
   const rivals = (): readonly Stamp[] =>
-    [clash, ...(isWaitingChange(clash) ? [] : all.filter(isAtPlace))]
+    [clash, ...(isWaitingChange(clash) ? [] : clashesNear(all, clash).filter(isAtPlace))]
       .flatMap(({ keptBy, lostBy }) => [keptBy, lostBy])
       .map((op) => stampOfTextOp(replica, op));
   const hidesOwn = ({ lostBy }: OpenClash): boolean =>
@@ -151,7 +176,7 @@ export function chosenClashText(
   const isRival = (other: OpenClash): boolean => isAtPlace(other) && !hidesOwn(other);
   // After a restore, two versions of a place may be this device's. A third one is `theirs`.
   if (take === 'theirs' && clash.keptBy.log === clash.lostBy.log && hidesOwn(clash))
-    if (all.some(isRival)) return kept;
+    if (clashesNear(all, clash).some(isRival)) return kept;
   const { lost, keptOnly } = clash;
   const shown = { at: stampOfTextOp(replica, clash.keptBy), text: keptOnly ?? kept, rival: lost };
   const other = { at: stampOfTextOp(replica, clash.lostBy), text: lost, rival: shown.text };

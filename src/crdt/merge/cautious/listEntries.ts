@@ -12,8 +12,8 @@ import {
   type ThreeWay,
 } from '../common/merged.js';
 import { wordSimilarity } from '../common/units.js';
-import { readCsv } from '../tables/readCsv.js';
-import { valueAt, type Row, type Table } from '../tables/table.js';
+import { streamCsv, type StreamedTable } from '../tables/readCsv.js';
+import { valueAt, type Row } from '../tables/table.js';
 import type { ListFormat } from './fileKinds.js';
 import { namingFields, recordsByName } from './names.js';
 
@@ -45,12 +45,15 @@ export function withNamesakesAsConflicts(
 
 const SAME_NAME = 'two new lines seem to have the same name; the file has both';
 
-/** Lists two entries with one name that were added at one place, and keeps both. Each text must end with a line end. */
+/**
+ * Lists two entries with one name that were added at one place, and keeps both. Each text must end
+ * with a line end. Null if there are no such entries, at one place or at different ones.
+ */
 export function withNamesakesListed(
   merged: TextMergeResult,
   texts: ThreeWay<string>,
   format: ListFormat,
-): TextMergeResult {
+): TextMergeResult | null {
   const { text } = merged;
   const read = entryReader(texts, format);
   const pairs = [...rivalsIn(merged, texts, read)]
@@ -61,7 +64,7 @@ export function withNamesakesListed(
       lost: [lost],
     }))
     .sort((a, b) => a.start - b.start);
-  if (pairs.length === 0) return merged;
+  if (pairs.length === 0) return null;
   const added = lineReplacements(text, texts.base);
   // A run of new lines may also have old entries that were changed.
   const oldNames = new Set(read(texts.base).flatMap(({ names }) => names));
@@ -114,7 +117,12 @@ function rivalsIn(
 ): ReadonlyMap<ListEntry, ListEntry> {
   const { text } = merged;
   const byName = (each: string) => recordsByName(read(each), ({ names }) => names);
-  const doubled = [...byName(text)].filter(([, entries]) => entries.length === 2);
+  const all = read(text);
+  const allNames = all.flatMap(({ names }) => names);
+  if (new Set(allNames).size === allNames.length) return new Map();
+  const doubled = [...recordsByName(all, ({ names }) => names)].filter(
+    ([, entries]) => entries.length === 2,
+  );
   if (doubled.length === 0) return new Map();
   const [earlier, later] = [byName(texts.earlier), byName(texts.later)];
   const rivals = new Map<ListEntry, ListEntry>();
@@ -167,31 +175,40 @@ function linesNamedBy(namesOf: (line: string) => readonly string[], text: string
 
 /** Reads the rows of a version of a table, named by the columns that are unique on both sides. */
 function rowReader(texts: ThreeWay<string>): EntryReader {
-  const sides = [texts.earlier, texts.later].flatMap((text) => readCsv(text) ?? []);
+  const sides = [texts.earlier, texts.later].flatMap((text) => streamCsv(text) ?? []);
   const headings = sides[0]?.header.cells.map(({ value }) => value) ?? [];
-  const columnOf = ({ header }: Table, heading: string): number =>
-    header.cells.findIndex(({ value }) => value === heading);
+  const candidates = namingFields(headings, () => []);
+  const valuesBySide = sides.map((table) => {
+    const columns = columnsOf(table, candidates);
+    const values = columns.map((): string[] => []);
+    for (const row of table.rows())
+      columns.forEach((column, at) => values[at]!.push(valueAt(row, column)));
+    return values;
+  });
   const naming = namingFields(headings, (heading) =>
-    sides.map((table) => {
-      const column = columnOf(table, heading);
-      return table.rows.map((row) => valueAt(row, column));
-    }),
+    valuesBySide.map((values) => values[candidates.indexOf(heading)]!),
   );
   return (text) => {
-    const table = naming.length === 0 ? null : readCsv(text);
+    const table = naming.length === 0 ? null : streamCsv(text);
     if (table === null) return [];
-    const columns = naming.map((heading) => columnOf(table, heading));
+    const columns = columnsOf(table, naming);
     let end = 0;
-    return table.rows.map((row) => {
-      const written = textOfRow(row, table);
+    return Array.from(table.rows(), (row) => {
+      const start = end;
+      end += lengthOfRow(row, table.delimiter);
       const values = columns.map((column) => valueAt(row, column));
       const names = values.flatMap((value, at) => (value === '' ? [] : `${at} ${value}`));
-      end += written.length;
-      return { start: end - written.length, text: written, names };
+      return { start, text: text.slice(start, end), names };
     });
   };
 }
 
-function textOfRow({ lead, cells, rest, tail }: Row, { delimiter }: Table): string {
-  return lead + cells.map(({ text }) => text).join(delimiter) + rest.text + tail;
+function columnsOf({ header }: StreamedTable, headings: readonly string[]): readonly number[] {
+  return headings.map((heading) => header.cells.findIndex(({ value }) => value === heading));
+}
+
+function lengthOfRow({ lead, cells, rest, tail }: Row, delimiter: string): number {
+  const delimiters = Math.max(0, cells.length - 1) * delimiter.length;
+  const around = lead.length + rest.text.length + tail.length;
+  return cells.reduce((sum, { text }) => sum + text.length, delimiters + around);
 }

@@ -24,9 +24,12 @@ const DELIMITERS = [
   /([()[\]{}])/,
 ];
 const DELIMITER = new RegExp(DELIMITERS.map(({ source }) => source).join('|'), 'gm');
+/** Each delimiter has one of these. A table often has none, and this search is much faster. */
+const SIGN = /[`~$#<()[\]{}\\]|BEGIN:|END:|-----|:PROPERTIES:|:LOGBOOK:/;
 const BRACKETS = '()[]{}';
 
 export function* delimitersIn(text: string): Generator<Delimiter> {
+  if (!SIGN.test(text)) return;
   let [openFence, isInMath] = ['', false];
   for (const match of text.matchAll(DELIMITER)) {
     const { index } = match;

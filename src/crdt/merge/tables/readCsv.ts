@@ -17,20 +17,38 @@ export function isCsv(path: string): boolean {
   return /\.(?:csv|tsv|tab|psv)$/i.test(path);
 }
 
+/** A table whose rows are read at each pass and not kept, which saves much memory in a large one. */
+export interface StreamedTable extends Pick<Table, 'delimiter' | 'header'> {
+  rows(): Iterable<Row>;
+}
+
 /** The text must end with a line end. Null if it has only blank lines and comments. */
 export function readCsv(text: string): Table | null {
+  const table = streamCsv(text);
+  return table && { ...table, isMarkdown: false, rows: [...table.rows()] };
+}
+
+export function streamCsv(text: string): StreamedTable | null {
   const delimiter = delimiterOf(text);
-  const lines = readLines(text, delimiter, Infinity);
-  const sample = lines.slice(0, SAMPLE_LINES).filter(hasCells);
-  const wide = sample.filter(({ cells }) => cells.length >= usualWidth(sample).width);
+  const lines = [...readLines(text, delimiter, SAMPLE_LINES)];
+  const sample = lines.filter(hasCells);
+  const { width } = usualWidth(sample);
+  const wide = sample.filter(({ cells }) => cells.length >= width);
   // A spreadsheet pads a title with empty cells to the width of the table.
-  const header = wide.find(({ cells }) => 2 * countFilled(cells) > cells.length) ?? wide[0];
-  if (header === undefined) return null;
-  const first = lines.indexOf(header);
-  const rows = lines.map((line, at) =>
-    rowOf(line, at >= first && hasCells(line) ? header.cells.length : 0, delimiter),
-  );
-  return { isMarkdown: false, delimiter, rows, header: rows[first]! };
+  const line = wide.find(({ cells }) => 2 * countFilled(cells) > cells.length) ?? wide[0];
+  if (line === undefined) return null;
+  const [first, columns] = [lines.indexOf(line), line.cells.length];
+  const header = rowOf(line, columns, delimiter);
+  function* rows(): Generator<Row> {
+    let at = 0;
+    for (const each of readLines(text, delimiter, Infinity)) {
+      yield at === first
+        ? header
+        : rowOf(each, at > first && hasCells(each) ? columns : 0, delimiter);
+      at += 1;
+    }
+  }
+  return { delimiter, header, rows };
 }
 
 /** Writes a cell that was read with another delimiter. */
@@ -53,7 +71,7 @@ function hasCells({ cells }: Line): boolean {
 function delimiterOf(text: string): string {
   let [best, most] = [',', 0];
   for (const delimiter of DELIMITERS) {
-    const { count } = usualWidth(readLines(text, delimiter, SAMPLE_LINES).filter(hasCells));
+    const { count } = usualWidth([...readLines(text, delimiter, SAMPLE_LINES)].filter(hasCells));
     if (count > most) [best, most] = [delimiter, count];
   }
   return best;
@@ -69,9 +87,8 @@ function usualWidth(lines: readonly Line[]): { readonly width: number; readonly 
   return 4 * usual.count < lines.length ? { width: 1, count: 0 } : usual;
 }
 
-function readLines(text: string, delimiter: string, linesMax: number): readonly Line[] {
-  const lines: Line[] = [];
-  for (let at = 0; at < text.length && lines.length < linesMax;) {
+function* readLines(text: string, delimiter: string, linesMax: number): Generator<Line> {
+  for (let [at, count] = [0, 0]; at < text.length && count < linesMax; count += 1) {
     const cells: Cell[] = [];
     for (let isMore = true; isMore; at += isMore ? 1 : 0) {
       const cell = quotedCellAt(text, at, delimiter) ?? plainCellAt(text, at, delimiter);
@@ -80,10 +97,9 @@ function readLines(text: string, delimiter: string, linesMax: number): readonly 
       isMore = text[at] === delimiter;
     }
     const tail = text[at] === '\r' ? '\r\n' : '\n';
-    lines.push({ lead: '', cells, tail });
+    yield { lead: '', cells, tail };
     at += tail.length;
   }
-  return lines;
 }
 
 function endsCell(text: string, at: number, delimiter: string): boolean {
