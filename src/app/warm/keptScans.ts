@@ -19,8 +19,8 @@ import type { Context } from '../workspace/context.js';
 import type { RepositoryLocation } from '../workspace/location.js';
 import type { Repository } from '../workspace/repository.js';
 
-/** Fewer entries take a few tens of milliseconds to scan, and a full scan misses nothing. */
-const LARGE_WORKSPACE_ENTRIES = 10_000;
+/** Fewer entries take under ten milliseconds to scan, and a full scan misses nothing. */
+const LARGE_WORKSPACE_ENTRIES = 1_000;
 
 export class KeptScans {
   /** Replaced by `close`, so that a command which is still running can't leave anything here. */
