@@ -51,6 +51,11 @@ export class ProcessInterruption implements Interruption {
     return this.graceMs > GRACE_MS || this.#diverted !== null;
   }
 
+  /** False while the command has something to finish or to remove before it ends. */
+  get mayDieAtOnce(): boolean {
+    return !this.hasLongGrace && this.#cleanups.size === 0;
+  }
+
   onInterrupt(cleanup: () => void | Promise<void>, graceMs = 0): () => void {
     this.#cleanups.set(cleanup, graceMs);
     return () => void this.#cleanups.delete(cleanup);

@@ -9,6 +9,7 @@ import type { Clock } from '../core/ports.js';
 import type { ProgressPort } from '../core/progress.js';
 import {
   deliverPendingSigint,
+  runUntilKilled,
   runUntilSigint,
   startSigintWatchdog,
 } from '../node/breakOnSigint.js';
@@ -90,6 +91,13 @@ export class CommandProgress implements ProgressPort {
     this.#wasStopped = true;
     if (this.interruption.reason === undefined) process.emit('SIGINT', 'SIGINT');
     throw interruptedError();
+  }
+
+  async killable<T>(label: string, work: () => T): Promise<T> {
+    this.#drawnMs = -Infinity;
+    this.#draw(() => `${label}…`);
+    if (await this.isInterrupted()) throw interruptedError();
+    return this.interruption.mayDieAtOnce ? runUntilKilled(work) : work();
   }
 
   /** Removes the bar, if there is one. */

@@ -24,6 +24,8 @@ interface Terminal {
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 /** A process that hasn't confirmed Ctrl-C after this time is computing, and needs the real signal. */
 const CONFIRM_MS = 100;
+/** Other signals end the warm process, so they wait longer. */
+const LONG_WORK_MS = 1_500;
 /** As for a cold command: its time to end, and the time for its clean-up. */
 const LATE_MS = 4_000;
 const LEFT_PAGER: WriteFailure = { code: 'EPIPE', message: 'the pager was closed' };
@@ -132,7 +134,6 @@ export class WarmCommand {
     this.signalled = { signal, atMs };
     frames.send(FRAME.signal, signal);
     setTimeout(() => void this.die(signal), LATE_MS).unref();
-    if (signal !== 'SIGINT') return;
     const interrupt = (): void => {
       try {
         if (this.confirmations === 1 && !frames.isClosed) process.kill(welcome.pid, signal);
@@ -141,7 +142,10 @@ export class WarmCommand {
       }
     };
     // After the frames that have arrived meanwhile, since the command may have ended.
-    setTimeout(() => setImmediate(interrupt), CONFIRM_MS).unref();
+    setTimeout(
+      () => setImmediate(interrupt),
+      signal === 'SIGINT' ? CONFIRM_MS : LONG_WORK_MS,
+    ).unref();
   };
 
   private stopListening(): void {

@@ -20,12 +20,18 @@ export interface ProgressPort {
    * its `finally` blocks, and this call then throws `interrupted`.
    */
   interruptible<T>(work: () => T): Promise<T>;
+  /**
+   * Shows the label, and runs long synchronous work that changes what is in memory, such as a merge.
+   * A signal meanwhile ends the process at once, so call it only where a crash would lose nothing.
+   */
+  killable<T>(label: string, work: () => T): Promise<T>;
 }
 
 export const NO_PROGRESS: ProgressPort = {
   show: () => undefined,
   step: () => Promise.resolve(),
   interruptible: async (work) => work(),
+  killable: async (_, work) => work(),
 };
 
 /** Work on fewer items is short, and Ctrl-C lets it finish. */

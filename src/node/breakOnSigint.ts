@@ -70,6 +70,25 @@ export function runUntilSigint<T>(
 }
 
 /**
+ * Runs the work with the default actions of the signals that end a command, since Node.js can stop
+ * synchronous code at no other signal than SIGINT. Let the event loop deliver earlier signals first.
+ */
+export function runUntilKilled<T>(work: () => T): T {
+  const events: EventEmitter = process;
+  // A second listener of SIGHUP gives that signal another meaning.
+  const signals = ['SIGINT', 'SIGTERM', ...(events.listenerCount('SIGHUP') > 1 ? [] : ['SIGHUP'])];
+  const listeners = signals.map((signal) => events.rawListeners(signal) as (() => void)[]);
+  watchdog?.stopSigintWatchdog();
+  for (const signal of signals) events.removeAllListeners(signal);
+  try {
+    return work();
+  } finally {
+    signals.forEach((signal, at) => listeners[at]!.forEach((one) => events.on(signal, one)));
+    watchdog?.startSigintWatchdog();
+  }
+}
+
+/**
  * Node.js removes the listeners of SIGINT while a script runs. Its hook on `removeListener` would
  * then replace the watchdog's handler by the signal's default action.
  */

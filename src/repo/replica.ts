@@ -103,7 +103,7 @@ export class Replica extends ReplicaState {
     );
     this.strong.takeRoster = (records) => this.intake.takeRoster(records);
     this.author = new CommitAuthor(this, this.intake, place, joining);
-    this.pacer = new FoldPacer(ports.clock, this.intake, this.fold.documents);
+    this.pacer = new FoldPacer(ports.clock, this.intake, this.fold.documents, () => this.progress);
     this.generation = this.readGeneration();
   }
 

@@ -56,8 +56,12 @@ export async function commitFormMerges(
   const { replica, state } = input;
   const dirty = state.entries.size === 0 ? [] : replica.dirtyNodes();
   await forEachInSteps(replica.progress, 'comparing', dirty, (node) => {
-    const merge = formMergeOf(input, node);
-    if (merge !== null) edits.set(node, merge);
+    const find = (): void => {
+      const merge = formMergeOf(input, node);
+      if (merge !== null) edits.set(node, merge);
+    };
+    const isLong = isEncoded(replica, node) && hasContentConflict(replica, node);
+    return isLong ? replica.progress.killable('merging', find) : find();
   });
   for (const [node, edit] of edits) {
     if (!hasChoices(replica, node)) continue;
@@ -68,6 +72,10 @@ export async function commitFormMerges(
   }
   await commitKeeping(replica, signer, 'merge concurrent changes', edits);
   if (dirty.length > 0 && replica.strong.index > 0) await forgetEndedChoices(replica);
+}
+
+function isEncoded({ view }: Replica, node: NodeId): boolean {
+  return view.attribute(node, ATTRIBUTE.encoded) === true;
 }
 
 /**
@@ -86,9 +94,10 @@ function formMergeOf(input: WritePlanInput, node: NodeId): KeepingEdit | null {
   if (view.strongText(node) !== null) return mergeOfWholeTexts(input, node, path);
   const heads = replica.history.newestOf(touches);
   const hidesFields = hidesFieldChange(replica, node, path);
-  const isEncoded = heads.length > 1 && view.attribute(node, ATTRIBUTE.encoded) === true;
   const merge =
-    isEncoded && (hidesFields || hasContentConflict(replica, node))
+    heads.length > 1 &&
+    isEncoded(replica, node) &&
+    (hidesFields || hasContentConflict(replica, node))
       ? mergeOfEncodings(input, versionsAt(replica, node, path, heads))
       : null;
   if (merge !== null) return merge;
