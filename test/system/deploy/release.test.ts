@@ -104,6 +104,6 @@ describe('wn deploy, with nginx', function () {
 
   it('has never served a mix of two builds', () => {
     assert.ok(fleet.answers.has('1 1') && fleet.answers.has('2 2'));
-    for (const answer of fleet.answers) assert.match(answer, /^([0-35]) \1$/);
+    for (const answer of fleet.answers) assert.match(answer, /^([0-356]) \1$/);
   });
 });
