@@ -1,6 +1,7 @@
 /**
  * `npm run bench:deploy` measures what a job's release costs. `2000` and `20000` release that many files,
- * beside the last release of wn. `history` makes 300 releases, and takes the last one back.
+ * beside the last release of wn. `history` makes 300 releases, and takes the last one back. `quick`
+ * takes a third of that time, since one copy makes the releases that it doesn't measure.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -34,6 +35,7 @@ class Site {
   readonly proxy = new DelayProxy();
   private readonly servers: ChildProcess[] = [];
   private anchor: AnchorProcess | undefined;
+  private desk: Device | undefined;
   private readonly env: Record<string, string>;
 
   constructor(
@@ -54,6 +56,7 @@ class Site {
     const { port, address } = this.anchor;
     const via = serverTags.length > 0 ? port : await this.proxy.forward(port);
     const desk = new Device(join(top, 'desk'), 'desk').startedBy(launcherOf(this.program));
+    this.desk = desk;
     desk.write('deploy.md', 'Whoever has the claim on this file may deploy.\n');
     await desk.json(['init', '--no-recovery-key']);
     await desk.json(['commit', '-m', 'start']);
@@ -99,6 +102,16 @@ class Site {
     rmSync(cwd, { recursive: true });
     const bytes = this.proxy.bytes - before;
     return { wallMs: wall * 1_000, cpuMs: (user + sys) * 1_000, rssMiB: kib / 1_024, bytes };
+  }
+
+  /** Releases from the desk's copy, which needn't download the history. */
+  async releaseFromDesk(build: number, write: (dist: string) => void): Promise<void> {
+    const dist = join(this.top, `dist-${build}`);
+    write(dist);
+    const tags = TAGS.flatMap((tag) => ['--tag', tag]);
+    const words = ['--to', 'site', '--build', `${build}`, ...tags, '--wait', '0'];
+    await this.desk!.json(['deploy', dist, ...words, '--timeout', '120s']);
+    rmSync(dist, { recursive: true });
   }
 
   async stop(): Promise<void> {
@@ -159,17 +172,26 @@ function writeSmallPages(folder: string, build: number): void {
   }
 }
 
-async function historyRows(folder: string): Promise<Row[]> {
+async function historyRows(folder: string, isQuick = false): Promise<Row[]> {
   const { releases, pages } = HISTORY;
   const site = new Site(folder, WN);
   const job = (line: string, build: number, exit = 0): Promise<JobCost> =>
-    site.job(`${line} --wait 0`, build, (dist) => writeSmallPages(dist, build), exit);
+    site.job(
+      `${line} --wait 0 --timeout 120s`,
+      build,
+      (dist) => writeSmallPages(dist, build),
+      exit,
+    );
   const withTraffic = (cost: JobCost): string =>
     `${shown(cost)}, ${(cost.bytes / 1e6).toFixed(1)} MB`;
   try {
     await site.start([]);
     const costs: JobCost[] = [];
     for (let build = 1; build <= releases; build++) {
+      if (isQuick && build > 3 && build < releases) {
+        await site.releaseFromDesk(build, (dist) => writeSmallPages(dist, build));
+        continue;
+      }
       costs.push(await job(DEPLOY, build));
       if (build % 10 === 0) console.error(`release ${build}: ${withTraffic(costs.at(-1)!)}`);
     }
@@ -209,6 +231,7 @@ await measureSection(
   {
     2000: needing([whyNoEarlierProgram], (folder) => deployRows(folder, 2_000)),
     20000: needing([whyNoEarlierProgram], (folder) => deployRows(folder, 20_000)),
-    history: historyRows,
+    history: (folder) => historyRows(folder),
+    quick: (folder) => historyRows(folder, true),
   },
 );
