@@ -51,7 +51,7 @@ export interface LosingValue extends Authorship {
   readonly commit: string | null;
   /** Where this device wrote it. Absent unless another of its copies has a part in the conflict. */
   readonly copy?: 'this' | 'other';
-  /** The other authors, if this version of a file has the edits of several. */
+  /** The other authors, if this version has the edits of several. */
   readonly alsoBy?: readonly Authorship[];
 }
 
@@ -130,12 +130,16 @@ export function withMemberNames(replica: Replica, conflict: ConflictResult): Con
     const byName = authorText(deviceAndMember(replica, device));
     return { ...side, byName: nameWithCopy({ ...side, byName }) };
   };
+  const allRenamed = <Side extends LosingValue>(side: Side): Side => ({
+    ...renamed(side),
+    ...(side.alsoBy && { alsoBy: side.alsoBy.map(renamed) }),
+  });
   const { lost, place, waiting } = conflict;
   return {
     ...conflict,
-    lost: lost.map(renamed),
+    lost: lost.map(allRenamed),
     ...(place && { place: { ...place, keptBy: renamed(place.keptBy) } }),
-    ...(waiting && { waiting: waiting.map(renamed) }),
+    ...(waiting && { waiting: waiting.map(allRenamed) }),
   };
 }
 
@@ -206,11 +210,23 @@ function waitingResult(
   change: TextClash,
   sideAt: DescribeSide,
 ): WaitingChangeResult {
-  const { range, lost, lostBy } = change.clash;
+  const { range, lost } = change.clash;
   const { lead, tail } = restOfLine(text, range);
   const [shown, value] = [change.shown, lost].map((piece) => (lead + piece + tail).toWellFormed());
-  const author = sideAt(null, commitStampOf(replica, lostBy));
+  const author = lostVersion(replica, change.clash, sideAt);
   return { ...author, line: change.line, shown: shown!, value: value! };
+}
+
+function lostVersion(
+  replica: Replica,
+  { lost, lostBy, alsoLostBy = [] }: TextClash['clash'],
+  sideAt: DescribeSide,
+): LosingValue {
+  const alsoBy = alsoLostBy.map((op): Authorship => {
+    const { value: _value, commit: _commit, ...author } = sideAt(null, commitStampOf(replica, op));
+    return author;
+  });
+  return { ...sideAt(lost, commitStampOf(replica, lostBy)), ...(alsoBy.length > 0 && { alsoBy }) };
 }
 
 function reasonOf(conflict: Conflict, { kept, lost }: Sides): string | undefined {
@@ -272,7 +288,7 @@ function sides(replica: Replica, conflict: Conflict, sideAt: DescribeSide): Side
         kept,
         mine: chosenClashText(replica, conflict.node, conflict.place, 'mine'),
         theirs: chosenClashText(replica, conflict.node, conflict.place, 'theirs'),
-        lost: [sideAt(clash.lost, commitStampOf(replica, clash.lostBy))],
+        lost: [lostVersion(replica, clash, sideAt)],
         place: {
           line,
           before,

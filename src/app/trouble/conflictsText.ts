@@ -174,7 +174,7 @@ function describe(conflict: ConflictResult): Description {
           block(inItsLine(place, kept)),
           ...lostVersions(conflict),
           ...waiting.flatMap((change) => [
-            `A change by ${author(change)} waits until you have resolved this file’s conflicts. At line ${change.line}, it replaces:`,
+            `A change by ${authors(change)} waits until you have resolved this file’s conflicts. At line ${change.line}, it replaces:`,
             block(change.shown),
             'by:',
             block(change.value),
@@ -194,7 +194,7 @@ function describe(conflict: ConflictResult): Description {
 function describeWaiting({ kept, lost, place, hint }: ConflictResult): Description {
   return {
     paragraphs: lost.flatMap((side) => [
-      `A change by ${author(side)} has waited since this file had a conflict. It replaces:`,
+      `A change by ${authors(side)} has waited since this file had a conflict. It replaces:`,
       block(inItsLine(place, kept)),
       'by:',
       block(inItsLine(place, side.value)),
@@ -223,7 +223,7 @@ function lostVersions({ kind, path, lost, place }: ConflictResult): readonly str
       wn('show', [workspacePath(path)], { at: side.commit?.slice(0, 10), raw: true }),
     );
     return [
-      `The other version, by ${[side, ...(side.alsoBy ?? [])].map(author).join(' and ')}:`,
+      `The other version, by ${authors(side)}:`,
       block(
         isWholeFile
           ? say`${valueText(side.value)}; to get them: ${command}`
@@ -231,6 +231,10 @@ function lostVersions({ kind, path, lost, place }: ConflictResult): readonly str
       ),
     ];
   });
+}
+
+function authors(side: LosingValue): string {
+  return [side, ...(side.alsoBy ?? [])].map(author).join(' and ');
 }
 
 function author({ by, byName, time }: Pick<LosingValue, 'by' | 'byName' | 'time'>): string {

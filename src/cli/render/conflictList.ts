@@ -80,12 +80,11 @@ function renderValues(item: ConflictResult, out: TextOutput): void {
   out.line`${style.bold(path)}  ${style.yellow(field ?? kind)}`;
   renderReason(item.reason, out);
   out.line`  kept ${valueText(kept)}`;
-  for (const { value, by, byName, time, commit, alsoBy = [] } of lost) {
+  for (const { value, by, byName, time, commit, alsoBy } of lost) {
     const isMine = isDeepStrictEqual(value, mine) ? '  mine' : '';
     const author = `${deviceNameOrShortKey(by, byName)} ${out.style.time(time)}${isMine}`;
     out.line`  lost ${valueText(value)}  ${style.dim(author)}`;
-    for (const other of alsoBy)
-      out.line`  ${style.dim(`with edits by ${deviceNameOrShortKey(other.by, other.byName)}`)}`;
+    renderFurtherAuthors(alsoBy, out);
     if (kind === 'body' && commit !== null && typeof value !== 'string') {
       out.line`  ${style.dim(out.printed(say`read it: ${wn('show', [workspacePath(path)], { at: commit.slice(0, 10), raw: true })}`))}`;
     }
@@ -165,8 +164,10 @@ function renderPlace(
   renderReason(reason, out);
   around(before);
   renderVersion('kept', String(kept), keptBy, false, out);
-  for (const { value, ...by } of lost)
+  for (const { value, ...by } of lost) {
     renderVersion('lost', String(value), by, value === mine && !isWaiting, out);
+    renderFurtherAuthors(by.alsoBy, out);
+  }
   around(after);
   if (hint !== undefined) out.line`  ${hint}`;
 }
@@ -176,13 +177,19 @@ function renderWaiting({ path, waiting }: ConflictResult, out: TextOutput): void
   const { style } = out;
   const linesOf = (text: string): readonly string[] =>
     text === '' ? [] : text.replace(/\n$/, '').split('\n');
-  for (const { line, shown, value, by, byName, time } of waiting) {
+  for (const { line, shown, value, by, byName, time, alsoBy } of waiting) {
     const who = `${deviceNameOrShortKey(by, byName)} ${style.when(time)}`;
     out.line`${style.bold(style.path(path))}  ${style.yellow(`line ${line}, waiting`)}  ${style.dim(who)}`;
     for (const each of linesOf(shown)) out.line`     ${style.red(`- ${each}`)}`;
     for (const each of linesOf(value)) out.line`     ${style.green(`+ ${each}`)}`;
+    renderFurtherAuthors(alsoBy, out);
   }
   out.prose`  ${style.dim('what waits goes into the file when you resolve its conflicts; check that it fits')}`;
+}
+
+function renderFurtherAuthors(authors: LosingValue['alsoBy'], out: TextOutput): void {
+  for (const { by, byName } of authors ?? [])
+    out.line`  ${out.style.dim(`with edits by ${deviceNameOrShortKey(by, byName)}`)}`;
 }
 
 function renderReason(reason: string | undefined, out: TextOutput): void {

@@ -13,6 +13,8 @@ export interface OpenClash extends Clash {
   /** The op that wrote the version shown in the text. */
   readonly keptBy: TextOpId;
   readonly lostBy: TextOpId;
+  /** Only in a list of conflicts: the further authors of `lost`. */
+  readonly alsoLostBy?: readonly TextOpId[];
   /** Set if `lost` is a change that had merged, and waits for a decision: see `waiting.ts`. */
   readonly waiting?: WaitingState;
   /** Tells apart clashes that differ only in their position. */

@@ -12,9 +12,8 @@ import type { Replica } from '../../repo/replica.js';
 import { stampLog } from '../../core/model/hlc.js';
 import { ordinaryWritesTo, writesAround } from '../fields/overruled.js';
 import { isChoiceFor } from '../paths/choiceCommits.js';
-import { strongBodyOf } from '../race/rivalTexts.js';
 import { wholeTextPlaces } from '../race/wholeTextPlaces.js';
-import { strongTextAt } from '../text/renderFile.js';
+import { strongBodyOf, strongTextAt } from '../text/renderFile.js';
 import { unpackBase } from '../snapshot/entry.js';
 import type { WritePlanInput } from '../write/plan.js';
 import {
@@ -115,9 +114,11 @@ type ListedEdit = LostCommits & { readonly index: number };
 async function updateListedEdits(replica: Replica): Promise<readonly LostCommits[]> {
   const { storage } = replica.ports;
   const before = (decodeCheckedJson(storage.readSync(LISTED_PATH)) ?? []) as ListedEdit[];
-  const [listed, closed] = [new Map(before.map((edit) => [edit.node, edit])), [] as LostCommits[]];
+  const listed = new Map(before.map((edit) => [edit.node, edit]));
+  const closed = [] as LostCommits[];
   for (const node of replica.dirtyNodes()) {
-    const [body, was] = [strongBodyOf(replica, node), listed.get(node)];
+    const body = strongBodyOf(replica, node);
+    const was = listed.get(node);
     if (body === undefined) continue;
     listed.delete(node);
     const now =

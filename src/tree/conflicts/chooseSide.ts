@@ -1,7 +1,7 @@
 /** Which side of a conflict a word after `--resolve` means. */
-import { stampLog, type Stamp } from '../../core/model/hlc.js';
+import { stampLog, stampTime, type Stamp } from '../../core/model/hlc.js';
 import type { DeviceId, NodeId } from '../../core/model/ids.js';
-import { strongAuthor } from '../../repo/fold/api.js';
+import { STRONG_LOG_ID, strongAuthor } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
 
 /** `kept` and `lost` are the labels that `wn conflicts` prints. */
@@ -64,8 +64,21 @@ export function isByThisCopy({ author }: Replica, at: Stamp): boolean {
 }
 
 /** Empty if this copy doesn't know the write. */
-export function authorOfWrite({ view, history }: Replica, node: NodeId, at: Stamp): DeviceId {
-  return strongAuthor(view.record(node).strong, at) ?? history.log(stampLog(at))?.dev ?? '';
+export function authorOfWrite(replica: Replica, node: NodeId, at: Stamp): DeviceId {
+  const { view, history } = replica;
+  return (
+    strongAuthor(view.record(node).strong, at) ??
+    history.log(stampLog(at))?.dev ??
+    authorOfEarlierDecision(replica, node, at)
+  );
+}
+
+/** A worknode's record has only the last strong write of each field. */
+function authorOfEarlierDecision({ strong }: Replica, node: NodeId, at: Stamp): DeviceId {
+  if (stampLog(at) !== STRONG_LOG_ID) return '';
+  for (const { index, author } of strong.history.commits({ node }))
+    if (stampTime(strong.history.commit(index).at) === stampTime(at)) return author;
+  return '';
 }
 
 function isByThisDevice(replica: Replica, node: NodeId, at: Stamp): boolean {

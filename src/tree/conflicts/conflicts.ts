@@ -26,7 +26,7 @@ import { fieldsWithIgnoredWrites } from '../fields/overruled.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import { editsLostToDelete } from './deletedEdits.js';
 import { questionsOf, textPlacesOf } from './decideText.js';
-import { strongBodyOf } from '../race/rivalTexts.js';
+import { strongBodyOf } from '../text/renderFile.js';
 import { withFirstAuthors } from './reopenedWrites.js';
 import { editsOfReplaced } from './replacedEdits.js';
 import { losingMoves, conflictingDeletes } from './treeConflicts.js';

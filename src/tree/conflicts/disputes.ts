@@ -39,7 +39,8 @@ import type { LostCommits } from '../race/lostCommits.js';
 import { readLostNotes, type LostNote } from '../commit/lostNotes.js';
 import { filesAround, withEditOnDisk } from './reopenEdits.js';
 import { linesAround, type TextClash } from './textClashes.js';
-import { followPlaces } from '../race/textPlaces.js';
+import { decisionFinder } from '../race/placeAuthors.js';
+import { followPlaces, replacePlaces } from '../race/textPlaces.js';
 
 /** The kinds are named like those of a `Conflict`. */
 export type RaceDispute = {
@@ -55,6 +56,8 @@ export type RaceDispute = {
       readonly place: TextPlace;
       readonly line: number;
       readonly around: Pick<TextClash, 'before' | 'after'>;
+      /** The strong commit that has written the winner's side, if that is known. */
+      readonly decidedIn?: number | undefined;
     } & InFile)
   | ({
       readonly kind: 'field';
@@ -247,13 +250,21 @@ function disputesInText(
     } as const;
     return { node, path, kind: 'field', file, name, ...sides };
   });
+  const won = replacePlaces(
+    race.text,
+    race.places.map((place) => ({ ...place, by: place.theirs })),
+  );
+  const decisionAt = decisionFinder(input.replica, node, won.text);
+  const rangesOfWinner = new Map(race.places.map((place, at) => [place, won.places[at]!.range]));
   let [line, counted] = [1, 0];
   const places = followPlaces(race, text).flatMap(({ range, members }) => {
     const [start] = range;
     line += text.slice(counted, start).split('\n').length - 1;
     counted = start;
     return members.filter(isOpen).map((place): RaceDispute => {
-      return { node, path, kind: 'text', file, place, line, around: linesAround(text, range) };
+      const decidedIn = decisionAt(rangesOfWinner.get(place)!);
+      const around = linesAround(text, range);
+      return { node, path, kind: 'text', file, place, line, around, decidedIn };
     });
   });
   return [...fields, ...places];
@@ -284,16 +295,24 @@ export interface RaceWinner {
   readonly index: number | null;
 }
 
-/** Whoever has last written the field, the text, or else the file. */
+interface DisputedPart {
+  readonly node: NodeId;
+  readonly kind?: string;
+  readonly name?: string;
+  readonly decidedIn?: number | undefined;
+}
+
+/** Whoever has last written the field, the place in the text, or else the file. */
 export function winnerOf(
   { view, strong, history, device }: Replica,
-  { node, kind, name }: { readonly node: NodeId; readonly kind?: string; readonly name?: string },
+  { node, kind, name, decidedIn }: DisputedPart,
 ): RaceWinner {
   const record = view.record(node);
   const isOfField = kind === 'field' || kind === 'text' || kind === 'body';
   const write = record.strong?.fields.get(pathKey(name === undefined ? BODY_FIELD_PATH : [name]));
   const [newest] = strong.history.commits({ node });
-  const decided = isOfField ? (write?.released === null ? write.index : undefined) : newest?.index;
+  const ofField = decidedIn ?? (write?.released === null ? write.index : undefined);
+  const decided = isOfField ? ofField : newest?.index;
   const ordinary = history
     .newestOf(record.touches)
     .map((ref) => ({ author: history.log(ref.log)?.dev ?? '', at: history.stampOf(ref) }))

@@ -2,17 +2,19 @@
 import { stampLog, type Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { BODY_FIELD_PATH } from '../../core/model/op.js';
-import { pathKey, shownFieldAt } from '../../crdt/registry.js';
+import { shownFieldAt } from '../../crdt/registry.js';
 import { isWaitingChange, type OpenClash } from '../../crdt/text/clashes.js';
 import type { Replica } from '../../repo/replica.js';
 import { groupBy } from '../../core/collections.js';
 import { orNull } from '../../core/errors.js';
 import { register } from '../../crdt/register.js';
-import type { NodeOp, StrongField } from '../../repo/fold/api.js';
-import { commitOfStamp, type CommitRef } from '../../repo/history/api.js';
+import type { NodeOp } from '../../repo/fold/api.js';
+import { commitOfStamp, frontierNow, type CommitRef } from '../../repo/history/api.js';
+import { nodeAtFrontier } from '../../repo/past/api.js';
 import { writesAround } from '../fields/overruled.js';
 import { isChoiceFor } from '../paths/choiceCommits.js';
 import { lostCommitsAmong, statesAround } from './lostCommits.js';
+import { strongBodyOf } from '../text/renderFile.js';
 import { textWithWaiting, waitingBehindStrongText } from '../text/hiddenWaiting.js';
 import { commonText, wholeTextWrites, type WholeTextWrite } from '../text/wholeTextWrites.js';
 
@@ -105,7 +107,8 @@ function waitingTexts(replica: Replica, node: NodeId): Found {
   const body = strongBodyOf(replica, node);
   if (body === undefined || waitingBehindStrongText(replica, node).length === 0) return [];
   const { value, at } = textWithWaiting(replica, node)!;
-  const { later } = writesAround(replica, node, body);
+  const { lost, later } = writesAround(replica, node, body);
+  if (isAmongLosers(replica, node, lost)) return [];
   const ref = commitOfStamp(history, at);
   const seeing = later.filter((write) => ref === null || history.inPast(ref, write.ref));
   if (seeing.some((write) => endsWaiting(replica, node, write))) return [];
@@ -114,8 +117,22 @@ function waitingTexts(replica: Replica, node: NodeId): Found {
   return [{ text: value as string, at, base, disputed, ...passedBy(replica, node, seeing[0]) }];
 }
 
-export function strongBodyOf({ view }: Replica, node: NodeId): StrongField | undefined {
-  return view.record(node).strong?.fields.get(pathKey(BODY_FIELD_PATH));
+/**
+ * True if the text's conflicts are only between losers of the race who hadn't met. Each loser's own
+ * version then has all that waits. A merge of them would list their lines again, under one name.
+ */
+function isAmongLosers(replica: Replica, node: NodeId, writes: readonly NodeOp[]): boolean {
+  const losers = lostCommitsAmong(
+    node,
+    writes.map(({ ref }) => ref),
+  );
+  if (losers.length < 2) return false;
+  const decided = new Map(frontierNow(replica.history));
+  for (const { log, first } of losers) decided.set(log, first - 1);
+  const own = losers.map(({ log, last }) => replica.history.frontierOf({ log, seq: last }));
+  return [decided, ...own].every(
+    (frontier) => nodeAtFrontier(replica, node, frontier).fold.documents.clashes(node).length === 0,
+  );
 }
 
 function firstToSee(

@@ -4,7 +4,6 @@
  * or it waits (`crdt/text/waiting.ts`). A place that this copy has decided waits, too.
  */
 import { utf8 } from '../../core/bytes.js';
-import type { Stamp } from '../../core/model/hlc.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { BODY_FIELD_PATH } from '../../core/model/op.js';
 import { editsBetween } from '../../crdt/diff/diff.js';
@@ -21,9 +20,11 @@ import {
 } from '../../crdt/text/clashes.js';
 import type { TextOpId } from '../../crdt/text/op.js';
 import { holdingBack, replacementsAround } from '../../crdt/text/waiting.js';
+import { STRONG_LOG_ID } from '../../repo/fold/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { committedSchema } from '../fields/committedSchema.js';
-import { type TextWithPlaces, mergeLostEdit } from './textPlaces.js';
+import { decisionFinder, RivalChanges } from './placeAuthors.js';
+import { type Place, type TextWithPlaces, mergeLostEdit } from './textPlaces.js';
 import { fileHash } from '../text/renderFile.js';
 import { firstWriteWith, textOpAt, wholeTextWrites } from '../text/wholeTextWrites.js';
 import { readPlaceChoices, type PlaceChoices } from './placeChoices.js';
@@ -152,49 +153,69 @@ function placesAgainst(
   rivals: readonly RivalText[],
 ): TextWithClashes {
   const { at } = shownFieldAt(replica.view.record(node).fields, BODY_FIELD_PATH)!;
-  const [shownBy, writes] = [textOpAt(replica, node, at), wholeTextWrites(replica, node)];
-  const authorOf = (was: string, now: string): TextOpId => {
-    const hasChange = (text: string): boolean =>
-      now.trim() === '' ? !text.includes(was) : text.includes(now);
-    const author = rivals.find(({ text, base }) => hasChange(text) && !hasChange(base ?? shown));
-    const { at: last, base } = author ?? rivals[0]!;
-    return textOpAt(replica, node, firstWriteWith(writes, last, now, base));
+  const shownBy = textOpAt(replica, node, at);
+  const writes = wholeTextWrites(replica, node);
+  const writerOf = ({ at: last, base }: RivalText, piece: string): TextOpId =>
+    textOpAt(replica, node, firstWriteWith(writes, last, piece, base));
+  const decisionAt = decisionFinder(replica, node, shown);
+  const keeperOf = (range: OpenClash['range'], { base }: RivalText): TextOpId => {
+    const writer = textOpAt(replica, node, firstWriteWith(writes, at, shown.slice(...range), base));
+    return writer.log === STRONG_LOG_ID
+      ? { ...writer, seq: decisionAt(range) ?? writer.seq }
+      : writer;
   };
+  const changes = new RivalChanges(shown);
   let merged: TextWithClashes = { text: shown, clashes: [] };
   for (const rival of rivals) {
-    const { text, places } = withRival(replica, node, shown, merged.text, rival);
-    const writerOf = (last: Stamp, piece: string): TextOpId =>
-      textOpAt(replica, node, firstWriteWith(writes, last, piece, rival.base));
-    const fresh = places.map(({ range, theirs: lost }): OpenClash => {
-      const kept = text.slice(...range);
-      const keptBy = shown.includes(kept) ? writerOf(at, kept) : authorOf('', kept);
-      return { range, lost, keptBy, lostBy: writerOf(rival.at, lost) };
-    });
-    merged = { text, clashes: [...movedTo(text, merged.text, merged.clashes), ...fresh] };
+    // The rival first merges with `shown` alone, because each further change makes it harder to tell
+    // which paragraph became which.
+    const own = mergeWithRival(replica, node, shown, rival);
+    const { text, places } =
+      merged.text === shown
+        ? { text: own.text, places: [] }
+        : mergeWithRival(replica, node, merged.text, { base: shown, text: own.text });
+    const clashesOf = (found: TextWithPlaces, keeper: (place: Place, kept: string) => TextOpId) =>
+      movedTo(shown, found.text, found.places).map((inShown, nth): OpenClash => {
+        const { range, theirs: lost } = found.places[nth]!;
+        const keptBy = keeper(inShown, found.text.slice(...range));
+        return { range, lost, keptBy, lostBy: writerOf(rival, lost) };
+      });
+    const withShown = clashesOf(own, ({ range }) => keeperOf(range, rival));
+    const withOthers = clashesOf({ text, places }, ({ range }, kept) =>
+      writerOf(changes.rivalsAt(range, kept)[0] ?? rivals[0]!, kept),
+    );
+    const earlier = movedTo(text, merged.text, merged.clashes);
+    merged = { text, clashes: [...earlier, ...movedTo(text, own.text, withShown), ...withOthers] };
+    changes.add(rival, own.text);
   }
   const undo = replacementsAround(merged.text, shown, merged.clashes);
-  const held = holdingBack(merged, undo, (was, now) => ({
-    keptBy: shownBy,
-    lostBy: authorOf(was, now),
-  }));
-  return { text: shown, clashes: numbered(withEarlierDisputes(held, rivals)) };
-}
-
-/**
- * Adds a rival to `merged`, which is `shown` with the changes of other rivals. The rival first merges with
- * `shown` alone, because each further change makes it harder to tell which paragraph became which.
- */
-function withRival(
-  replica: Replica,
-  node: NodeId,
-  shown: string,
-  merged: string,
-  rival: RivalText,
-): TextWithPlaces {
-  const own = mergeWithRival(replica, node, shown, rival);
-  if (merged === shown) return own;
-  const { text, places } = mergeWithRival(replica, node, merged, { base: shown, text: own.text });
-  return { text, places: [...movedTo(text, own.text, own.places), ...places] };
+  const held = holdingBack(merged, undo, () => ({ keptBy: shownBy, lostBy: shownBy }));
+  const open = openPlacesOf(held);
+  // `holdingBack` doesn't say where a change is, so the changes get their authors only now.
+  const clashes = held.clashes.flatMap((clash): readonly OpenClash[] => {
+    if (!isWaitingChange(clash)) {
+      // A disputed place may have grown over the merged lines of others.
+      const others = changes
+        .rivalsIn(clash.range, clash.lost)
+        .map((rival) => writerOf(rival, clash.lost));
+      return [{ ...clash, alsoLostBy: others.filter(({ log }) => log !== clash.lostBy.log) }];
+    }
+    const keptAt = (range: OpenClash['range']): TextOpId => keeperOf(range, rivals[0]!);
+    const parts = changes.split(clash);
+    if (parts !== null && !open.some(({ range }) => rangesOverlap(range, clash.range)))
+      return parts.map(({ range, by, rival }) => ({
+        ...clash,
+        range,
+        lost: by,
+        keptBy: keptAt(range),
+        lostBy: writerOf(rival, by),
+      }));
+    const [first = rivals[0]!, ...others] = changes.rivalsAt(clash.range, clash.lost);
+    const alsoLostBy = others.map((rival) => writerOf(rival, clash.lost));
+    const lostBy = writerOf(first, clash.lost);
+    return [{ ...clash, keptBy: keptAt(clash.range), lostBy, alsoLostBy }];
+  });
+  return { text: shown, clashes: numbered(withEarlierDisputes({ text: shown, clashes }, rivals)) };
 }
 
 function movedTo<T extends Pick<OpenClash, 'range'>>(

@@ -15,6 +15,7 @@ import {
 } from '../../core/model/op.js';
 import { pathKey, shownFieldAt } from '../../crdt/registry.js';
 import type { TextOpId } from '../../crdt/text/op.js';
+import type { StrongField } from '../../repo/fold/api.js';
 import type { FoldedState } from '../../repo/past/api.js';
 import { packBase, type BaseVersion, type TreeEntry } from '../snapshot/entry.js';
 import { encodeText, EOLS, type EolAndBom } from '../../core/text/textForm.js';
@@ -167,17 +168,19 @@ export function currentBase(replica: FoldedState, node: NodeId): BaseVersion {
   };
 }
 
+/** The group's last write of a file's content. */
+export function strongBodyOf({ view }: FoldedState, node: NodeId): StrongField | undefined {
+  return view.record(node).strong?.fields.get(pathKey(BODY_FIELD_PATH));
+}
+
 /** The version of a file's text that shows; empty if it has no history. */
-export function textHeadsOf({ view, fold }: FoldedState, node: NodeId): readonly TextOpId[] {
-  const { document, fields, strong } = view.record(node);
+export function textHeadsOf(folded: FoldedState, node: NodeId): readonly TextOpId[] {
+  const { view, fold } = folded;
+  const { document, fields } = view.record(node);
   const written =
     view.strongText(node) === null ? undefined : shownFieldAt(fields, BODY_FIELD_PATH);
   if (written === undefined) return document?.heads ?? [];
-  return fold.wholeTexts.headsAt(
-    node,
-    written.at,
-    strong?.fields.get(pathKey(BODY_FIELD_PATH))?.index ?? 0,
-  );
+  return fold.wholeTexts.headsAt(node, written.at, strongBodyOf(folded, node)?.index ?? 0);
 }
 
 /** The text of a version, without the fields rendered into it. */
