@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { WnError } from '../../core/errors.js';
+import { errnoOf } from '../../node/disk/faults.js';
 import { deviceHomeFolder, userHomeFolder } from '../../node/home.js';
 import type { Context } from '../../app/workspace/context.js';
 import { ownDeviceFolder, type RepositoryLocation } from '../../app/workspace/location.js';
@@ -29,6 +30,11 @@ const EXIT_IF_MISSING = 44;
 /** Reads only regular files, because a named pipe might never end. */
 const READ_SCRIPT = `[ -e "$1" ] || exit ${EXIT_IF_MISSING}; [ -f "$1" ] && exec cat -- "$1"`;
 const READ_BYTES_MAX = 2 * JOB_MODULE_BYTES_MAX;
+
+const INSTALL = 'install bubblewrap (Debian: apt-get install bubblewrap)';
+/** Linux refuses a new `/proc` while the three `Protect` settings cover parts of the old one. */
+const ALLOW_NAMESPACES =
+  'bubblewrap needs user namespaces; in a systemd unit, set RestrictNamespaces=no SystemCallFilter=@mount ProtectHostname=no ProtectKernelLogs=no ProtectKernelTunables=no, each on a line of its own';
 
 export interface SandboxOptions {
   readonly network: boolean;
@@ -64,9 +70,11 @@ export async function createSandbox(
   try {
     await promisify(execFile)(program, args, {});
   } catch (cause) {
+    const isMissing = errnoOf(cause) === 'ENOENT';
     const why = cause instanceof Error ? (cause.message.split('\n')[1] ?? cause.message) : '';
     throw new WnError('failed', `commands can't be confined here: ${why}`, {
-      hint: 'no job was taken; install bubblewrap (Debian: apt-get install bubblewrap), or leave out --sandbox',
+      safe: 'no job was taken',
+      hint: `${isMissing ? INSTALL : ALLOW_NAMESPACES}; or leave out --sandbox`,
       cause,
     });
   }

@@ -21,7 +21,7 @@ const PROGRAMS = {
 };
 const PACKAGES = [
   ...['systemd-sysv', 'dbus-user-session', 'libpam-systemd', 'polkitd'],
-  ...['openssh-server', 'sudo', 'procps', 'kmod', 'libstdc++6', 'nfs-kernel-server'],
+  ...['openssh-server', 'sudo', 'procps', 'kmod', 'libstdc++6', 'nfs-kernel-server', 'bubblewrap'],
 ];
 const BOOT_MS_MAX = 30 * 60_000;
 const CONSOLE_CHARS = 4_000;
@@ -95,6 +95,7 @@ function buildDisk(debian: string, folder: string): string {
     'opt/wn/bin': join(ROOT, 'bin'),
     'opt/wn/dist': join(ROOT, 'dist'),
     'opt/units': join(DEPLOY, 'systemd'),
+    'opt/workers.md': join(ROOT, 'docs/guide/workers.md'),
     'opt/checks.sh': join(import.meta.dirname, 'systemdGuest.sh'),
   };
   for (const [to, from] of Object.entries(copies))

@@ -138,6 +138,26 @@ jobs_run() {
   eventually grep -x wn "/home/ann/notes/jobs/command-$STAGE.1.txt"
 }
 
+# The unit forbids what bubblewrap needs. The lines of the guide are those that the error names.
+sandbox_needs_settings() {
+  local unit=wn-worker@srv-jobs.service start settings
+  start="$(sed -n 's/^ExecStart=.*/& --sandbox/p' $UNITS/wn-worker@.service)"
+  override $unit '[Service]' ExecStart= "$start" Restart=no
+  systemctl daemon-reload
+  systemctl restart $unit
+  eventually systemctl is-failed $unit
+  settings=$(journalctl --unit $unit --output cat | sed -n 's/.*in a systemd unit, set \([^,]*\),.*/\1/p')
+  for line in $settings; do grep -x "$line" /opt/workers.md; done
+  override $unit '[Service]' ExecStart= "$start" $settings
+  systemctl daemon-reload
+  systemctl restart $unit
+  ann job submit --name confined -- sh -c 'echo "key: $(ls /var/lib/wn-worker)."'
+  eventually grep -x 'key: \.' /home/ann/notes/jobs/confined.1.txt
+  rm -r $UNITS/$unit.d
+  systemctl daemon-reload
+  systemctl restart $unit
+}
+
 anchor_decides() { ann set counter.md count++ --strong; }
 
 relay_connects() {
@@ -238,6 +258,7 @@ if [ "$STAGE" = install ]; then
   check 'the anchor and the relay reload' servers_reload
   check 'systemd restarts a killed wn up' up_restarts
   check 'no service has failed' services_are_steady
+  check 'a worker with --sandbox names the settings that it needs' sandbox_needs_settings
   check 'on NFS, two commands write at once after the hint’s setting' nfs_needs_setting
 else
   check 'the services stopped by themselves' shutdown_was_clean
