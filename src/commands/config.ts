@@ -1,4 +1,5 @@
 /** Shows and changes the settings of this copy. */
+import { isAbsolute } from 'node:path';
 import { keptWarmText } from '../app/doctor/warmCheck.js';
 import { stopKeepingWarm } from '../app/warm/keepWarm.js';
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
@@ -13,6 +14,7 @@ import {
   parseSetting,
   settingOf,
   SETTINGS,
+  splitFolderList,
   type SettingName,
   type SettingValue,
 } from '../repo/config/api.js';
@@ -24,6 +26,8 @@ import {
   undeliveredText,
 } from '../app/copies/deliverySettings.js';
 import { updateOmittedFiles } from '../app/copies/omitFolders.js';
+import { pathInside } from '../node/disk/nativePaths.js';
+import { droppedFoldersText } from '../tree/scan/allowedSecrets.js';
 import { isSizeLimit, sizeLimitOf } from '../tree/scan/largeFiles.js';
 import { nameOmissionsByKey } from '../repo/upkeep/api.js';
 import { wn } from '../core/hints/commandLine.js';
@@ -97,7 +101,7 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
       });
     }
     if (unset) await this.change(name, null);
-    else if (value !== undefined) await this.change(name, parseSetting(name, value));
+    else if (value !== undefined) await this.change(name, await this.typedValue(name, value));
     else if (WARM_SETTINGS.includes(name)) await this.sayWhatIsKept();
     if (isSizeLimit(name)) {
       const { config } = (await this.repository()).replica;
@@ -110,6 +114,18 @@ export default class Config extends WnCommand<typeof Config, ConfigResult> {
     const undone = unset || value !== undefined ? await this.deliver(name) : null;
     const result = await this.read(name);
     return partlyIf(result, undone === null ? null : say`the setting has changed, but ${undone}`);
+  }
+
+  private async typedValue(name: SettingName, typed: string): Promise<SettingValue> {
+    if (name !== 'commit.allowSecrets') return parseSetting(name, typed);
+    const { replica, location } = await this.repository();
+    // In /etc, people type /etc/ssl for ssl.
+    const inside = (item: string): string =>
+      isAbsolute(item) ? (pathInside(location.root, item) ?? item) || '.' : item;
+    const value = parseSetting(name, splitFolderList(typed).map(inside).join());
+    const warning = droppedFoldersText(replica, String(value));
+    if (warning !== null) await this.notice(warning);
+    return value;
   }
 
   private async sayWhatIsKept(): Promise<void> {

@@ -272,6 +272,8 @@ export interface WriteOptions {
   readonly isPrivate?: boolean;
   /** The old path of a moved file, whose permissions, owner and tags the new file gets. */
   readonly movedFrom?: Path | undefined;
+  /** If set, the path gets its former owner and mode back from a file that has neither of its own. */
+  readonly isRestored?: boolean;
   readonly saveAs?: Path;
   /**
    * The modification time; now if left out. Editors notice a change by time and size. So the file

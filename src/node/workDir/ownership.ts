@@ -18,7 +18,8 @@ export function unusualOwnershipTest(
   root: string,
   umask = process.umask(),
 ): (stat: fs.Stats) => Ownership | undefined {
-  const [uid, gid] = [process.geteuid?.(), process.getegid?.()];
+  const uid = process.geteuid?.();
+  const gid = process.getegid?.();
   const top = ignoringSystemErrors(() => fs.statSync(root));
   if (uid === undefined || top === undefined || !SYSTEM.files.hasModes) return () => undefined;
   const inherited = top.mode & SET_GROUP;

@@ -401,14 +401,10 @@ class DiskWorkDir implements WorkDir {
       this.#makeFolders(path);
       const old = there?.isFile() === true ? there : null;
       const folder = workfile.lstatIfExists(dirname(target));
-      const temp = workfile.writeTemp(
-        target,
-        slot,
-        content(),
-        this.#absolute(file.movedFrom ?? path),
-        file,
-        this.#options.formerOwnership?.('file', path),
-      );
+      const last = this.#options.formerOwnership?.('file', path);
+      const getsLast = file.isRestored && last && over?.ownership === undefined;
+      const former = getsLast ? null : this.#absolute(file.movedFrom ?? path);
+      const temp = workfile.writeTemp(target, slot, content(), former, file, last);
       if (modifiedMs !== undefined)
         workfile.setModifiedTime(temp, modifiedMs, isSameContent ? null : old);
       return { path, over, old, folder, temp, saveAs };

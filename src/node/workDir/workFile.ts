@@ -102,8 +102,8 @@ export interface OpenTempFile {
 
 /**
  * Writes new content beside `target`, without syncing it. Rights and tags are those of the file
- * at `former`, or else those that the path last had, or of a new file. `slot` tells apart files written at the same time; leftovers of a
- * crash in a slot are replaced.
+ * at `former`, or else those that the path last had, or of a new file. `slot` tells apart files written
+ * at the same time; leftovers of a crash in a slot are replaced.
  */
 export function writeTemp(
   target: string,

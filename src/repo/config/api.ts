@@ -20,7 +20,7 @@ export {
   type JoinCredentials,
   type Remote,
 } from './configFiles.js';
-export { folderListText, normaliseFolder, parseFolderList } from './folderList.js';
+export { folderListText, normaliseFolder, parseFolderList, splitFolderList } from './folderList.js';
 export {
   checkSettingName,
   defaultOf,

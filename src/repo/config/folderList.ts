@@ -9,10 +9,13 @@ export function normaliseFolder(text: string): string | null {
   return names.length === 0 || names.includes('..') ? null : names.join('/');
 }
 
+export function splitFolderList(text: string): readonly string[] {
+  return text.split(/(?<!\\),/).filter((item) => item.trim() !== '');
+}
+
 /** Null if an item is no such folder. */
 export function parseFolderList(text: string): readonly string[] | null {
-  const items = text.split(/(?<!\\),/).filter((item) => item.trim() !== '');
-  const folders = items.map((item) => normaliseFolder(item.replaceAll('\\,', ',')));
+  const folders = splitFolderList(text).map((item) => normaliseFolder(item.replaceAll('\\,', ',')));
   return folders.every((folder) => folder !== null) ? folders : null;
 }
 

@@ -6,7 +6,11 @@ import { textOfEntry } from '../text/editedBase.js';
 import { readForDecoding } from '../text/fileBytes.js';
 import { withoutCaseCollisions } from '../write/caseCollisions.js';
 import { isAtOrBelow } from '../paths/names.js';
-import { isStoppedByGuard, withoutLargeOrSecret } from '../scan/accidents.js';
+import {
+  isStoppedByGuard,
+  withoutLargeOrSecret,
+  withoutMovesIntoSecrets,
+} from '../scan/accidents.js';
 import { withoutWaitingLinks } from '../scan/waitingLinks.js';
 import { outlineReader } from '../scan/readContent.js';
 import { markReportedRenames, withoutLeftOutDeletes } from '../scan/leftOut.js';
@@ -89,9 +93,11 @@ export function findChanges(
           nowMs,
         )
       : { found: all, waits: [] };
-  const { found, moves } = movesIn(places, closed, selection);
-  const toKeep = exposed.length > 0 ? [] : exposedByMoves(places, found, moves, selection);
+  const paired = movesIn(places, closed, selection);
+  const { found } = paired;
+  const toKeep = exposed.length > 0 ? [] : exposedByMoves(places, found, paired.moves, selection);
   if (toKeep.length > 0) return findChanges(places, selection, isForCommit, toKeep);
+  const moves = withoutMovesIntoSecrets(places, paired, selection);
   let returned: FindingsWithReturned | undefined;
   const isReturned = (path: string): boolean =>
     (returned ??= withReturned(places, { found, moves })).returned.has(path);

@@ -542,7 +542,7 @@ async function writeContent(
   if (known?.node === node && !isUpToDate(work.replica, known)) work.replica.markOutdated(node);
   if (shown.type === 'symlink' || dir.stat(path)?.kind === 'symlink') dir.remove(path, saved);
   if (shown.type === 'symlink') dir.symlink(path, shown.target);
-  else return writeFile(work, path, shown, { ...saved, isPrivate });
+  else return writeFile(work, path, shown, { ...saved, isPrivate, isRestored: true });
   return [];
 }
 

@@ -2,17 +2,26 @@
  * Keeps likely accidents out of commits: new files that are large, or look like keys or tokens.
  * They need `--force`.
  */
+import { orNull } from '../../core/errors.js';
 import { SECRET_SCAN_BYTES } from '../../core/limits.js';
 import type { WorkDir } from '../../core/ports.js';
 import { TO_LEAVE_OUT } from '../../core/innerRepository.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
+import type { Replica } from '../../repo/replica.js';
+import { renderNode } from '../text/renderFile.js';
 import { allowSecretsCommand, secretAllowance, type CopySettings } from './allowedSecrets.js';
 import { whyTooLarge } from './largeFiles.js';
-import type { DetectedMoves } from './moves.js';
+import type { DetectedMoves, Findings } from './moves.js';
 import { isIgnored } from './ruleFiles.js';
 import type { ScannedItem, ScanResult } from './scan.js';
-import { isPasswordDatabase, secretTest, type SecretTest } from './secrets.js';
+import {
+  describeLikelySecret,
+  hasSecretName,
+  isPasswordDatabase,
+  secretTest,
+  type SecretTest,
+} from './secrets.js';
 import { type SkippedPath, skippedPath } from '../paths/names.js';
 
 interface GuardInput {
@@ -40,6 +49,34 @@ export interface CommittedSecret {
   readonly path: string;
   /** Such as `a private key`. */
   readonly looksLike: string;
+}
+
+/**
+ * Treats a moved file as a new one if only its new name or content looks like a secret. Otherwise
+ * `.env` would be committed as soon as the example from which it was made is gone.
+ */
+export function withoutMovesIntoSecrets(
+  { replica, dir }: { readonly replica: Replica; readonly dir: WorkDir },
+  { found, moves }: Findings,
+  consent: NewFileConsent,
+): DetectedMoves {
+  const refused = (moves.moved.size === 0 ? [] : found.added).filter((item) => {
+    const { path, type, hash } = item;
+    const from = moves.moved.get(path);
+    if (from === undefined || type !== 'file' || item.isAtKnownPath === true) return false;
+    if (from.hash === hash && !hasSecretName(path)) return false;
+    const head = orNull(() => dir.read(path, SECRET_SCAN_BYTES));
+    const looksLike = head && describeLikelySecret(path, head);
+    if (looksLike === null) return false;
+    const before = renderNode(replica, from.node, from.path);
+    const [former = new Uint8Array()] = before?.type === 'file' ? before.pieces() : [];
+    if (describeLikelySecret(from.path, from.hash === hash ? head! : former) !== null) return false;
+    return secretRefusal(replica, path, looksLike, consent) !== null;
+  });
+  if (refused.length === 0) return moves;
+  const moved = new Map(moves.moved);
+  for (const { path } of refused) moved.delete(path);
+  return { ...moves, moved };
 }
 
 /** Moves large or secret-looking new files of a scan to `refused`. Tracked files are never refused. */

@@ -5,7 +5,7 @@
 import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import { orNull } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
-import type { UserText } from '../../core/phrase.js';
+import { say, type UserText } from '../../core/phrase.js';
 import type { Storage, WorkDir } from '../../core/ports.js';
 import { folderListText, parseFolderList, settingOf, type Config } from '../../repo/config/api.js';
 import { joinPath, matchesPathFilter, overlapsPathFilter, parentPath } from '../paths/names.js';
@@ -19,7 +19,10 @@ export interface CopySettings {
 }
 
 function allowedFolders({ config }: CopySettings): readonly string[] {
-  const value = settingOf(config, SETTING);
+  return foldersOf(settingOf(config, SETTING));
+}
+
+function foldersOf(value: string): readonly string[] {
   return value === '.' ? [''] : (parseFolderList(value) ?? []);
 }
 
@@ -39,6 +42,15 @@ export function allowSecretsCommand(copy: CopySettings, path: string): UserText 
     SETTING,
     folderListText([...allowedFolders(copy), parentPath(path) || path]),
   ]);
+}
+
+/** Each hint has the list as it was then, so the second of two hints would undo the first without a word. */
+export function droppedFoldersText(copy: CopySettings, value: string): UserText | null {
+  const next = foldersOf(value);
+  const dropped = allowedFolders(copy).filter((folder) => !matchesPathFilter(folder, next));
+  if (dropped.length === 0 || next.length === 0 || dropped.includes('')) return null;
+  const both = wn('config', [SETTING, folderListText([...dropped, ...next])]);
+  return say`the list no longer has ${dropped.join(', ')}; to have that, too: ${both}`;
 }
 
 /** Call it before a received move takes uncommitted files and folders to new paths. */

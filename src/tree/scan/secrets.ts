@@ -117,6 +117,12 @@ export function describeLikelySecret(path: string, content: Uint8Array): string 
   return null;
 }
 
+/** True also for a name that only some contents make a secret. */
+export function hasSecretName(path: string): boolean {
+  const name = path.slice(path.lastIndexOf('/') + 1);
+  return NAMES.some(([pattern]) => pattern.test(name));
+}
+
 function secretsByName(name: string, head: string): readonly string[] {
   return NAMES.flatMap(([pattern, what, content]) =>
     pattern.test(name) && content?.test(head) !== false ? what : [],

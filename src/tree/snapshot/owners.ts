@@ -12,7 +12,7 @@ import { parentPath } from '../paths/names.js';
 const OWNERS = 'tree/owners.json';
 
 /** The keys are hashes of a kind and a path, so that a purge leaves no name here. */
-type Stored = Record<string, readonly [uid: number, gid: number, mode: number]>;
+type Stored = Record<string, readonly [uid: number, gid: number, mode: number, inode?: number]>;
 
 function keyOf(kind: FileStat['kind'], path: string): string {
   return hashHex('wn/owned-path/1', utf8(`${kind} ${path}`)).slice(0, 16);
@@ -79,9 +79,11 @@ export async function noteOwners({ replica, dir, state }: Places, items: Items):
       note(folder);
     }
     if (stat === null || (stat.ownership === undefined && !hasAny)) return;
-    const { kind, ownership } = stat;
+    const { kind, ownership, ino } = stat;
     const key = keyOf(kind, path);
-    const now = ownership && ([ownership.uid, ownership.gid, ownership.mode] as const);
+    // Nobody has chosen the mode of a new file that a script has moved over the old one.
+    if (ownership === undefined && kind === 'file' && (stored[key]?.[3] ?? ino) !== ino) return;
+    const now = ownership && ([ownership.uid, ownership.gid, ownership.mode, ino] as const);
     isChanged ||= String(now) !== String(stored[key]);
     if (now === undefined) delete stored[key];
     else stored[key] = now;

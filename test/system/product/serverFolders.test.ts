@@ -12,10 +12,16 @@ import {
   twoDevices,
 } from '../../support/device.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
+import { skip } from '../../support/skip.js';
 
 const newKey = () =>
   String(generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' }));
-const asRoot = process.geteuid?.() === 0 ? it : it.skip;
+
+function asRoot(title: string, test: () => Promise<void>): void {
+  it(title, function () {
+    return process.geteuid?.() === 0 ? test() : skip(this, 'only root can give files to others');
+  });
+}
 
 describe('a server’s folder', function () {
   this.timeout(PRODUCT_TEST_MS);
@@ -198,6 +204,37 @@ describe('a server’s folder', function () {
     });
   }
 
+  const EXAMPLE = 'HOST=a\nPORT=1\nUSER=app\nMODE=prod\nLOG=info\n';
+  const TOKEN = `TOKEN=ghp_${'a1'.repeat(18)}\n`;
+  for (const [name, text] of [
+    ['.env', EXAMPLE + TOKEN],
+    ['.env', EXAMPLE],
+    ['settings', EXAMPLE + TOKEN],
+  ]) {
+    it(`doesn’t commit a secret ${name} of ${text.length} bytes as a move of its example`, async () => {
+      web.write('env.example', EXAMPLE);
+      await share();
+      web.write(name, text);
+      fs.rmSync(at(web, 'env.example'));
+      await share(3);
+      assert.ok(!isThere(at(lap, name)));
+      await web.json(['commit', '--force', '-m', 'meant']);
+      await share();
+      assert.ok(isThere(at(lap, name)) && !isThere(at(lap, 'env.example')));
+      // A secret that is committed already moves like any file.
+      fs.renameSync(at(web, name), at(web, '.env.local'));
+      await share();
+      assert.ok(isThere(at(lap, '.env.local')));
+    });
+  }
+
+  it('takes absolute folders for commit.allowSecrets, and says which ones it drops', async () => {
+    const allow = (folder: string) => web.run(['config', 'commit.allowSecrets', folder]);
+    assert.equal((await allow(at(web, 'ssh'))).stdout, 'ssh\n');
+    assert.match((await allow('ssl')).stderr, /no longer has ssh; .*commit.allowSecrets ssh,ssl/);
+    assert.equal((await allow('ssh,ssl')).stderr, '');
+  });
+
   it('doesn’t commit a key that a colleague’s move brings into an allowed folder', async () => {
     web.write('mine/README', 'x\n');
     web.write('certs/README', 'y\n');
@@ -224,6 +261,12 @@ describe('a server’s folder', function () {
     return `${uid}:${gid} ${(mode & 0o7777).toString(8)}`;
   };
   const PATHS = ['db', 'db/db.conf', 'db/key', 'db/run', 'db/link'];
+  function replaceFiles(): void {
+    for (const file of ['db.conf', 'key', 'run']) {
+      web.write('new', '');
+      fs.renameSync(at(web, 'new'), at(web, `db/${file}`));
+    }
+  }
   const removals: Record<string, () => Promise<unknown>> = {
     'an uncommitted delete': async () => {
       fs.rmSync(at(web, 'db'), { recursive: true });
@@ -247,6 +290,16 @@ describe('a server’s folder', function () {
       await web.json(['restore', 'db', '--at', 'HEAD', '--to', join(top, 'then')]);
       fs.rmSync(at(web, 'db'), { recursive: true });
       fs.renameSync(join(top, 'then/db'), at(web, 'db'));
+    },
+    'a script has moved new files over them': async () => {
+      replaceFiles();
+      await web.json(['restore', 'db']);
+    },
+    'cron has committed such files': async () => {
+      replaceFiles();
+      await web.json(['commit', '-m', 'cron']);
+      await web.json(['commit', '-m', 'cron']);
+      await web.json(['restore', 'db', '--at', 'HEAD~1']);
     },
     'an undo': async () => {
       await web.json(['rm', 'db']);
