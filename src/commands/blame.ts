@@ -16,7 +16,7 @@ import { commandName } from '../core/hints/commandName.js';
 import { fetchWholeTexts } from '../app/remotes/oldVersions.js';
 import { FETCH_OLD_VERSIONS } from '../app/results/oldVersions.js';
 import { wholeVersionsOf } from '../repo/upkeep/api.js';
-import { hasHadWholeText } from '../tree/text/rewrites.js';
+import { mayHaveWholeTexts } from '../tree/text/rewrites.js';
 import { OldMerges } from '../tree/versions/oldMerges.js';
 
 export default class Blame extends WnCommand<typeof Blame, BlameResult> {
@@ -81,7 +81,7 @@ export default class Blame extends WnCommand<typeof Blame, BlameResult> {
         hint: say`commit a new file first; for an old one, take a commit for --at from: ${wn('log', [asTyped(file)])}`,
       });
     }
-    const versions = hasHadWholeText(replica, entry.node)
+    const versions = mayHaveWholeTexts(replica, entry.node)
       ? wholeVersionsOf(replica, entry.node)
       : [];
     if (!(await fetchWholeTexts(this.context, repository, versions))) {

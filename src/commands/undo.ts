@@ -16,7 +16,7 @@ import {
   refuseUndoOfStrongCommit,
 } from '../app/strong/undoHint.js';
 import type { CommitRef } from '../repo/history/api.js';
-import { undo, undoRun } from '../tree/history/undo.js';
+import { newestUndoableChange, undo, undoRun } from '../tree/history/undo.js';
 import { renderCommitted, renderNotUndone, renderUndoResult } from '../cli/render/committed.js';
 import { undoAuthor, type UndoAuthorResult } from '../app/history/undoAuthor.js';
 import { revisionArgument, revisionUpTo } from '../cli/options/revisionArgument.js';
@@ -45,6 +45,8 @@ import { renderNotices } from '../cli/render/notices.js';
 
 const STAYS_IN_HISTORY = say`the undone commit stays in the history, and still goes out with the next sync; to erase a secret, see: ${wn('purge', { help: true })}`;
 
+const JOBS_STAY = say`your newer commits only record jobs, and those stay; to stop a job: ${wn('job cancel', ['NAME'])}`;
+
 const NO_UNDO_OF_RIGHTS = `is a change of rights, which ${commandName('undo')} can’t take back`;
 const CHANGE_RIGHTS_BACK = say`to see the rights: ${wn('member list')}; to change a role back: ${wn('member set', ['NAME'], { role: 'ROLE' })}; to let a removed member in again: ${wn('member add', ['NAME'])}`;
 
@@ -57,7 +59,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
   static override readonly summary = 'Take back a commit, or an author’s work of a period';
   static override readonly purpose = 'files';
   static override readonly description =
-    'Takes back the newest commit of this device that isn’t undone yet. You can also name a ' +
+    'Takes back the newest commit of this device that isn’t undone yet. It passes over commits that only record jobs. You can also name a ' +
     'commit, even one of another device. wn makes a new commit for this, so the history stays. ' +
     'Your uncommitted edits stay, too.\n\n' +
     'If HEAD or HEAD~N is somebody else’s commit, wn asks at a terminal, and offers your own last ' +
@@ -138,11 +140,16 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     }
     const chosen = ifHead ? await this.ownChangeAtHead(repository) : named;
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
+    const { replica } = repository;
+    const passesJobs =
+      chosen === null &&
+      newestUndoableChange(replica, true)?.seq !== newestUndoableChange(replica)?.seq;
     const undone = await (this.flags.run ? undoRun : undo)(work, chosen, {
       keepsFiles: this.flags.keep,
       ...undoConfirmation(this.context, repository.replica, this.flags, 'redo'),
     });
     this.#label = await reportUndone(this.context, repository.replica, undone, this.#warning);
+    if (passesJobs) await this.notice(JOBS_STAY);
     const isSilent = undone.commit === null && undone.notUndone.length === 0;
     if (isSilent && unlistedKindOf(repository.replica, undone.ref) === 'rights')
       await this.notice(say`this commit ${NO_UNDO_OF_RIGHTS}; ${CHANGE_RIGHTS_BACK}`);

@@ -16,6 +16,8 @@ import {
   type TimelineCommit,
   type TimelineOptions,
 } from '../results/timeline.js';
+import { say, type UserText } from '../../core/phrase.js';
+import { FETCH_OLD_VERSIONS } from '../results/oldVersions.js';
 import { firstFew } from '../results/counted.js';
 
 export interface CommitLogOptions extends TimelineOptions {
@@ -68,10 +70,13 @@ export class CommitLog {
   }
 
   /** People search for a leaked password, and must not take "no commits" for a proof. */
-  *warnings(): Generator<string> {
+  *warnings(): Generator<UserText> {
     const skipped = [...(this.search?.skipped ?? [])].sort();
     if (skipped.length > 0)
       yield `-S didn’t search files that are binary, very large or not UTF-8: ${firstFew(skipped)}`;
+    const missing = [...(this.search?.missing ?? [])].sort();
+    if (missing.length > 0)
+      yield say`-S didn’t search old versions of ${firstFew(missing)}, which aren’t here; to fetch them: ${FETCH_OLD_VERSIONS}`;
   }
 
   /** Yields null for each commit that it has looked at without listing it, so that the caller can pause. */

@@ -89,6 +89,8 @@ export interface DryRunResult {
   readonly conflicted: readonly ConflictedFile[];
   /** What a copy that follows a tag would write, in place of the incoming changes. */
   readonly release?: ReleaseToWrite;
+  /** The published files that were changed or removed here, and that the sync would write again. */
+  readonly repaired?: readonly string[];
   readonly note?: UserText;
 }
 
@@ -125,6 +127,8 @@ export async function dryRun(
         ? []
         : findTakenBack(new Versions(replica), outgoing, present, diffForm !== undefined);
     const release = merges ? await releaseToWrite(repository, replica) : null;
+    const { arrivals } = repository;
+    const repaired = merges && arrivals.isPublishing ? arrivals.publisher!.inspect().damaged : [];
     const result: DryRunResult = {
       dryRun: true,
       remotes: ends.map(({ name }) => remoteOf(name, verdict)),
@@ -139,6 +143,7 @@ export async function dryRun(
       combined: merges ? combinedPaths(replica, changedNodes(replica, incoming).nodes) : [],
       conflicted: merges ? conflictedFiles(conflictNotesOf(replica), known) : [],
       ...(release !== null && { release }),
+      ...(repaired.length > 0 && { repaired }),
       ...(ends.length === 0 && { note: NO_REMOTE }),
     };
     if (failed.length === 0) return result;

@@ -1,5 +1,5 @@
 /** Runs the command of `wn claim -- COMMAND`, and hands its work in. A `LeaseKeeper` keeps the claim. */
-import { join } from 'node:path';
+import { join, parse } from 'node:path';
 import { orNull, WnError, rethrowIfBug, type ExitCode } from '../../core/errors.js';
 import { shell, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
@@ -31,6 +31,7 @@ import {
   type KeptClaim,
 } from '../claims/keeper.js';
 import { committerOf, type CommitLevelFlags } from './commitLevel.js';
+import { listOpenCommits } from './openCommits.js';
 import { warnOfScannedSecrets } from '../workspace/secretWarnings.js';
 
 /**
@@ -49,8 +50,10 @@ export async function runUnderClaim(
   const { replica } = repository;
   const { path, token } = held.claimed;
   const uncommitted = await fingerprintsOfUncommitted(repository);
+  const resumed = await filesOfRepeatedCommit(repository, command);
+  const inTheWay = [...uncommitted.keys()].filter((each) => !resumed.has(each));
   await releasingOnFailure(group, held.claimed, held.timeoutMs, (node) =>
-    checkHoldersFiles(group, node, [...uncommitted.keys()]),
+    checkHoldersFiles(group, node, inTheWay),
   );
   const ending = new ClaimEnding(group, held, uncommitted);
   const entry = entryOfToken(replica, token);
@@ -71,6 +74,19 @@ export async function runUnderClaim(
   });
   if (exit === 0) ending.checkHandedIn(releaseFault);
   return commandEnding(held, command, exit);
+}
+
+/**
+ * `wn status` names `wn claim PATH -- wn commit …` for a commit whose claim has ended. Those edits are
+ * finished work, and that command computes nothing from them. So they may have merged with a holder's.
+ */
+async function filesOfRepeatedCommit(
+  repository: Repository,
+  [program = '', ...args]: readonly string[],
+): Promise<ReadonlySet<string>> {
+  const isCommit = parse(program).name === 'wn' && args.includes('commit');
+  const open = isCommit ? await listOpenCommits(repository) : [];
+  return new Set(open.flatMap(({ pending, files }) => (pending.token === undefined ? [] : files)));
 }
 
 interface CommandUnderClaim {

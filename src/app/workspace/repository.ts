@@ -11,6 +11,7 @@ import { signerFromSeed, type Signer } from '../../core/model/crypto.js';
 import { hasCode, nullOn, WnError, safeAndNext } from '../../core/errors.js';
 import { printText, say, type UserText } from '../../core/phrase.js';
 import type { DiamondTypes } from '../../crdt/text/diamond.js';
+import { isPathPattern } from '../../core/text/pathPattern.js';
 import { nodeDeflate } from '../../node/deflate.js';
 import { deviceMark } from '../../node/deviceMark.js';
 import { readText } from '../../node/disk/readFile.js';
@@ -57,6 +58,7 @@ import { keepRestoreSign } from '../../tree/restored/placeNote.js';
 import { VoidedWork } from '../../tree/history/voidedWork.js';
 import { carryKey, restoreCarriedKey, unreachableHomeError } from './carriedKey.js';
 import { closeRepositorySession, type Context, type RepositorySession } from './context.js';
+import { firstFew } from '../results/counted.js';
 import { afterPurge } from './afterPurge.js';
 import { withoutChangesByGit } from './changesByGit.js';
 import { Arrivals } from './arrivals.js';
@@ -186,7 +188,8 @@ export class Repository implements RepositorySession {
       const isThere = path === '' || this.replica.view.entry(path) !== null;
       if (isThere || this.work.dir.stat(path) !== null) continue;
       const argument = argv[index] ?? path;
-      throw new WnError('not_found', `nothing is at ${argument}`, {
+      const why = isPathPattern(path) ? ', and this command takes no patterns' : '';
+      throw new WnError('not_found', `nothing is at ${argument}${why}`, {
         hint:
           hintForRevision(argument) ??
           safeAndNext('nothing was changed', say`see ${wn('list')} and ${wn('status')}`),
@@ -373,8 +376,7 @@ export function repositoryFromReplica(
     heldFiles: (state) => findHeldFiles(replica, state),
     onPurge: (step) => afterPurge(context, repository, step),
     onAside: (paths, folder) => {
-      const [first, ...more] = paths.toSorted();
-      const which = more.length === 0 ? first : `${first} and ${more.length} more`;
+      const which = firstFew(paths.toSorted(), 1);
       const place = join(location.data, folder);
       replica.ports.onRepair?.(`put local changes of ${which} aside, in ${place}`);
     },

@@ -12,7 +12,7 @@ import {
   type StateAtMoment,
 } from '../../repo/past/api.js';
 import type { ComparedFile, FileComparison } from '../../tree/history/compare.js';
-import { hasHadWholeText } from '../../tree/text/rewrites.js';
+import { mayHaveWholeTexts } from '../../tree/text/rewrites.js';
 import type { CommandContext } from '../context.js';
 import { Args, Flags } from '../flags.js';
 import { isPresent, selectPaths, sortHistoryWords, type HistoryWords } from './historyWords.js';
@@ -129,6 +129,6 @@ function missingWholeText(
   side: ComparedFile | null,
 ): readonly BlobRef[] {
   const node = side?.file?.missing === true ? view.entry(side.path)?.node : undefined;
-  const ref = node !== undefined && hasHadWholeText(replica, node) ? view.blobOf(node) : null;
+  const ref = node !== undefined && mayHaveWholeTexts(replica, node) ? view.blobOf(node) : null;
   return ref === null ? [] : [ref];
 }

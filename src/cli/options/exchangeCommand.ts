@@ -63,7 +63,7 @@ export const exchangeFlags = {
   ...gitFlagsOfBoth,
 };
 
-const DRY_RUN_SHAPE = `with --dry-run {dryRun, remotes: [{name, ok, error?}], incoming and outgoing: [{device, deviceName, member?, files: [{path, change, from?, added, removed, fields, binary?, attributes?}], diffs?: as files in ${commandName('diff')}}], historyOnly: [{path, deleted, diffs?}], uncommitted, commits, combined, conflicted, release?: {tag, state, build, files: [{path, change}], blockedBy}}`;
+const DRY_RUN_SHAPE = `with --dry-run {dryRun, remotes: [{name, ok, error?}], incoming and outgoing: [{device, deviceName, member?, files: [{path, change, from?, added, removed, fields, binary?, attributes?}], diffs?: as files in ${commandName('diff')}}], historyOnly: [{path, deleted, diffs?}], uncommitted, commits, combined, conflicted, release?: {tag, state, build, files: [{path, change}], blockedBy}, repaired?: [path]}`;
 
 export type ExchangeReport = SyncResult | DryRunResult;
 

@@ -65,7 +65,7 @@ export function refuseUnquotedMessage(
   paragraphs: readonly string[] = [],
 ): void {
   const mayBePath = (word: string): boolean =>
-    /[./*?]\S|^$|^\p{Pd}/u.test(word) || isPresent(repository, repository.path(word));
+    /[./*?]\S|^\*?$|\*$|^\p{Pd}/u.test(word) || isPresent(repository, repository.path(word));
   const message = [...paragraphs, ...words].join(' ');
   if (
     words.length === 0 ||

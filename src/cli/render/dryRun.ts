@@ -48,6 +48,8 @@ export function renderDryRun(result: DryRunResult, withPatch: UserText, out: Tex
   if (writesRelease) renderRelease(release, out);
   else if (release !== undefined && incoming.length > 0)
     out.prose`No file here would change, because this copy follows the tag ${release.tag}.`;
+  if (result.repaired !== undefined)
+    out.prose`Would put the changes of these published files aside, and write them again: ${firstFew(result.repaired)}`;
   if (historyOnly.length > 0) renderHistoryOnly(historyOnly, out);
   if (commits && uncommitted.length > 0) {
     out.line('Would commit first:');
@@ -57,9 +59,13 @@ export function renderDryRun(result: DryRunResult, withPatch: UserText, out: Tex
     out.prose`${out.style.yellow(remote.name)}: ${remoteText(remote)}`;
   const all = [...incoming, ...outgoing, ...historyOnly];
   const isIdle = all.length === 0 && !writesRelease && !(commits && uncommitted.length > 0);
-  if (isIdle) out.line('No file would go or come.');
-  if (!commits && uncommitted.length > 0)
-    out.prose`Uncommitted, so staying here: ${firstFew(uncommitted.map(out.style.path))}`;
+  if (isIdle && result.repaired === undefined) out.line('No file would go or come.');
+  const replaced = new Set(
+    release?.blockedBy.length === 0 ? release.files.map(({ path }) => path) : [],
+  );
+  const staying = commits ? [] : uncommitted.filter((path) => !replaced.has(path));
+  if (staying.length > 0)
+    out.prose`Uncommitted, so staying here: ${firstFew(staying.map(out.style.path))}`;
   if (isIdle) return;
   const warning =
     conflicts.size > 0 ? ` ${countWithNoun(conflicts.size, 'file')} would have a conflict.` : '';

@@ -91,6 +91,13 @@ export function opsToText(
   ];
 }
 
+/** Like `hasHadWholeText`, but also for a text that is always stored whole, such as a large JSON file. */
+export function mayHaveWholeTexts(replica: Replica, node: NodeId): boolean {
+  if (hasHadWholeText(replica, node)) return true;
+  const path = replica.view.pathOf(node);
+  return path !== null && fileContentOf(replica, node, path)?.text != null;
+}
+
 /** Whether a file has had a whole version that is text, after a rewrite or in another encoding. */
 export function hasHadWholeText({ view }: Pick<Replica, 'view'>, node: NodeId): boolean {
   return view.attribute(node, ATTRIBUTE.encoded) === true;

@@ -1,4 +1,5 @@
 /** Finds the commits that changed how often a text occurs in a file, like `git log -S`. */
+import { TEXT_BYTES_MAX } from '../../core/limits.js';
 import { getOrInsert } from '../../core/collections.js';
 import type { LogId, NodeId } from '../../core/model/ids.js';
 import type { TextRun } from '../../core/model/op.js';
@@ -30,6 +31,8 @@ interface ReplayedOps {
 export class TextSearch {
   /** The paths of the versions so far that aren't stored as text. */
   readonly skipped = new Set<string>();
+  /** The same for the versions whose content this copy hasn't downloaded. */
+  readonly missing = new Set<string>();
   private readonly wanted: string;
   private readonly replayed = new WeakMap<DocumentVersions, Map<LogId, ReplayedOps>>();
 
@@ -64,7 +67,11 @@ export class TextSearch {
     const state = this.versions.stateAt(moment);
     const entry = state.view.entryOf(node);
     const text = entry && textIn(state, node);
-    if (entry?.type === 'file' && text === null) this.skipped.add(entry.path);
+    if (entry?.type === 'file' && text === null) {
+      const blob = state.view.blobOf(node);
+      const isMissing = blob != null && blob.size <= TEXT_BYTES_MAX && !state.view.holdsBlob(blob);
+      (isMissing ? this.missing : this.skipped).add(entry.path);
+    }
     return this.countIn(text ?? '');
   }
 

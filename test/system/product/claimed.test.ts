@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SIGNAL_REPEAT_MS } from '../../../src/core/terminal.js';
 import { finished, ROOT, startWn, type Finished } from '../../support/program.js';
-import { eventually } from '../../support/anchor.js';
+import { eventually, textOf } from '../../support/anchor.js';
 import { PRODUCT_TEST_MS, type Device } from '../../support/device.js';
 import { familyOf } from '../../support/usage.js';
 import { readLineWithTraps } from '../support/readLine.js';
@@ -42,6 +42,27 @@ describe('a command that runs under a claim', function () {
   }
 
   const run = async (...line: readonly string[]): Promise<Finished> => (await begun(...line)).end;
+
+  it('may be the pending commit of an ended claim, also after another holder’s edit', async () => {
+    const edit = (who: Device, line: string) =>
+      who.write('late.md', textOf(join(who.root, 'late.md')).replace(line, `${line}, done`));
+    desk.write('late.md', 'one\n\ntwo\n\nthree\n');
+    await desk.json(['commit', '-m', 'task']);
+    await lap.json(['sync']);
+    const { token } = (await lap.json(['claim', 'late.md'])).result!;
+    await lap.json(['release', 'late.md']);
+    await desk.json(['claim', 'late.md']);
+    edit(desk, 'three');
+    await desk.json(['commit', '-m', 'next holder']);
+    await desk.json(['release', 'late.md']);
+    edit(lap, 'one');
+    await lap.json(['commit', '-m', 'late', '--token', String(token)], 14);
+    assert.equal((await run('late.md', '--', 'true')).status, 14);
+    const line = ['late.md', '--', `${ROOT}/bin/wn.js`, 'commit', '-m', 'late', 'late.md'];
+    const { status, stderr } = await run(...line);
+    assert.equal(status, 0, stderr);
+    assert.equal(textOf(join(desk.root, 'late.md')), 'one, done\n\ntwo\n\nthree, done\n');
+  });
 
   /** The claim was given up, so that somebody else can have the task at once. */
   async function isFree(path: string): Promise<void> {

@@ -96,6 +96,22 @@ describe('a data file', function () {
     assert.equal((await blames[1]!).stdout, (await blames[0]!).stdout);
   });
 
+  it('has its old versions fetched, too, if it was never stored as a text', async () => {
+    const list = (price: number) =>
+      JSON.stringify(
+        Array.from({ length: 30_000 }, (_, id) => ({ id, price })),
+        null,
+        4,
+      );
+    for (const price of [1, 2]) await commit(ann, 'a.json', list(price));
+    await ann.in(top).json(['clone', ann.root, join(top, 'new')]);
+    const copy = ann.in(join(top, 'new'));
+    const search = await copy.run(['log', '-S', 'price']);
+    assert.match(search.stderr, /a\.json, which aren’t here.*wn pull --old-versions/);
+    const blame = ['blame', 'a.json', '-L', '3,4'];
+    assert.equal((await copy.run(blame)).stdout, (await ann.run(blame)).stdout);
+  });
+
   const lastCommit = async (device: Device) =>
     (await device.run(['rev-parse', 'HEAD'])).stdout.slice(0, 10);
 
