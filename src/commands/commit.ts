@@ -142,7 +142,9 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   }
 
   private async drop(): Promise<DropResult> {
-    const [group, paths, { timeout }] = [await this.group(), this.args.path ?? [], this.flags];
+    const group = await this.group();
+    const paths = this.args.path ?? [];
+    const { timeout } = this.flags;
     if (paths.length === 0) return dropPendingRequests(group, timeout);
     return dropPendingCommits(group, group.repository.under(paths), timeout);
   }

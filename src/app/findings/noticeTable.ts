@@ -217,7 +217,8 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
   fromPending: {
     shape: '[{message, files, left}]',
     sentences: each(({ message, files, left }) => {
-      const [name, taken] = [pendingCommitName(message), firstFew(files, PATHS_NAMED_MAX)];
+      const name = pendingCommitName(message);
+      const taken = firstFew(files, PATHS_NAMED_MAX);
       if (left.length === 0) return { message: `this ends ${name} of ${taken}` };
       const rest = firstFew(left, PATHS_NAMED_MAX);
       return { message: `this splits ${name}: it commits ${taken} without ${rest}` };

@@ -194,7 +194,8 @@ export async function withPendingHints(
   if (open instanceof WnError || open.length === 0) return leftOut;
   const { own } = repository;
   const commitOf = new Map(open.flatMap((one) => one.files.map((path) => [path, one] as const)));
-  const [state, { changes }] = [await own.treeState(), await own.status()];
+  const state = await own.treeState();
+  const { changes } = await own.status();
   const bound = new Set(changesNeedingStrong(own, state, changes).map(({ path }) => path));
   // One hint names all strong files, and must not name the pending ones.
   const others = changes.filter(({ path }) => !commitOf.has(path));
@@ -220,9 +221,12 @@ export async function commitsToRepeat(
   choice: Record<'decided' | 'left', readonly NamedFile[]> & Pick<CommitConditions, 'token'>,
 ): Promise<readonly RepeatedCommit[]> {
   const { own, replica } = repository;
-  const [state, { changes }, { token }] = [await own.treeState(), await own.status(), choice];
+  const state = await own.treeState();
+  const { changes } = await own.status();
+  const { token } = choice;
   const pathNow = ({ node, path }: NamedFile): string => (node && state.pathOf(node)) ?? path;
-  const [decided, left] = [new Set(choice.decided.map(pathNow)), new Set(choice.left.map(pathNow))];
+  const decided = new Set(choice.decided.map(pathNow));
+  const left = new Set(choice.left.map(pathNow));
   const open = await listOpenCommits(repository, changes, token);
   const ready = open.filter(
     ({ pending, isDisputed }) => !isDisputed && pending.files.some(({ path }) => decided.has(path)),

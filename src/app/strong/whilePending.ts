@@ -14,6 +14,7 @@ import { reopenedPaths } from '../../tree/commit/lostNotes.js';
 import {
   addPendingCommit,
   changePendingCommits,
+  removePendingCommit,
   sameFileTest,
   type NamedFile,
   type PendingCommit,
@@ -55,22 +56,18 @@ export async function whilePending(
   commit: (options: CommitOptions, id: string) => Promise<CommitOutcome>,
 ): Promise<CommitOutcome> {
   const { repository } = group;
-  const { own, replica } = repository;
+  const { replica } = repository;
   const { storage } = replica.ports;
-  const locked = <T>(work: () => Promise<T>): Promise<T | WnError> =>
-    group.write(() => replica.transact(work, own.lockTimeoutMs)).catch(rethrowIfBug);
   checkCommitMessage(options.message);
   const terms = await termsOf(repository, options.message, conditions);
   const { pending, earlier, repeats } = await planPending(repository, options, terms);
   if (pending !== null) await addPendingCommit(storage, pending);
   const commitNow = followingMoves(replica, options);
-  const isOther = (each: PendingCommit): PendingCommit | null =>
-    each.id === terms.id ? null : each;
 
   const outcome = await commit({ ...options, repeats }, terms.id).catch(async (error: unknown) => {
     if (!(error instanceof WnError)) throw error;
     if (WRONG_COMMAND.has(error.code) || error instanceof StrongMoveError) {
-      await locked(() => changePendingCommits(storage, isOther));
+      await endPendingCommit(group, terms.id).catch(rethrowIfBug);
       throw error;
     }
     // A lost race puts the edits that an autosave had committed back into their files.
@@ -82,7 +79,7 @@ export async function whilePending(
     ).catch(rethrowIfBug);
     const failed = again instanceof WnError ? pending : again.pending;
     if (failed === null) throw error;
-    await locked(() => keepFailed(replica, failed));
+    await underLock(group, () => keepFailed(replica, failed)).catch(rethrowIfBug);
     // The hint of a lost race has all the steps.
     if (error.code === 'conflict' && terms.expect.length === 0) throw error;
     await notice(
@@ -94,18 +91,20 @@ export async function whilePending(
   if (pending === null) return outcome;
   const refused = new Set(outcome.refused.map(({ path }) => path));
   const taken = pending.files.filter(({ path }) => !refused.has(path));
-  const fromPending = await locked(async () => {
-    await changePendingCommits(storage, isOther);
+  const fromPending = await underLock(group, async () => {
+    await removePendingCommit(storage, terms.id);
     return takeFromPending(storage, earlier, taken);
-  });
+  }).catch(rethrowIfBug);
   return fromPending instanceof WnError ? outcome : { ...outcome, fromPending };
 }
 
-export async function endPendingCommit(group: ConsensusClient, id: string): Promise<void> {
+export function endPendingCommit(group: ConsensusClient, id: string): Promise<void> {
+  return underLock(group, () => removePendingCommit(group.repository.replica.ports.storage, id));
+}
+
+function underLock<T>(group: ConsensusClient, work: () => Promise<T>): Promise<T> {
   const { own, replica } = group.repository;
-  const end = () =>
-    changePendingCommits(replica.ports.storage, (each) => (each.id === id ? null : each));
-  await group.write(() => replica.transact(end, own.lockTimeoutMs));
+  return group.write(() => replica.transact(work, own.lockTimeoutMs));
 }
 
 async function termsOf(
@@ -119,17 +118,26 @@ async function termsOf(
     const path = file === null ? null : repository.path(file);
     return { file: path === null ? null : { path, node: entries.get(path)?.node }, condition };
   });
-  const [id, sinceMs] = [toHex(rng.bytes(ID_BYTES)), clock.wallMs()];
+  const id = toHex(rng.bytes(ID_BYTES));
+  const sinceMs = clock.wallMs();
   return { id, sinceMs, message, isStrong, expect: conditions, token };
 }
 
-/** `pending` is null if nothing is changed. It keeps the files of `before`. */
+interface PendingPlan {
+  /** Null if nothing is changed. */
+  readonly pending: PendingCommit | null;
+  /** The other pending commits, with their changed files. */
+  readonly earlier: readonly PendingCommit[];
+  readonly repeats: ReadonlySet<string>;
+}
+
+/** The planned commit keeps the files of `before`. */
 async function planPending(
   { own, replica }: Repository,
   { under, automatic = false }: CommitOptions,
   terms: Terms,
   before: PendingCommit | null = null,
-) {
+): Promise<PendingPlan> {
   const places = { replica, dir: own.dir, state: await own.treeStateForScan(under) };
   const { changes } = await own.status(under, places.state);
   const found = await findPendingCommits(places, async () =>

@@ -22,6 +22,7 @@ import { currentStateOf } from '../../repo/past/api.js';
 import { distrustText, isDistrusted } from '../../repo/trustedCommands.js';
 import { chunkPlanOf } from '../../repo/upkeep/api.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
+import { firstFew } from '../results/counted.js';
 import { notice, type Context } from './context.js';
 import {
   releaseSuffix,
@@ -260,9 +261,9 @@ export class LinkPublisher implements Publisher {
     }
     if (outside.length > 0) {
       const lacks = `${link.path} lacks the links that lead out of the workspace`;
-      await notice(this.context, `${lacks}: ${firstAndMore(outside)}`);
+      await notice(this.context, `${lacks}: ${firstFew(outside, 1)}`);
     }
-    const repaired = `repaired ${link.path}, where somebody had changed or removed ${firstAndMore(damaged)}`;
+    const repaired = `repaired ${link.path}, where somebody had changed or removed ${firstFew(damaged, 1)}`;
     if (damaged.length > 0) replica.ports.onRepair?.(repaired);
     return shown;
   }
@@ -414,8 +415,4 @@ function notPublishedError(
     ...(hints.length > 0 && { hint: joinTexts(hints, '; ') }),
     details,
   });
-}
-
-function firstAndMore([first = '', ...more]: readonly string[]): string {
-  return more.length === 0 ? first : `${first} and ${more.length} more`;
 }

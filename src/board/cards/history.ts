@@ -2,7 +2,7 @@
 import { resolvedPathIn } from '../../tree/paths/fileMessages.js';
 import { groupBy } from '../../core/collections.js';
 import { parseId, type NodeId } from '../../core/model/ids.js';
-import { JOB_SPEC_FIELD } from '../../jobs/client/load.js';
+import { JOB_SPEC_FIELD } from '../../core/model/jobFiles.js';
 import { JOBS_FOLDER } from '../../jobs/model/job.js';
 import {
   AUTOSAVE_MESSAGE,

@@ -24,7 +24,8 @@ export function isRewrite(before: string, after: string): boolean {
     if (other !== undefined) count(other, 1);
   }
   for (let next = newLines.next(); next.done !== true; next = newLines.next()) count(next.value, 1);
-  let [gone, added] = [0, 0];
+  let gone = 0;
+  let added = 0;
   for (const [line, more] of surplus) {
     if (more < 0) gone -= more * weightOf(line);
     else added += more * weightOf(line);

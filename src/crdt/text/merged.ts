@@ -345,7 +345,8 @@ export class ConcurrentText {
   /** An engine would go through the whole text. Null unless the text of the op's one parent is cached. */
   #fromParent(version: Version): string | null {
     if (version.length !== 1 || this.#needsTombstones || this.hasDead) return null;
-    const [runs, parents] = [this.#runs[version[0]!], this.#graph.parents(version[0]!)];
+    const runs = this.#runs[version[0]!];
+    const parents = this.#graph.parents(version[0]!);
     const before = parents.length === 1 ? this.#texts.get(parents.join()) : undefined;
     return runs === undefined || before === undefined ? null : applyRuns(before, runs);
   }

@@ -62,7 +62,8 @@ class PieceKeys {
     const starts = Array.from(pieces, (piece) => [piece, piece.slice(0, KEY_REACH_UNITS)] as const);
     for (const [, start] of starts) forEachKey(start, (hash) => void (uses[hash]! += 1));
     for (const [piece, start] of starts) {
-      let [best, offset] = [-1, 0];
+      let best = -1;
+      let offset = 0;
       forEachKey(start, (hash, at) => {
         if (best < 0 || uses[hash]! < uses[best]!) [best, offset] = [hash, at];
       });

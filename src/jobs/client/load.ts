@@ -8,6 +8,7 @@ import { capPermits } from '../../caps/verdict.js';
 import { hlcMs, stampLog, stampTime } from '../../core/model/hlc.js';
 import { showId, type DeviceId, type NodeId } from '../../core/model/ids.js';
 import { JOB_SPEC_FIELD } from '../../core/model/jobFiles.js';
+import { isJobsFolder } from '../../tree/history/jobRecords.js';
 import { pathKey, shownFieldAt, type ShownField } from '../../crdt/registry.js';
 import {
   childJobName,
@@ -37,7 +38,6 @@ const JOB_ATTEMPTS_MAX = 100_000;
 export const JOB_EXTENSION = '.md';
 export const DEFAULT_QUEUE = 'default';
 
-export { JOB_SPEC_FIELD };
 export const PROGRESS_FIELDS = [
   'state',
   'attempt',
@@ -435,15 +435,6 @@ function isRunFieldOriginal({ view, history }: Replica, node: NodeId): boolean {
   if (made === null || made.log !== stampLog(run.at) || run.at < created.at) return false;
   const next = history.record({ log: made.log, seq: made.seq + 1 });
   return next === null || stampTime(run.at) < next.hlc;
-}
-
-/**
- * True if the folder was created as the top-level `jobs`. Its current name proves nothing: a member
- * could rename any folder in which they may execute.
- */
-export function isJobsFolder({ view, root }: Replica, node: NodeId | undefined): boolean {
-  const created = node === undefined ? null : view.record(node).created;
-  return created?.parent === root && created.name === JOBS_FOLDER;
 }
 
 /**

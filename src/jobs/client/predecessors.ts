@@ -10,7 +10,8 @@ export function predecessorsOf(
   replica: Replica,
   after: Job['after'],
 ): ReadonlyMap<string, LoadedJob> {
-  const [ordered, seen] = [new Map<string, LoadedJob>(), new Set<string>()];
+  const ordered = new Map<string, LoadedJob>();
+  const seen = new Set<string>();
   const stack: (string | LoadedJob)[] = Object.values(after);
   for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
     const id = next;

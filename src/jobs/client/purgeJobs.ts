@@ -10,7 +10,9 @@ import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { FILE_BESIDE_JOB } from '../model/job.js';
 import { cancelJob } from './cancel.js';
-import { hasJobEnded, isJobsFolder, JOB_SPEC_FIELD, jobNameOfNode, readJobField } from './load.js';
+import { hasJobEnded, jobNameOfNode, readJobField } from './load.js';
+import { JOB_SPEC_FIELD } from '../../core/model/jobFiles.js';
+import { isJobsFolder } from '../../tree/history/jobRecords.js';
 import { outputPath } from './logs.js';
 
 const POLL_MS = 250;

@@ -34,7 +34,8 @@ import {
 import { hasOutputs, predecessorsOf } from './predecessors.js';
 import { findClearedKey } from './clearedKeys.js';
 import { findJobOrThrow, programWord } from './findByName.js';
-import { findJob, jobPath, JOB_SPEC_FIELD } from './load.js';
+import { findJob, jobPath } from './load.js';
+import { JOB_SPEC_FIELD } from '../../core/model/jobFiles.js';
 import { tokenFromFlagOrEnv } from '../../app/claims/token.js';
 import { parseDuration } from '../../tree/fields/dates.js';
 import { asTyped, corrected, wn, workspacePath } from '../../core/hints/commandLine.js';

@@ -13,7 +13,9 @@ import type { CommitRef } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { currentReplicaPosition, type ReplicaPosition } from '../../app/live/changes.js';
-import { isJobsFolder, JOB_SPEC_FIELD, readJobField } from '../client/load.js';
+import { readJobField } from '../client/load.js';
+import { JOB_SPEC_FIELD } from '../../core/model/jobFiles.js';
+import { isJobsFolder } from '../../tree/history/jobRecords.js';
 import { FILE_BESIDE_JOB } from '../model/job.js';
 import type { VersionOfFiles } from './messages.js';
 

@@ -18,14 +18,8 @@ import type { Replica } from '../../repo/replica.js';
 import { isTagCommit, momentOfState } from '../../repo/tags/api.js';
 import { jobNamedIn } from '../../tree/paths/fileMessages.js';
 import { FormerPaths } from '../../tree/paths/formerPath.js';
-import {
-  findJob,
-  isJobsFolder,
-  jobOfNode,
-  jobPath,
-  readJobField,
-  type LoadedJob,
-} from '../client/load.js';
+import { findJob, jobOfNode, jobPath, readJobField, type LoadedJob } from '../client/load.js';
+import { isJobsFolder } from '../../tree/history/jobRecords.js';
 import { decodeStoredState } from '../client/storedState.js';
 
 /** The state of the workspace just after the job's outputs were committed. */
@@ -73,7 +67,8 @@ export class BuildHistory {
     const { history, fold } = this.replica;
     return getOrInsert(this.names, commitKey(ref), () => {
       const parts = commitsOfChange(history, ref);
-      const [first = ref, last = first] = [parts[0], parts.at(-1)];
+      const first = parts[0] ?? ref;
+      const last = parts.at(-1) ?? first;
       if (ref.seq !== last.seq) return this.nameIn(last);
       const messages = [...new Set([first.seq, last.seq])].flatMap((seq) =>
         fold.groups.messagesOf(history.commit({ log: ref.log, seq })),

@@ -30,14 +30,14 @@ import type { Replica } from '../../repo/replica.js';
 import { toFieldValue } from '../../tree/fields/field.js';
 import type { UnfetchedNode } from '../../app/group/requests/unfetched.js';
 import {
-  isJobsFolder,
   jobFromFields,
   jobPath,
   JOB_EXTENSION,
-  JOB_SPEC_FIELD,
   PROGRESS_FIELDS,
   type LoadedJob,
 } from '../client/load.js';
+import { JOB_SPEC_FIELD } from '../../core/model/jobFiles.js';
+import { isJobsFolder } from '../../tree/history/jobRecords.js';
 import { unpackScript } from '../client/program.js';
 import { readStepHistory, type StoredStepHistory } from '../client/recorder.js';
 import { expectLastWrite } from '../client/transitions.js';

@@ -83,14 +83,17 @@ function* outputsOf(
 ): Iterable<readonly [string, Output]> {
   if (by.job.state !== 'succeeded')
     throw new WnError('not_found', `the result of ${by.job.name} hasn’t arrived here`);
-  const [source, from] = [stateOfJob(replica, by), stateWithBuild(replica, by)];
-  const [given, built] = [stateAtMomentSync(replica, source), stateAtMomentSync(replica, from)];
+  const source = stateOfJob(replica, by);
+  const from = stateWithBuild(replica, by);
+  const given = stateAtMomentSync(replica, source);
+  const built = stateAtMomentSync(replica, from);
   // A build of other sources must not pass for current.
   const isCurrent = compareStates(replica, source, wanted) === 'same';
   const history = new BuildHistory(replica);
   for (const entry of filesAt(built, by.job.at!.output)) {
     const { path, node, type } = entry;
-    const [facts, write] = [fileFactsOf(built, entry), history.lastWrite(built, node)];
+    const facts = fileFactsOf(built, entry);
+    const write = history.lastWrite(built, node);
     const before = given.view.entry(path);
     const isAsGiven = before !== null && isSameFile(fileFactsOf(given, before), facts);
     const isOwn = write !== null && history.jobOf(write)?.node === by.node;
@@ -104,11 +107,8 @@ function* outputsOf(
 function filesAt({ view }: StateAtMoment, tops: readonly string[]): readonly ViewEntry[] {
   const entries = tops.flatMap((top) => {
     const entry = top === '' ? null : view.entry(top);
-    return entry !== null && entry.type !== 'folder'
-      ? [entry]
-      : top === '' || entry
-        ? [...view.walk(top)]
-        : [];
+    if (top === '' || entry?.type === 'folder') return [...view.walk(top)];
+    return entry ?? [];
   });
   const files = entries.filter(
     ({ type, path }) => type !== 'folder' && !matchesPathFilter(path, [JOBS_FOLDER]),

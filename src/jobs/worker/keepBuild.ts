@@ -68,7 +68,8 @@ export function keepBuild(
     // A later build may have changed no file, so the files alone can't tell.
     for (const other of others) rivals.requireEarlier(other);
     await commitOutputFiles(repository, found, outputs);
-    const [frontier, strongIndex] = [frontierNow(replica.history), replica.strong.index];
+    const frontier = frontierNow(replica.history);
+    const strongIndex = replica.strong.index;
     const now = describeMoment(replica, { frontier, strongIndex, time: 0n, strong: null });
     return { paths: outputs.map(({ path }) => path), state: encodeStoredState(now) };
   });

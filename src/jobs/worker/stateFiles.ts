@@ -121,7 +121,10 @@ export class StateFiles {
     });
   }
 
-  /** Returns the outside links, which it leaves out. `folder` must not exist yet. Nothing is synced to disk, since no attempt outlives a power cut. */
+  /**
+   * Returns the outside links, which it leaves out. `folder` must not exist yet. Nothing is synced to
+   * disk, since no attempt outlives a power cut.
+   */
   async write(
     stored: StoredMoment,
     listing: StateListing,
@@ -198,7 +201,8 @@ function listingOf(
   last: StateListing | undefined,
   changed: ReadonlySet<NodeId>,
 ): StateListing {
-  const [{ view }, history] = [state, new BuildHistory(replica)];
+  const { view } = state;
+  const history = new BuildHistory(replica);
   const listing = new Map<string, ListedFile>();
   const add = ({ node, path, type }: ViewEntry): void => {
     if (originalOfTwin(state, { node, path, type }) !== null) return;

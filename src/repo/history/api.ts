@@ -9,6 +9,7 @@ export {
   countCommitsBeyond,
   commonFrontier,
   frontierAtTime,
+  frontierBefore,
   frontierNow,
   includes,
   includesAll,

@@ -35,6 +35,11 @@ function frontierBy(history: History, seqOf: (record: LogRecord, log: LogId) => 
   return frontier;
 }
 
+/** What the author of a commit had before it. */
+export function frontierBefore(history: History, ref: CommitRef): Frontier {
+  return new Map(history.frontierOf(ref)).set(ref.log, ref.seq - 1);
+}
+
 export function includes(frontier: Frontier, { log, seq }: CommitRef): boolean {
   return (frontier.get(log) ?? -1) >= seq;
 }

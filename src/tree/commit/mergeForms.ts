@@ -33,7 +33,7 @@ import { mergeBytes } from '../text/mergeBytes.js';
 import { hasHadWholeText, mayBeStoredWhole } from '../text/rewrites.js';
 import { isRewrite } from '../../crdt/diff/rewrite.js';
 import { parseSavedFile } from '../text/parseFile.js';
-import { currentBase, renderDocumentAtPath, renderNode } from '../text/renderFile.js';
+import { currentBase, renderDocumentAtPath, renderNode, strongBodyOf } from '../text/renderFile.js';
 import type { WritePlanInput } from '../write/plan.js';
 import { isUpToDate } from '../write/upToDate.js';
 import {
@@ -44,7 +44,7 @@ import {
 import { commitKeeping, type KeepingEdit } from './keepEdited.js';
 import { replaceTextOps } from './setFields.js';
 import { forEachInSteps } from '../../core/progress.js';
-import { fieldState, pathKey } from '../../crdt/registry.js';
+import { fieldState } from '../../crdt/registry.js';
 import { mergedWholeText, openPlacesOf, wholeTextPlaces } from '../race/wholeTextPlaces.js';
 import { FILE_MESSAGES } from '../paths/fileMessages.js';
 import { forgetEndedChoices, readPlaceChoices } from '../race/placeChoices.js';
@@ -132,7 +132,7 @@ function mergeOfWholeTexts(
   node: NodeId,
   path: string,
 ): KeepingEdit | null {
-  const body = replica.view.record(node).strong?.fields.get(pathKey(BODY_FIELD_PATH));
+  const body = strongBodyOf(replica, node);
   if (body === undefined || body.released === null) return null;
   const isChosen = hasChoices(replica, node);
   // What the group has overruled comes in only by a choice, and doesn't hold up later edits.

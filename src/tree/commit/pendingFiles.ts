@@ -77,7 +77,8 @@ export async function findPendingCommits(
   const byOldPath = new Map(changes.map((change) => [change.from ?? change.path, change]));
   return commits.map((commit) => {
     const successorsOf = successorFinder(places, changes);
-    const [files, found] = [new Map<string, FileOfCommit>(), new Set<UncommittedChange>()];
+    const files = new Map<string, FileOfCommit>();
+    const found = new Set<UncommittedChange>();
     for (const file of commit.files) {
       const entry = entryOf(places, file);
       const change = byOldPath.get(entry?.path ?? file.path);

@@ -7,23 +7,18 @@ import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import type { Loser } from '../../crdt/types.js';
 import type { Value } from '../../crdt/value.js';
 import { liveOpsOnNode } from '../../repo/fold/api.js';
-import { commitOfStamp } from '../../repo/history/api.js';
-import { nodeAtFrontier, type FoldedState } from '../../repo/past/api.js';
+import { commitOfStamp, frontierBefore } from '../../repo/history/api.js';
+import { nodeAtFrontier } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { fileContentOf } from '../text/readFile.js';
+import { documentTextOf } from '../text/readFile.js';
 import { hasHadWholeText } from '../text/rewrites.js';
-import { isWholeWrite } from '../text/versionAuthors.js';
+import { changesContent } from '../text/versionAuthors.js';
 import { piecesOf } from './versionCopies.js';
 
 function textOfVersion(replica: Replica, value: Value | undefined): string | null {
   const pieces = piecesOf(replica, value);
   const decoded = pieces && decodeText(Buffer.concat([...pieces]));
   return decoded?.ok === true ? decoded.text : null;
-}
-
-function textIn(state: FoldedState, node: NodeId, path: string): string | null {
-  const file = fileContentOf(state, node, path);
-  return file?.document?.text ?? file?.text ?? null;
 }
 
 /** Whether the version merges concurrent edits, so that no commit shows it. */
@@ -57,14 +52,13 @@ export function withLaterEdits(
   if (fold.documents.clashes(node).length > 0) return null;
   const first = [...liveOpsOnNode(replica, node)].find(
     ({ op, ref }) =>
-      (op.op === 'text' || isWholeWrite(op)) &&
-      !history.inPast(ref, written) &&
-      history.inPast(written, ref),
+      changesContent(op) && !history.inPast(ref, written) && history.inPast(written, ref),
   );
   if (first === undefined) return null;
-  const before = new Map(history.frontierOf(first.ref)).set(first.ref.log, first.ref.seq - 1);
-  const base = textIn(nodeAtFrontier(replica, node, before), node, path);
-  const [earlier, later] = [textIn(replica, node, path), textOfVersion(replica, chosen.value)];
+  const before = nodeAtFrontier(replica, node, frontierBefore(history, first.ref));
+  const base = documentTextOf(before, node, path);
+  const earlier = documentTextOf(replica, node, path);
+  const later = textOfVersion(replica, chosen.value);
   if (base === null || earlier === null || later === null) return null;
   // A later export is a version of its own, and not an edit.
   if (isRewrite(base, earlier)) return null;

@@ -1,6 +1,7 @@
 /**
  * The undo of a decision writes all values of a field's conflict again (`history/inverseField.ts`).
- * So does a save with the versions of a hidden text (`commit/saveOverWhole.ts`). They are listed with their first authors, or `mine` could take somebody else's value.
+ * So does a save with the versions of a hidden text (`commit/saveOverWhole.ts`). They are listed with
+ * their first authors, or `mine` could take somebody else's value.
  */
 import { orNull } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';

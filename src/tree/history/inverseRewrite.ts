@@ -7,14 +7,19 @@ import { NEWEST_MERGE_RULES } from '../../core/model/op.js';
 import { areBothRewritten } from '../../crdt/diff/rewrite.js';
 import { mergeFile } from '../../crdt/merge/mergeFile.js';
 import { liveOpsOnNode, type NodeOp } from '../../repo/fold/api.js';
-import { belongToSameChange, type CommitRef, type Frontier } from '../../repo/history/api.js';
-import { nodeAtFrontier, type FoldedState } from '../../repo/past/api.js';
+import {
+  belongToSameChange,
+  frontierBefore,
+  type CommitRef,
+  type Frontier,
+} from '../../repo/history/api.js';
+import { nodeAtFrontier } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastKnownPath } from '../paths/lastPath.js';
 import { hasContentConflict } from '../text/contentSides.js';
-import { fileContentOf } from '../text/readFile.js';
+import { documentTextOf } from '../text/readFile.js';
 import { hasHadWholeText, opsToText } from '../text/rewrites.js';
-import { isWholeWrite } from '../text/versionAuthors.js';
+import { changesContent, isWholeWrite } from '../text/versionAuthors.js';
 import type { TextInverse } from './inverseText.js';
 import type { UndoneCommits } from './undoneCommits.js';
 
@@ -27,29 +32,24 @@ export function inverseAcrossWholeVersions(
 ): TextInverse | null {
   const { history, view } = replica;
   if (!hasHadWholeText(replica, node) || view.record(node).strong !== null) return null;
-  const own = edits.filter(({ op }) => op.op === 'text' || isWholeWrite(op));
+  const own = edits.filter(({ op }) => changesContent(op));
   if (own.length === 0) return null;
   const later = [...liveOpsOnNode(replica, node)].filter(
-    ({ op, ref }) =>
-      (op.op === 'text' || isWholeWrite(op)) &&
-      !isPassedOver(ref) &&
-      !history.inPast(ref, own[0]!.ref),
+    ({ op, ref }) => changesContent(op) && !isPassedOver(ref) && !history.inPast(ref, own[0]!.ref),
   );
   if (later.length === 0 || ![...own, ...later].some(({ op }) => isWholeWrite(op))) return null;
   if (hasContentConflict(replica, node)) return null;
   const path = lastKnownPath(view, node);
-  const textIn = (state: FoldedState): string | null => {
-    const file = fileContentOf(state, node, path);
-    return file?.document?.text ?? file?.text ?? null;
-  };
-  const textAt = (frontier: Frontier) => textIn(nodeAtFrontier(replica, node, frontier));
-  const now = textIn(replica);
+  const textAt = (frontier: Frontier): string | null =>
+    documentTextOf(nodeAtFrontier(replica, node, frontier), node, path);
+  const now = documentTextOf(replica, node, path);
   if (now === null) return null;
-  let [text, isPartial] = [now, false];
+  let text = now;
+  let isPartial = false;
   const standing = own.map(({ ref }) => ref).filter((ref) => !isCancelled(ref));
   for (const [first, last] of changesOf(replica, standing).toReversed()) {
     const base = textAt(history.frontierOf(last));
-    const earlier = textAt(new Map(history.frontierOf(first)).set(first.log, first.seq - 1));
+    const earlier = textAt(frontierBefore(history, first));
     const versions = base === null || earlier === null ? null : { base, earlier, later: text };
     const merged =
       versions === null || areBothRewritten(versions)

@@ -11,8 +11,12 @@ import { commitsOfChange, type CommitRef } from '../../repo/history/api.js';
 import { nodeOpsInCommits } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 
-function isJobsFolder({ view, root }: Replica, node: NodeId): boolean {
-  const { created } = view.record(node);
+/**
+ * True if the folder was created as the top-level `jobs`. Its current name proves nothing: a member
+ * could rename any folder in which they may execute.
+ */
+export function isJobsFolder({ view, root }: Replica, node: NodeId | undefined): boolean {
+  const created = node === undefined ? null : view.record(node).created;
   return created?.parent === root && created.name === JOBS_FOLDER;
 }
 

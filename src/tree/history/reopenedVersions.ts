@@ -8,7 +8,7 @@ import { BODY_FIELD_PATH, type Op } from '../../core/model/op.js';
 import { encodeText } from '../../core/text/textForm.js';
 import { register } from '../../crdt/register.js';
 import type { Value } from '../../crdt/value.js';
-import type { CommitRef } from '../../repo/history/api.js';
+import { frontierBefore, type CommitRef } from '../../repo/history/api.js';
 import { nodeAtFrontier } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { makeFieldOp } from '../fields/fieldOps.js';
@@ -33,8 +33,7 @@ export async function storeHiddenVersions(
       if (op.op !== 'field' || !isWholeWrite(op) || versions.has(op.node)) continue;
       const { node } = op;
       if (!hasHadWholeText(replica, node) || hasContentConflict(replica, node)) continue;
-      const before = new Map(history.frontierOf(ref)).set(ref.log, ref.seq - 1);
-      const { view, fold } = nodeAtFrontier(replica, node, before);
+      const { view, fold } = nodeAtFrontier(replica, node, frontierBefore(history, ref));
       const values: Value[] = [];
       for (const text of hiddenTextVersions({ view, fold, history, strong }, node)) {
         const bytes = encodeText(text, textFormOf(replica, node));

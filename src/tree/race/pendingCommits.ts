@@ -49,6 +49,10 @@ export async function addPendingCommit(storage: Storage, commit: PendingCommit):
   await storage.create(`${FOLDER}/${commit.id}`, encodeCheckedJson(commit));
 }
 
+export async function removePendingCommit(storage: Storage, id: string): Promise<void> {
+  await changePendingCommits(storage, (commit) => (commit.id === id ? null : commit));
+}
+
 /** A commit ends if `change` returns null, or leaves it no files. Returns those that go on. */
 export async function changePendingCommits(
   storage: Storage,
@@ -56,7 +60,8 @@ export async function changePendingCommits(
 ): Promise<readonly PendingCommit[]> {
   const open: PendingCommit[] = [];
   for (const before of await storedPendingCommits(storage)) {
-    const [after, path] = [change(before), `${FOLDER}/${before.id}`];
+    const after = change(before);
+    const path = `${FOLDER}/${before.id}`;
     if (after === null || after.files.length === 0) await storage.remove(path);
     else {
       if (JSON.stringify(after) !== JSON.stringify(before))

@@ -81,6 +81,12 @@ function contentOfText(text: string, form: EolAndBom, document: DocumentWithFiel
   };
 }
 
+/** A file's text without its fields, also if it is stored whole. Null if it is no text, or isn't here. */
+export function documentTextOf(folded: FoldedState, node: NodeId, path: string): string | null {
+  const file = fileContentOf(folded, node, path);
+  return file?.document?.text ?? file?.text ?? null;
+}
+
 /** A file as it is on disk, or the target of a link. */
 export function fileContentOfBytes({ size, hash, bytes }: Omit<FileBytes, 'pieces'>): FileContent {
   const decoded = bytes && decodeText(bytes);

@@ -15,7 +15,6 @@ import { encodeRecord, readRecord } from '../../core/model/frame.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { REPLACED_VERSIONS_MAX, TREE_RECORD_BYTES_MAX } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
-import { pathKey } from '../../crdt/registry.js';
 import { sameHeads } from '../../crdt/text/op.js';
 import type { Replica } from '../../repo/replica.js';
 import {
@@ -25,9 +24,8 @@ import {
   type BaseVersion,
   type TreeEntry,
 } from '../snapshot/entry.js';
-import { matchesEntryHash } from './renderFile.js';
+import { matchesEntryHash, strongBodyOf } from './renderFile.js';
 import type { TreeState } from '../snapshot/state.js';
-import { BODY_FIELD_PATH } from '../../core/model/op.js';
 
 const SENT = 'tree/sent';
 
@@ -120,12 +118,12 @@ function isFrom({ node, base }: TreeEntry, known: TreeEntry): boolean {
  * content later.
  */
 export function showsOwnStrongContent(
-  { view, device }: Replica,
+  replica: Replica,
   sent: StrongSentFiles,
   shown: TreeEntry,
 ): boolean {
-  const body = view.record(shown.node).strong?.fields.get(pathKey(BODY_FIELD_PATH));
-  if (shown.base !== null || body?.author !== device) return false;
+  const body = strongBodyOf(replica, shown.node);
+  if (shown.base !== null || body?.author !== replica.device) return false;
   const files = sent.get(shown.node) ?? [];
   return files.some(({ entry, after }) => entry.hash === shown.hash && after < body.index);
 }

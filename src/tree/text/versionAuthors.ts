@@ -17,6 +17,10 @@ export function isWholeWrite(op: Op): boolean {
   return op.op === 'field' && op.path[0] === ATTRIBUTE.body;
 }
 
+export function changesContent(op: Op): boolean {
+  return op.op === 'text' || isWholeWrite(op);
+}
+
 /** Each log's last edit of the text, of those that `counts` accepts. `ops` and the result are newest first. */
 function lastEditsIn(ops: readonly NodeOp[], counts: (edit: NodeOp) => boolean): readonly NodeOp[] {
   const edits = ops.filter((edit) => edit.op.op === 'text' && counts(edit));

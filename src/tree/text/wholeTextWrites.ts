@@ -14,7 +14,7 @@ import { liveOpsExceptText, STRONG_LOG_ID } from '../../repo/fold/api.js';
 import { commitOfStamp } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { makeFieldOp } from '../fields/fieldOps.js';
-import { strongTextAt } from './renderFile.js';
+import { strongBodyOf, strongTextAt } from './renderFile.js';
 
 export interface WholeTextWrite {
   readonly text: string;
@@ -30,11 +30,11 @@ export function stampOfTextOp(
 }
 
 /** The inverse of `stampOfTextOp`. Of the strong writes, it knows only the last one. */
-export function textOpAt({ history, view }: Replica, node: NodeId, at: Stamp): TextOpId {
+export function textOpAt(replica: Replica, node: NodeId, at: Stamp): TextOpId {
+  const { history } = replica;
   const [log, ref] = [stampLog(at), commitOfStamp(history, at)];
   if (ref !== null) return { ...ref, index: Number(stampTime(at) - history.record(ref)!.hlc) };
-  const decided = view.record(node).strong?.fields.get(pathKey(BODY_FIELD_PATH));
-  return { log, seq: decided?.index ?? 0, index: 0 };
+  return { log, seq: strongBodyOf(replica, node)?.index ?? 0, index: 0 };
 }
 
 /**

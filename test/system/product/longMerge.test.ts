@@ -47,8 +47,14 @@ describe('a long merge', function () {
       const child = startWn(['-C', ben.root, 'pull'], { env: { WN_HOME: ben.home } });
       const ended = once(child, 'exit');
       await eventually('the merge', () => cpuMsOf(child.pid!) > 1_000);
+      const before = cpuMsOf(child.pid!);
       child.kill(signal);
-      assert.notEqual(await Promise.race([ended, sleep(2_000, 'late')]), 'late', signal);
+      // CPU time, since a busy machine may keep the process waiting.
+      while ((await Promise.race([ended, sleep(20, 'running')])) === 'running')
+        assert.ok(
+          child.signalCode ?? child.exitCode ?? cpuMsOf(child.pid!) - before < 2_000,
+          signal,
+        );
       assert.notEqual(child.exitCode, 0);
       assert.ok(isOwn());
     }

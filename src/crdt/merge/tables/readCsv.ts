@@ -37,7 +37,8 @@ export function streamCsv(text: string): StreamedTable | null {
   // A spreadsheet pads a title with empty cells to the width of the table.
   const line = wide.find(({ cells }) => 2 * countFilled(cells) > cells.length) ?? wide[0];
   if (line === undefined) return null;
-  const [first, columns] = [lines.indexOf(line), line.cells.length];
+  const first = lines.indexOf(line);
+  const columns = line.cells.length;
   const header = rowOf(line, columns, delimiter);
   function* rows(): Generator<Row> {
     let at = 0;
