@@ -1,10 +1,12 @@
 /** The uncommitted changes that only the group can take, each with the user's next step. */
-import { orNull } from '../../core/errors.js';
+import { adviceOf, orNull } from '../../core/errors.js';
+import { printText } from '../../core/phrase.js';
 import { changesNeedingStrong } from '../commit/boundFiles.js';
 import type { WorkCopyWithoutCommit } from '../commit/edit.js';
 import { findPendingCommits } from '../commit/pendingFiles.js';
 import { inPendingCommit } from '../commit/pendingParts.js';
-import type { SkippedPath } from '../paths/names.js';
+import { ONLY_STRONG } from '../fields/owned.js';
+import { skippedPath, type SkippedPath } from '../paths/names.js';
 import {
   filesForOneAnswer,
   leftOutAsDisputed,
@@ -59,9 +61,33 @@ export async function leftOutAfterExchange(
   // A path that can't be read, as on a disk that is away, keeps its reason.
   const isThere = ({ path }: SkippedPath): boolean =>
     state.entries.has(path) || orNull(() => work.dir.stat(path) === null) !== true;
-  if (refused.every(isThere)) return withDisputeHints(refused, disputes);
+  if (refused.every(isThere))
+    return withDisputeHints(await withReleasesExplained(work, refused), disputes);
   const { needStrong } = await strongChangesAmong(work, (await work.status()).changes);
   if (needStrong.length === 0) return refused;
   const paths = new Set(needStrong.map(({ path }) => path));
   return [...refused.filter((each) => isThere(each) && !paths.has(each.path)), ...needStrong];
+}
+
+/** The hint for a strong commit would bind a file again whose release has just arrived. */
+async function withReleasesExplained(
+  work: WorkCopyWithoutCommit,
+  refused: readonly SkippedPath[],
+): Promise<readonly SkippedPath[]> {
+  const { view } = work.replica;
+  const mayBeReleased = ({ path, why }: SkippedPath): boolean => {
+    const entry = printText(adviceOf(why).message).startsWith(ONLY_STRONG) && view.entry(path);
+    const fields = entry ? view.record(entry.node).strong?.fields.values() : undefined;
+    return [...(fields ?? [])].some(({ released }) => released !== null);
+  };
+  if (!refused.some(mayBeReleased)) return refused;
+  const { needStrong } = await strongChangesAmong(work, (await work.status()).changes);
+  const bound = new Set(needStrong.map(({ path }) => path));
+  const message = 'was strong until this sync, which has brought its release';
+  const repair = 'the next commit takes it';
+  return refused.map((each) =>
+    mayBeReleased(each) && !bound.has(each.path)
+      ? skippedPath(each.path, { message, repair })
+      : each,
+  );
 }

@@ -14,6 +14,8 @@ import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { skippedPath, type SkippedPath } from '../paths/names.js';
 
+export const ONLY_STRONG = 'only strong commits can change';
+
 /** Why writes to these paths would have no effect; null if they would have one. */
 export function whyWriteIgnored(
   strong: StrongNode | null,
@@ -22,7 +24,7 @@ export function whyWriteIgnored(
   const owned = strong === null ? undefined : written.find((path) => isOwned(strong, path));
   if (owned === undefined) return null;
   const what = typeof owned[0] === 'string' ? owned.join('.') : 'its content';
-  return `only strong commits can change ${what}`;
+  return `${ONLY_STRONG} ${what}`;
 }
 
 /** A change that an ordinary commit leaves out. */
