@@ -27,7 +27,7 @@ const STEPS = [...PAGE.matchAll(/^(desk|lap|server|ci)\$ (.*)$/gm)].map(([, host
 const CONNECTS = /^wn (clone|sync|member|join|set|commit --strong)/;
 /** Longer than a progress bar stays on the screen. */
 const LONG_THINK_MS = 1_200;
-const LAPTOP_JOINS = 'wn join lap.invitation && cd notes';
+const LAPTOP_JOINS = 'cd notes';
 const SCREEN_LINES = 24;
 /** Times as a terminal shows them, the speed of scp, and the id and first minute of a schedule. */
 const VARYING =
@@ -133,7 +133,8 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
     typed: (line) =>
       line.startsWith('wn set')
         ? `N=$(${line}) && echo $N`
-        : line.replace(/^wn [^&]*/, '$& | tee ~/log'),
+        : // wn asks nothing then, so the laptop's clone needs the flag of its hint.
+          line.replace('clone server:notes', '$& --grant').replace(/^wn [^&]*/, '$& | tee ~/log'),
     asks: CONNECTS,
     // With its output in a pipe, wn asks nothing, and prints the repair.
     scheduleWarning: /a key of its own\s+that may only sync/,
@@ -152,12 +153,13 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
     mishap: {
       after: LAPTOP_JOINS,
       happen: ({ desk }) => desk.run('cd notes && wn sync && wn device revoke lap'),
-      diagnosis: /^(wn: )?This device was (probably )?removed from "notes"[^]*wn join INVITATION/m,
+      diagnosis: /^(wn: )?This device was (probably )?removed from "notes"[^]*wn join TICKET/m,
       async end({ desk, lap }) {
-        await desk.run('cd notes && wn member invite --out ~/lap.ticket && wn sync');
+        await desk.run('cd notes && wn invite --act write --out ~/lap.ticket && wn sync');
         await lap.run('scp desk:lap.ticket . && cd notes && wn join ~/lap.ticket');
         // The quarantine has the work that was done without a right.
-        assert.match(await lap.run('wn -C notes sync 2>&1'), /wn -C notes quarantine adopt/);
+        const said = await lap.run('wn -C notes sync 2>&1 || [ $? = 3 ]');
+        assert.match(said, /wn -C notes quarantine adopt/);
         await lap.run('wn -C notes quarantine adopt --all');
       },
     },
@@ -187,7 +189,10 @@ describe('the tutorial at a terminal', function () {
       const end = await type(hosts[host], script, {
         variables,
         thinkMs,
-        keys: [['[y/N]', 'y\n']],
+        keys: [
+          ['[y/N]', 'y\n'],
+          ['these members? [y/N]', 'y\n'],
+        ],
       });
       const { exit, screen, questions } = end;
       const said = `${host}$ ${line}\n${screen}`;
