@@ -70,16 +70,10 @@ describe('a protected key', function () {
         if (!line.startsWith('wn ')) continue;
         const typed = line
           .replace(/\s+#.*/, '')
-          .replace('server:', 'localhost:')
-          .replace(/\S*lap\.invitation/, '../../lap.invitation')
-          .replace('join ../', 'join ');
-        const words = splitWords(typed).slice(1);
-        // At a terminal, one question stands for these two.
-        if (words[0] === 'member') {
-          await desk.json(['member', 'init', '--yes']);
-          await desk.json(['anchors', 'add', 'origin']);
-        }
-        await device.json(words);
+          // At a terminal, a question stands for this flag.
+          .replace('clone server:notes', '$& --grant')
+          .replace('server:', 'localhost:');
+        await device.json(splitWords(typed).slice(1));
       }
       await desk.json(['up', '--listen', '127.0.0.1:0']);
       assert.equal(fs.readFileSync(join(lap.root, 'a.md'), 'utf8'), 'one\n');
