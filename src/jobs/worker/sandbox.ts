@@ -32,9 +32,9 @@ const READ_SCRIPT = `[ -e "$1" ] || exit ${EXIT_IF_MISSING}; [ -f "$1" ] && exec
 const READ_BYTES_MAX = 2 * JOB_MODULE_BYTES_MAX;
 
 const INSTALL = 'install bubblewrap (Debian: apt-get install bubblewrap)';
-/** Linux refuses a new `/proc` while the three `Protect` settings cover parts of the old one. */
+/** `RestrictSUIDSGID` also forbids `openat2`, with which bubblewrap opens what it mounts. */
 const ALLOW_NAMESPACES =
-  'bubblewrap needs user namespaces; in a systemd unit, set RestrictNamespaces=no SystemCallFilter=@mount ProtectHostname=no ProtectKernelLogs=no ProtectKernelTunables=no, each on a line of its own';
+  'bubblewrap needs user namespaces; in a systemd unit, set RestrictNamespaces=no RestrictSUIDSGID=no SystemCallFilter=@mount, each on a line of its own';
 
 export interface SandboxOptions {
   readonly network: boolean;
