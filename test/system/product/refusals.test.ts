@@ -35,7 +35,8 @@ describe('bad input', function () {
     document.result?.[key] as readonly Named[];
 
   it('no repository is exit 10', async () => {
-    const nowhere = new InProcessDevice(folder, 'none');
+    fs.mkdirSync(join(folder, 'none'));
+    const nowhere = new InProcessDevice(join(folder, 'none'), 'none');
     assert.match(await nowhere.refuses(['status'], 10, 'no_repository'), /wn init.*wn join/);
   });
 

@@ -48,7 +48,7 @@ describe('screens of the built program at 80 columns', function () {
     await assertScreen(
       start('desk', 'wn clone . server:notes'),
       'Copied 2 files to server:notes, now the remote origin.',
-      'To add your next device:  wn member invite --out FILE',
+      'On your next device, run:  wn clone server:notes',
     );
     await assertScreen(
       start('lap', 'wn clone server:notes --grant'),
