@@ -7,7 +7,8 @@ import { describeWideFolder } from '../app/copies/nesting.js';
 import { prepareForNotesPrograms, type PreparedFolder } from '../app/copies/notesPrograms.js';
 import { outsideCommit, type PathOutsideCommit } from '../app/findings/outsideCommit.js';
 import { packageAdvice } from '../app/findings/packageAdvice.js';
-import { countWithNoun, firstFew } from '../app/results/counted.js';
+import { countWithNoun } from '../app/results/counted.js';
+import { firstFew } from '../core/text/firstFew.js';
 import { FORMER_FOLDER } from '../app/workspace/purgeLeftovers.js';
 import { declareBacklog } from '../app/tasks/backlog.js';
 import {

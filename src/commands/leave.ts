@@ -5,7 +5,7 @@ import { endingFlags, forceLeavingFlag } from '../cli/options/revokeCommand.js';
 import { endingLines } from '../app/rights/endingText.js';
 import { leaveWorkspace, type LeaveResult } from '../app/rights/leaving.js';
 import { checkOwnerKeepsDevice } from '../app/members/remove.js';
-import { firstFew } from '../app/results/counted.js';
+import { firstFew } from '../core/text/firstFew.js';
 import { removalCommand, removeScheduleOf } from '../app/schedule/schedule.js';
 import type { RepositoryLocation } from '../app/workspace/location.js';
 import { rethrowIfBug } from '../core/errors.js';

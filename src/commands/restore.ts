@@ -6,7 +6,7 @@ import { DeletedFiles, type RestoreTarget, matcherOf } from '../app/history/dele
 import { filesOnDisk, otherRestores, type RestoreAdvice } from '../app/history/restoreAdvice.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import type { Revision } from '../app/results/revision.js';
-import { firstFew } from '../app/results/counted.js';
+import { firstFew } from '../core/text/firstFew.js';
 import { committerOf, workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
 import { rethrowIfBug } from '../core/errors.js';
 import { fetchBlobsOrThrow } from '../app/remotes/oldVersions.js';

@@ -8,7 +8,7 @@ import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 import { confirmDeletion } from '../app/workspace/confirmDeletion.js';
 import { yesFlag } from '../cli/options/deletionFlags.js';
 import { isAtOrBelow, isBelowAnyFolder } from '../tree/paths/names.js';
-import { firstFew } from '../app/results/counted.js';
+import { firstFew } from '../core/text/firstFew.js';
 import type { Repository } from '../app/workspace/repository.js';
 import { expandPatterns } from '../cli/options/pathPatterns.js';
 import { statOf, unlessPathFault } from '../tree/write/onDisk.js';

@@ -35,7 +35,7 @@ import {
   matchesPathFilter,
 } from '../tree/paths/names.js';
 import type { UncommittedChange } from '../tree/scan/uncommitted.js';
-import { firstFew } from '../app/results/counted.js';
+import { firstFew } from '../core/text/firstFew.js';
 import { shortStateId } from '../core/text/tagName.js';
 import { withUnsentWork } from '../app/remotes/unsentWork.js';
 import { commandName } from '../core/hints/commandName.js';

@@ -16,7 +16,7 @@ import { lacksChunks, unwrittenPaths } from '../../tree/write/upToDate.js';
 import type { Warn } from './findCurrent.js';
 import { hiddenWorkError, hidingConflictError, HOLDERS_WORK } from './hiddenWork.js';
 import { deviceLabel } from '../results/authorship.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 
 const PATHS_NAMED_MAX = 3;
 

@@ -10,7 +10,7 @@ import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { ConsensusClient } from '../group/client.js';
 import { claimOn } from '../group/requests/claimsHere.js';
 import { pushChangesOfFile } from '../remotes/catchUp.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import type { Repository } from '../workspace/repository.js';
 import { releaseClaim, renewClaim, requireClaimedNode } from './claims.js';
 import { skipTask } from './skippedTasks.js';

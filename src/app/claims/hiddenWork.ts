@@ -3,7 +3,7 @@ import { WnError, joinHints } from '../../core/errors.js';
 import { asTyped, wn, workspacePath, elsewhere } from '../../core/hints/commandLine.js';
 import { say, joinTexts } from '../../core/phrase.js';
 import { statOf } from '../../tree/write/onDisk.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import type { Repository } from '../workspace/repository.js';
 
 export const HOLDERS_WORK = 'the work of an earlier holder';

@@ -26,7 +26,7 @@ import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { changeRemotes, deleteRemoteState, withRemote } from '../remotes/remotes.js';
 import { leaveVoidReminder } from '../remotes/voidReminder.js';
 import { adoptedFilesResult, type AdoptedFilesResult } from '../results/adoptedFiles.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import type { WithRefusedCommits } from '../results/refusedCommits.js';
 import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import type { RepositoryLocation } from '../workspace/location.js';

@@ -30,7 +30,7 @@ import { isSideFile } from '../../tree/scan/temporaryNames.js';
 import { unsyncedTest } from '../../tree/scan/unsynced.js';
 import { readFileBytes } from '../../tree/text/fileBytes.js';
 import { fileHash, renderNode } from '../../tree/text/renderFile.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import { openFolder } from '../workspace/openFolder.js';
 

@@ -14,7 +14,7 @@ import type { Replica } from '../../repo/replica.js';
 import { involvesStrongText } from '../../tree/text/renderFile.js';
 import type { RemoteProbe } from '../remotes/probe.js';
 import { deviceNameOrShortKey } from '../results/authorship.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { listDevicesByTicket } from '../rights/devices.js';
 import type { Repository } from '../workspace/repository.js';
 import { warning, type Finding } from './finding.js';

@@ -19,7 +19,7 @@ import { isOverloaded } from '../../core/retry.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say, named, joinTexts, printText } from '../../core/phrase.js';
 import type { Repository } from '../workspace/repository.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { NAMES_SHOWN } from '../findings/mergeEqual.js';
 import { ok, orOk, problem, warning, type Finding } from './finding.js';
 import type { RemoteProbe } from '../remotes/probe.js';

@@ -25,7 +25,8 @@ import type { WorkDirStatus } from '../../tree/scan/uncommitted.js';
 import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
 import { readUnwrittenRecord } from '../../tree/write/unwrittenRecord.js';
 import { lacksChunks, pathsInUse, unwrittenPathsComparedOnce } from '../../tree/write/upToDate.js';
-import { countWithNoun, firstFew } from '../results/counted.js';
+import { countWithNoun } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { blockedByIgnored, type BlockedPath } from '../trouble/blockedPaths.js';
 import { readFailedCommit, readHeldBackCommit, type FailedCommit } from '../workspace/heldBack.js';
 import {

@@ -1,7 +1,7 @@
 /** Gives equal findings one line, so that a report fits on a screen however many files or members it has. */
 import { groupBy } from '../../core/collections.js';
 import { printText, say, type UserText } from '../../core/phrase.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 
 export const NAMES_SHOWN = 3;
 /** Up to this many similar findings have a line each. */

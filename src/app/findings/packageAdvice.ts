@@ -5,7 +5,7 @@ import { shell, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { PackageFolder } from '../../tree/scan/packageFolders.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { warnEvenIfQuiet, type Context } from '../workspace/context.js';
 import { markToldOnce, withoutTold } from '../workspace/untoldFile.js';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { tryOr } from '../../core/errors.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import type { GitRepositoryReader } from '../../node/readGit.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import type { CheckedOutFile, GitWarning } from './gitCheckout.js';
 
 /** The path of a warning about the whole repository. */

@@ -18,7 +18,7 @@ import {
 } from '../results/timeline.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { FETCH_OLD_VERSIONS } from '../results/oldVersions.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 
 export interface CommitLogOptions extends TimelineOptions {
   /** Only commits whose message passes this test. */

@@ -4,7 +4,8 @@ import {
   type BeyondConflicts,
   type TakenBackLines,
 } from '../../tree/conflicts/beyondConflicts.js';
-import { countWithNoun, firstFew } from '../results/counted.js';
+import { countWithNoun } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 
 const FILES_NAMED_MAX = 10;
 const LINES_NAMED_MAX = 10;

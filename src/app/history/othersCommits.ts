@@ -21,7 +21,8 @@ import { newestUndoableChange, type UndoOutcome } from '../../tree/history/undo.
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { authorText } from '../results/authorship.js';
 import { commitSummary } from '../results/commit.js';
-import { countWithNoun, firstFew } from '../results/counted.js';
+import { countWithNoun } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { listedCommits } from '../results/listedCommits.js';
 import { memberBehind } from '../results/memberNames.js';
 import { commitOfRevision, type Revision } from '../results/revision.js';

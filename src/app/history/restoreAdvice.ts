@@ -13,7 +13,7 @@ import { laterEntries } from '../../tree/history/laterFiles.js';
 import { shortCommitId } from '../../tree/history/undoMessage.js';
 import type { UncommittedChange } from '../../tree/scan/uncommitted.js';
 import { statOf } from '../../tree/write/onDisk.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { resolveRevision } from '../results/revision.js';
 import { openTimeline } from '../results/timeline.js';
 import type { Repository } from '../workspace/repository.js';

@@ -16,7 +16,8 @@ import {
 import { countConflicts } from '../../tree/conflicts/conflicts.js';
 import { hashOfFiles, missingBlobs, openTag } from '../../tree/text/taggedFiles.js';
 import { outsideCommit, type PathOutsideCommit } from '../findings/outsideCommit.js';
-import { countWithNoun, firstFew } from '../results/counted.js';
+import { countWithNoun } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { isTimeRevision, noSuchTag, type Revision } from '../results/revision.js';
 import { tagMoveResult, tagResult, type TagMoveResult, type TagResult } from '../results/tag.js';
 import type { Repository } from '../workspace/repository.js';

@@ -6,7 +6,7 @@ import { WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import type { CapResult } from '../rights/chains.js';
 import { holderText } from '../rights/holders.js';
 import { isUnknown, otherRights, type OtherRight } from '../rights/otherRights.js';

@@ -8,7 +8,7 @@ import type { Replica } from '../../repo/replica.js';
 import { capAllowsTags, keptFilesOp, listTags, momentOfState } from '../../repo/tags/api.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 
 /** The last path of each worknode. A purge erases the names, so read them first. */
 export function pathsByNode(

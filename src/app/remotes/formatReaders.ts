@@ -18,7 +18,7 @@ import {
 } from '../../sync/checkpointStore.js';
 import { protocolForFormat } from '../../sync/session/hello.js';
 import { deviceLabel } from '../results/authorship.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import type { Repository } from '../workspace/repository.js';

@@ -11,7 +11,7 @@ import type { Replica } from '../../repo/replica.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
 import { writeJsonCache } from '../../sync/remoteFiles.js';
 import type { UploadProgress } from '../../sync/session/openUpload.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 
 const FOLDER = 'remotes/uploads';
 /** Enough to tell the chunks of one workspace apart, in a file that is written every second. */

@@ -5,12 +5,6 @@ export function countWithNoun(count: number, noun: string, plural = `${noun}s`):
   return `${count} ${count === 1 ? noun : plural}`;
 }
 
-/** `a, b, c, d, e and 495 more`. */
-export function firstFew(names: readonly string[], max = 5, separator = ', '): string {
-  const more = names.length - max;
-  return names.slice(0, max).join(separator) + (more > 0 ? ` and ${more} more` : '');
-}
-
 const UNITS = [
   ['d', 86_400_000],
   ['h', 3_600_000],

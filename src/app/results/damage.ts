@@ -8,7 +8,8 @@ import type { HealedCounts, OtherDamage } from '../../repo/damage/record.js';
 import type { Replica } from '../../repo/replica.js';
 import { remoteStatePath } from '../../sync/remoteFiles.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
-import { countWithNoun, firstFew } from './counted.js';
+import { countWithNoun } from './counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { deviceLabel } from './authorship.js';
 
 const NAMES_SHOWN = 10;

@@ -7,7 +7,8 @@ import { printText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import type { MemberDecision } from '../../repo/strong/api.js';
 import { deviceLabel, shortTime } from './authorship.js';
-import { countWithNoun, firstFew } from './counted.js';
+import { countWithNoun } from './counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { ownNameOf } from './memberNames.js';
 import { commandOfVote, memberTermsResult, roleText } from './memberTerms.js';
 

@@ -1,5 +1,6 @@
 /** Lists and sizes as a sentence has them. */
-import { countWithNoun, firstFew } from './counted.js';
+import { countWithNoun } from './counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 
 /** `a, b and c`, or `a, b, c, d, e and 495 more`. */
 export function namesInProse(names: readonly string[], max = 5): string {

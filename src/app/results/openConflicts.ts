@@ -2,7 +2,7 @@
 import { elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { Repository } from '../workspace/repository.js';
-import { firstFew } from './counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 
 const FILES_NAMED_MAX = 10;
 

@@ -15,7 +15,8 @@ import {
   type TakenOutPlace,
 } from '../../tree/history/takenOut.js';
 import { deviceNameOrShortKey } from './authorship.js';
-import { countWithNoun, firstFew } from './counted.js';
+import { countWithNoun } from './counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { quarantineOf } from '../../tree/history/adoptions.js';
 import type { TextRepair } from '../../tree/history/mixedTexts.js';
 import type { VoidedWork } from '../../tree/history/voidedWork.js';

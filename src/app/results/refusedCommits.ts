@@ -19,7 +19,8 @@ import {
 import type { Replica } from '../../repo/replica.js';
 import { partlyIf, type Outcome } from '../workspace/outcome.js';
 import { deviceIdAndName, deviceNameOrShortKey } from './authorship.js';
-import { countWithNoun, firstFew } from './counted.js';
+import { countWithNoun } from './counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { chunkPlanOf } from '../../repo/upkeep/api.js';
 
 /** The refused commits of one log. */

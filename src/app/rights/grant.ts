@@ -21,7 +21,7 @@ import { grantWarnings } from './tickets.js';
 import { IMPORT_KEY_HINT, type DeviceKeyArgument } from '../workspace/deviceArgument.js';
 import type { Repository } from '../workspace/repository.js';
 import { actsText, rightResult, widestCapOf, type RightResult } from '../results/capabilities.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import type { GrantEnd } from '../results/grantEnd.js';
 import { planDelegation, type DelegationOptions } from './delegation.js';
 

@@ -16,7 +16,7 @@ import { requireUnambiguousMatch, type Frontier } from '../../repo/history/api.j
 import type { Replica } from '../../repo/replica.js';
 import { notice, type Context } from '../workspace/context.js';
 import { whyInvalidText, whyNotInForce, widestCapOf } from '../results/capabilities.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { memberNameOf } from '../results/memberNames.js';
 import { allCaps, capsInForce, holdersOf, isAdministrator } from './chains.js';
 import { adviceIfMajorityLost, type LostMajorityAdvice } from './effectsOnGroup.js';

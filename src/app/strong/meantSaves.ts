@@ -5,7 +5,7 @@
 import type { WnError } from '../../core/errors.js';
 import type { StrongDraft } from '../../tree/commit/strongDraft.js';
 import { nameTheFilesError, refuseManyUnnamed, type SavedFile } from './openSaves.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 
 const PATHS_SHOWN_MAX = 3;
 

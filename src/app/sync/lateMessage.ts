@@ -5,7 +5,7 @@
 import { isDeviceRefused } from '../../core/retry.js';
 import { newestOwnSeq } from '../../tree/commit/claimedFiles.js';
 import { savedFilesBelow } from '../strong/openSaves.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { notice, type Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 

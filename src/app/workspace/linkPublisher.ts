@@ -22,7 +22,7 @@ import { currentStateOf } from '../../repo/past/api.js';
 import { distrustText, isDistrusted } from '../../repo/trustedCommands.js';
 import { chunkPlanOf } from '../../repo/upkeep/api.js';
 import type { WorkCopy } from '../../tree/commit/workCopy.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { notice, type Context } from './context.js';
 import {
   releaseSuffix,

@@ -58,7 +58,7 @@ import { keepRestoreSign } from '../../tree/restored/placeNote.js';
 import { VoidedWork } from '../../tree/history/voidedWork.js';
 import { carryKey, restoreCarriedKey, unreachableHomeError } from './carriedKey.js';
 import { closeRepositorySession, type Context, type RepositorySession } from './context.js';
-import { firstFew } from '../results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { afterPurge } from './afterPurge.js';
 import { withoutChangesByGit } from './changesByGit.js';
 import { Arrivals } from './arrivals.js';

@@ -8,7 +8,7 @@ import type { DeviceOffer } from '../../app/members/ownDevices.js';
 import { serverDevices } from '../../app/group/serverDevices.js';
 import { outdatedText } from '../../app/remotes/formatReaders.js';
 import { rightText } from '../../app/results/capabilities.js';
-import { firstFew } from '../../app/results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { holderText } from '../../app/rights/holders.js';
 import { notice } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';

@@ -4,7 +4,7 @@ import { confirmPackages } from '../../app/findings/packageAdvice.js';
 import { notice } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { confirmEncryptedEdits } from '../../app/workspace/secretWarnings.js';
-import { firstFew } from '../../app/results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { WnError } from '../../core/errors.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { UncommittedChange } from '../../tree/scan/uncommitted.js';

@@ -1,6 +1,7 @@
 /** The table of the other devices in `wn status`. */
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
-import { countWithNoun, firstFew, timeAgoText } from '../../app/results/counted.js';
+import { countWithNoun, timeAgoText } from '../../app/results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import type { BackgroundStatus, DeviceStatus } from '../../app/findings/backgroundStatus.js';
 import { NAMES_SHOWN } from '../../app/findings/mergeEqual.js';
 import { unsentFilesText } from '../../app/remotes/openUploads.js';

@@ -1,6 +1,7 @@
 /** Shows what a sync, pull or push would do. */
 import { authorText } from '../../app/results/authorship.js';
-import { countWithNoun, firstFew } from '../../app/results/counted.js';
+import { countWithNoun } from '../../app/results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import type {
   ChangesOfAuthor,
   DryRunResult,

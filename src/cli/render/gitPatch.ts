@@ -1,5 +1,5 @@
 /** Writes the change of a file as a patch for `git apply`, with renames, modes and line ends. */
-import { firstFew } from '../../app/results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { FETCH_OLD_VERSIONS } from '../../app/results/oldVersions.js';
 import { bufferOf } from '../../core/bytes.js';
 import { TEXT_BYTES_MAX } from '../../core/limits.js';

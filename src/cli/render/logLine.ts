@@ -17,7 +17,7 @@ import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import type { Replica } from '../../repo/replica.js';
 import type { TextMatch } from '../../tree/versions/textSearch.js';
 import { columnWidths, StyledText, type OutputCell, type Style } from '../output.js';
-import { firstFew } from '../../app/results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 
 export type LogItem = (CommitHeading | CommitSummary | StrongCommitSummary) & {
   /** With `--graph`: heads of other logs that the author had received since the previous commit. */

@@ -6,7 +6,8 @@ import { endText, type MemberResult, type OpenVote } from '../../app/members/lis
 import type { Leftovers } from '../../app/members/leftovers.js';
 import type { RemovalResult } from '../../app/members/remove.js';
 import { shortTime } from '../../app/results/authorship.js';
-import { countWithNoun, firstFew } from '../../app/results/counted.js';
+import { countWithNoun } from '../../app/results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { hasUsualRights, roleText } from '../../app/results/memberTerms.js';
 import { holderText } from '../../app/rights/holders.js';
 import type { OtherRight } from '../../app/rights/otherRights.js';

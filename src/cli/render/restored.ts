@@ -1,6 +1,6 @@
 /** Shows what `wn restore` has done without a commit. */
 import type { RestoreAdvice } from '../../app/history/restoreAdvice.js';
-import { firstFew } from '../../app/results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { wn, asTyped, workspacePath } from '../../core/hints/commandLine.js';
 import { isBelowAnyFolder } from '../../tree/paths/names.js';
 import type { TextOutput } from '../output.js';

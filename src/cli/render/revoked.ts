@@ -1,5 +1,5 @@
 /** Shows the end of a right to people. */
-import { firstFew } from '../../app/results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { endingLines } from '../../app/rights/endingText.js';
 import type { RevokeResult } from '../../app/rights/endRights.js';
 import type { TextOutput } from '../output.js';

@@ -1,5 +1,6 @@
 /** Shows the result of push, pull and sync to people. */
-import { timeAgoText, countWithNoun, firstFew } from '../../app/results/counted.js';
+import { timeAgoText, countWithNoun } from '../../app/results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import type { FollowReport } from '../../app/live/follower.js';
 import type { TextOutput } from '../output.js';
 import type { TerminalDetails } from '../terminalDetails.js';

@@ -18,7 +18,7 @@ import {
 } from '../../jobs/client/submit.js';
 import { checkStateOptions, stateSpecOf } from '../../jobs/client/storedState.js';
 import { JOBS_FOLDER, type JobStateSpec } from '../../jobs/model/job.js';
-import { firstFew } from '../../app/results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { warnEvenIfQuiet } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
 import { revisionUpTo } from '../../cli/options/revisionArgument.js';

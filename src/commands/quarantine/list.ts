@@ -4,7 +4,7 @@ import { listQuarantine, type QuarantineItem } from '../../app/rights/quarantine
 import { deviceNameOrShortKey } from '../../app/results/authorship.js';
 import { type Page } from '../../app/results/paging.js';
 import { pageFlags, renderNextPageHint } from '../../cli/render/pages.js';
-import { firstFew } from '../../app/results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { commitCells } from '../../cli/render/logLine.js';
 import { wn } from '../../core/hints/commandLine.js';
 

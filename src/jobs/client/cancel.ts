@@ -1,5 +1,5 @@
 /** Cancels a job with its descendants: the jobs that it submitted, and those that they submitted. */
-import { firstFew } from '../../app/results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { WnError, rethrowIfBug } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';

@@ -2,7 +2,7 @@
  * Waits for a job as a shell waits for a command, wherever the job runs. Meanwhile it syncs with
  * the remotes, so that the job reaches a worker and its output arrives here.
  */
-import { firstFew } from '../../app/results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { Warn } from '../../app/claims/findCurrent.js';
 import { GROUP_POLL_INTERVAL_MS } from '../../core/limits.js';

@@ -1,5 +1,5 @@
 /** The fresh folder in which one attempt of a job with `--at` runs. */
-import { firstFew } from '../../app/results/counted.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import { fetchBlobs } from '../../app/remotes/oldVersions.js';
 import { openFolder } from '../../app/workspace/openFolder.js';
 import { hasCode, rethrowIfBug, WnError } from '../../core/errors.js';

@@ -7,7 +7,7 @@ import type { Action, SignedRequest } from '../../../consensus/strong/types.js';
 import { showId, type NodeId } from '../../../core/model/ids.js';
 import { ATTRIBUTE } from '../../../core/model/op.js';
 import type { Replica } from '../../../repo/replica.js';
-import { firstFew } from '../../results/counted.js';
+import { firstFew } from '../../../core/text/firstFew.js';
 
 const ACTIONS_NAMED_MAX = 3;
 
