@@ -7,7 +7,7 @@ import { notice, type Context } from '../app/workspace/context.js';
 import { readStdin } from '../app/workspace/input.js';
 import { orNull, WnError, safeAndNext } from '../core/errors.js';
 import { STDIN_BYTES_MAX } from '../core/limits.js';
-import { isExitByKey, withTerminal } from '../core/terminal.js';
+import { endingByKey, withTerminal } from '../core/terminal.js';
 import { decodeSettingsFile } from '../core/text/encodings.js';
 import { sizeText } from '../core/text/sizes.js';
 import { readAtMost } from '../node/disk/readFile.js';
@@ -80,7 +80,7 @@ export async function editMessage(
     const file = join(folder, 'COMMIT_EDITMSG');
     writeFileSync(file, `${draft}\n${instructions(changes)}`);
     const run = () => runEditor(context, editor, file);
-    const exit = await withTerminal(context, 'program', run, isExitByKey);
+    const exit = await withTerminal(context, 'program', run, endingByKey);
     if (exit === NOT_FOUND && !chosen) return undefined;
     const text = exit === 0 ? decodeSettingsFile(readFileSync(file)) : '';
     const message = cleaned(text.replace(/^#.*\r?\n?/gm, ''));

@@ -1,5 +1,5 @@
 /** The terminal of this process: who has it, and who waits for it. */
-import type { TerminalBorrower, TerminalPort } from '../core/terminal.js';
+import type { ProgramEnding, TerminalBorrower, TerminalPort } from '../core/terminal.js';
 import { deliverPendingSigint } from '../node/breakOnSigint.js';
 import { nodeClock } from '../node/clock.js';
 import type { CommandProgress } from './progress.js';
@@ -20,7 +20,7 @@ export class ProcessTerminal implements TerminalPort {
     return this.#earlierQuestionsMs + openMs;
   }
 
-  async lend(borrower: TerminalBorrower): Promise<(passesKeyOn?: boolean) => void> {
+  async lend(borrower: TerminalBorrower): Promise<(ending?: ProgramEnding) => void> {
     const earlier = this.#free;
     let letNextIn: () => void;
     this.#free = new Promise((resolve) => (letNextIn = resolve));
@@ -36,7 +36,7 @@ export class ProcessTerminal implements TerminalPort {
     const keys = borrower === 'program' ? KEY_SIGNALS : [];
     for (const signal of keys) process.on(signal, noteKey);
     let isLent = true;
-    return (passesKeyOn = false) => {
+    return (ending) => {
       if (!isLent) return;
       isLent = false;
       deliverPendingSigint();
@@ -45,7 +45,8 @@ export class ProcessTerminal implements TerminalPort {
       this.borrower = null;
       showProgress();
       letNextIn();
-      if (passesKeyOn && wasKeyPressed) process.emit('SIGINT', 'SIGINT');
+      if (ending === 'by key' || (ending === 'failed' && wasKeyPressed))
+        process.emit('SIGINT', 'SIGINT');
     };
   }
 }

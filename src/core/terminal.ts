@@ -17,6 +17,14 @@ export type TerminalBorrower = 'question' | 'program' | 'claimed command';
  */
 export const SIGNAL_REPEAT_MS = 750;
 
+/**
+ * What the end of a program means for wn.
+ * - `by key`: Ctrl-C or Ctrl-\ has ended it. As in Git, wn is then interrupted. It doesn't wait for
+ *   its own copy of the signal, which may come later than the news of the end.
+ * - `failed`: wn is interrupted if one of these keys was pressed while the program ran.
+ */
+export type ProgramEnding = 'by key' | 'failed';
+
 export interface TerminalPort {
   /** Null while the terminal is free. */
   readonly borrower: TerminalBorrower | null;
@@ -24,10 +32,9 @@ export interface TerminalPort {
   readonly questionMs: number;
   /**
    * Waits for all earlier borrowers, so a borrower must not call it again. Returns the function that
-   * gives the terminal back, which may be called twice. With `passesKeyOn`, a Ctrl-C or Ctrl-\ that a
-   * program has got meanwhile now interrupts wn.
+   * gives the terminal back, which may be called twice.
    */
-  lend(borrower: TerminalBorrower): Promise<(passesKeyOn?: boolean) => void>;
+  lend(borrower: TerminalBorrower): Promise<(ending?: ProgramEnding) => void>;
 }
 
 /** The part of a context that says whether and where the user can be asked. */
@@ -41,17 +48,16 @@ export interface TerminalAccess {
   readonly terminal?: TerminalPort | undefined;
 }
 
-/** `wasStopped` says by the result whether a program has ended because of a key. */
 export async function withTerminal<T>(
   { terminal }: Pick<TerminalAccess, 'terminal'>,
   borrower: TerminalBorrower,
   work: () => Promise<T>,
-  wasStopped?: (result: T) => boolean,
+  endingOf?: (result: T) => ProgramEnding | undefined,
 ): Promise<T> {
   const giveBack = await terminal?.lend(borrower);
   try {
     const result = await work();
-    giveBack?.(wasStopped?.(result));
+    giveBack?.(endingOf?.(result));
     return result;
   } finally {
     giveBack?.();
@@ -89,7 +95,7 @@ export function canAskNow({ canAsk, terminal }: TerminalAccess): boolean {
   return canAsk && (terminal?.borrower ?? 'question') === 'question';
 }
 
-/** Whether a shell reports this exit code for a program that Ctrl-C or Ctrl-\ has ended. */
-export function isExitByKey(exit: number | null): boolean {
-  return exit === 130 || exit === 131;
+/** A shell reports 130 or 131 for a program that Ctrl-C or Ctrl-\ has ended. */
+export function endingByKey(exit: number | null): ProgramEnding | undefined {
+  return exit === 130 || exit === 131 ? 'by key' : undefined;
 }

@@ -10,7 +10,7 @@ import { showsProgress } from '../../src/cli/processContext.js';
 import { CommandProgress } from '../../src/cli/progress.js';
 import { ask, askSecret, confirm } from '../../src/cli/prompt.js';
 import { ProcessTerminal } from '../../src/cli/terminal.js';
-import { canAskNow, withTerminal } from '../../src/core/terminal.js';
+import { canAskNow, endingByKey, withTerminal } from '../../src/core/terminal.js';
 import { memoryContext, memorySink } from './memory.js';
 import { needs } from '../support/needs.js';
 
@@ -34,6 +34,30 @@ describe('a question', () => {
     context.interruption.interrupt('SIGINT');
     await assert.rejects(askSecret(context, 'Passphrase:'), { name: 'AbortError' });
     assert.deepEqual(isReading, [true, false]);
+  });
+});
+
+describe('a program that has had the terminal', () => {
+  it('interrupts wn if a key has ended it, even before wn gets the signal', async () => {
+    const { clock } = memoryContext();
+    const terminal = new ProcessTerminal(
+      new CommandProgress(null, clock, new ProcessInterruption()),
+    );
+    const others = process.rawListeners('SIGINT');
+    let interruptions = 0;
+    process.removeAllListeners('SIGINT').on('SIGINT', () => void interruptions++);
+    try {
+      const counts = [];
+      for (const exit of [0, 1, 130, 131]) {
+        const endingOf = (code) => endingByKey(code) ?? 'failed';
+        await withTerminal({ terminal }, 'program', async () => exit, endingOf);
+        counts.push(interruptions);
+      }
+      assert.deepEqual(counts, [0, 0, 1, 2]);
+    } finally {
+      process.removeAllListeners('SIGINT');
+      for (const listener of others) process.on('SIGINT', listener);
+    }
   });
 });
 

@@ -8,7 +8,7 @@ import { onAbort } from '../../core/listeners.js';
 import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
 import { WnError } from '../../core/errors.js';
 import { say } from '../../core/phrase.js';
-import { isExitByKey, withTerminal } from '../../core/terminal.js';
+import { endingByKey, withTerminal } from '../../core/terminal.js';
 import { FILE_MODE, writeFully } from '../../node/disk/durable.js';
 import { withOpenFile } from '../../node/disk/readFile.js';
 import { outlivingKeys } from '../../node/system/childProcess.js';
@@ -111,7 +111,7 @@ export class GitTool {
 
   /** Returns the tool's exit code. Throws `usage` if Git doesn't know the tool, or can't find it. */
   run(files: GitToolFiles, hasBase = false): Promise<number> {
-    return withTerminal(this.context, 'program', () => this.start(files, hasBase), isExitByKey);
+    return withTerminal(this.context, 'program', () => this.start(files, hasBase), endingByKey);
   }
 
   private async start(files: GitToolFiles, hasBase: boolean): Promise<number> {

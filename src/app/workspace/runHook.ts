@@ -3,7 +3,7 @@
  * reads a file's name.
  */
 import { WnError, rethrowIfBug } from '../../core/errors.js';
-import { canAskNow, withTerminal } from '../../core/terminal.js';
+import { canAskNow, endingByKey, withTerminal } from '../../core/terminal.js';
 import { onAbort } from '../../core/listeners.js';
 import { settingOf, type HookName } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -46,6 +46,8 @@ export interface HookFailure {
   readonly why: string;
   /** The end of its output. */
   readonly output: string;
+  /** Null if it couldn't be started. */
+  readonly exit: number | null;
 }
 
 export function hasHook({ replica }: CopyWithHooks, name: HookName): boolean {
@@ -68,7 +70,9 @@ export async function runHook(
   const sharesTerminal = canAskNow(context);
   const run = () => startHook(context, copy, name, call, sharesTerminal);
   if (!sharesTerminal) return run();
-  const failure = await withTerminal(context, 'program', run, (ending) => ending !== null);
+  const failure = await withTerminal(context, 'program', run, (ended) =>
+    ended === null ? undefined : (endingByKey(ended.exit) ?? 'failed'),
+  );
   if (context.interruption.signal.aborted) throw interruptedError();
   return failure;
 }
@@ -121,7 +125,11 @@ async function startHook(
   const output = tail.toString('utf8');
   const end = ending instanceof WnError ? 'it can’t be started' : `exit code ${ending}`;
   const how = isLate ? `it took more than ${seconds} s (hooks.timeout)` : end;
-  return { why: [how, lastLines(output) || []].flat().join(': '), output };
+  return {
+    why: [how, lastLines(output) || []].flat().join(': '),
+    output,
+    exit: typeof ending === 'number' ? ending : null,
+  };
 }
 
 /** As `find -print0` writes them. A program would take a name with a leading dash for a flag. */
