@@ -18,12 +18,16 @@ const units = (): readonly string[] =>
   readdirSync(FOLDER).filter((name) => /\.(service|timer)$/.test(name));
 const read = (name: string): string => readFileSync(join(FOLDER, name), 'utf8');
 
-/** Units that readers of the manual write themselves, without the shell's lines around them. */
+/**
+ * Units that readers of the manual write themselves, without the shell's lines around them. A block
+ * that starts with `[Service]` is what they add to the worker's unit with `systemctl edit`.
+ */
 const inDocs = (): readonly string[] =>
   readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.md'))
     .flatMap((name) => readFileSync(join(ROOT, 'docs', name), 'utf8').split(/^```.*\n/m))
     .filter((block) => /^\[Service\]$/m.test(block))
+    .map((block) => (block.startsWith('[Service]') ? read('wn-worker@.service') + block : block))
     .map((block) => block.slice(block.indexOf('[Unit]')).replace(/^END\n/m, ''))
     .map((unit) => unit.replace('%h/.local/bin/wn', PROGRAM));
 
