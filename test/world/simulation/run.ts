@@ -18,6 +18,7 @@ import { checkWorkAfterDamage, damageCopies, isAnchorWhole, prepareDamage } from
 import { startOperatedCluster } from './operator.js';
 import { Properties } from './properties.js';
 import { RunRecord } from './record.js';
+import { dropPendingCommits, Script } from './script.js';
 import { guardedSleep, Person } from './workload.js';
 
 const NEW_LOCKS = ['locks/y.md', 'locks/z.md'] as const;
@@ -267,6 +268,8 @@ class Run {
     await this.#eventually('all commands end', () =>
       this.#people.every((one) => one.running.length === 0),
     );
+    for (const machine of this.cluster.people)
+      await new Script(this.world, dropPendingCommits(machine)).runAlone();
   }
 
   /** Waits until every copy has everything, so that the damage leaves a whole copy of each piece. */

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { SimCommand, SimMachine, SimWorld } from '../world.js';
 import type { Cluster } from './cluster.js';
 import type { RunRecord } from './record.js';
-import { attempt, insist, Script, waitUntil, type Steps } from './script.js';
+import { attempt, dropPendingCommits, insist, Script, waitUntil, type Steps } from './script.js';
 import { DRAW, Person } from './workload.js';
 
 const PIPELINES = ['test', 'deploy'];
@@ -40,6 +40,7 @@ function* job(runner: SimMachine, ticket: string, cluster: Cluster, record: RunR
     yield person.poll();
   }
   yield* waitUntil(() => person.running.length === 0);
+  yield* dropPendingCommits(runner);
   yield* insist(runner, 'sync', '--commit');
   // Leaves a starting point for the next job, if one is due.
   yield* attempt(cluster.people[0]!, 'sync');

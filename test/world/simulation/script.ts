@@ -109,6 +109,15 @@ export function* followAdvice(machine: SimMachine, notes: readonly string[]): St
   }
 }
 
+/** For a person who stops working, since `wn sync --commit` leaves out a pending commit's files. */
+export function* dropPendingCommits(machine: SimMachine): Steps {
+  for (;;) {
+    const [pending] = (yield* insist(machine, 'status')).pendingCommits ?? [];
+    if (pending === undefined) return;
+    yield* attempt(machine, 'commit', '--drop', pending.files[0]);
+  }
+}
+
 export function* waitUntil(holds: () => boolean): Steps {
   while (!holds()) yield 0;
 }
