@@ -176,6 +176,7 @@ function show(value: unknown): string {
 /**
  * Replaces help texts, the program's version, and what differs between runs: ids, keys, times, tickets,
  * receipts, and the hashes in the names of lost decisions and in the comments of `WN-CONFLICTS.md`.
+ * Also the sizes of the index and other local files in `wn stats`, which depend on the Node.js version.
  */
 function hide(text: string): string {
   if (/^wn .*\n\n(USAGE|EXAMPLES)\n/.test(text)) return '[HELP]';
@@ -185,6 +186,7 @@ function hide(text: string): string {
   const plain = text
     .replace(/\b(wn-[a-z]+-\d)\.[\w\n.-]+/g, '[$1]')
     .replace(/^\d+\.\d+\.\d+$|(?<=\bwn )\d+\.\d+\.\d+/g, '[VERSION]')
+    .replace(/(?<=^bytes +logs \d+, blobs \d+, .*)\d+/gm, '[SIZE]')
     .replace(/(?<=^strong\/lost\/\d+-)[0-9a-f]{16}$/, '[HASH]')
     .replace(/(?<=<!-- )[0-9a-f]{12}(?= \w+ -->)/g, '[HASH]');
   return new Placeholders('[ROOT]').hide(plain);
