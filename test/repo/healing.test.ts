@@ -111,6 +111,21 @@ describe('damage that the index has survived', () => {
     await assertWhole(ann, bea.replica.view.hash());
   });
 
+  for (const fault of ['a cut', 'a removal']) {
+    it(`waits for no later commit, if the logs are read again after ${fault} of a tail`, async () => {
+      const { world, ann, bea } = await synced();
+      await ann.replica.close();
+      const replica = await openReplica({ ...ann.ports, heals: true });
+      ann.run(replica);
+      await FAULTS[fault]!(ann, await fileOf(ann, KINDS.tail));
+      await replica.transact(() => replica.foldMissing());
+      await examineDamage(replica);
+      assert.equal(replica.knownDamage.lacksCommits, true);
+      await world.sync(ann, bea);
+      await assertWhole(ann, bea.replica.view.hash());
+    });
+  }
+
   it('heals although the peer has kept other signatures', async () => {
     const { world, ann, bea } = await synced();
     flipCommit(ann, await fileOf(ann, KINDS.tail), 2);

@@ -96,15 +96,22 @@ function indexedPart({ history }: ReplicaLogs, { dev, epoch }: LogKey): LogRecor
 
 /** The last seq for which the files have a commit or damage. Null if they end where the index does. */
 async function lastSeqOnDisk(
-  { store }: ReplicaLogs,
+  { store, ports }: ReplicaLogs,
   log: LogKey,
   held: LogRecord | null,
 ): Promise<number | null> {
+  // A tail that ends before the index does is no sign of a later commit. Waiting for one might never end.
+  const endsEarly = async (file: Path): Promise<boolean> =>
+    held !== null &&
+    file === segmentPath(log, held.end.segment, 'tail') &&
+    ((await ports.storage.size(file)) ?? 0) < held.end.offset;
   const from = held === null ? undefined : { ...held.end, seq: held.stored.seq + 1 };
   let last: number | null = null;
   for await (const item of store.scan(log, { from, acknowledged: held?.end })) {
     if (item.kind === 'commit') last = item.seq;
-    if (item.kind === 'damage') last = (item.lost.to ?? item.lost.from + 1) - 1;
+    if (item.kind !== 'damage') continue;
+    const { from: first, to } = item.lost;
+    last = to === null && !(await endsEarly(item.file)) ? first : (to ?? first) - 1;
   }
   return last;
 }
