@@ -402,6 +402,8 @@ export const TRAIL_HASH_BYTES = 8;
 // Storages that know nothing of `wn` (FileStorage)
 /** Largest file that is read from a storage. The files that this program writes are smaller. */
 export const STORED_FILE_BYTES_MAX = 32 * MIB;
+/** Tries of a write whose folder or name other devices delete meanwhile. Several may tidy up at once. */
+export const STORAGE_RACE_TRIES_MAX = 5;
 /** Limit for a segment after decompression. */
 export const STORED_SEGMENT_PLAIN_BYTES_MAX = 96 * MIB;
 /**

@@ -4,6 +4,7 @@
  */
 import { posix } from 'node:path';
 import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { STORAGE_RACE_TRIES_MAX } from '../../core/limits.js';
 import { RemoteProgram } from './sshProgram.js';
 import type { SystemSshSettings, SshTarget } from './sshArguments.js';
 import { mapConcurrent } from '../../core/pool.js';
@@ -241,13 +242,7 @@ export class SftpClient {
    * makes a hard link, so that only one of two racing calls succeeds.
    */
   async renameUnlessExists(from: string, to: string): Promise<boolean> {
-    try {
-      await this.ask(REPLY.status, REQUEST.rename, from, to);
-      return true;
-    } catch (error) {
-      if (!(error instanceof SftpError) || (await this.attributes(to)) === null) throw error;
-      return false;
-    }
+    return (await this.createOrFind(to, REQUEST.rename, from, to)) === null;
   }
 
   async setModified(path: string, seconds: number): Promise<void> {
@@ -268,15 +263,35 @@ export class SftpClient {
 
   /** An existing folder is no error. */
   async makeFolder(path: string): Promise<void> {
-    try {
-      await this.ask(REPLY.status, REQUEST.mkdir, path, 0);
-    } catch (error) {
-      if ((await this.attributes(path))?.isFolder !== true) throw error;
-    }
+    const found = await this.createOrFind(path, REQUEST.mkdir, path, 0);
+    if (found?.isFolder === false)
+      throw new SftpError(STATUS.failure, this.host, `${path} is no folder`);
   }
 
   async close(): Promise<void> {
     await this.program.finish();
+  }
+
+  /**
+   * Null if the request has made `path`, or else what is there. No status says that a name is taken, so
+   * this looks after a refusal. Another device may have deleted the name in between.
+   */
+  private async createOrFind(
+    path: string,
+    kind: number,
+    ...parts: readonly Part[]
+  ): Promise<SftpAttributes | null> {
+    for (let tries = 1; ; tries++) {
+      try {
+        await this.ask(REPLY.status, kind, ...parts);
+        return null;
+      } catch (error) {
+        if (!(error instanceof SftpError)) throw error;
+        const found = await this.attributes(path);
+        if (found !== null) return found;
+        if (error.status !== STATUS.failure || tries === STORAGE_RACE_TRIES_MAX) throw error;
+      }
+    }
   }
 
   private async open(kind: number, path: string, ...more: Part[]): Promise<Uint8Array | null> {

@@ -15,7 +15,7 @@ import * as fs from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
+import { STORAGE_RACE_TRIES_MAX, STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import type { FileStorage, NamedBytes, StoredFile, StoredTags } from '../../core/ports.js';
 import {
   ensureFolderDurably,
@@ -66,11 +66,16 @@ export class FolderStorage implements FileStorage {
   put(files: readonly NamedBytes[], only?: 'new'): Promise<StoredTags> {
     return this.#inFolder(async () => {
       for (const [name, bytes] of files) {
-        const write = (): Promise<void> => this.#write(name, bytes, only);
-        // Another device may delete the file's folder while that is empty.
-        if ((await orNull(write())) !== null) continue;
-        await fs.access(this.root);
-        await write();
+        for (let tries = 1; ; tries++) {
+          try {
+            await this.#write(name, bytes, only);
+            break;
+          } catch (error) {
+            // Another device may delete the file's folder while that is empty.
+            if (!isMissingFileError(error) || tries === STORAGE_RACE_TRIES_MAX) throw error;
+            await fs.access(this.root);
+          }
+        }
       }
       return new Map();
     });

@@ -1,7 +1,7 @@
 /** Files in a folder on a host with SFTP, such as a NAS. */
 import { toHex } from '../../core/bytes.js';
 import { WnError } from '../../core/errors.js';
-import { STORED_FILE_BYTES_MAX } from '../../core/limits.js';
+import { STORAGE_RACE_TRIES_MAX, STORED_FILE_BYTES_MAX } from '../../core/limits.js';
 import { say } from '../../core/phrase.js';
 import type {
   ConditionalWrites,
@@ -57,13 +57,16 @@ export class SftpStorage implements FileStorage {
     for (const [name] of files) checkStoredName(name);
     const sftp = await this.connect();
     for (const [name, bytes] of files) {
-      const write = (): Promise<void> => this.write(sftp, name, bytes, only);
-      await write().catch((error: unknown) => {
-        // Another device may have deleted the file's folder, or the temporary file.
-        if (!isMissingOnServer(error)) throw error;
-        this.made.clear();
-        return write();
-      });
+      for (let tries = 1; ; tries++) {
+        try {
+          await this.write(sftp, name, bytes, only);
+          break;
+        } catch (error) {
+          // Another device may have deleted the file's folder, or the temporary file.
+          if (!isMissingOnServer(error) || tries === STORAGE_RACE_TRIES_MAX) throw error;
+          this.made.clear();
+        }
+      }
     }
     return new Map();
   }

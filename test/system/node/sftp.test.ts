@@ -7,7 +7,10 @@ import { bytes } from '../../conform/expect.js';
 import { removeFolder, tempFolder } from '../../conform/tempdir.js';
 import { storageOptions } from '../support/storageoptions.js';
 
-/** Has the folder /notes with one file, which grows once it is open. Sends no error messages. */
+/**
+ * Has the folder /notes with one file, which grows once it is open. Sends no error messages. In a path
+ * with `refuses-KIND-STATUS-COUNT`, the first requests of that kind fail, and nothing is there.
+ */
 const SERVER = `
 const numbers = (...all) => Buffer.from(all.flatMap((n) => [n >>> 24, n >>> 16, n >>> 8, n]));
 const text = (value) => Buffer.concat([numbers(value.length), Buffer.from(value)]);
@@ -15,11 +18,14 @@ function reply(kind, ...parts) {
   const body = Buffer.concat([Buffer.of(kind), ...parts]);
   require('fs').writeSync(1, Buffer.concat([numbers(body.length), body]));
 }
-let isBroken = false;
+let [isBroken, refusals] = [false, 0];
 function answer(packet) {
   const [kind, id, rest] = [packet[0], packet.readUInt32BE(1), String(packet.subarray(9))];
   if (kind === 1) return reply(2, numbers(3), text('fsync@openssh.com'), text('1'), text('statvfs@openssh.com'), text('2'));
   if (rest.endsWith('quit')) process.exit(1);
+  const [, refused, status, count] = (/refuses-(\\d+)-(\\d)-(\\d+)/.exec(rest) ?? []).map(Number);
+  if (kind === refused && refusals++ < count) return reply(101, numbers(id, status));
+  if (kind === 17 && refused) return reply(101, numbers(id, 2));
   if (kind === 3) isBroken = /broken|full/.test(rest);
   if (kind === 200 && rest.includes('statvfs'))
     return reply(201, numbers(id, 0, 512, 0, 512, 0, 99, 0, 9, 0, rest.includes('full') ? 0 : 9));
@@ -75,6 +81,23 @@ describe('an SFTP server', () => {
     await assert.rejects(storage.put([['broken/a', bytes('x')]]), { details: {} });
     await storage.close();
   });
+
+  for (const [what, request] of Object.entries({
+    'a folder, between the refusal to make it and the look at it': '14-4',
+    'a file, between the refusal of its name and the look at it': '18-4',
+    'a folder, before the first file is in it': '3-2',
+  })) {
+    it(`is asked again if other devices delete ${what}`, async () => {
+      const put = (count: number) => {
+        const storage = open('/notes');
+        return storage
+          .put([[`refuses-${request}-${count}/a`, bytes('x')]], 'new')
+          .finally(() => storage.close());
+      };
+      await put(3);
+      await assert.rejects(put(99), { code: 'unreachable' });
+    });
+  }
 
   it('that has ended fails each later request', async () => {
     const storage = open('/notes');
