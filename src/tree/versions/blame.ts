@@ -204,19 +204,28 @@ function followLines(
 /** The lines on either side of the expected place that `similarLines` compares. */
 const NEIGHBOURS_MAX = 20;
 
-/** For changed lines of `newer`, the replaced lines of `older` that share the most words with them. */
+/** Not only spaces end a word, because a row of a table or a line of JSON may have none. */
+const WORD = /[\p{L}\p{N}]+/gu;
+
+/**
+ * For changed lines of `newer`, the replaced lines of `older` that share the most words with them. Of
+ * equally similar lines, it takes the nearest to the expected place.
+ */
 function similarLines(older: string, newer: string, lines: readonly OpenLine[]): OpenLine[] {
   const { edits, aStarts, bStarts } = diffByLine(older, newer);
   const wordsOf = (text: string, starts: Int32Array, at: number): readonly string[] =>
-    text.slice(starts[at], starts[at + 1]).match(/\S+/g) ?? [];
+    text.slice(starts[at], starts[at + 1]).match(WORD) ?? [];
   return lines.flatMap(({ line, at }) => {
     const { aStart, aEnd, bStart } = lastEditUpTo(edits, at)!;
     const words = new Set(wordsOf(newer, bStarts, at));
-    const end = Math.min(aEnd, aStart + at - bStart + NEIGHBOURS_MAX);
+    const expected = aStart + at - bStart;
+    const end = Math.min(aEnd, expected + NEIGHBOURS_MAX);
     let best = { at: -1, shared: -1 };
     for (let other = Math.max(aStart, end - 2 * NEIGHBOURS_MAX); other < end; other++) {
       const shared = wordsOf(older, aStarts, other).filter((word) => words.has(word)).length;
-      if (shared > best.shared) best = { at: other, shared };
+      const isNearer = Math.abs(other - expected) < Math.abs(best.at - expected);
+      if (shared > best.shared || (shared === best.shared && isNearer))
+        best = { at: other, shared };
     }
     return best.at === -1 ? [] : [{ line, at: best.at }];
   });

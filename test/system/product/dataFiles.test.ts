@@ -55,6 +55,27 @@ describe('a data file', function () {
     assert.equal(read(ben, 'a.csv'), table(3));
   });
 
+  it('has a row that both have changed blamed on the later commit', async () => {
+    const prices = (price: number) =>
+      'id,name,price\n' +
+      Array.from({ length: 20_000 }, (_, id) => `${id},item${id},${id % 97}.${price}5\n`).join('');
+    await share('a.csv', prices(1));
+    await commit(ann, 'a.csv', prices(2));
+    await commit(ben, 'a.csv', edited(prices(1), 7, 'ben'));
+    assert.deepEqual(await conflictKinds(), []);
+    const { lines } = (await ben.json(['blame', 'a.csv', '-L', '8,9'])).result as {
+      lines: { text: string; device: string }[];
+    };
+    const { result } = await ben.json(['id']);
+    assert.deepEqual(
+      lines.map(({ text, device }) => [text, device === result!['device']]),
+      [
+        ['6,item6,6.25', false],
+        ['7,ben,7.25', true],
+      ],
+    );
+  });
+
   it('is a text again after a small save, so that one row is one conflict', async () => {
     await share('a.csv', table(1));
     await share('a.csv', table(2));
