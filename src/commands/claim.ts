@@ -1,7 +1,9 @@
 /** Claims a task for one owner at a time. */
 import { asTyped, corrected, wn, workspacePath } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
-import { basename } from 'node:path';
+import { basename, parse } from 'node:path';
+import { orNull } from '../core/errors.js';
+import { locateCommand } from '../cli/locate.js';
 import { Args, Flags, WnCommand, WnError, type Outcome, type TextOutput } from '../cli/command.js';
 import { releaseClaim, type ClaimResult } from '../app/claims/claims.js';
 import { claimTask } from '../app/claims/wait.js';
@@ -141,7 +143,15 @@ export default class Claim extends WnCommand<typeof Claim, ShownClaim> {
     const usual = FILE_MESSAGES.underClaim(claimed.path, basename(this.trailing[0] ?? ''));
     const { commit, message = usual } = this.flags;
     const held = { ...terms, claimed, sinceMs, killAfterMs: this.flags['kill-after'] };
-    return runUnderClaim(group, held, this.trailing, commit ? message : null);
+    const handIn = { message: commit ? message : null, isCommit: this.runsWnCommit() };
+    return runUnderClaim(group, held, this.trailing, handIn);
+  }
+
+  private runsWnCommit(): boolean {
+    const [program = '', ...argv] = this.trailing;
+    const { table, cwd } = this.context;
+    if (parse(program).name !== 'wn') return false;
+    return orNull(() => locateCommand(argv, table, cwd))?.id === 'commit';
   }
 
   private claimWithoutCopy(word: string): Promise<Outcome<ShownClaim>> {

@@ -1,5 +1,5 @@
 /** Runs the command of `wn claim -- COMMAND`, and hands its work in. A `LeaseKeeper` keeps the claim. */
-import { join, parse } from 'node:path';
+import { join } from 'node:path';
 import { orNull, WnError, rethrowIfBug, type ExitCode } from '../../core/errors.js';
 import { shell, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
@@ -38,19 +38,19 @@ import { warnOfScannedSecrets } from '../workspace/secretWarnings.js';
  * Returns the command's own exit code. However the command ends, its commits are sent before the
  * claim is released. With a `message`, its changes are committed first. Throws `fenced` if the claim
  * was lost. If the command succeeded, throws `no_quorum` if its commits couldn't be sent, and
- * `partly` if some of its changes couldn't be committed.
+ * `partly` if some of its changes couldn't be committed. `isCommit` says that the command is `wn commit`.
  */
 export async function runUnderClaim(
   group: ConsensusClient,
   held: ClaimWithLease,
   command: readonly string[],
-  message: string | null,
+  { message, isCommit }: { readonly message: string | null; readonly isCommit: boolean },
 ): Promise<ResultWithExitCode<ClaimResult>> {
   const { context, repository } = group;
   const { replica } = repository;
   const { path, token } = held.claimed;
   const uncommitted = await fingerprintsOfUncommitted(repository);
-  const resumed = await filesOfRepeatedCommit(repository, command);
+  const resumed = new Set(isCommit ? await filesOfRepeatedCommit(repository) : []);
   const inTheWay = [...uncommitted.keys()].filter((each) => !resumed.has(each));
   await releasingOnFailure(group, held.claimed, held.timeoutMs, (node) =>
     checkHoldersFiles(group, node, inTheWay),
@@ -80,13 +80,9 @@ export async function runUnderClaim(
  * `wn status` names `wn claim PATH -- wn commit …` for a commit whose claim has ended. Those edits are
  * finished work, and that command computes nothing from them. So they may have merged with a holder's.
  */
-async function filesOfRepeatedCommit(
-  repository: Repository,
-  [program = '', ...args]: readonly string[],
-): Promise<ReadonlySet<string>> {
-  const isCommit = parse(program).name === 'wn' && args.includes('commit');
-  const open = isCommit ? await listOpenCommits(repository) : [];
-  return new Set(open.flatMap(({ pending, files }) => (pending.token === undefined ? [] : files)));
+async function filesOfRepeatedCommit(repository: Repository): Promise<readonly string[]> {
+  const open = await listOpenCommits(repository);
+  return open.flatMap(({ pending, files }) => (pending.token === undefined ? [] : files));
 }
 
 interface CommandUnderClaim {

@@ -57,8 +57,10 @@ describe('a command that runs under a claim', function () {
     await desk.json(['release', 'late.md']);
     edit(lap, 'one');
     await lap.json(['commit', '-m', 'late', '--token', String(token)], 14);
-    assert.equal((await run('late.md', '--', 'true')).status, 14);
-    const line = ['late.md', '--', `${ROOT}/bin/wn.js`, 'commit', '-m', 'late', 'late.md'];
+    const wn = `${ROOT}/bin/wn.js`;
+    for (const other of [['true'], ['echo', 'commit'], [wn, 'help', 'commit']])
+      assert.equal((await run('late.md', '--', ...other)).status, 14, other.join(' '));
+    const line = ['late.md', '--', wn, '-C', lap.root, 'commit', '-m', 'late', 'late.md'];
     const { status, stderr } = await run(...line);
     assert.equal(status, 0, stderr);
     assert.equal(textOf(join(desk.root, 'late.md')), 'one, done\n\ntwo\n\nthree, done\n');
