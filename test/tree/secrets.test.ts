@@ -22,7 +22,14 @@ describe('tree/secrets: what is refused', () => {
   for (const name of ['id_rsa', 'id_ed25519', 'id_ecdsa_sk']) {
     it(name, () => assert.equal(looks(`.ssh/${name}`), 'a private SSH key'));
   }
-  for (const name of ['.netrc', '_netrc', '.pgpass', '.git-credentials']) {
+  for (const name of [
+    '.netrc',
+    '_netrc',
+    '.pgpass',
+    '.git-credentials',
+    'sasl_passwd',
+    'sasl_passwd.db',
+  ]) {
     it(name, () => assert.equal(looks(name), 'a file of passwords'));
   }
   for (const name of ['a.pfx', 'a.P12', 'passwords.kdbx']) {
@@ -41,6 +48,8 @@ describe('tree/secrets: what is refused', () => {
     assert.equal(looks('example.env', 'DB_PASSWORD=changeme\n'), null);
     for (const name of ['shadow', 'shadow-', 'gshadow', 'security/opasswd'])
       assert.equal(looks(name, 'root:*:19000:0:::\n'), 'a file of passwords');
+    assert.equal(looks('krb5.keytab', '\x05\x02\0\0\0G'), 'a key store');
+    assert.equal(looks('konsole/default.keytab', '\n\nkeyboard "Default"\n'), null);
     assert.equal(looks('pam.d/shadow', 'auth required pam_unix.so\n'), null);
     assert.equal(looks('kubeconfig', `client-certificate-data: ${btoa(pem('CERTIFICATE'))}`), null);
   });
@@ -66,6 +75,8 @@ describe('tree/secrets: what is refused', () => {
     ...['', 'RSA ', 'EC ', 'OPENSSH '].map(
       (kind) => ['a private key', `client-key-data: ${btoa(pem(`${kind}PRIVATE KEY`))}`] as const,
     ),
+    ['a key of OpenVPN', join('-----BEGIN OpenVPN ', 'Static key V1-----\n', 'ab12'.repeat(8))],
+    ['a key of OpenVPN', pem('OpenVPN tls-crypt-v2 client key')],
     ['a private key of WireGuard', join('PrivateKey = ', BASE64.slice(0, 43), '=')],
     ['a file of passwords', join('ann:$y$', 'j9T$', BASE64, ':19000:0:99999:7:::')],
     ['a file of passwords', join('ann:$apr1$', 'abcdefgh$', BASE64.slice(0, 22))],

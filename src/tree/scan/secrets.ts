@@ -28,6 +28,9 @@ const NAMES: readonly SecretPattern[] = [
   ],
   [/^id_(?:rsa|dsa|ecdsa|ed25519)(?:_sk)?$/i, 'a private SSH key'],
   [/^(?:[._]netrc|\.pgpass|\.git-credentials)$/i, 'a file of passwords'],
+  [/^sasl_passwd(?:\.(?:db|cdb|lmdb))?$/, 'a file of passwords'],
+  // Kerberos's files are binary. Konsole's files of this name are texts with key bindings.
+  [/\.keytab$/i, 'a key store', /\0/],
   [/\.(?:pfx|p12|keystore|jks|kdbx)$/i, 'a key store'],
 ];
 
@@ -58,6 +61,11 @@ export const SECRET_CONTENTS: readonly MarkedPattern[] = [
     /LS0tLS1CRUdJTiB(?:QUklWQVRFIEtFWS0t|SU0EgUFJJVkFURSBLRVkt|FQyBQUklWQVRFIEtFWS0t|PUEVOU1NIIFBSSVZBVEUgS0VZ)[A-Za-z0-9+/]{64}/,
     'a private key',
     /LS1CRUdJ/,
+  ],
+  [
+    /-----BEGIN OpenVPN (?:Static key V1|tls-crypt-v2 (?:client|server) key)-----\s{1,80}[A-Za-z0-9+/]{32}/,
+    'a key of OpenVPN',
+    /(?:V1|[rt] key)-/,
   ],
   [/^\s{0,40}PrivateKey ?= ?[A-Za-z0-9+/]{43}=/m, 'a private key of WireGuard', /PrivateKey ?=/],
   [
