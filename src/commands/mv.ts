@@ -47,7 +47,7 @@ export default class Mv extends CommitCommand<typeof Mv> {
     const by = committerOf(this.context, repository, this.flags);
     const { work, replica } = repository;
     const sources = from.flatMap((path) => replica.view.entry(path) ?? []);
-    const confirm = secretsQuestion(this.context, 'choose a place that Git doesn’t encrypt');
+    const confirm = secretsQuestion(this.context, 'choose another name or folder');
     const committed = await moveWorknode(work, move, by, confirm);
     const windowsNames = sources.flatMap(({ node, path: former }) => {
       const path = replica.view.pathOf(node) ?? '';

@@ -46,6 +46,8 @@ describe('a likely secret', () => {
     ['new', 'ci.md', '--set', `token=${TOKEN}`, '--strong'],
     ['new', '--task', `Rotate ${TOKEN}`],
     ['mv', 'etc', 'vault'],
+    ['mv', 'etc/plain.conf', '.env'],
+    ['mv', 'etc/plain.conf', 'vault/.env'],
     ['commit', '-m', 'db'],
     ['commit', '-m', 'db', '--strong'],
     ['commit', '-m', 'db', '--allow-mass-change'],

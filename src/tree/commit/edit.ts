@@ -44,7 +44,7 @@ import { OmittedFolders } from '../../repo/omittedFolders.js';
 import { FilelessCopy } from './filelessCopy.js';
 import { placeOps } from './placeOps.js';
 import type { CommittedSecret } from '../scan/accidents.js';
-import { encryptedAmong, secretsInNewFile, secretTest } from '../scan/secrets.js';
+import { encryptedAmong, secretByNewName, secretsInNewFile, secretTest } from '../scan/secrets.js';
 
 /**
  * Commits a change: through the working copy, or through the consensus group for a strong commit.
@@ -192,7 +192,10 @@ export interface MoveRequest {
   readonly message: string | null;
 }
 
-/** Throws `not_found`, `exists`, `invalid`. The outcome's `secrets` are files that Git encrypts. */
+/**
+ * Throws `not_found`, `exists`, `invalid`. The outcome's `secrets` are files that Git encrypts, or that
+ * get a name such as `.env`.
+ */
 export function moveWorknode(
   work: WorkCopyWithoutCommit,
   { from, to, message }: MoveRequest,
@@ -202,7 +205,12 @@ export function moveWorknode(
   const sources = [from].flat();
   const fill = (draft: OpSink): void => sources.forEach((each) => addMove(work, draft, each, to));
   const files = sources.flatMap((each) => filesAfterMove(work.replica, each, to));
-  const findSecrets = (): readonly CommittedSecret[] => encryptedAmong(work.dir, files);
+  const renamed = files.flatMap((file) => secretByNewName(work.dir, file) ?? []);
+  const others = files.filter((file) => !renamed.some(({ path }) => path === file.path));
+  const findSecrets = (): readonly CommittedSecret[] => [
+    ...renamed,
+    ...encryptedAmong(work.dir, others),
+  ];
   return commitNamingSecrets(work, { message, fill, findSecrets }, by, confirm);
 }
 
@@ -213,18 +221,18 @@ function pathAfterMove({ view }: Replica, from: string, to: string): string {
   return isInto ? joinPath(to, baseName(from)) : to;
 }
 
-/** The new paths of the file itself, or of all files below a folder. */
+/** The old and new paths of the file itself, or of all files below a folder. */
 function filesAfterMove(
   replica: Replica,
   from: string,
   to: string,
-): readonly { readonly path: string }[] {
+): readonly { readonly from: string; readonly path: string }[] {
   const top = replica.view.entry(from);
   if (top === null) return [];
   const moved = pathAfterMove(replica, from, to);
   return [top, ...replica.view.walk(top.path)]
     .filter(({ type }) => type === 'file')
-    .map(({ path }) => ({ path: moved + path.slice(top.path.length) }));
+    .map(({ path }) => ({ from: path, path: moved + path.slice(top.path.length) }));
 }
 
 function addMove(work: WorkCopyWithoutCommit, draft: OpSink, from: string, to: string): void {

@@ -5,6 +5,7 @@
  */
 import { bufferOf } from '../../core/bytes.js';
 import { groupBy } from '../../core/collections.js';
+import { orNull } from '../../core/errors.js';
 import { SECRET_SCAN_BYTES } from '../../core/limits.js';
 import type { Storage, WorkDir } from '../../core/ports.js';
 import type { CommittedSecret } from './accidents.js';
@@ -205,6 +206,18 @@ export function secretsInNewFile(
   const text = [body, ...assignments.map((each) => each.replace(/\\[nr]/g, '\n'))].join('\n');
   const looksLike = folder ? null : describe(path, Buffer.from(text));
   return looksLike === null ? [] : [{ path, looksLike }];
+}
+
+/** Call it before the move. A later commit wouldn't check the file, since it is tracked. */
+export function secretByNewName(
+  dir: WorkDir,
+  { from, path }: { readonly from: string; readonly path: string },
+): CommittedSecret | null {
+  if (!hasSecretName(path)) return null;
+  const head = orNull(() => dir.read(from, SECRET_SCAN_BYTES)) ?? new Uint8Array();
+  const looksLike = describeLikelySecret(path, head);
+  if (looksLike === null || describeLikelySecret(from, head) !== null) return null;
+  return { path, looksLike };
 }
 
 /** Those of these committed files that Git encrypts, and that `wn` syncs as plain text. */
