@@ -98,7 +98,7 @@ export const COMMIT_SECTIONS: readonly Section[] = [
 export const OTHER_SECTIONS: readonly Section[] = [
   {
     title: 'Merging',
-    rule: 'Above one of these limits, `wn` merges the file in a simpler way, as the table says. That can cause more conflicts, but loses no version. If a limit has caused a conflict, `wn conflicts` names the limit.',
+    rule: 'Above one of these limits, `wn` merges the file in a simpler way, as the table says. That can cause more conflicts, but loses no version. If data merges by lines because of a limit, `wn conflicts` names the limit.',
     rows: [
       ['TEXT_BYTES_MAX', 'a text', 'doesn’t merge, as with `merge: whole`'],
       [
