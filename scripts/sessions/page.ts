@@ -130,7 +130,7 @@ export function comparable(text: string): string {
     .replace(/\b\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?Z?/g, 'TIME')
     .replace(/\b\d{4}-\d\d-\d\d\b/g, 'DAY')
     .replace(/(?<=next at )\d\d:\d\d/g, 'TIME')
-    .replace(/\b(just now|\d+ min ago) */g, 'LATELY ')
+    .replace(/\b(just now|\d+(s| min) ago) */g, 'LATELY ')
     .replace(/(?<=wn join )[a-z]+(-[a-z]+){3}/g, 'WORDS')
     .replace(/(?<=wn device revoke )[\w:]+/g, 'KEY')
     .replace(/\b(did:key:)?z6Mk\w+/g, 'KEY')
