@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core';
 
 import { type Device, discard, PRODUCT_TEST_MS, scratch } from '../../support/device.js';
-import { eventually } from '../../support/anchor.js';
+import { eventually, textOf } from '../../support/anchor.js';
 import { dragByTouch, faultsOf, openBrowser, untilTrue } from '../support/chromium.js';
 import { BoardProcess } from '../../support/browser.js';
 import { InProcessDevice } from '../../support/inProcessDevice.js';
@@ -151,7 +151,7 @@ describe('the board in a browser', function () {
   }
 
   function read(name: string): string {
-    return readFileSync(join(device.root, 'tasks', `${name}.md`), 'utf8');
+    return textOf(join(device.root, 'tasks', `${name}.md`));
   }
 
   async function isOnDisk(name: string, text: string): Promise<void> {
