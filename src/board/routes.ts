@@ -39,7 +39,6 @@ import { answerOnBoard, trouble } from './cards/trouble.js';
 import type { BoardSession } from './cards/session.js';
 import type * as api from './api.js';
 import { loadDeletedFiles, restoreDeletedFile } from './cards/deleted.js';
-import { secretWarnings } from '../app/workspace/secretWarnings.js';
 import { nonEmpty } from '../core/collections.js';
 import type { Warn } from '../app/claims/findCurrent.js';
 
@@ -301,8 +300,8 @@ async function newCard(session: BoardSession, { body }: RouteRequest): Promise<a
     ...(set !== undefined && { set: expectValues(set) }),
     ...(once !== undefined && { once: expectText(once, 'once') }),
   };
-  const { id, commit, secrets } = await createCardOnce(session, options);
-  return { ...(await card(session, id)), commit, ...withWarnings(secretWarnings(secrets)) };
+  const { id, commit } = await createCardOnce(session, options);
+  return { ...(await card(session, id)), commit };
 }
 
 function withWarnings(texts: readonly UserText[]): api.WithWarnings {

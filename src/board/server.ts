@@ -296,6 +296,7 @@ const STATUS: Partial<Record<ErrorCode, number>> = {
   invalid: 400,
   too_large: 413,
   denied: 403,
+  secret: 403,
   not_found: 404,
   conflict: 409,
   exists: 409,

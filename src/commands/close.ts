@@ -6,8 +6,7 @@ import { closeTask, UNSENT_TEXT, type TaskClosed } from '../app/tasks/changeTask
 import { timeoutFlag, tokenFlag } from '../cli/options/groupFlags.js';
 import { dropTokenFromHints } from '../app/workspace/invocation.js';
 import { partlyIf, type Outcome } from '../app/workspace/outcome.js';
-import { warnEvenIfQuiet } from '../app/workspace/context.js';
-import { say } from '../core/phrase.js';
+import { askingAboutSecrets } from '../app/workspace/secretQuestions.js';
 
 export default class Close extends WnCommand<typeof Close, TaskClosed> {
   static override readonly summary = 'Finish a task';
@@ -28,6 +27,7 @@ export default class Close extends WnCommand<typeof Close, TaskClosed> {
       helpValue: 'VALUE',
       description: 'The new status. Default: the one that means done in wn.yaml.',
     }),
+    force: Flags.boolean({ description: 'Add the note even if it looks like a secret.' }),
     token: tokenFlag,
     timeout: timeoutFlag,
   };
@@ -44,8 +44,8 @@ export default class Close extends WnCommand<typeof Close, TaskClosed> {
     const token = tokenFromFlagOrEnv(context, group.repository, flags.token);
     const choice = { name: this.args.task, token, timeoutMs: flags.timeout };
     const options = { note: flags.message, status: flags.status };
-    const closed = await closeTask(group, choice, options, (text) =>
-      warnEvenIfQuiet(context, say`wn: ${text}`),
+    const closed = await askingAboutSecrets(context, flags.force, (takesSecrets) =>
+      closeTask(group, choice, { ...options, takesSecrets }),
     );
     dropTokenFromHints(context);
     if (closed.unsent === true) await this.notice(UNSENT_TEXT);

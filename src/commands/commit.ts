@@ -32,9 +32,9 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
   static override readonly description =
     'Commits all changes, or only those at the given paths. There is no staging area. If nothing ' +
     'changed, wn exits with 0, and commit is null in --json.\n\n' +
-    'At a terminal, wn asks before it commits the deletion of most files, a folder of installed packages, a new file that may be a secret, ' +
+    'At a terminal, wn asks before it commits the deletion of most files, a folder of installed packages, a change that looks like a secret, ' +
     'or a save that lacks received changes. Without a message, it opens the editor that WN_EDITOR, GIT_EDITOR, Git’s core.editor, VISUAL or EDITOR names, or vi.\n\n' +
-    'wn leaves out new files that are too large or look like a key, lists them, and exits with 3. ' +
+    'wn leaves out new files that are too large, and files that gain what looks like a key or a token. It lists them, and exits with 3. ' +
     'Name one with --force to commit it. The limit is 100 MB, unless wn config commit.newFileBytesMax shows another. ' +
     'wn also leaves out changes that this device has no right to make. A link that leads outside, a socket, ' +
     'or a folder with a .git of its own never syncs, and fails only the first commit.\n\n' +
@@ -81,8 +81,8 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     }),
     force: Flags.boolean({
       description:
-        'Also commit refused new files, changes to most files, and files saved without received ' +
-        'edits. Names the secrets that it lets in, and with --strong the decided lines that it takes back. Takes the private bit of each named path as it is here.',
+        'Also commit large new files, changes to most files, and files saved without received ' +
+        'edits. Lets a secret in only if you name its file exactly. With --strong, names the decided lines that it takes back. Takes the private bit of each named path as it is here.',
     }),
     'allow-mass-change': Flags.boolean({
       description:
@@ -122,7 +122,8 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     const line = { ...this.flags, paths, isConfirmed };
     const message = await prepareCommit(this.context, repository, line);
     const trustsClock = this.flags['trust-clock'];
-    const request = { ...this.flags, paths, message, allowsMassChange, trustsClock };
+    const forced = this.flags.force ? (this.args.path ?? []) : [];
+    const request = { ...this.flags, paths, forced, message, allowsMassChange, trustsClock };
     const outcome = await commitFiles(this.context, repository, request).catch(
       async (error: unknown) => {
         // What the user typed into the editor is nowhere else.

@@ -23,6 +23,7 @@ import { countConflicts } from '../tree/conflicts/conflicts.js';
 import { listDisputes } from '../tree/conflicts/disputes.js';
 import { partlyIf, ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
 import { EXIT, WnError } from '../core/errors.js';
+import { askingAboutSecrets } from '../app/workspace/secretQuestions.js';
 
 type ConflictsResult = ConflictPage | ResolvedResult;
 
@@ -78,6 +79,9 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     literal: Flags.boolean({
       dependsOn: ['resolve'],
       description: 'Take the word after --resolve as a value, and don’t ask.',
+    }),
+    force: Flags.boolean({
+      description: 'Write the value of --resolve even if it looks like a secret.',
     }),
     mergetool: Flags.boolean({
       exclusive: NOT_WITH_TOOL,
@@ -140,7 +144,11 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
 
   private async resolve(request: ConflictRequest, word: string): Promise<Outcome<ResolvedResult>> {
     this.requirePath('--resolve');
-    const { result, where } = await answerConflicts(request, word);
+    const { result, where } = await askingAboutSecrets(
+      this.context,
+      this.flags.force,
+      (takesSecrets) => answerConflicts(request, word, takesSecrets),
+    );
     await refreshConflictsFile(request.repository);
     if (where !== null && !this.context.json) await this.notice(`wrote "${word}" ${where}`);
     const isWhole = skippedPathsMessage(result.refused, result.unwritten ?? []) === null;

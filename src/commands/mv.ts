@@ -3,10 +3,10 @@ import { Args, Flags, WnError, type Outcome } from '../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import { committerOf } from '../app/strong/commitLevel.js';
 import { moveWorknode } from '../tree/commit/edit.js';
-import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
+import { CommitCommand, commitFlags, secretFlags } from '../cli/options/commitCommand.js';
 import { hasNewWindowsName, joinPath, parentPath, baseName } from '../tree/paths/names.js';
 import { safeAndNext } from '../core/errors.js';
-import { secretsQuestion } from '../app/workspace/secretWarnings.js';
+import { askingAboutSecrets } from '../app/workspace/secretQuestions.js';
 
 export default class Mv extends CommitCommand<typeof Mv> {
   static override readonly summary = 'Move or rename a file or folder';
@@ -25,6 +25,7 @@ export default class Mv extends CommitCommand<typeof Mv> {
   };
   static override readonly flags = {
     ...commitFlags,
+    ...secretFlags,
     strong: Flags.boolean({ hidden: true }),
   };
   static override readonly examples = ['wn mv notes.md archive/'];
@@ -47,8 +48,9 @@ export default class Mv extends CommitCommand<typeof Mv> {
     const by = committerOf(this.context, repository, this.flags);
     const { work, replica } = repository;
     const sources = from.flatMap((path) => replica.view.entry(path) ?? []);
-    const confirm = secretsQuestion(this.context, 'choose another name or folder');
-    const committed = await moveWorknode(work, move, by, confirm);
+    const committed = await askingAboutSecrets(this.context, this.flags.force, (takesSecrets) =>
+      moveWorknode(work, { ...move, takesSecrets }, by),
+    );
     const windowsNames = sources.flatMap(({ node, path: former }) => {
       const path = replica.view.pathOf(node) ?? '';
       return hasNewWindowsName(path, former) ? path : [];

@@ -10,21 +10,15 @@ import { isTitleAmongTasks } from '../app/tasks/findTasks.js';
 import { asTyped, elsewhere, wn } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 import { baseName, hasNewWindowsName, parentPath } from '../tree/paths/names.js';
-import { secretsInNewFile } from '../tree/scan/secrets.js';
 import { newTaskFile } from '../tree/tasks/newTask.js';
-import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
+import { CommitCommand, commitFlags, secretFlags } from '../cli/options/commitCommand.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
 import { pathFromTop } from '../app/runnerHost/reading.js';
-import { resultOf, ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
-import { warnEvenIfQuiet } from '../app/workspace/context.js';
-import { secretsQuestion, secretWarnings } from '../app/workspace/secretWarnings.js';
-import { hasCode } from '../core/errors.js';
-import type { CommittedSecret } from '../tree/scan/accidents.js';
+import { ResultWithExitCode, type Outcome } from '../app/workspace/outcome.js';
+import { askingAboutSecrets } from '../app/workspace/secretQuestions.js';
 
 /** `path` is present with `--task`. */
 type Created = CommitCommandResult & { readonly path?: string };
-
-const WITHOUT_SECRET = 'leave the secret out, or save the file outside of the workspace';
 
 export default class New extends CommitCommand<typeof New> {
   static override readonly summary = 'Create a file with fields';
@@ -55,6 +49,7 @@ export default class New extends CommitCommand<typeof New> {
       description: 'The file’s text; - reads standard input.',
     }),
     ...commitFlags,
+    ...secretFlags,
     ...ticketFlags,
   };
   static override readonly examples = [
@@ -80,8 +75,9 @@ export default class New extends CommitCommand<typeof New> {
     const assignments = withWorkspacePaths(repository, path, set);
     const request = { path, folder, type, assignments, body: file.body, message };
     const by = committerOf(this.context, repository, this.flags);
-    const confirm = secretsQuestion(this.context, WITHOUT_SECRET);
-    const committed = await createWorknode(repository.work, request, by, confirm);
+    const committed = await askingAboutSecrets(this.context, this.flags.force, (takesSecrets) =>
+      createWorknode(repository.work, { ...request, takesSecrets }, by),
+    );
     if (!task && !folder && isTitleAmongTasks(repository, path)) {
       await this.notice(
         say`${path} is a plain file, not a task; to make a task instead: ${wn('rm', [asTyped(word)])} && ${wn('new', { task: true }, [asTyped(isInNewFolder ? word : baseName(path))])}`,
@@ -106,32 +102,16 @@ export default class New extends CommitCommand<typeof New> {
       ...{ folder: !task && word.endsWith('/'), type, body: await this.givenBody() },
       ...{ assignments: set, message, strong, expect: [], timeoutMs: timeout },
     };
-    // An anchor or a storage may make the file, and the path of a task is known only then.
-    const secretsAt = (path = task ? 'the task' : file.path): readonly CommittedSecret[] =>
-      secretsInNewFile({ ...file, path, body: `${file.title ?? ''}\n${file.body}` });
-    await secretsQuestion(this.context, WITHOUT_SECRET)?.(secretsAt());
-    const outcome = await withTicket(this.context, this.flags, [], ({ access, token }) =>
-      access.create({ ...file, token }),
-    ).catch(async (error: unknown) => {
-      if (hasCode(error, 'partly', 'unknown_outcome')) await this.warnJob(secretsAt());
-      throw error;
-    });
-    const secrets = secretsAt(resultOf(outcome).path);
-    await this.warnJob(secrets);
-    const isWhole = !(outcome instanceof ResultWithExitCode);
-    return isWhole && secrets.length > 0 ? { ...outcome, secrets } : outcome;
-  }
-
-  /** A job has no `wn status` that would repeat the warning, and its script may capture the output. */
-  private async warnJob(secrets: readonly CommittedSecret[]): Promise<void> {
-    for (const text of secretWarnings(secrets))
-      await warnEvenIfQuiet(this.context, say`wn: ${text}`);
+    return withTicket(this.context, this.flags, [], ({ access, token }) =>
+      askingAboutSecrets(this.context, this.flags.force, (takesSecrets) =>
+        access.create({ ...file, token, takesSecrets }),
+      ),
+    );
   }
 
   protected override render(result: Created, out: TextOutput): void {
     if (result.path !== undefined) out.line`${result.path}`;
-    // `warnJob` has named the secrets already.
-    super.render(this.flags.ticket === undefined ? result : { ...result, secrets: [] }, out);
+    super.render(result, out);
   }
 
   private async givenBody(): Promise<string> {

@@ -6,6 +6,8 @@ import { taskNamedOrNull } from '../app/tasks/findTasks.js';
 import { readStdin } from '../app/workspace/input.js';
 import { timeoutFlag, tokenFlag } from '../cli/options/groupFlags.js';
 import { decodeSettingsFile } from '../core/text/encodings.js';
+import { askingAboutSecrets } from '../app/workspace/secretQuestions.js';
+import { secretFlags } from '../cli/options/commitCommand.js';
 
 export default class Note extends WnCommand<typeof Note, TaskChanged> {
   static override readonly summary = 'Add a note to a task';
@@ -23,7 +25,7 @@ export default class Note extends WnCommand<typeof Note, TaskChanged> {
       description: 'The task, then the note. The note - reads standard input.',
     }),
   };
-  static override readonly flags = { token: tokenFlag, timeout: timeoutFlag };
+  static override readonly flags = { ...secretFlags, token: tokenFlag, timeout: timeoutFlag };
   static override readonly examples = [
     'wn note tasks/7.md "The cause is a typo in the URL."',
     'wn note "Tests pass now."',
@@ -48,7 +50,9 @@ export default class Note extends WnCommand<typeof Note, TaskChanged> {
       token: tokenFromFlagOrEnv(context, repository, flags.token),
       timeoutMs: flags.timeout,
     };
-    const noted = await noteTask(group, choice, note);
+    const noted = await askingAboutSecrets(context, flags.force, (takesSecrets) =>
+      noteTask(group, choice, note, takesSecrets),
+    );
     if (noted.unsent === true) await this.notice(UNSENT_TEXT);
     return noted;
   }

@@ -14,11 +14,12 @@ import { supportsFields } from '../tree/text/renderFields.js';
 import { parseAssignment, type Assignment } from '../tree/fields/assignments.js';
 import { expectFlag } from '../cli/options/groupFlags.js';
 import { withWorkspacePaths } from '../app/tasks/references.js';
-import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
+import { CommitCommand, commitFlags, secretFlags } from '../cli/options/commitCommand.js';
 import { readForDecoding } from '../tree/text/fileBytes.js';
 import { ticketFlags, withTicket } from '../cli/options/ticketFlags.js';
 import { pathFromTop } from '../app/runnerHost/reading.js';
 import { unlessPathFault } from '../tree/write/onDisk.js';
+import { askingAboutSecrets } from '../app/workspace/secretQuestions.js';
 
 export default class Set extends CommitCommand<typeof Set> {
   static override readonly summary = 'Change fields of a file';
@@ -50,6 +51,7 @@ export default class Set extends CommitCommand<typeof Set> {
   };
   static override readonly flags = {
     ...commitFlags,
+    ...secretFlags,
     expect: expectFlag,
     ...ticketFlags,
   };
@@ -73,7 +75,9 @@ export default class Set extends CommitCommand<typeof Set> {
     const keys = assignments.map(({ key }) => key);
     const words = this.context.inBatch ? [] : textsOfWords(repository, path, assignments);
     const request = { path, assignments, message: this.flags.message ?? null };
-    const committed = await assignFields(this.context, repository, request, this.flags);
+    const committed = await askingAboutSecrets(this.context, this.flags.force, (takesSecrets) =>
+      assignFields(this.context, repository, { ...request, takesSecrets }, this.flags),
+    );
     if (!this.context.inBatch) await this.warnIfFieldsHidden(repository, path, keys);
     await this.warnIfMistyped(repository, path, assignments);
     for (const [key, text] of words) await this.warnOfSingleItem(path, key, text);
@@ -85,7 +89,9 @@ export default class Set extends CommitCommand<typeof Set> {
     const { path, assignment: assignments } = this.args;
     const change = { path: pathFromTop(path), assignments, message, strong, expect, timeoutMs };
     return withTicket(this.context, this.flags, [], ({ access, token }) =>
-      access.setFields({ ...change, token }),
+      askingAboutSecrets(this.context, this.flags.force, (takesSecrets) =>
+        access.setFields({ ...change, token, takesSecrets }),
+      ),
     );
   }
 

@@ -40,6 +40,7 @@ export const EXIT_BY_ERROR_CODE = {
   internal: EXIT.failed,
   usage: EXIT.usage,
   partly: EXIT.partly,
+  secret: EXIT.partly,
   condition_not_met: EXIT.conditionNotMet,
   no_repository: EXIT.noRepository,
   busy: EXIT.busy,

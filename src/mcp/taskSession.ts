@@ -65,11 +65,11 @@ export class TaskSession {
     return this.inTurn(({ repository }) => taskDetails(repository, taskNamed(repository, name)));
   }
 
-  add({ title, body = '', priority, blockedBy = [] }: TaskDraft, warn: Warn): Promise<TaskChanged> {
+  add({ title, body = '', priority, blockedBy = [] }: TaskDraft): Promise<TaskChanged> {
     return this.inTurn(({ repository }) => {
       const blockers = blockedBy.map((name) => taskNamed(repository, name));
       const task = { title, body, priority, blockedBy: blockers };
-      return addTask(this.context, repository, task, this.terms.timeoutMs, warn);
+      return addTask(this.context, repository, task, this.terms.timeoutMs);
     });
   }
 
@@ -103,15 +103,8 @@ export class TaskSession {
     return this.onTask(name, false, (group, choice) => noteTask(group, choice, text));
   }
 
-  finish(
-    name: string,
-    note: string | undefined,
-    status: string | undefined,
-    warn: Warn,
-  ): Promise<TaskClosed> {
-    return this.onTask(name, true, (group, choice) =>
-      closeTask(group, choice, { note, status }, warn),
-    );
+  finish(name: string, note: string | undefined, status: string | undefined): Promise<TaskClosed> {
+    return this.onTask(name, true, (group, choice) => closeTask(group, choice, { note, status }));
   }
 
   release(name: string): Promise<TaskChanged & { readonly uncommitted?: readonly string[] }> {

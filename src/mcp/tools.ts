@@ -76,7 +76,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
     ),
     output: CHANGED,
     annotations: WRITES,
-    run: (session, draft) => withWarnings((warn) => session.add(draft, warn)),
+    run: (session, draft) => session.add(draft),
   },
   claim: {
     description:
@@ -109,8 +109,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
     ),
     output: object({ path: TEXT, status: TEXT }, 'path', 'status'),
     annotations: WRITES,
-    run: (session, { task, note, status }) =>
-      withWarnings((warn) => session.finish(task, note, status, warn)),
+    run: (session, { task, note, status }) => session.finish(task, note, status),
   },
   release: {
     description: 'Give a claimed task back unfinished. claim then prefers others.',

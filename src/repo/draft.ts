@@ -24,6 +24,7 @@ import {
   type Op,
 } from '../core/model/op.js';
 import type { Rng, Spool } from '../core/ports.js';
+import { maskSecrets } from '../core/text/secretPatterns.js';
 import type { DraftRights } from './rights/draftRights.js';
 
 export interface EncodedOpGroup {
@@ -84,6 +85,13 @@ export interface OpSink {
   expectFiles?(count: number): void;
   /** Only strong drafts have this method. Forgets all that was added. */
   clear?(): void;
+  /**
+   * Set by the caller that fills the draft, to skip the check for secrets. Either the user has let them
+   * in, or the content has been checked or committed before.
+   */
+  takesSecrets?: boolean | undefined;
+  /** Tells that check the names of new worknodes. */
+  onCreate?: ((node: NodeId, parent: NodeId, name: string, type: NodeType) => void) | undefined;
   /** Count of ops so far. */
   readonly size: number;
   /** The ops so far. Those that create worknodes or change rights may be missing. */
@@ -114,6 +122,10 @@ export class Draft implements OpSink {
   private isCut = false;
   /** Set by the caller that adds a job. It decides which capability the commit cites. */
   submitsJobs = false;
+  takesSecrets = false;
+  onCreate: OpSink['onCreate'];
+  /** A token in a message is masked, since no message needs one. */
+  readonly message: string | null;
   /** If set, it takes the bytes of a large draft. The caller closes it after the commit. */
   spool: Spool | undefined;
   private needsParts = false;
@@ -122,10 +134,11 @@ export class Draft implements OpSink {
   constructor(
     private readonly device: DeviceId,
     private readonly rng: Rng,
-    readonly message: string | null,
+    message: string | null,
     readonly rights?: DraftRights,
   ) {
     checkCommitMessage(message);
+    this.message = message && maskSecrets(message);
     this.salt = rng.bytes(SALT_BYTES);
   }
 
@@ -227,6 +240,7 @@ export class Draft implements OpSink {
     this.add({ op: 'create', parent, name, type });
     const node = nodeId(this.device, this.salt, this.ops.length - 1, parent);
     this.rights?.parents.set(node, parent);
+    this.onCreate?.(node, parent, name, type);
     return node;
   }
 

@@ -1,173 +1,413 @@
-/** Whoever commits a likely secret hears of it, and a person at a terminal is asked first. */
+/** A token takes each way into the history, and none of them leads to a second device. */
 import assert from 'node:assert/strict';
+import { chmodSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { workspaceOfOne, type Machine } from '../commands/machine.js';
 import { inWorld } from '../world/load.js';
 import type { SimMachine, SimWorld } from '../world/world.js';
 import { DOORS } from './doors.js';
 
-const TOKEN = `ghp_${'a'.repeat(36)}`;
-const TASK = '---\nstatus: todo\n---\nBake.\n';
-const FILES = { 'a.md': TASK, 'db.yml': 'port: 80\n', 'etc/plain.conf': 'port = 80\n' };
-const RULES = 'db.yml filter=git-crypt\nvault/** filter=git-crypt\n';
-const WARNING = /committed .*, which looks like .*; to erase it, see: wn purge --help/;
-const warningsIn = (text: string): number => text.split('which looks like').length - 1;
+const BODY = 'a1B2'.repeat(9);
+const TOKEN = `ghp_${BODY}`;
+const OTHER = `ghp_${'c3D4'.repeat(9)}`;
+const FILES = {
+  'a.md': '---\nstatus: todo\n---\nBake.\n',
+  'ci.yml': 'name: build\nsteps: [lint, test, pack]\ntoken: none\n',
+  'db.yml': 'port: 80\n',
+  '.env.example': 'PASSWORD=changeme\n',
+};
+const WITH_TOKEN = FILES['ci.yml'].replace('none', TOKEN);
 
-/** Ann has committed `db.yml` before Git began to encrypt it. */
-async function setUp(world: SimWorld, decider?: 'an anchor' | 'a storage') {
-  const ann = world.machine('ann');
+type Decider = 'an anchor' | 'a storage';
+
+/** Ann has committed `db.yml` before Git began to encrypt it. Ben has a second device. */
+async function setUp(world: SimWorld, decider: Decider = 'an anchor') {
+  const [ann, ben] = [world.machine('ann'), world.machine('ben')];
   for (const [path, text] of Object.entries(FILES)) ann.write(path, text);
   await ann.ok('init', '--no-recovery-key');
   await ann.ok('commit');
-  ann.write('.gitattributes', RULES);
+  ann.write('.gitattributes', 'db.yml filter=git-crypt\n');
   await ann.ok('commit');
   if (decider === 'an anchor')
     await ann.ok('anchors', 'add', (await world.machine('a1').serveAnchor()).address);
   else await ann.ok('remote', 'add', 'origin', 's3://notes/wn?endpoint=https://storage');
   if (decider === 'a storage') await ann.ok('anchors', 'add', 'origin');
   const ticket = join(world.root, 'ticket');
-  if (decider) await ann.ok('invite', '--act', 'write,strong', '--out', ticket);
+  await ann.ok('invite', '--act', 'write,strong', '--out', ticket);
   await ann.ok('sync');
-  return { ann, ticket };
+  await ben.ok('join', ticket, '.');
+  /** Whether Ben has the token after a sync: in a file, or anywhere in his history. */
+  const hasArrived = async (): Promise<boolean> => {
+    await ann.run('push');
+    await ben.ok('sync');
+    return hasToken(ben);
+  };
+  return { ann, ben, ticket, hasArrived };
 }
 
-async function typed(machine: SimMachine, answer: string, argv: readonly string[]) {
-  const terminal = { hasStdout: true, answers: [answer] };
+function hasToken({ folder }: Machine): boolean {
+  return readdirSync(folder, { recursive: true, withFileTypes: true }).some(
+    (entry) => entry.isFile() && readFileSync(join(entry.parentPath, entry.name)).includes(BODY),
+  );
+}
+
+async function typed(machine: SimMachine, answers: string[], argv: readonly string[]) {
+  const terminal = { hasStdout: true, answers };
   const command = machine.startWith({ cwd: machine.folder, env: {}, terminal }, argv);
   return { ...(await command.wait()), output: command.output };
 }
 
-const editSecret = (ann: Machine): void => ann.write('db.yml', 'password: rose\n');
-const newest = async (ann: Machine): Promise<string> => (await ann.ok('log')).items[0].commit;
+const paste = (ann: Machine): void => ann.write('ci.yml', WITH_TOKEN);
+const leftOut = ({ result }: { result: any }): string[] =>
+  result.refused.map(({ path }: { path: string }) => path);
 
-describe('a likely secret', () => {
-  const LINES = [
-    ['new', 'ci.md', '--body', TOKEN],
-    ['new', 'ci.md', '--set', `token=${TOKEN}`, '--strong'],
-    ['new', '--task', `Rotate ${TOKEN}`],
-    ['mv', 'etc', 'vault'],
-    ['mv', 'etc/plain.conf', '.env'],
-    ['mv', 'etc/plain.conf', 'vault/.env'],
-    ['commit', '-m', 'db'],
-    ['commit', '-m', 'db', '--strong'],
-    ['commit', '-m', 'db', '--allow-mass-change'],
-    ['sync', '-m', 'db'],
-    ['close', 'a.md'],
-  ];
-  for (const argv of LINES) {
-    const line = `wn ${argv.join(' ').replace(TOKEN, 'TOKEN')}`;
-    it(`needs a yes at a terminal: ${line}`, () =>
+interface Way {
+  /** What happens on disk first. */
+  readonly edit?: (ann: Machine) => void;
+  readonly argv: readonly string[];
+  /** The file that `wn commit PATH --force` lets in. Without one, `--force` is added to the line. */
+  readonly file?: string;
+}
+
+const WAYS: Record<string, Way> = {
+  'a new file': {
+    edit: (ann) => ann.write('n.md', TOKEN),
+    argv: ['commit', '-m', 'x'],
+    file: 'n.md',
+  },
+  'an edit': { edit: paste, argv: ['commit', '-m', 'x'], file: 'ci.yml' },
+  'the end of a text of 5 MB': {
+    edit: (ann) => ann.write('ci.yml', `${'# A comment.\n'.repeat(400_000)}${TOKEN}\n`),
+    argv: ['commit', '-m', 'x'],
+    file: 'ci.yml',
+  },
+  'an edit in UTF-16': {
+    edit: (ann) =>
+      ann.write(
+        'ci.yml',
+        Buffer.concat([Buffer.from(`\ufeff${WITH_TOKEN}`, 'utf16le'), Buffer.from(` ${BODY}`)]),
+      ),
+    argv: ['commit', '-m', 'x'],
+    file: 'ci.yml',
+  },
+  'a rename with an edit': {
+    edit: (ann) => (paste(ann), ann.rename('ci.yml', 'build.yml')),
+    argv: ['commit', '-m', 'x'],
+    file: 'build.yml',
+  },
+  'a file that takes a renamed one’s path': {
+    edit: (ann) => (ann.rename('ci.yml', 'ci.old'), ann.write('ci.yml', TOKEN)),
+    argv: ['commit', '-m', 'x'],
+    file: 'ci.yml',
+  },
+  'a file that Git encrypts': {
+    edit: (ann) => ann.write('db.yml', `password: ${BODY}\n`),
+    argv: ['commit', '-m', 'x'],
+    file: 'db.yml',
+  },
+  'a private settings file': {
+    edit(ann) {
+      ann.write('debian.cnf', `[client]\npassword = ${BODY}\n`);
+      chmodSync(join(ann.folder, 'debian.cnf'), 0o600);
+    },
+    argv: ['commit', '-m', 'x'],
+    file: 'debian.cnf',
+  },
+  'a bare --force': { edit: paste, argv: ['commit', '-m', 'x', '--force'], file: 'ci.yml' },
+  '--force with a folder': {
+    edit: paste,
+    argv: ['commit', '.', '-m', 'x', '--force'],
+    file: 'ci.yml',
+  },
+  '--force with a pattern': {
+    edit: paste,
+    argv: ['commit', '*.yml', '-m', 'x', '--force'],
+    file: 'ci.yml',
+  },
+  'a strong commit': { edit: paste, argv: ['commit', '-m', 'x', '--strong'], file: 'ci.yml' },
+  'wn sync -m': { edit: paste, argv: ['sync', '-m', 'x'], file: 'ci.yml' },
+  cron: { edit: paste, argv: ['schedule', 'run', '--commit', '-q'], file: 'ci.yml' },
+  'the work of wn close': { edit: paste, argv: ['close', 'a.md'], file: 'ci.yml' },
+  'wn set': { argv: ['set', 'a.md', `token=${TOKEN}`] },
+  'wn set with a list': { argv: ['set', 'a.md', `tokens+=${TOKEN}`] },
+  'wn set --strong': { argv: ['set', 'a.md', `token=${TOKEN}`, '--strong'] },
+  'wn new --body': { argv: ['new', 'n.md', '--body', TOKEN] },
+  'wn new --strong': { argv: ['new', 'n.md', '--set', `token=${TOKEN}`, '--strong'] },
+  'wn new --task': { argv: ['new', '--task', `Rotate ${TOKEN}`] },
+  'wn new with a name': { argv: ['new', 'prod.env', '--body', `DB_PASSWORD=${BODY}`] },
+  'wn mv': { argv: ['mv', 'ci.yml', `${TOKEN}.yml`] },
+  'wn note': { argv: ['note', 'a.md', `Use ${TOKEN}`] },
+  'wn close -m': { argv: ['close', 'a.md', '-m', `Used ${TOKEN}`] },
+  'a job’s --env': { argv: ['job', 'submit', '--env', `T=${TOKEN}`, '--', 'true'] },
+  'a job’s command': { argv: ['job', 'submit', '--', 'echo', TOKEN] },
+};
+
+/** One way for each place in the code that asks. */
+const AT_A_TERMINAL = /^(?:a new file|an edit|a bare --force|a job’s --env|.*wn (?:sync -m|close|close -m|set|new --body|mv|note))$/;
+
+describe('a token', () => {
+  for (const [way, { edit, argv, file }] of Object.entries(WAYS)) {
+    it(`stays here, until the user names it with --force: ${way}`, () =>
       inWorld(async (world) => {
-        const { ann } = await setUp(world);
-        editSecret(ann);
-        const before = await newest(ann);
-        const refused = await typed(ann, '', argv);
-        assert.match(refused.output, /looks\s+like[^]*anyway\? \[y\/N\][^]*nothing was committed/);
-        assert.deepEqual([refused.exit, await newest(ann)], [1, before]);
-        assert.equal((await typed(ann, 'y', argv)).exit, 0);
-        assert.notEqual(await newest(ann), before);
+        const { ann, hasArrived } = await setUp(world);
+        edit?.(ann);
+        const { exit, text, notices, failure } = await ann.run(...argv);
+        const said = [text, notices, failure?.message, failure?.hint].join('\n');
+        assert.match(said, /looks like[^]*--force/);
+        assert.ok(!said.includes(BODY), said);
+        assert.deepEqual([exit, await hasArrived()], [3, false]);
+        const forced = argv.toSpliced(argv[0] === 'job' ? 2 : 1, 0, '--force');
+        await ann.ok(...(file === undefined ? forced : ['commit', file, '--force']));
+        assert.equal(await hasArrived(), true);
       }));
 
-    it(`is committed without a terminal, and named once: ${line} -q`, () =>
-      inWorld(async (world) => {
-        const { ann } = await setUp(world);
-        editSecret(ann);
-        const { exit, notices } = await ann.run(...argv, '-q');
-        assert.match(notices, WARNING);
-        assert.deepEqual([exit, warningsIn(notices + (await ann.text('status')))], [0, 1]);
-      }));
+    if (AT_A_TERMINAL.test(way))
+      it(`needs a yes at a terminal: ${way}`, () =>
+        inWorld(async (world) => {
+          const { ann, hasArrived } = await setUp(world);
+          edit?.(ann);
+          const refused = await typed(ann, [''], argv);
+          assert.match(refused.output, /looks\s+like[^]*anyway\? \[y\/N\]/);
+          assert.deepEqual([refused.exit, await hasArrived()], [3, false]);
+          assert.equal((await typed(ann, ['y'], argv)).exit, 0);
+          assert.equal(await hasArrived(), true);
+        }));
   }
 
-  it('raises no question with --force, after the hint, or for a command that fails', () =>
+  for (const decider of ['an anchor', 'a storage'] as const)
+    for (const argv of [
+      ['new', 'n.md', '--body', TOKEN],
+      ['new', 'n.md', '--set', `token=${TOKEN}`, '--strong'],
+      ['new', '--task', `Rotate ${TOKEN}`],
+      ['set', 'a.md', `token=${TOKEN}`],
+      ['set', 'a.md', `token=${TOKEN}`, '--strong'],
+    ])
+      it(`stays on a CI job’s machine, if ${decider} decides: ${argv.join(' ').replace(BODY, '')}`, () =>
+        inWorld(async (world) => {
+          const { ticket, hasArrived } = await setUp(world, decider);
+          const run = (...more: string[]) => world.machine('job').run(...more, '--ticket', ticket);
+          const { exit, failure } = await run(...argv);
+          assert.deepEqual([exit, failure?.code, await hasArrived()], [3, 'secret', false]);
+          assert.deepEqual([(await run(...argv, '--force')).exit, await hasArrived()], [0, true]);
+          if (argv[0] === 'set')
+            assert.equal((await run(...argv.map((word) => word.replace(TOKEN, OTHER)))).exit, 0);
+        }));
+
+  it('stays here under wn up, until the user answers its question', () =>
     inWorld(async (world) => {
-      const { ann } = await setUp(world);
-      editSecret(ann);
-      assert.doesNotMatch((await typed(ann, '', ['new', 'db.yml'])).output, /anyway/);
-      assert.match((await typed(ann, '', ['sync', '-m', 'db'])).output, /add it to \.wnignore/);
-      ann.write('.wnignore', 'db.yml\n');
-      assert.equal((await typed(ann, '', ['sync', '-m', 'db'])).exit, 0);
-      assert.equal((await ann.ok('show', 'db.yml')).body, FILES['db.yml']);
-      assert.equal((await typed(ann, '', ['commit', 'db.yml', '-m', 'db', '--force'])).exit, 0);
+      const { ann, ben, hasArrived } = await setUp(world);
+      await ann.serve('up', '--foreground', '--listen', '127.0.0.1:5000');
+      paste(ann);
+      ann.write('b.md', 'Other work goes on.\n');
+      await world.advance(120_000);
+      assert.deepEqual([await hasArrived(), ben.has('b.md')], [false, true]);
+      ann.write('WN-CONFLICTS.md', ann.read('WN-CONFLICTS.md').replace(/\[ \](?= Share)/, '[x]'));
+      await world.advance(120_000);
+      assert.equal(await hasArrived(), true);
     }));
 
-  it('is named by wn claim --commit', () =>
+  it('stays here under a claim, except in the private file that the claim names', () =>
     inWorld(async (world) => {
-      const { ann } = await setUp(world);
-      const command = ann.start('claim', 'a.md', '-q', '--commit', '--', 'sleep', '5');
-      await world.advance(2_000);
-      editSecret(ann);
-      assert.match((await command.wait()).notices, WARNING);
+      const { ann, hasArrived } = await setUp(world);
+      const claimAndPaste = async (path: string) => {
+        const command = ann.start('claim', path, '-q', '--commit', '--', 'sleep', '5');
+        await world.advance(2_000);
+        paste(ann);
+        return [(await command.wait()).exit, await hasArrived()];
+      };
+      assert.deepEqual(await claimAndPaste('ci.yml'), [3, false]);
+      ann.write('ci.yml', FILES['ci.yml']);
+      chmodSync(join(ann.folder, 'ci.yml'), 0o600);
+      await ann.ok('commit');
+      assert.deepEqual(await claimAndPaste('a.md'), [3, false]);
+      ann.write('ci.yml', FILES['ci.yml']);
+      assert.deepEqual(await claimAndPaste('ci.yml'), [0, true]);
     }));
 
-  it('is named in the output of a job', () =>
+  it('is masked in a message', () =>
     inWorld(async (world) => {
-      const { ann } = await setUp(world);
-      const key = `-----BEGIN RSA PRIVATE KEY-----\n${'A'.repeat(64)}`;
+      const { ann, ben, ticket, hasArrived } = await setUp(world);
+      await ann.ok('set', 'a.md', 'n=1', '-m', `with ${TOKEN}`);
+      await ann.ok('set', 'a.md', 'm=1', '--strong', '-m', `with ${TOKEN}`);
+      await ann.ok('tag', 'live', '-m', `with ${TOKEN}`);
+      await world.machine('job').ok('new', 'n.md', '-m', `with ${TOKEN}`, '--ticket', ticket);
+      assert.equal(await hasArrived(), false);
+      assert.match(await ben.text('log'), /with \[masked\]/);
+    }));
+
+  it('is masked in a job’s log, steps and result, and a script can’t write or read one', () =>
+    inWorld(async (world) => {
+      const { ann, hasArrived } = await setUp(world);
+      ann.write('.wnignore', 'local.txt\n');
+      ann.write('local.txt', TOKEN);
       ann.write(
         'keys.js',
-        `export default async (job, { key }) => {
-          await job.set('ci.md', { key });
-          await job.write('db.yml', 'password: rose');
+        `export default async (job) => {
+          const token = 'ghp_' + 'a1B2'.repeat(9);
+          job.log('got', token);
+          const steps = [() => job.set('a.md', { token }), () => job.set('n.md', { token }),
+            () => job.write('ci.yml', token), () => job.read('local.txt')];
+          for (const step of steps) await step().catch(({ message }) => job.log(message));
+          await job.sleep('1m');
+          return { token };
         };`,
       );
-      await ann.ok('job', 'submit', '--name', 'keys', 'keys.js', '--input', `key=${key}`);
+      await ann.ok('job', 'submit', '--name', 'keys', 'keys.js');
       const worker = ann.start('worker');
-      await world.until(() => /succeeded|failed/.test(worker.output));
+      await world.until(() => /succeeded|failed/.test(worker.output), 600_000);
       assert.match(worker.output, /succeeded/);
-      const output = await ann.text('job', 'logs', 'keys');
-      assert.match(output, /wn: committed ci\.md, which looks like a private key/);
-      assert.match(output, /wn: committed db\.yml, which looks like a secret that Git/);
+      assert.match(await ann.text('job', 'logs', 'keys'), /^got \[masked\]\n(.*looks like.*\n){4}/);
+      assert.match(ann.read('jobs/keys.md'), /token: .?\[masked\]/);
+      assert.equal(await hasArrived(), false);
     }));
 
-  for (const decider of ['an anchor', 'a storage'] as const)
-    it(`is named on standard error with --ticket, if ${decider} decides`, () =>
-      inWorld(async (world) => {
-        const { ann, ticket } = await setUp(world, decider);
-        const job = world.machine('job');
-        const line = (...argv: string[]) => ['new', ...argv, '--body', TOKEN, '--ticket', ticket];
-        for (const argv of [['1.md'], ['2.md', '-q'], ['3.md', '--strong'], ['--task', 'Four']]) {
-          const { exit, notices, text, result } = await job.run(...line(...argv));
-          assert.match(notices, WARNING);
-          assert.deepEqual([exit, warningsIn(notices + text)], [0, 1]);
-          const path = result.path ?? argv[0];
-          assert.deepEqual(result.secrets, [{ path, looksLike: 'a GitHub token' }]);
-        }
-        assert.doesNotMatch((await job.run(...line('1.md'))).notices, WARNING);
-        assert.equal((await typed(job, '', line('no.md'))).exit, 1);
-        assert.equal((await typed(job, 'y', line('yes.md'))).exit, 0);
-        await ann.ok('sync');
-        assert.deepEqual([ann.has('no.md'), ann.has('yes.md')], [false, true]);
-      }));
+  it('stays here in a script that isn’t committed', () =>
+    inWorld(async (world) => {
+      const { ann } = await setUp(world);
+      ann.write('keys.js', `export default () => '${TOKEN}'.length;`);
+      assert.equal((await ann.run('job', 'submit', 'keys.js')).failure?.code, 'secret');
+      assert.equal(ann.has('jobs'), false);
+      await ann.ok('job', 'submit', 'keys.js', '--force');
+    }));
 
-  describe('is named in the answer', () => {
+  describe('gets the same answer at each door', () => {
     let desk: Machine;
     let dispose: () => void;
     beforeEach(async () => ({ desk, dispose } = await workspaceOfOne(FILES)));
     afterEach(() => dispose());
 
-    it('to a browser, also if it repeats its request', async () => {
-      // The person at the server's terminal isn't the one who has added the card.
-      const board = await DOORS.board(desk, desk.context({ interactive: true }));
-      try {
-        const card = { title: `Rotate ${TOKEN}`, once: 'key' };
-        for (let tries = 0; tries < 2; tries++)
-          assert.match((await board.ask('POST', 'cards', card)).warnings[0], WARNING);
-        assert.equal((await board.ask('POST', 'cards', { title: 'Bake' })).warnings, undefined);
-      } finally {
-        await board.close();
-      }
-    });
-
-    it('to an agent', async () => {
-      const mcp = await DOORS.mcp(desk);
-      try {
-        assert.match((await mcp.call('add', { title: 'CI', body: TOKEN })).warnings[0], WARNING);
-        desk.write('.gitattributes', RULES);
-        editSecret(desk);
-        assert.match((await mcp.call('finish', { task: 'a.md' })).warnings[0], WARNING);
-      } finally {
-        await mcp.close();
-      }
-    });
+    for (const [name, open] of Object.entries(DOORS))
+      it(name, async () => {
+        const door = await open(desk);
+        try {
+          const actions = [
+            () => door.setStatus('a.md', TOKEN),
+            door.addTask && (() => door.addTask!(`Rotate ${TOKEN}`)),
+            door.submit && (() => door.submit!(['echo', TOKEN])),
+            // The other two write the line to disk, and their commit leaves the file out.
+            (name === 'mcp' || name === 'board') && (() => door.append('a.md', TOKEN)),
+          ];
+          for (const action of actions)
+            if (action) await assert.rejects(action, { code: 'secret' });
+          paste(desk);
+          if (door.commitAll) assert.deepEqual(await door.commitAll('a.md'), ['ci.yml']);
+        } finally {
+          await door.close();
+        }
+        desk.remove('ci.yml');
+        assert.equal(hasToken(desk), false);
+      });
   });
+});
+
+describe('the check for secrets', () => {
+  /** Ann has let the token into `ci.yml`. */
+  async function withCommittedToken(world: SimWorld) {
+    const { ann, ben } = await setUp(world);
+    paste(ann);
+    await ann.ok('commit', 'ci.yml', '--force');
+    await ann.ok('sync');
+    await ben.ok('sync');
+    return { ann, ben };
+  }
+
+  it('lets a committed secret be renewed, moved, copied, and brought back', () =>
+    inWorld(async (world) => {
+      const { ben } = await withCommittedToken(world);
+      const edits = [
+        () => ben.write('ci.yml', WITH_TOKEN.replace(TOKEN, OTHER)),
+        () => ben.rename('ci.yml', 'build.yml'),
+        () => ben.write('copy.yml', `# A copy.\n${ben.read('build.yml')}`),
+        () => (ben.remove('copy.yml'), ben.write('build.yml', 'a: 1\n'), ben.write('a.md', OTHER)),
+        () => ben.remove('a.md'),
+        () => ben.write('a.md', OTHER),
+        () => ben.write('a.md', 'Gone.\n'),
+      ];
+      for (const edit of edits) {
+        edit();
+        assert.notEqual((await ben.ok('commit')).commit, null, String(edit));
+      }
+      await ben.ok('undo');
+      assert.equal(ben.read('a.md'), OTHER);
+      await ben.ok('mv', 'a.md', 'b.md');
+      await ben.ok('rm', 'b.md');
+      await ben.ok('restore', 'build.yml', '--at', 'HEAD~7');
+      assert.match(ben.read('build.yml'), /ghp_/);
+    }));
+
+  it('stops another kind of secret in that file, and the same kind in another', () =>
+    inWorld(async (world) => {
+      const { ben } = await withCommittedToken(world);
+      ben.write('ci.yml', `${WITH_TOKEN}gitlab: glpat-${BODY}\n`);
+      ben.write('a.md', OTHER);
+      const answer = await ben.run('commit');
+      assert.deepEqual(leftOut(answer), ['a.md', 'ci.yml']);
+      assert.match(answer.text, /ci\.yml: its change looks like a GitLab token, in line 4/);
+    }));
+
+  it('takes an edit beside a token that a colleague has removed meanwhile', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await withCommittedToken(world);
+      ann.write('ci.yml', FILES['ci.yml']);
+      await ann.ok('sync', '-m', 'remove it');
+      ben.write('ci.yml', WITH_TOKEN.replace('build', 'pack'));
+      await ben.ok('sync', '-m', 'rename');
+      assert.equal(ben.read('ci.yml'), FILES['ci.yml'].replace('build', 'pack'));
+    }));
+
+  it('stops a name such as .env, also for committed content', () =>
+    inWorld(async (world) => {
+      const { ann } = await setUp(world);
+      assert.equal((await ann.run('mv', '.env.example', '.env')).exit, 3);
+      assert.equal(ann.has('.env'), false);
+      ann.rename('.env.example', '.env');
+      assert.deepEqual(leftOut(await ann.run('commit')), ['.env']);
+    }));
+
+  it('keeps an edit that it has left out safe, and takes the file once the token is gone', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await setUp(world);
+      paste(ann);
+      ben.write('ci.yml', FILES['ci.yml'].replace('build', 'pack'));
+      await ben.ok('sync', '-m', 'rename');
+      assert.equal((await ann.run('sync', '-m', 'x')).exit, 3);
+      assert.equal(ann.read('ci.yml'), WITH_TOKEN.replace('build', 'pack'));
+      assert.match(await ann.text('status'), /M ci\.yml[^]*ci\.yml: its change looks like/);
+      assert.match(await ann.text('diff'), /ghp_/);
+      assert.equal((await ann.run('rm', 'ci.yml')).failure?.code, 'exists');
+      ann.write('ci.yml', ann.read('ci.yml').replace(TOKEN, '$TOKEN'));
+      assert.notEqual((await ann.ok('commit')).commit, null);
+    }));
+
+  it('names a strong commit in its hint, if only that can change the file', () =>
+    inWorld(async (world) => {
+      const { ann } = await setUp(world);
+      ann.write('ci.yml', 'token: soon\n');
+      await ann.ok('commit', '--strong');
+      paste(ann);
+      assert.match((await ann.run('commit')).text, /wn commit ci\.yml --force --strong takes it/);
+      await ann.ok('commit', 'ci.yml', '--force', '--strong');
+    }));
+
+  it('asks only once about a file that Git encrypts', () =>
+    inWorld(async (world) => {
+      const { ann } = await setUp(world);
+      ann.write('db.yml', 'password: rose\n');
+      await ann.ok('commit', 'db.yml', '--force');
+      for (const password of ['lily', 'iris']) {
+        ann.write('db.yml', `password: ${password}\n`);
+        ann.write(`${password}.md`, 'A note.\n');
+        assert.notEqual((await ann.ok('commit')).commit, null);
+      }
+    }));
+
+  it('obeys commit.allowSecrets on each way', () =>
+    inWorld(async (world) => {
+      const { ann } = await setUp(world);
+      await ann.ok('config', 'commit.allowSecrets', '.');
+      paste(ann);
+      await ann.ok('commit');
+      await ann.ok('set', 'a.md', `token=${OTHER}`);
+      await ann.ok('mv', '.env.example', '.env');
+    }));
 });

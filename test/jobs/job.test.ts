@@ -149,6 +149,22 @@ describe('the output of a job', () => {
     assert.equal(output.text(), text);
   });
 
+  it('shows no part of a token or a key, wherever its chunks and the kept parts end', () => {
+    const key = `-----BEGIN ${'PRIVATE'} KEY-----\n${`${'a1B2'.repeat(16)}\n`.repeat(20)}-----END PRIVATE KEY-----`;
+    const printed = Buffer.from(`Token: ghp_${'a1B2'.repeat(9)}\n${key}\nDone.\n`);
+    for (const before of [0, 65_000, 49_000, JOB_OUTPUT_HEAD_MAX - 20, 3 * JOB_OUTPUT_HEAD_MAX]) {
+      const output = new BoundedOutput();
+      output.add(Buffer.from(`${' '.repeat(before)}\n`));
+      for (let at = 0; at < printed.length; at += 13) {
+        output.add(printed.subarray(at, at + 13));
+        assert.doesNotMatch(output.text(), /a1B2a1B2/);
+      }
+      output.add(Buffer.from(' '.repeat(70_000)));
+      output.end();
+      assert.match(output.text(), /Token: \[masked\]\n\[masked\]\nDone\.\n/);
+    }
+  });
+
   it('beyond it keeps beginning and end, and says what is missing', () => {
     const output = new BoundedOutput();
     const lines = Array.from({ length: 100_000 }, (_, line) => `line ${line}\n`);

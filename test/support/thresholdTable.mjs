@@ -223,7 +223,7 @@ export const KEPT_REAL = {
     'tree/commit/replacement.ts': 'SMALL_EDIT_SHARE',
     'tree/history/mixedTexts.ts': 'STEPS_TARGET',
     'tree/identity/byContent.ts': 'FILES_PER_KEY_MAX',
-    'tree/scan/encryptedFiles.ts': 'GONE_KEPT_MAX',
+    'tree/secrets/encryptedFiles.ts': 'GONE_KEPT_MAX',
     'tree/text/staleSaveNotes.ts': 'RESTORED_NOTES_PER_FILE_MAX',
   },
   'sizes a cache or buffer that outlives a test': {

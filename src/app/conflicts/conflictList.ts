@@ -87,9 +87,11 @@ function keyOf({ result }: SourceConflict<ConflictResult>): SortKey {
 export async function answerConflicts(
   request: ConflictRequest,
   word: string,
+  takesSecrets = false,
 ): Promise<{ readonly result: ResolvedResult; readonly where: string | null }> {
   const [source, listed] = await firstSourceAt(request);
-  const answer = await parseAnswer(request, listed, word);
+  const parsed = await parseAnswer(request, listed, word);
+  const answer = parsed.take === 'value' ? { ...parsed, takesSecrets } : parsed;
   const kept =
     source !== LOST_RACES && answer.take === 'mine' ? await keepLostSaves(request) : null;
   const result = kept ?? (await source.choose(request, listed, answer));

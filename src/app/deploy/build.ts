@@ -20,12 +20,9 @@ import {
   matchesPathFilter,
   whyUnsafePath,
 } from '../../tree/paths/names.js';
-import {
-  allLikelySecrets,
-  GOOGLE_KEY,
-  secretTest,
-  type SecretTest,
-} from '../../tree/scan/secrets.js';
+import { GOOGLE_KEY } from '../../core/text/secretPatterns.js';
+import { secretsIn } from '../../tree/scan/fileSecrets.js';
+import { SecretCheck } from '../../tree/scan/secretCheck.js';
 import { isSideFile } from '../../tree/scan/temporaryNames.js';
 import { unsyncedTest } from '../../tree/scan/unsynced.js';
 import { readFileBytes } from '../../tree/text/fileBytes.js';
@@ -77,11 +74,18 @@ export class Build {
       });
     }
     const secrets = new Map<string, readonly string[]>();
-    const describe = secretTest(disk, undefined, () => paths);
+    // A release reaches servers, so neither `commit.allowSecrets` nor an earlier one excuses a secret.
+    const settings = { config: { settings: {} } };
+    const check = new SecretCheck({
+      dir: disk,
+      settings,
+      committed: null,
+      changedPaths: () => paths,
+    });
     this.files = new Map(
       found.map(([path, stat]) => [
         joinPath(source.folder, path),
-        this.read(path, stat, describe, secrets),
+        this.read(path, stat, check, secrets),
       ]),
     );
     this.refuseSecrets(secrets);
@@ -146,7 +150,7 @@ export class Build {
   private read(
     path: string,
     { kind, size, executable, isPrivate = false }: FileStat,
-    describe: SecretTest,
+    check: SecretCheck,
     secrets: Map<string, readonly string[]>,
   ): ExactFile {
     if (kind === 'folder') return { type: kind, hash: '', isExecutable: false, isPrivate };
@@ -157,8 +161,12 @@ export class Build {
     if (isSideFile(this.disk, path)) throw this.refusal(path, 'it is a side file of SQLite');
     const file = readFileBytes(this.disk, path, size);
     if (file === null) throw this.changed(path);
-    const pieces = file.bytes === null ? this.disk.readPieces(path) : [file.bytes];
-    const kinds = [allLikelySecrets(path, pieces), describe(path, null) ?? []].flat();
+    const pieces = () => (file.bytes === null ? this.disk.readPieces(path) : [file.bytes]);
+    const found = [
+      secretsIn({ path, pieces, isPrivate }, 'all'),
+      check.encryptedByGit(path, false) ?? [],
+    ];
+    const kinds = [...new Set(found.flat().map((secret) => secret.kind))];
     if (kinds.length > 0) secrets.set(path, kinds);
     const { hash } = file;
     const store = (replica: Replica): Promise<Value> => this.store(replica, path, size, hash);

@@ -57,7 +57,6 @@ const KINDS = {
 
   // Notices that no command has written yet. `noticeTable.ts` has their sentences.
   changed_claimed: { check: 'files', level: 'warning', holdsWork: false },
-  committed_secret: { check: 'files', level: 'warning', holdsWork: false },
   committed_packages: { check: 'files', level: 'warning', holdsWork: false },
   windows_name: { check: 'files', level: 'warning', holdsWork: false },
   closed_mode: { check: 'files', level: 'warning', holdsWork: false },

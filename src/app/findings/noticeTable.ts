@@ -31,7 +31,7 @@ import { markConflictsTold, untoldConflicts } from '../trouble/newConflicts.js';
 import { markPurgeNoticesTold, readPurgeNotices } from '../workspace/afterPurge.js';
 import { markHealingTold } from '../workspace/healing.js';
 import type { Repository } from '../workspace/repository.js';
-import { secretAdvice } from '../workspace/secretWarnings.js';
+import { secretAdvice } from '../workspace/secretQuestions.js';
 import { markToldOnce, pathOfItem, readUntold, storeUntold } from '../workspace/untoldFile.js';
 import type { OnceField, StoredField, StoredItem } from '../workspace/untoldFile.js';
 import type { FindingKind } from './finding.js';
@@ -202,7 +202,8 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
     untoldAs: 'caught_bug',
   },
   refused: {
-    shape: '[{path, why, repair?, guard?, outdated?, renamedTo?, lasting?, reported?, pending?}]',
+    shape:
+      '[{path, why, repair?, guard?, looksLike?, outdated?, renamedTo?, lasting?, reported?, pending?}]',
     sentences: (paths) => [
       ...withReason(paths.filter(({ pending }) => pending === undefined)),
       ...[
@@ -299,9 +300,6 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
     sentences: each((secret) => ({ subject: secret.path, ...secretAdvice(secret) })),
     quiet: 'stderr',
     isMailed: true,
-    // A delete leaves the secret in the history, and a purge clears the record.
-    record: oncePerPath('secrets', () => () => true),
-    untoldAs: 'committed_secret',
   },
   packages: {
     shape: '[{path, line}]',

@@ -45,6 +45,8 @@ const TREES_CACHED_MIN = 256;
 type Blobs = ReadonlyMap<string, string>;
 
 export class GitTreeCheckout {
+  /** The files that were written as plain text, each with the filter that encrypts it in Git. */
+  readonly decrypted = new Map<string, string>();
   private tree: string | null = null;
   private readonly writer: GitFileCheckout;
   /** The versions that are missing or need a warning, by path and then by the blob's id. */
@@ -165,6 +167,7 @@ export class GitTreeCheckout {
   }
 
   private record(path: string, id: string, outcome: WriteOutcome): void {
+    if (outcome.decryptedBy !== undefined) this.decrypted.set(path, outcome.decryptedBy);
     const versions = this.problems.get(path) ?? new Map<string, WriteOutcome>();
     if ((outcome.warning ?? outcome.whyMissing) === undefined) versions.delete(id);
     else this.problems.set(path, versions.set(id, outcome));

@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import type { GitEntry, GitRepositoryReader } from '../../node/readGit.js';
 import { joinPath } from '../../tree/paths/names.js';
 import type { GitAttributes } from './gitAttributes.js';
+import { ENCRYPTS } from '../../tree/scan/gitAttributes.js';
 
 /** The text that Git stores in place of a large file (git-lfs, docs/spec.md). */
 const LFS_VERSION =
@@ -15,6 +16,8 @@ export interface WriteOutcome {
   readonly whyMissing?: string;
   /** How the file may differ from a checkout's, and what to do. */
   readonly warning?: string;
+  /** The filter, if the file has the plain text that Git keeps encrypted. */
+  readonly decryptedBy?: string;
 }
 
 export interface FileVersion {
@@ -56,7 +59,13 @@ export class GitFileCheckout {
     if (filter !== null && filter !== 'lfs') {
       const keys = ['smudge', 'process'].map((key) => `filter.${filter}.${key}`);
       const isSetUp = keys.some((key) => this.git.settings?.has(key) === true);
-      return this.withoutFilter(file, version, `the filter ${filter}`, isSetUp);
+      const encrypts = [filter, ...keys.map((key) => this.git.settings?.get(key) ?? '')].some(
+        (text) => ENCRYPTS.test(text),
+      );
+      const outcome = await this.withoutFilter(file, version, `the filter ${filter}`, isSetUp);
+      return encrypts && isSetUp && (await version.isNewest())
+        ? { ...outcome, decryptedBy: filter }
+        : outcome;
     }
     if (error === '') return {};
     return { warning: `Git couldn’t convert it (${error}); correct .gitattributes, or the file` };

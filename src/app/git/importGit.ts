@@ -2,10 +2,9 @@
 import { lutimesSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { nullOn, WnError } from '../../core/errors.js';
-import { corrected, elsewhere, wn, workspacePath } from '../../core/hints/commandLine.js';
-import { COMMIT_MESSAGE_BYTES_MAX, SECRET_SCAN_BYTES } from '../../core/limits.js';
+import { corrected, elsewhere, wn } from '../../core/hints/commandLine.js';
+import { COMMIT_MESSAGE_BYTES_MAX } from '../../core/limits.js';
 import { printText, say, type UserText } from '../../core/phrase.js';
-import type { WorkDir } from '../../core/ports.js';
 import { ignoringSystemErrors } from '../../node/disk/faults.js';
 import { resolveTyped, pathInside, relativeWithSlashes } from '../../node/disk/nativePaths.js';
 import {
@@ -17,7 +16,9 @@ import {
 import { gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import type { View } from '../../repo/view.js';
 import { ScanMemory } from '../../tree/scan/scanMemory.js';
-import { describeLikelySecret } from '../../tree/scan/secrets.js';
+import { rememberDecryptedFiles } from '../../tree/scan/encryptedFiles.js';
+import { askAboutRefusedSecrets } from '../workspace/secretQuestions.js';
+import type { WorkCopy } from '../../tree/commit/workCopy.js';
 import { isBelowAnyFolder, splitPath, type SkippedPath } from '../../tree/paths/names.js';
 import type { Context } from '../workspace/context.js';
 import { withRepositoryAt } from '../workspace/repository.js';
@@ -44,6 +45,8 @@ export interface GitImportResult {
   readonly warnings: readonly GitWarning[];
   /** The path of the workspace's recovery key. Null if there is none. */
   readonly recoveryKey: string | null;
+  /** The files of which a version was left out, because it looks like a secret. */
+  readonly secretsLeftOut: readonly string[];
 }
 
 export interface ImportOptions {
@@ -51,6 +54,8 @@ export interface ImportOptions {
   readonly from: string;
   /** The folder for the new workspace, missing or empty. Absent: the repository's name, here. */
   readonly folder?: string | undefined;
+  /** The files to import although they look like secrets, by their paths in the workspace. */
+  readonly secrets?: readonly string[] | undefined;
 }
 
 /**
@@ -59,7 +64,7 @@ export interface ImportOptions {
  */
 export async function importGit(
   context: Context,
-  { from, folder }: ImportOptions,
+  { from, folder, secrets = [] }: ImportOptions,
 ): Promise<GitImportResult> {
   const { cwd, env } = context;
   const root = resolveTyped(cwd, folder ?? defaultFolder(cwd, from));
@@ -76,7 +81,7 @@ export async function importGit(
     let refused: readonly SkippedPath[] = [];
     const files: CheckedOutFile[] = [];
     const dated = new Map<string, number>();
-    const secrets: GitWarning[] = [];
+    const answers = { allowed: new Set(secrets), leftOut: new Set<string>() };
     const memory = new ScanMemory(() => true);
     const newest = snapshots.at(-1)?.tree ?? null;
     const checkout = new GitTreeCheckout(git, attributes, root, newest, (path) =>
@@ -88,14 +93,18 @@ export async function importGit(
         for (const [done, { commit, tree, top }] of snapshots.entries()) {
           await replica.progress.step('importing', done, snapshots.length);
           const written = await checkout.switchTo(tree, top);
-          const fresh = written.filter((path) => !dated.has(path));
           dateFiles(root, written, commit, dated);
           // The last commit reads the whole folder, in case another program has written there.
           if (done === snapshots.length - 1) memory.clear();
-          const message = messageOf(commit);
-          ({ refused } = await own.commit({ message, force: true, isImport: true }));
-          secrets.push(...secretsAmong(own.dir, replica.view, fresh));
-          const reasons = new Map(refused.map(({ path, why }) => [path, why]));
+          if (written.some((path) => checkout.decrypted.has(path)))
+            await rememberDecryptedFiles(replica.ports.storage, own.dir, checkout.decrypted);
+          refused = await commitAsking(context, own, messageOf(commit), answers);
+          const reasons = new Map(
+            refused.map(({ path, why, looksLike }) => [
+              path,
+              looksLike === undefined ? why : `they look like ${looksLike}`,
+            ]),
+          );
           // `leftOut` judges the files of the last commit.
           for (const path of done === snapshots.length - 1 ? [] : written) {
             const why = reasons.get(path) ?? whyNotInView(replica.view, path, refused);
@@ -112,10 +121,17 @@ export async function importGit(
     );
     const warnings = [
       ...(await checkout.warnings()).filter(({ path, why }) => !named.has(`${path}\0${why}`)),
-      ...secrets,
       ...(await leftBehind(git, files, root)),
     ];
-    return { path: root, commits: snapshots.length, refused, warnings, recoveryKey };
+    const secretsLeftOut = [...answers.leftOut];
+    return {
+      path: root,
+      commits: snapshots.length,
+      refused,
+      warnings,
+      recoveryKey,
+      secretsLeftOut,
+    };
   } catch (error) {
     if (made?.recoveryKey) rmSync(resolveTyped(cwd, made.recoveryKey));
     // In a Git work tree, the data is outside of `root`.
@@ -198,16 +214,22 @@ function whyNotInView(view: View, path: string, refused: readonly SkippedPath[])
   return folder?.why ?? 'an ignore rule matches it';
 }
 
-/** Git has these files already, so the import takes them. But other people may now get them. */
-function* secretsAmong(dir: WorkDir, view: View, paths: readonly string[]): Generator<GitWarning> {
-  for (const path of paths) {
-    const start = view.entry(path)?.type === 'file' ? dir.read(path, SECRET_SCAN_BYTES) : null;
-    const looksLike = start && describeLikelySecret(path, start);
-    if (looksLike === null) continue;
-    const purge = wn('purge', [workspacePath(path)]);
-    const why = say`it looks like ${looksLike}, which every member can read in the history; to erase it, run in the new workspace: ${purge}`;
-    yield { path, why: printText(why) };
-  }
+/** Asks only once about each file with a secret, and adds the path to `answers`. Returns what is left out. */
+async function commitAsking(
+  context: Context,
+  own: WorkCopy,
+  message: string,
+  answers: Record<'allowed' | 'leftOut', Set<string>>,
+): Promise<readonly SkippedPath[]> {
+  const options = { message, force: true, isImport: true, allowedSecrets: answers.allowed };
+  const { refused } = await own.commit(options);
+  const open = refused.filter(
+    ({ path, guard }) => guard === 'secret' && !answers.leftOut.has(path),
+  );
+  const isEdit = (path: string): boolean => own.replica.view.entry(path) !== null;
+  const allowed = new Set(await askAboutRefusedSecrets(context, open, isEdit));
+  for (const { path } of open) answers[allowed.has(path) ? 'allowed' : 'leftOut'].add(path);
+  return allowed.size === 0 ? refused : commitAsking(context, own, message, answers);
 }
 
 /** FAT keeps only even seconds. */

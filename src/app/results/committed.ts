@@ -78,13 +78,13 @@ export function commitResult(
 
 /** Every way to commit passes these on whole. */
 export function noticesOfCommit(committed: CommitOutcome): Notices {
-  const { refused, late, invalid, secrets, fromPending } = committed;
+  const { refused, late, invalid, fromPending } = committed;
   const { unwritten, unsynced } = committed.materialised ?? {};
   const [staleSaves, claimed] = [
     committed.staleSaves?.map(staleSaveResult),
     claimedFilesOf(committed),
   ];
-  const ofFiles = { refused, late, staleSaves, secrets, invalid, unwritten, unsynced, claimed };
+  const ofFiles = { refused, late, staleSaves, invalid, unwritten, unsynced, claimed };
   return nonEmpty({ ...ofFiles, fromPending });
 }
 

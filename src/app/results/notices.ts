@@ -9,7 +9,7 @@ import type { PendingPart } from '../../tree/commit/pendingParts.js';
 import type { PrivacyChange } from '../../tree/commit/privacyChanges.js';
 import type { RevertedFile } from '../../tree/commit/revertedFiles.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
-import type { CommittedSecret } from '../../tree/scan/accidents.js';
+import type { FoundSecret } from '../../tree/scan/secretCheck.js';
 import type { PackageFolder } from '../../tree/scan/packageFolders.js';
 import type { FileWithInvalidFields } from '../../tree/text/invalid.js';
 import type { ConflictResult } from './conflict.js';
@@ -43,8 +43,8 @@ export interface Notices {
   readonly otherOwners?: readonly { readonly path: string; readonly first: string }[];
   /** Committed links that lead out of the workspace, and that this copy doesn't write. */
   readonly outsideLinks?: readonly string[];
-  /** New files that were committed although they look like secrets, and edited ones that Git encrypts. */
-  readonly secrets?: readonly CommittedSecret[];
+  /** Files that the user has let in although they look like secrets. */
+  readonly secrets?: readonly FoundSecret[];
   /** Folders with installed packages or caches that a commit has just taken. */
   readonly packages?: readonly PackageFolder[];
   /** Paths that a commit has given a name which Windows can't write. */

@@ -38,6 +38,8 @@ export interface RunnerChange {
   /** The token of a claim that must be in force. */
   readonly token: number | undefined;
   readonly timeoutMs: number;
+  /** True if the user has let a secret in. */
+  readonly takesSecrets?: boolean;
 }
 
 export interface RunnerNewFile extends RunnerChange {

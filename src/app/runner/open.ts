@@ -14,6 +14,7 @@ import { removeFoldersOfKilledJobs } from '../../node/workDir/jobFolder.js';
 import { markingOwnRelease } from './ownRelease.js';
 import { StorageAccess } from './storageAccess.js';
 import { checkRoomForLog, TemporaryCopy } from './temporaryCopy.js';
+import { checkedChange, checkedNewFile } from './secrets.js';
 
 /** Runs `work`, and closes the access afterwards. */
 export async function withRunnerAccess<T>(
@@ -65,9 +66,14 @@ class AnchorsOrCopy implements RunnerAccess {
   show: RunnerAccess['show'] = (...asked) => this.ask((access) => access.show(...asked));
   readFile: RunnerAccess['readFile'] = (...asked) =>
     this.ask((access) => access.readFile(...asked));
-  setFields: RunnerAccess['setFields'] = (...asked) =>
-    this.ask((access) => access.setFields(...asked));
-  create: RunnerAccess['create'] = (...asked) => this.ask((access) => access.create(...asked));
+  setFields: RunnerAccess['setFields'] = async (change) => {
+    const checked = await checkedChange(this, change);
+    return this.ask((access) => access.setFields(checked));
+  };
+  create: RunnerAccess['create'] = async (file) => {
+    const checked = checkedNewFile(file);
+    return this.ask((access) => access.create(checked));
+  };
   listTags: RunnerAccess['listTags'] = (...asked) =>
     this.ask((access) => access.listTags(...asked));
   moveTag: RunnerAccess['moveTag'] = (...asked) => this.ask((access) => access.moveTag(...asked));

@@ -86,7 +86,11 @@ export class FencedCommitter implements ChangeCommitter<CommitOutcome> {
       const { draft, writes, ops, guarded } = split;
       if (ops.length > 0) {
         await this.check(guarded);
-        const committed = await work.change(message, (sink) => ops.forEach((op) => sink.add(op)));
+        const committed = await work.change(message, (sink) => {
+          // They were checked when they were planned.
+          sink.takesSecrets = true;
+          for (const op of ops) sink.add(op);
+        });
         first = { committed, writes };
       }
       const reported = relativeFieldNames(draft, writes);
@@ -146,8 +150,15 @@ export class FencedCommitter implements ChangeCommitter<CommitOutcome> {
     const node = await requireOwnClaimedNode(this.group, this.token, this.timeoutMs);
     const draft = new StrongDraft(replica, newNonce(replica));
     const under = this.fileOf(node).filter((path) => matchesPathFilter(path, options.under));
-    const { automatic = false, repeats = new Set<string>() } = options;
-    await work.plan(draft, { message: null, under, force: true, automatic, repeats });
+    const { automatic = false, repeats = new Set<string>(), allowedSecrets } = options;
+    await work.plan(draft, {
+      message: null,
+      under,
+      force: true,
+      automatic,
+      repeats,
+      allowedSecrets,
+    });
     const writes = this.writesForGroup(draft).filter((write) => write.node === node);
     if (writes.length === 0) {
       await this.confirm();

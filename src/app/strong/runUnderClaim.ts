@@ -10,7 +10,7 @@ import type { ConsensusClient } from '../group/client.js';
 import { wasClaimEndedByThisDevice } from '../group/events.js';
 import { entryOfToken } from '../group/requests/claimsHere.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
-import { notice, warnEvenIfQuiet, type Context } from '../workspace/context.js';
+import { notice, type Context } from '../workspace/context.js';
 import { interruptedError, toWnError } from '../workspace/failure.js';
 import { ResultWithExitCode } from '../workspace/outcome.js';
 import { releasingOnFailure, renewClaim, type ClaimResult } from '../claims/claims.js';
@@ -32,7 +32,7 @@ import {
 } from '../claims/keeper.js';
 import { committerOf, type CommitLevelFlags } from './commitLevel.js';
 import { listOpenCommits } from './openCommits.js';
-import { warnOfScannedSecrets } from '../workspace/secretWarnings.js';
+import { isPrivateNode } from '../../tree/text/renderFile.js';
 
 /**
  * Returns the command's own exit code. However the command ends, its commits are sent before the
@@ -161,12 +161,17 @@ class ClaimEnding {
     // The release hands the commit in.
     context.shared.handIn = undefined;
     const under = this.before.size > 0 && { under: changed };
-    const options = { message, ...under, unattended: !context.interactive };
+    // Nobody renews the lease any more, so a question about a secret could cost the claim.
+    const allowedSecrets = this.claimedPrivateFile();
+    const options = { message, ...under, unattended: !context.interactive, allowedSecrets };
     this.refused = (await commitUnlessBranchSwitched(repository, options, committer)).refused;
-    // Nobody renews the lease any more, so a question could cost the claim.
-    await warnOfScannedSecrets(repository.replica, (text) =>
-      warnEvenIfQuiet(context, say`wn: ${text}`),
-    );
+  }
+
+  /** Such a file is there to hold secrets, as Terraform's state is, and the next holder needs it. */
+  private claimedPrivateFile(): ReadonlySet<string> {
+    const { view } = this.group.repository.replica;
+    const entry = view.entry(this.held.claimed.path);
+    return new Set(entry !== null && isPrivateNode(view, entry.node) ? [entry.path] : []);
   }
 
   /** Whether the command has changed an uncommitted path. */

@@ -86,5 +86,5 @@ export async function undoStrongEdits(
   });
   const under = await applyPastChanges(own, changes);
   if (under.length === 0) return NOTHING_COMMITTED;
-  return committer.commit({ message: `take back ${id}`, under });
+  return committer.commit({ message: `take back ${id}`, under, allowedSecrets: new Set(under) });
 }

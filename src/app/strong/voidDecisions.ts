@@ -266,7 +266,10 @@ export async function recommitVoidDecision(
   // The decision counts, so a missing mark must not fail the command.
   await group.write(() => commitVoidNotes(replica, signer, [note])).catch(rethrowIfBug);
   const committer = new StrongCommitter(group, { expect: [], token: undefined, timeoutMs });
-  const rest = under.length === 0 ? null : await committer.commit({ message: null, under });
+  const rest =
+    under.length === 0
+      ? null
+      : await committer.commit({ message: null, under, allowedSecrets: new Set(under) });
   return rest?.strong?.index ?? accepted?.settled.index ?? replica.strong.index;
 }
 

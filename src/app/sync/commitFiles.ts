@@ -4,7 +4,7 @@ import { pathsClashingInCommit } from '../../tree/conflicts/textClashes.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
 import { keptBackIn } from '../../tree/private/keptBack.js';
 import { readPrivateRecord } from '../../tree/private/record.js';
-import type { CommittedSecret } from '../../tree/scan/accidents.js';
+import type { FoundSecret } from '../../tree/scan/secretCheck.js';
 import { explainIgnored } from '../../tree/scan/whyIgnored.js';
 import { statOf } from '../../tree/write/onDisk.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
@@ -23,12 +23,15 @@ import type { Repository } from '../workspace/repository.js';
 import type { Outcome } from '../workspace/outcome.js';
 import { withDisputeHints } from '../../tree/conflicts/disputeHints.js';
 import { listDisputes } from '../../tree/conflicts/disputes.js';
+import { askAboutSecretsOnDisk } from '../workspace/secretQuestions.js';
 
 export interface CommitFilesRequest extends CommitLevelFlags {
   /** As the user wrote them. Empty for all changes. */
   readonly paths: readonly string[];
   readonly message?: string | undefined;
   readonly force?: boolean;
+  /** The paths that the user has typed with `--force`, without what a pattern matches. Their secrets go in. */
+  readonly forced?: readonly string[];
   readonly allowsMassChange?: boolean;
   readonly trustsClock?: boolean;
 }
@@ -46,17 +49,19 @@ export async function commitFiles(
   const changedPath = under?.length === 1 ? under[0] : undefined;
   const committer = committerOf(context, repository, { ...request, changedPath });
   // The scan and the reading of a file may each find a reason.
-  const secrets = new Map<string, CommittedSecret>();
+  const secrets = new Map<string, FoundSecret>();
   let unsynced: readonly string[] = [];
+  const forced = (request.forced ?? []).map((path) => repository.path(path));
 
   const options = {
+    allowedSecrets: await askAboutSecretsOnDisk(context, repository.own, under, forced),
     ...(force ? {} : await askAboutSaves(context, repository, under, request.strong)),
     message,
     ...(under && { under }),
     force,
     named: true,
     unattended: !context.interactive && !allowsMassChange,
-    onSecret: (secret: CommittedSecret) => void secrets.set(secret.path, secret),
+    onSecret: (secret: FoundSecret) => void secrets.set(secret.path, secret),
     onUnsynced: (paths: readonly string[]) => void (unsynced = paths),
   };
   const saved = message && !request.strong ? undescribedFiles(repository, under) : [];

@@ -19,7 +19,7 @@ import { committerOf } from '../strong/commitLevel.js';
 import type { SynchroniseOptions, SyncRun } from './types.js';
 import { justSavedFiles, recordLateMessage } from './lateMessage.js';
 import { isDamaged, isHealable } from './healStep.js';
-import { confirmEncryptedEdits } from '../workspace/secretWarnings.js';
+import { askAboutSecretsOnDisk } from '../workspace/secretQuestions.js';
 
 const HOLDS_BACK: ReadonlySet<WnError['code']> = new Set(['mass_change', 'check_failed']);
 
@@ -124,17 +124,15 @@ async function commitAll(
   { context, repository, options: { isScheduled = false } }: SyncRun,
   { message, token, allowsMassChange = false }: NonNullable<SynchroniseOptions['commit']>,
 ): Promise<CommitOutcome> {
-  if (context.interactive) {
+  if (context.interactive && !allowsMassChange) {
     const { changes, packages } = await repository.own.status();
-    if (!allowsMassChange) {
-      await confirmCommittedDeletion(context, repository.replica, changes);
-      await confirmPackages(context, repository.replica, packages);
-    }
-    await confirmEncryptedEdits(context, repository.own, changes);
+    await confirmCommittedDeletion(context, repository.replica, changes);
+    await confirmPackages(context, repository.replica, packages);
   }
+  const allowedSecrets = await askAboutSecretsOnDisk(context, repository.own);
   const automatic = !context.interactive;
   const unattended = automatic && !allowsMassChange;
-  const commitOptions = { message, unattended, automatic, leavesAll: true };
+  const commitOptions = { message, unattended, automatic, leavesAll: true, allowedSecrets };
   const committer = committerOf(context, repository, { token });
   const save = isScheduled ? 'automatic' : 'typed';
   const answers = isScheduled ? {} : await askAboutSaves(context, repository);

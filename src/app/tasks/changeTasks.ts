@@ -32,12 +32,9 @@ import { deviceLabel } from '../results/authorship.js';
 import { chooseTask, type TaskChoice } from './ownClaim.js';
 import { committerOf } from '../strong/commitLevel.js';
 import { FILE_MESSAGES } from '../../tree/paths/fileMessages.js';
-import type { Warn } from '../claims/findCurrent.js';
-import {
-  confirmEncryptedEdits,
-  secretWarnings,
-  warnOfScannedSecrets,
-} from '../workspace/secretWarnings.js';
+import { askAboutSecretsOnDisk } from '../workspace/secretQuestions.js';
+import { utf8 } from '../../core/bytes.js';
+import { refuseUncommittedSecret } from '../../tree/scan/secretCheck.js';
 
 export interface TaskChanged {
   readonly path: string;
@@ -58,14 +55,12 @@ export async function addTask(
   repository: Repository,
   task: NewTask,
   timeoutMs: number,
-  warn: Warn,
 ): Promise<TaskChanged> {
   const { replica, work } = repository;
   const file = newTaskFile(replica, work, task);
   const by = committerOf(context, repository, { token: undefined, timeout: timeoutMs });
   const made = { ...file, folder: false, type: null, message: null };
-  const { secrets } = await createWorknode(work, made, by);
-  for (const text of secretWarnings(secrets)) await warn(text);
+  await createWorknode(work, made, by);
   return pushed(context, repository, file.path, timeoutMs);
 }
 
@@ -73,6 +68,7 @@ export async function noteTask(
   group: ConsensusClient,
   choice: TaskChoice,
   note: string,
+  takesSecrets = false,
 ): Promise<TaskChanged> {
   if (note.trim() === '') {
     throw new WnError('usage', 'the note is empty', {
@@ -82,17 +78,23 @@ export async function noteTask(
   }
   const { task, token } = await chooseTask(group, choice);
   const handIn = token === null ? null : prepareHandIn(group, token, choice.timeoutMs);
-  await commitNote(group.repository, task, note);
+  await commitNote(group.repository, task, note, takesSecrets);
   await handIn?.();
   return pushed(group.context, group.repository, task.path, choice.timeoutMs);
+}
+
+interface ClosingOptions {
+  readonly note: string | undefined;
+  readonly status: string | undefined;
+  /** True if the user has let in a secret of the note or the status. */
+  readonly takesSecrets?: boolean;
 }
 
 /** Commits all changes on disk, sets the status, sends both, and releases the claim. */
 export async function closeTask(
   group: ConsensusClient,
   choice: TaskChoice,
-  options: { readonly note: string | undefined; readonly status: string | undefined },
-  warn: Warn,
+  options: ClosingOptions,
 ): Promise<TaskClosed> {
   const { context, repository } = group;
   const { replica, own } = repository;
@@ -102,16 +104,23 @@ export async function closeTask(
   if (token === null) await refuseOthersTask(group, task, timeoutMs);
   const status = finalStatus(repository, task, options.status);
   const assignments = [parseAssignment(`${STATUS}=${flowText(status)}`)];
-  if (context.interactive) await confirmEncryptedEdits(context, own, (await own.status()).changes);
+  const { note = '', takesSecrets = false } = options;
+  // Before anything is committed, so that a refused note changes nothing.
+  if (!takesSecrets)
+    refuseUncommittedSecret(own, { path, pieces: () => [utf8(`${note}\n${status}`)] });
+  const allowedSecrets = await askAboutSecretsOnDisk(context, own);
   replica.author.tokens = token === null ? [] : [token];
-  const commit = { message: FILE_MESSAGES.work(path), unattended: !context.interactive };
+  const commit = {
+    message: FILE_MESSAGES.work(path),
+    unattended: !context.interactive,
+    allowedSecrets,
+  };
   const { refused } = await commitUnlessBranchSwitched(repository, commit, own);
-  await warnOfScannedSecrets(replica, warn);
   // An agent repeats the command after a failure or an unknown outcome.
-  const note = options.note ?? '';
-  await commitNote(repository, task, endsWithNote(replica.view.text(task.node), note) ? '' : note);
+  const isNoted = endsWithNote(replica.view.text(task.node), note);
+  await commitNote(repository, task, isNoted ? '' : note, takesSecrets);
   // A message would need a further commit after the request, and so a further push.
-  const request = { path, assignments, message: null };
+  const request = { path, assignments, message: null, takesSecrets };
   // After `wn set --strong`, only strong commits can change the status.
   const strong = whyWriteIgnored(replica.view.record(task.node).strong, [[STATUS]]) !== null;
   const level = { strong, token: token ?? undefined, timeout: timeoutMs };
@@ -140,10 +149,12 @@ async function commitNote(
   repository: Repository,
   { node, path }: Task,
   note: string,
+  takesSecrets: boolean,
 ): Promise<void> {
   const { replica, own } = repository;
   requireFieldSupport(path);
   await own.change(FILE_MESSAGES.note(path), (draft) => {
+    draft.takesSecrets = takesSecrets;
     if (replica.view.content(node).kind !== 'text') {
       throw new WnError('invalid', `${path} isn’t text`, {
         safe: 'nothing was changed',

@@ -105,7 +105,12 @@ export async function reverseChoice(
   const message =
     note.kind === 'restored' ? FILE_MESSAGES.keptSave(path) : 'bring back what a save dropped';
   // Forced, so that this version isn't taken for a stale save, too.
-  const committed = await own.commit({ message, under, force: true });
+  const committed = await own.commit({
+    message,
+    under,
+    force: true,
+    allowedSecrets: new Set(under),
+  });
   // The editor may still lack the changes, and save once more.
   if (note.kind === 'dropped')
     await own.transact(async () =>

@@ -56,7 +56,11 @@ async function decideFile(
   if (answer === 'keep') addIgnoreRules(dir, [path]);
   // Scans everything, because the path may be the new name of a tracked file.
   const allowed = new Set(answer === 'other' ? [path] : []);
-  const { refused } = await commitUnlessBranchSwitched(repository, { ...AUTOMATIC, allowed });
+  const { refused } = await commitUnlessBranchSwitched(repository, {
+    ...AUTOMATIC,
+    allowed,
+    allowedSecrets: allowed,
+  });
   const why = refused.find((each) => each.path === path)?.why;
   if (why !== undefined) throw new WnError('failed', say`left out ${path}: ${why}`);
 }

@@ -4,14 +4,14 @@
  */
 import { toHex, utf8 } from '../../core/bytes.js';
 import { orNull, WnError } from '../../core/errors.js';
-import { SECRET_SCAN_BYTES } from '../../core/limits.js';
 import { sha256 } from '../../core/model/crypto.js';
 import {
   isRestorable,
   listStaleSaves,
   type StaleSaveNote,
 } from '../../tree/text/staleSaveNotes.js';
-import { secretTest } from '../../tree/scan/secrets.js';
+import { versionOnDisk } from '../../tree/scan/fileSecrets.js';
+import { uncommittedSecret } from '../../tree/scan/secretCheck.js';
 import { statOf, unlessPathFault } from '../../tree/write/onDisk.js';
 import { readHolds, type ChangeHold, type FileHold, type Hold } from '../workspace/heldBack.js';
 import type { Repository } from '../workspace/repository.js';
@@ -75,16 +75,15 @@ function aboutChange(subject: ChangeHold): OpenQuestion {
   };
 }
 
-function aboutFile(
-  { replica, work: { dir } }: Repository,
-  subject: FileHold,
-): readonly OpenQuestion[] {
+function aboutFile({ work }: Repository, subject: FileHold): readonly OpenQuestion[] {
   const { guard, path } = subject;
-  if (replica.view.entry(path) !== null || unlessPathFault(() => statOf(dir, path)) === null)
-    return [];
+  const { replica, dir } = work;
+  const [entry, stat] = [replica.view.entry(path), unlessPathFault(() => statOf(dir, path))];
+  if (stat === null || (entry !== null && guard === 'size')) return [];
   // The answer lets the file in, so the question must name a secret that the size limit has held first.
-  const head = orNull(() => dir.read(path, SECRET_SCAN_BYTES));
-  const secret = secretTest(dir, replica.ports.storage)(path, head);
+  const secret =
+    orNull(() => uncommittedSecret(work, versionOnDisk(dir, path, stat)))?.looksLike ?? null;
+  if (entry !== null) return secret === null ? [] : [aboutSecretEdit(subject, secret)];
   const text = [
     'It is only on this device.',
     guard === 'size' ? 'It is over the size limit for new files.' : [],
@@ -99,6 +98,19 @@ function aboutFile(
     other: secret === null ? 'Sync it' : 'Share this secret with every member',
   };
   return [{ key: keyOf([subject, secret]), subject, title: path, parts: [{ text }], choices }];
+}
+
+/** A rule in `.wnignore` would end the file's syncing on all devices, so the question doesn't offer one. */
+function aboutSecretEdit(subject: FileHold, secret: string): OpenQuestion {
+  const text = `Your change looks like ${secret}, so it is only on this device. If it syncs, every member can read it, and the history keeps it. Remove the secret from the file, and your other edits sync.`;
+  const choices = { other: 'Share this secret with every member' };
+  return {
+    key: keyOf([subject, secret]),
+    subject,
+    title: subject.path,
+    parts: [{ text }],
+    choices,
+  };
 }
 
 function aboutSave(title: string, subject: StaleSaveNote): OpenQuestion {

@@ -14,6 +14,7 @@ import { packageAdvice } from '../findings/packageAdvice.js';
 import { countWithNoun } from '../results/counted.js';
 import type { Context } from '../workspace/context.js';
 import { openFolder } from '../workspace/openFolder.js';
+import { ScanSecrets } from '../../tree/scan/scanSecrets.js';
 
 const ALL_FILES = 'up.allFiles';
 
@@ -37,8 +38,13 @@ export function previewFolder(context: Context): readonly UserText[] {
   const state = { entries: new TreeEntries(), leftovers: new Set<string>() };
   const found = scan(dir, state, { nowMs: context.clock.wallMs() });
   const moves = { moved: new Map(), ambiguous: [], doubtful: new Set<string>() };
-  const input = { dir, replica: { config: { settings: {} } } };
-  const { added, refused } = withoutLargeOrSecret(input, found, moves, { allFiles: true });
+  const [folder, consent] = [{ dir, replica: { config: { settings: {} } } }, { allFiles: true }];
+  const secrets = new ScanSecrets(folder, { found, moves }, consent);
+  const { added, refused } = withoutLargeOrSecret(
+    { ...folder, secrets },
+    { found, moves },
+    consent,
+  ).found;
   const files = added.filter(({ type }) => type !== 'folder');
   const bytes = files.reduce((sum, { stat }) => sum + stat.size, 0);
   // People miss their own folders, not the hidden files of programs.

@@ -6,13 +6,12 @@ import type { RecordedScan } from '../../tree/commit/commitTypes.js';
 import { hasNewWindowsName } from '../../tree/paths/names.js';
 import { packageFoldersAmong } from '../../tree/scan/packageFolders.js';
 import { rememberEncryptedFiles } from '../../tree/scan/encryptedFiles.js';
-import { encryptedAmong } from '../../tree/scan/secrets.js';
 import { explainLookalike } from '../../tree/scan/temporaryNames.js';
 import { readUntold, storeOnce, storeUntold, withoutTold } from './untoldFile.js';
 
 export async function storeScanNotices(
   { replica, dir }: { readonly replica: Replica; readonly dir: WorkDir },
-  { state, taken: { found, moves }, refused, mismatched }: RecordedScan,
+  { state, taken: { found, moves }, refused, mismatched, shared }: RecordedScan,
 ): Promise<void> {
   await storeUntold(replica, 'mismatched', mismatched);
   const lookalikes = withoutTold(replica, 'temporaryNames', found.lookalikes);
@@ -42,14 +41,8 @@ export async function storeScanNotices(
       ...newNames,
       ...readUntold(replica, 'windowsNames'),
     ]);
-  const secrets = refused.flatMap(({ path, guard }) => (guard === 'secret' ? path : []));
-  if (secrets.length + found.added.length > 0)
-    await rememberEncryptedFiles(replica.ports.storage, dir, secrets, taken);
-  // A committed file goes on syncing if Git begins to encrypt it, so the user must learn that.
-  const moved = found.added.filter(({ path }) => moves.moved.has(path));
-  const edited = [...found.modified, ...moved].filter(
-    ({ path, type }) => type === 'file' && !left.has(path),
-  );
-  const encrypted = encryptedAmong(dir, edited);
-  await storeOnce(replica, 'secrets', encrypted);
+  const leftOut = refused.flatMap(({ path, guard }) => (guard === 'secret' ? path : []));
+  if (leftOut.length + shared.length + found.added.length === 0) return;
+  const paths = { leftOut, shared, taken: taken.map(({ path }) => path) };
+  await rememberEncryptedFiles(replica.ports.storage, dir, paths);
 }

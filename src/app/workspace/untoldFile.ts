@@ -24,7 +24,6 @@ export type StoredField =
 export type OnceField =
   | 'temporaryNames'
   | 'closedModes'
-  | 'secrets'
   | 'packages'
   | 'outsideLinks'
   | 'otherOwners';

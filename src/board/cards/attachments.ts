@@ -1,10 +1,9 @@
 /** Adds a photo or another file to a note. The file and the link to it are one commit. */
 import { WnError } from '../../core/errors.js';
-import { SECRET_SCAN_BYTES } from '../../core/limits.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, BODY_FIELD_PATH, type Op } from '../../core/model/op.js';
 import { decodeText, type EolAndBom } from '../../core/text/textForm.js';
-import { asTyped, elsewhere, wn } from '../../core/hints/commandLine.js';
+import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { asValue, type Value } from '../../crdt/value.js';
 import { SpillBuffer } from '../../node/disk/spool.js';
 import { encodeBlobRef } from '../../repo/blobs/api.js';
@@ -17,10 +16,10 @@ import { editBody } from '../../tree/commit/editBody.js';
 import { privateBitOp } from '../../tree/commit/recordPrivacy.js';
 import { registerWriteOp } from '../../tree/fields/fieldOps.js';
 import { whyWriteIgnored } from '../../tree/fields/owned.js';
-import { baseName, parentPath } from '../../tree/paths/names.js';
+import { baseName, joinPath, parentPath } from '../../tree/paths/names.js';
 import { isMedia, mediaEndings, sizeLimitOf } from '../../tree/scan/largeFiles.js';
 import { wholeContentValue } from '../../tree/scan/readContent.js';
-import { describeLikelySecret } from '../../tree/scan/secrets.js';
+import { secretCheckOf } from '../../tree/scan/secretCheck.js';
 import { classifyContent, CLASSIFY_HEAD_BYTES } from '../../tree/text/content.js';
 import { newTextOps } from '../../tree/text/newText.js';
 import { bodyText, fileContentOf } from '../../tree/text/readFile.js';
@@ -98,7 +97,6 @@ export async function addAttachment(
         hint: 'add it again',
       });
     }
-    refuseSecret(attachment.name, received.read(0, SECRET_SCAN_BYTES));
     const wasDeleted = await reviveIfDeleted(session, id);
     const commit = await session.live.commit(() =>
       session.repository.replica.blobs.pins.during(() =>
@@ -131,6 +129,7 @@ function planAttachment(
   checkTakesLinks(replica, note);
   checkNameAndSize(session, attachment);
   const path = attachmentPath(repository, note, name.file);
+  refuseSecret(repository, path, attachment, () => []);
   if (replica.view.entry(path) !== null || work.dir.stat(path) !== null) {
     throw new WnError('exists', `${path} exists already`, {
       safe: 'nothing was added',
@@ -174,16 +173,18 @@ function checkNameAndSize(session: BoardSession, { name: given, key, size }: New
       hint: say`to raise the limit, on the device that serves the board: ${elsewhere(wn('config', [setting, 'SIZE']))}`,
     });
   }
-  refuseSecret(given, new Uint8Array());
 }
 
-function refuseSecret(name: string, head: Uint8Array): void {
-  const looksLike = describeLikelySecret(name, head);
-  if (looksLike === null) return;
-  throw new WnError('denied', `that file looks like ${looksLike}, which every member could read`, {
-    safe: 'nothing was added',
-    hint: say`to share it anyway, put it into a copy’s folder: ${wn('commit', { force: true }, [asTyped('PATH')])}`,
-  });
+/** By the name that the user gave, since the stored name has a suffix. And before any chunk is stored. */
+function refuseSecret(
+  { own }: Repository,
+  stored: string,
+  { name }: NewAttachment,
+  pieces: () => Iterable<Uint8Array>,
+): void {
+  const [check, path] = [secretCheckOf(own), joinPath(parentPath(stored), name)];
+  const secret = check.inContent({ path, pieces });
+  if (secret !== null) throw check.refusal([{ path, looksLike: secret.kind }]);
 }
 
 /** Plans again, because the note, the rights or a repeat of the request may have come meanwhile. */
@@ -197,7 +198,9 @@ async function commitAttachment(
   const { replica, work } = repository;
   const stored = await replica.transact(async () => {
     const plan = planAttachment(session, id, attachment);
-    return 'commit' in plan ? plan : storeContent(repository, plan, received);
+    if ('commit' in plan) return plan;
+    refuseSecret(repository, plan.path, attachment, () => piecesOf(received));
+    return storeContent(repository, plan, received);
   }, context.lockTimeoutMs);
   if ('commit' in stored) return stored.commit;
   let earlier: string | null = null;

@@ -27,7 +27,6 @@ import { readBody, type FileSummary } from './fileSummary.js';
 import { decideOnce, strongCommitter } from './strongEdits.js';
 import type { CardEdit, DeleteCardResult, NewCard, UndoableResult } from './types.js';
 import type { Schema } from '../../tree/fields/schema.js';
-import type { CommittedSecret } from '../../tree/scan/accidents.js';
 
 /** Null for a decision of the consensus group, and if nothing has changed. */
 export function commitIdOrNull({ commit, strong }: CommitOutcome): string | null {
@@ -126,7 +125,6 @@ const NAME_CHARS_MAX = 60;
 
 export interface CreatedCard extends UndoableResult {
   readonly id: string;
-  readonly secrets: readonly CommittedSecret[];
 }
 
 /** Makes a file with the title as its first heading, unless `wn.yaml` has a rule for names. */
@@ -149,7 +147,7 @@ export async function createCard(
   const outcome = await createWorknode(work, made, by);
   const entry = replica.view.entry(path);
   const id = entry === null ? '' : showId(entry.node);
-  return { id, commit: commitIdOrNull(outcome), secrets: outcome.secrets ?? [] };
+  return { id, commit: commitIdOrNull(outcome) };
 }
 
 /** True if a task in this folder needs an id or a certain name, as for Backlog.md. */

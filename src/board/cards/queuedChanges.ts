@@ -1,10 +1,6 @@
 /** Saves changes that may have waited in a browser for days, and that may arrive more than once. */
 import { showId, type NodeId } from '../../core/model/ids.js';
 import type { Replica } from '../../repo/replica.js';
-import type { Repository } from '../../app/workspace/repository.js';
-import type { CommittedSecret } from '../../tree/scan/accidents.js';
-import { secretsInNewFile, secretTest } from '../../tree/scan/secrets.js';
-import { fileContentOf } from '../../tree/text/readFile.js';
 import { reviveFiles } from '../../tree/versions/deleted.js';
 import { NEW_CARD_PREFIX } from '../common/editVersion.js';
 import { fileIsGone, parseFileId } from './card.js';
@@ -18,18 +14,8 @@ export async function createCardOnce(session: BoardSession, card: NewCard): Prom
   return live.commit(async () => {
     const receipt = receipts.find(card.once);
     if (receipt === null) return createCard(repository, card, files, receipts.committer(card.once));
-    // The browser has missed the first answer, and so its warning.
-    const { node, commit } = receipt;
-    return { id: showId(node), commit, secrets: secretsOfCard(repository, node) };
+    return { id: showId(receipt.node), commit: receipt.commit };
   });
-}
-
-function secretsOfCard({ replica, work }: Repository, node: NodeId): readonly CommittedSecret[] {
-  const path = replica.view.pathOf(node);
-  if (path === null) return [];
-  const body = fileContentOf(replica, node, path)?.text ?? '';
-  const file = { path, folder: false, body, assignments: [] };
-  return secretsInNewFile(file, secretTest(work.dir, replica.ports.storage));
 }
 
 /** An edit with a key brings back a file that was deleted meanwhile, as an edit on any device does. */

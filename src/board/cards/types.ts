@@ -146,7 +146,7 @@ export interface WithWarnings {
   readonly warnings?: readonly string[];
 }
 
-export interface SavedCard extends Card, UndoableResult, WithWarnings {
+export interface SavedCard extends Card, UndoableResult {
   /** Present if the file had been deleted, and the edit has brought it back. */
   readonly wasDeleted?: true;
 }

@@ -13,6 +13,11 @@ export const commitFlags = {
   ...strongCommitFlags,
 };
 
+/** For a command that changes only the file or job that it names. */
+export const secretFlags = {
+  force: Flags.boolean({ description: 'Commit it even if it looks like a secret.' }),
+};
+
 export abstract class CommitCommand<Class extends DeclaredArgsAndFlags> extends WnCommand<
   Class,
   CommitCommandResult

@@ -3,7 +3,6 @@ import { confirmCommittedDeletion } from '../../app/workspace/confirmDeletion.js
 import { confirmPackages } from '../../app/findings/packageAdvice.js';
 import { notice } from '../../app/workspace/context.js';
 import type { Repository } from '../../app/workspace/repository.js';
-import { confirmEncryptedEdits } from '../../app/workspace/secretWarnings.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import { WnError } from '../../core/errors.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
@@ -53,7 +52,6 @@ interface CommitLine {
   readonly file?: string | undefined;
   readonly edit?: boolean | undefined;
   readonly all: boolean;
-  readonly force: boolean;
   /** True if the user has agreed in advance to a change of many files. */
   readonly isConfirmed: boolean;
 }
@@ -85,7 +83,7 @@ export function refuseUnquotedMessage(
 export async function prepareCommit(
   context: CommandContext,
   repository: Repository,
-  { paths, message: paragraphs, file, edit, all, force, isConfirmed }: CommitLine,
+  { paths, message: paragraphs, file, edit, all, isConfirmed }: CommitLine,
 ): Promise<string | undefined> {
   const given =
     file === undefined ? paragraphs?.join('\n\n') : await readMessageFile(context, file);
@@ -101,7 +99,6 @@ export async function prepareCommit(
     );
     await confirmPackages(context, repository.replica, unnamed);
   }
-  if (interactive && !force) await confirmEncryptedEdits(context, repository.own, changes);
   const added = changes.flatMap(({ path, change }) => (all && change === 'added' ? path : []));
   if (added.length > 0)
     await notice(

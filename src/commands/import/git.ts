@@ -3,7 +3,10 @@ import { checkIsFolder } from '../../app/copies/folderArgument.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import { WHOLE_REPOSITORY } from '../../app/git/gitLeftBehind.js';
 import { importGit, type GitImportResult } from '../../app/git/importGit.js';
-import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
+import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
+import { posix } from 'node:path';
+import { partlyIf, type Outcome } from '../../app/workspace/outcome.js';
+import { firstFew } from '../../core/text/firstFew.js';
 
 export default class ImportGit extends WnCommand<typeof ImportGit, GitImportResult> {
   static override readonly purpose = 'files';
@@ -13,13 +16,14 @@ export default class ImportGit extends WnCommand<typeof ImportGit, GitImportResu
     'date are added to the message, because wn log shows the time of the import. Commits of merged ' +
     'branches come in with their merge.\n\n' +
     'If you name a folder inside a checkout, only that folder and the commits that changed it come ' +
-    'in. wn lists what it left out, such as submodules, uncommitted changes and other branches. It also names the imported files that look like secrets. A partial clone that lacks objects is ' +
+    'in. wn lists what it left out, such as submodules, uncommitted changes and other branches. A partial clone that lacks objects is ' +
     'refused: clone without --filter.\n\n' +
+    'wn leaves out each version of a file that looks like a secret, and the files that Git encrypts. It then exits with 3. At a terminal, it asks.\n\n' +
     'The attributes eol, ident and working-tree-encoding apply, but the settings core.autocrlf and ' +
     'core.eol don’t. Files with filter=lfs get the content that Git has already fetched, so run ' +
     'git lfs fetch --all first.\n\n' +
     'wn runs no other filter, such as git-crypt. If the checkout has that filter set up, the newest ' +
-    'version of the file is copied from there: decrypted, and with any uncommitted changes. Other ' +
+    'version of the file is copied from there, with any uncommitted changes. Other ' +
     'versions come as Git stores them. A warning names each such file. Without the program git, no ' +
     'attribute applies, not even for LFS, and a warning names the .gitattributes file.\n\n' +
     'wn makes a new folder for the workspace. Git’s repository stays as it is, unless you name a folder inside its checkout.';
@@ -32,15 +36,27 @@ export default class ImportGit extends WnCommand<typeof ImportGit, GitImportResu
       description: "A new or empty folder. Default: the repository's name, here.",
     }),
   };
+  static override readonly flags = {
+    secret: Flags.string({
+      multiple: true,
+      helpValue: 'FILE',
+      description:
+        'Import this file although it looks like a secret. Give its path in the new workspace.',
+    }),
+  };
   static override readonly examples = ['wn import git ~/code/notes', 'wn import git . ../notes'];
   static override readonly reports = true;
   static override readonly result =
-    '{path, commits, refused: [{path, why}], warnings: [{path, why}], recoveryKey}';
+    '{path, commits, refused: [{path, why}], warnings: [{path, why}], recoveryKey, secretsLeftOut}';
 
-  protected async execute(): Promise<GitImportResult> {
+  protected async execute(): Promise<Outcome<GitImportResult>> {
     const { repository: from, dir } = this.args;
     checkIsFolder(dir);
-    return importGit(this.context, { from, folder: dir });
+    const secrets = this.flags.secret?.map((path) => posix.normalize(path));
+    const result = await importGit(this.context, { from, folder: dir, secrets });
+    const { secretsLeftOut: left } = result;
+    const message = `left out what looks like a secret in ${firstFew(left)}; the rest is imported; to have a file’s whole history, import again with --secret FILE`;
+    return partlyIf(result, left.length === 0 ? null : message);
   }
 
   protected render(result: GitImportResult, out: TextOutput): void {

@@ -3,6 +3,8 @@ import { Args, WnCommand, type TextOutput } from '../../cli/command.js';
 import { answerJob, type AnswerJobResult } from '../../jobs/client/control.js';
 import { workCopyAfterClaimCheck } from '../../app/strong/commitLevel.js';
 import { wn } from '../../core/hints/commandLine.js';
+import { askingAboutSecrets } from '../../app/workspace/secretQuestions.js';
+import { secretFlags } from '../../cli/options/commitCommand.js';
 
 export default class JobAnswer extends WnCommand<typeof JobAnswer, AnswerJobResult> {
   static override readonly summary = 'Answer a job’s question';
@@ -16,13 +18,16 @@ export default class JobAnswer extends WnCommand<typeof JobAnswer, AnswerJobResu
     job: Args.string({ required: true, description: "The job's name, or the path of its file." }),
     answer: Args.string({ required: true, description: 'yes, no, or a text.' }),
   };
+  static override readonly flags = secretFlags;
   static override readonly examples = ['wn job answer release yes'];
   static override readonly result = '{job, path, question, answer, waits?}';
 
   protected async execute(): Promise<AnswerJobResult> {
     const repository = await this.repository();
     const work = await workCopyAfterClaimCheck(this.context, repository, { token: undefined });
-    return answerJob(work, this.args.job, this.args.answer);
+    return askingAboutSecrets(this.context, this.flags.force, (takesSecrets) =>
+      answerJob(work, this.args.job, this.args.answer, takesSecrets),
+    );
   }
 
   protected render({ job, question, answer, waits }: AnswerJobResult, out: TextOutput): void {

@@ -4,7 +4,7 @@ import { findObstacle } from '../../jobs/client/explainWaits.js';
 import { findClearedKey, type ClearedKey } from '../../jobs/client/clearedKeys.js';
 import { DEFAULT_QUEUE, jobPath } from '../../jobs/client/load.js';
 import { jobStatusByName, stateText, type JobStatus } from '../../jobs/client/control.js';
-import { packProgram, type PackedProgram } from '../../jobs/client/program.js';
+import { packProgram } from '../../jobs/client/program.js';
 import {
   checkCommand,
   checkExecuteRight,
@@ -15,6 +15,7 @@ import {
   scriptJobSpec,
   submitJobFile,
   waitsForOtherJobs,
+  type JobSubmission,
 } from '../../jobs/client/submit.js';
 import { checkStateOptions, stateSpecOf } from '../../jobs/client/storedState.js';
 import { JOBS_FOLDER, type JobStateSpec } from '../../jobs/model/job.js';
@@ -33,6 +34,8 @@ import { pathInside } from '../../node/disk/nativePaths.js';
 import { corrected, wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import { ResultWithExitCode, type Outcome } from '../../app/workspace/outcome.js';
+import { askingAboutSecrets } from '../../app/workspace/secretQuestions.js';
+import { secretFlags } from '../../cli/options/commitCommand.js';
 
 interface SubmitResult extends JobStatus {
   /** False if a job with this key existed already. */
@@ -128,6 +131,7 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
       helpValue: 'K=V',
       description: 'Set an environment variable. No secrets: every member can read it.',
     }),
+    ...secretFlags,
     wait: Flags.boolean({ description: 'Wait until the job has ended.' }),
   };
   static override readonly trailing = 'COMMAND';
@@ -144,31 +148,27 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     '{job, path, state, waits?, attempt, command, queue, priority, created, cleared?}';
 
   protected async execute(): Promise<Outcome<SubmitResult>> {
-    const [script, ...words] = this.args.program ?? [];
+    const [script] = this.args.program ?? [];
     const command = script === undefined ? this.trailing : [script];
     this.checkLine(command);
     const repository = await this.repository();
     const { replica } = repository;
     checkExecuteRight(replica);
-    const { key, wait, input: inputs = [] } = this.flags;
+    const { key, wait } = this.flags;
     const name = this.flags.name ?? key ?? randomJobName(replica, command);
-    let program: PackedProgram | null = null;
-    let run = commandJobSpec(replica, command, this.flags, await this.stateSpec(repository));
-    if (script !== undefined) {
-      const path = repository.path(script);
-      const args = [...words, ...this.trailing];
-      const input = isWasmPath(path) ? args : Object.fromEntries(inputs.map(parseEnvAssignment));
-      const folder = pathInside(repository.location.root, this.context.cwd) ?? '';
-      const isAfterOthers = waitsForOtherJobs(replica, this.flags);
-      const ignored = new Set<string>();
-      const onIgnored = (file: string): void => void ignored.add(file);
-      program = await packProgram(repository, path, { args, folder, isAfterOthers, onIgnored });
-      for (const file of ignored)
-        await this.notice(`${file} is ignored, but every member can read it in this job`);
-      run = scriptJobSpec(replica, path, program, input, this.flags);
-    }
-    const options = { name, isKey: key !== undefined, run, program, timeoutMs: STRONG_TIMEOUT_MS };
-    const created = await submitJobFile(this.context, repository, options);
+    const state = await this.stateSpec(repository);
+    const created = await askingAboutSecrets(
+      this.context,
+      this.flags.force,
+      async (takesSecrets) => {
+        const work =
+          script === undefined
+            ? { run: commandJobSpec(replica, command, this.flags, state), program: null }
+            : await this.packed(repository, takesSecrets);
+        const job = { name, isKey: key !== undefined, timeoutMs: STRONG_TIMEOUT_MS, takesSecrets };
+        return submitJobFile(this.context, repository, { ...job, ...work });
+      },
+    );
     const cleared = created ? null : findClearedKey(replica, name);
     if (cleared !== null) return this.clearedResult(name, command, cleared);
     const shown = (): SubmitResult => {
@@ -185,6 +185,27 @@ export default class JobSubmit extends WnCommand<typeof JobSubmit, SubmitResult>
     const isValueAsked = this.flags.get !== undefined;
     const { exit, message } = await waitAndShowOutput(this.context, repository, name, isValueAsked);
     return new ResultWithExitCode(shown(), exit, message, 'failed');
+  }
+
+  private async packed(
+    repository: Repository,
+    takesSecrets: boolean,
+  ): Promise<Pick<JobSubmission, 'run' | 'program'>> {
+    const { replica, location } = repository;
+    const [script = '', ...words] = this.args.program ?? [];
+    const path = repository.path(script);
+    const args = [...words, ...this.trailing];
+    const { input: inputs = [] } = this.flags;
+    const input = isWasmPath(path) ? args : Object.fromEntries(inputs.map(parseEnvAssignment));
+    const folder = pathInside(location.root, this.context.cwd) ?? '';
+    const isAfterOthers = waitsForOtherJobs(replica, this.flags);
+    const ignored = new Set<string>();
+    const onIgnored = (file: string): void => void ignored.add(file);
+    const call = { args, folder, isAfterOthers, onIgnored, takesSecrets };
+    const program = await packProgram(repository, path, call);
+    for (const file of ignored)
+      await this.notice(`${file} is ignored, but every member can read it in this job`);
+    return { run: scriptJobSpec(replica, path, program, input, this.flags), program };
   }
 
   private async stateSpec(repository: Repository): Promise<JobStateSpec | null> {

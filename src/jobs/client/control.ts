@@ -160,6 +160,7 @@ export async function answerJob(
   work: WorkCopy,
   name: string,
   answer: string,
+  takesSecrets = false,
 ): Promise<AnswerJobResult> {
   const { replica } = work;
   const found = findJobOrThrow(replica, name);
@@ -176,6 +177,7 @@ export async function answerJob(
   await work.change(
     null,
     (draft) => {
+      draft.takesSecrets = takesSecrets;
       const fields = { answer, [ANSWERED_QUESTION_FIELD]: question };
       for (const [key, value] of Object.entries(fields)) {
         const seen = shownFieldAt(replica.view.record(node).fields, [key])?.value;

@@ -87,6 +87,8 @@ export async function storeOutput(
   await work.change(
     null,
     (draft) => {
+      // The worker has masked the tokens in the text.
+      draft.takesSecrets = true;
       const folder = view.record(jobNode).placed?.parent ?? jobsFolder ?? replica.root;
       node ??= draft.create(folder, path.slice(JOBS_FOLDER.length + 1), 'file');
       const heads = view.record(node).document?.heads ?? [];

@@ -5,13 +5,13 @@
 import { statSync } from 'node:fs';
 import { isAbsolute, posix, resolve } from 'node:path';
 import { tryOr, WnError } from '../../core/errors.js';
-import { SECRET_SCAN_BYTES } from '../../core/limits.js';
-import type { WorkDir } from '../../core/ports.js';
+import type { FileStat, WorkDir } from '../../core/ports.js';
 import { pathInside } from '../../node/disk/nativePaths.js';
 import type { Replica } from '../../repo/replica.js';
 import { joinPath, parentPath, whyUnsafePath } from '../../tree/paths/names.js';
 import { LocalPaths } from '../../tree/private/localPaths.js';
-import { secretTest } from '../../tree/scan/secrets.js';
+import { versionOnDisk } from '../../tree/scan/fileSecrets.js';
+import { secretCheckOf, uncommittedSecret } from '../../tree/scan/secretCheck.js';
 import { hashOfFile, readFileBytes } from '../../tree/text/fileBytes.js';
 import { renderNode } from '../../tree/text/renderFile.js';
 import type { Repository } from '../../app/workspace/repository.js';
@@ -20,8 +20,6 @@ import { MODULE_FILES_BYTES_MAX, MODULE_FILES_MAX } from '../engine/limits.js';
 import { JOBS_FOLDER } from '../model/job.js';
 import { presentPath } from '../../tree/paths/typedPath.js';
 import { spellingInView } from '../../repo/spelling.js';
-import { wn } from '../../core/hints/commandLine.js';
-import { say } from '../../core/phrase.js';
 
 /** How a module is called. */
 export interface ModuleCall {
@@ -32,6 +30,8 @@ export interface ModuleCall {
   readonly isAfterOthers: boolean;
   /** Gets each named file that goes into the job although a rule ignores it. */
   readonly onIgnored?: (path: string) => void;
+  /** True if the user has let in the secrets of the files that the command line names exactly. */
+  readonly takesSecrets?: boolean;
 }
 
 /** Files by path. A path that ends in a slash is a folder, and has no bytes. */
@@ -76,7 +76,7 @@ function inWorkspace({ folder }: ModuleCall, path: string): string {
 /**
  * Reads the named files as they are saved now. For a job that waits for others, it leaves the
  * committed ones to `withCommittedInputs`. Throws `usage` for a file that the module couldn't
- * reach or that other members shouldn't get, and `too_large`.
+ * reach, `secret`, and `too_large`.
  */
 export function readSavedInputs(
   repository: Repository,
@@ -92,12 +92,27 @@ export function readSavedInputs(
       }),
   );
   const local = new LocalPaths(replica.ports.storage, dir);
-  const describeSecret = secretTest(dir, replica.ports.storage);
+  const check = secretCheckOf(repository.own);
   const hasLocalEdits = (path: string): boolean =>
     dir.stat(path)?.kind === 'file' &&
     local.hasEditsOf(path) &&
     committedHash(replica, path) !== hashOfFile(dir, path);
   const stored = (path: string): string => presentPath(repository.own, inWorkspace(call, path));
+  const addFile = (path: string, stat: FileStat, isNamed: boolean): void => {
+    const whole = stored(path);
+    const isMeant = isNamed && call.takesSecrets === true;
+    const file = versionOnDisk(dir, whole, stat);
+    inputs.add(path, stat.size, () => savedContent(dir, whole, stat.size));
+    const secret = isMeant ? null : uncommittedSecret(repository.own, file, check);
+    const isAsCommitted = (): boolean => committedHash(replica, whole) === hashOfFile(dir, whole);
+    if (secret === null || isAsCommitted()) {
+      if (call.isAfterOthers && isAsCommitted()) inputs.files.delete(path);
+      return;
+    }
+    if (isNamed) throw check.refusal([secret]);
+    inputs.files.delete(path);
+    if (!call.isAfterOthers) addCommitted(inputs, replica, path, whole);
+  };
   const add = (path: string, isNamed: boolean): void => {
     const whole = stored(path);
     const stat = dir.stat(whole);
@@ -111,14 +126,8 @@ export function readSavedInputs(
       const names = (dir.list(whole) ?? []).map(({ name }) => name).sort();
       for (const name of names) if (whyUnsafePath(name) === null) add(joinPath(path, name), false);
     } else if (stat.kind === 'file') {
-      inputs.add(path, stat.size, () => savedContent(dir, whole, stat.size));
-      const head = isCommitted ? null : dir.read(whole, SECRET_SCAN_BYTES);
-      const secret = head && describeSecret(whole, head);
-      if (secret !== null && isNamed) throw notShared(path, `looks like ${secret}`);
+      addFile(path, stat, isNamed);
       if (isLocal) call.onIgnored?.(path);
-      const isReadLater =
-        call.isAfterOthers && committedHash(replica, whole) === hashOfFile(dir, whole);
-      if (secret !== null || isReadLater) inputs.files.delete(path);
     } else if (isNamed) {
       throw new WnError('usage', `${path} is a link or a device, and a module gets only files`, {
         safe: 'nothing was submitted',
@@ -198,13 +207,6 @@ function addCommitted(inputs: InputFiles, replica: Replica, path: string, whole:
   const rendered = renderNode(replica, entry.node, whole);
   if (rendered?.type !== 'file') throw new WnError('unreachable', `${whole} has not arrived yet`);
   inputs.add(path, rendered.size, () => ({ byteLength: rendered.size, pieces: rendered.pieces }));
-}
-
-function notShared(path: string, why: string): WnError {
-  return new WnError('usage', `${path} ${why}, and every member can read the files of a job`, {
-    safe: 'nothing was submitted',
-    hint: say`leave the file out, or name a copy that ${wn('commit')} takes`,
-  });
 }
 
 function unreached(word: string): WnError {

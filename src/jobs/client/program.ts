@@ -43,6 +43,7 @@ import { readSavedInputs, withCommittedInputs, type ModuleCall } from './moduleI
 import { mayReadPath } from './submitterRights.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
+import { refuseUncommittedSecret } from '../../tree/scan/secretCheck.js';
 
 export interface PackedProgram {
   readonly bytes: Uint8Array;
@@ -67,7 +68,7 @@ export function isScriptOrWasmPath(path: string): boolean {
 
 /**
  * Reads a program: a script with its imports, or a module with the files that its arguments name.
- * Throws `not_found`, `too_large`, `usage` for a file that a module may not get, or `invalid` for a
+ * Throws `not_found`, `too_large`, `secret`, `usage` for a file that a module may not get, or `invalid` for a
  * script that doesn't parse or imports a package.
  */
 export function packProgram(
@@ -76,7 +77,7 @@ export function packProgram(
   call: Partial<ModuleCall> = {},
   read: ReadFile = readFile,
 ): Promise<PackedProgram> {
-  if (!isWasmPath(file)) return packScript(repository.location.root, file, read);
+  if (!isWasmPath(file)) return packScript(repository, file, call.takesSecrets === true, read);
   return packModule(
     repository,
     file,
@@ -114,7 +115,12 @@ async function packModule(
   return packWith(hashOfContent(encoded));
 }
 
-async function packScript(root: string, file: string, read: ReadFile): Promise<PackedProgram> {
+async function packScript(
+  { location: { root }, own }: Repository,
+  file: string,
+  takesSecrets: boolean,
+  read: ReadFile,
+): Promise<PackedProgram> {
   // The package's WebAssembly needs SSE4.1, which the default CPU of QEMU and KVM lacks.
   const { parse } = await import('es-module-lexer/js');
   const entry = workspacePath(root, file);
@@ -126,6 +132,8 @@ async function packScript(root: string, file: string, read: ReadFile): Promise<P
     const bytes = await readSource(root, path, read);
     size += bytes.byteLength;
     if (size > JOB_SOURCE_BYTES_MAX || files.size === JOB_SOURCE_FILES_MAX) throw tooLarge(entry);
+    // The program is stored compressed, where the check of the job's commit can't read it.
+    if (!takesSecrets) refuseUncommittedSecret(own, { path, pieces: () => [bytes] });
     files.set(path, bytes);
     if (!SCRIPT.test(path)) continue;
     for (const name of importsOf(parse, path, Buffer.from(bytes).toString())) {

@@ -55,6 +55,8 @@ export interface JobSubmission {
   readonly timeoutMs: number;
   /** The script that submits this job. By default, the job whose command runs this program. */
   readonly parent?: Job;
+  /** True if the user has let in a secret of the command or its variables. */
+  readonly takesSecrets?: boolean;
 }
 
 const RANDOM_BYTES = 5;
@@ -368,8 +370,9 @@ function addJobFile(
   replica: Replica,
   draft: OpSink,
   known: NodeId | undefined,
-  { name, run, program, blobs, parent }: StoredSubmission,
+  { name, run, program, blobs, parent, takesSecrets }: StoredSubmission,
 ): NodeId {
+  draft.takesSecrets = takesSecrets;
   if (replica.view.entry(jobPath(name)) !== null) {
     throw new WnError('exists', `there is a job called ${name}`, {
       safe: 'nothing was submitted',

@@ -17,6 +17,7 @@ import { effectsOrThrow } from '../../app/group/requests/refusals.js';
 import { sendStrongRequest } from '../../app/group/send.js';
 import type { LoadedJob } from './load.js';
 import type { BatchingConsensusClient } from '../../app/group/workerClient.js';
+import { maskedValue } from '../../core/text/secretPatterns.js';
 
 /** A job whose claim this worker holds, and the time that each request to the group may take. */
 export interface HeldJob extends Pick<LoadedJob, 'node' | 'path'> {
@@ -114,7 +115,7 @@ export function toStrongWrites(node: NodeId, changes: JobFieldUpdates): readonly
     node,
     path: [key],
     type: register.number,
-    value: value ?? undefined,
+    value: maskedValue(value) ?? undefined,
   }));
 }
 

@@ -1,4 +1,5 @@
 /** Detects that a replayed script asks for other steps than those that were recorded. */
+import { maskedValue } from '../../core/text/secretPatterns.js';
 import type { Step, ExecutionState } from './engine.js';
 
 /** The number of characters of a step's arguments that the message about a divergence shows. */
@@ -24,7 +25,10 @@ export function findDivergence(
   { step, call, args }: Step,
   asked: Step | undefined,
 ): (ExecutionState & { readonly state: 'diverged' }) | null {
-  if (asked?.call === call && isSameJson(asked.args, args)) return null;
+  // The record has the tokens in the arguments masked.
+  const isSame = (given: unknown): boolean =>
+    isSameJson(given, args) || isSameJson(maskedValue(given), args);
+  if (asked?.call === call && isSame(asked.args)) return null;
   const recorded = showStep(call, args);
   const shown = asked === undefined ? 'nothing' : showStep(asked.call, asked.args);
   return { state: 'diverged', step, recorded, asked: shown };

@@ -14,6 +14,7 @@ import { asArray, asText, asUint, type Canonical } from '../../core/encoding/can
 import { parseJson } from '../../core/encoding/json.js';
 import { WnError } from '../../core/errors.js';
 import { STEP_HISTORY_CHUNK_CHARS_MAX } from './limits.js';
+import { maskedValue } from '../../core/text/secretPatterns.js';
 import { safeCutPosition } from './output.js';
 
 /** An error that a step throws in the script. */
@@ -78,7 +79,7 @@ export function decodeStepHistoryChunk(value: Canonical | undefined): StepHistor
 
 /** Encodes the events as JSON lines, and cuts the text into pieces that each fit into one link. */
 export function serialiseEventsInChunks(lines: readonly StepHistoryEvent[]): readonly string[] {
-  const text = lines.map((line) => `${JSON.stringify(line)}\n`).join('');
+  const text = lines.map((line) => `${JSON.stringify(withMaskedArguments(line))}\n`).join('');
   const parts: string[] = [];
   for (let from = 0; from < text.length;) {
     const to = safeCutPosition(text, from + STEP_HISTORY_CHUNK_CHARS_MAX);
@@ -86,6 +87,13 @@ export function serialiseEventsInChunks(lines: readonly StepHistoryEvent[]): rea
     from = to;
   }
   return parts;
+}
+
+/** A step itself gets the real arguments. `findDivergence` allows for the difference. */
+function withMaskedArguments(event: StepHistoryEvent): StepHistoryEvent {
+  if ('begun' in event) return { begun: { ...event.begun, args: maskedValue(event.begun.args) } };
+  if ('ended' in event) return { ended: { ...event.ended, args: maskedValue(event.ended.args) } };
+  return event;
 }
 
 /** Parses a step history from JSON lines. Throws `invalid` if it is malformed. */

@@ -3,7 +3,6 @@ import { firstFew } from '../../core/text/firstFew.js';
 import { fetchBlobs } from '../../app/remotes/oldVersions.js';
 import { openFolder } from '../../app/workspace/openFolder.js';
 import { hasCode, rethrowIfBug, WnError } from '../../core/errors.js';
-import { SECRET_SCAN_BYTES } from '../../core/limits.js';
 import type { WorkDir } from '../../core/ports.js';
 import { backOffMs, sleep, type BackOff } from '../../core/retry.js';
 import { utf8 } from '../../core/bytes.js';
@@ -15,7 +14,6 @@ import {
 } from '../../node/workDir/jobFolder.js';
 import type { StoredMoment } from '../../repo/tags/api.js';
 import { joinPath, whyUnsafePath } from '../../tree/paths/names.js';
-import { secretTest } from '../../tree/scan/secrets.js';
 import { hashOfFile } from '../../tree/text/fileBytes.js';
 import { fileHash } from '../../tree/text/renderFile.js';
 import { blockingPath } from '../../tree/write/onDisk.js';
@@ -80,11 +78,6 @@ export class AttemptFolder {
     }
     const isAsGiven = ({ version, given }: BuiltFile): boolean => isSameVersion(version, given);
     const changed = [...files.values()].filter((file) => !isAsGiven(file));
-    const describeSecret = secretTest(dir, undefined, () => changed.map(({ path }) => path));
-    for (const { path } of changed) {
-      const looksLike = describeSecret(path, dir.read(path, SECRET_SCAN_BYTES));
-      if (looksLike !== null) throw notKept(path, `it looks like ${looksLike}`);
-    }
     return [...changed, ...[...files.values()].filter(isAsGiven)];
   }
 

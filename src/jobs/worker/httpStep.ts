@@ -16,6 +16,7 @@ import {
   expectObject,
   expectText,
 } from './stepArguments.js';
+import { GOOGLE_KEY, maskedValue } from '../../core/text/secretPatterns.js';
 
 interface Request extends Pick<WebRequest, 'method' | 'url' | 'headers' | 'body' | 'signal'> {
   /** The names of secrets, by header. */
@@ -131,9 +132,11 @@ function readResponse(
     secrets.reduce((left, { value }) => left.replaceAll(value, '•••'), text);
   const text = mask(body.toString());
   const type = headers['content-type'] ?? '';
-  return {
+  const response = {
     status,
     headers: JSON.parse(mask(JSON.stringify(headers))) as Response['headers'],
     body: /[/+]json\b/i.test(type) ? tryOr(text, (): unknown => JSON.parse(text)) : text,
   };
+  // The response is recorded. Many public pages have a key of Google's, and a script may save the page.
+  return maskedValue(response, GOOGLE_KEY);
 }

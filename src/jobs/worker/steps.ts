@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { WnError } from '../../core/errors.js';
 import { whenAborted } from '../../core/listeners.js';
-import { printText, say, type UserText } from '../../core/phrase.js';
+import { say } from '../../core/phrase.js';
 import { CLAIM_COMMAND_STOP_GRACE_MS } from '../../consensus/limits.js';
 import type { StepRequest, StepError } from '../model/record.js';
 import { JOB_STEP_OUTPUT_CHARS_MAX } from '../model/limits.js';
@@ -36,7 +36,9 @@ import {
 import { SYSTEM } from '../../node/system/current.js';
 import { JOBS_FOLDER } from '../model/job.js';
 import { presentPath } from '../../tree/paths/typedPath.js';
-import { secretWarnings, warnOfScannedSecrets } from '../../app/workspace/secretWarnings.js';
+import { maskedValue } from '../../core/text/secretPatterns.js';
+import { OutputMasker } from '../model/output.js';
+import { refuseUncommittedSecret } from '../../tree/scan/secretCheck.js';
 
 /** The worker and the job for which a step runs. */
 export interface StepContext {
@@ -132,9 +134,9 @@ function readOption(options: unknown, name: string): unknown {
 
 /** The error as the script sees it. It never rethrows, because a script's mistake must not end the worker. */
 export function toStepError(error: unknown): StepError {
-  if (error instanceof StepFailure) return error.error;
+  if (error instanceof StepFailure) return maskedValue(error.error);
   const { code, message, hint } = toWnError(error);
-  return { name: 'StepError', message, code, ...(hint !== undefined && { hint }) };
+  return maskedValue({ name: 'StepError', message, code, ...(hint !== undefined && { hint }) });
 }
 
 /** Accepts a list of words, or a string that it splits like a shell, but without any expansion. */
@@ -158,11 +160,11 @@ async function runCommand(
   for (const [name, value] of Object.entries(expectObject(env, 'env')))
     variables[name] = toTextOrJson(value);
   const { context, startCommand } = scope.worker;
-  const decoder = new TextDecoder();
+  const masker = new OutputMasker();
   let output = '';
   const onOutput = (bytes: Uint8Array): void => {
     scope.print(bytes);
-    output = (output + decoder.decode(bytes, { stream: true })).slice(-JOB_STEP_OUTPUT_CHARS_MAX);
+    output = (output + masker.add(bytes)).slice(-JOB_STEP_OUTPUT_CHARS_MAX);
   };
   const child = startCommand(words, { ...scope.env, ...variables }, onOutput);
   let hasTimedOut = false;
@@ -176,6 +178,7 @@ async function runCommand(
   );
   try {
     const exit = await child.ended();
+    output = (output + masker.end()).slice(-JOB_STEP_OUTPUT_CHARS_MAX);
     if (!hasTimedOut && (exit === 0 || check === false)) return { exit, output };
     const how = hasTimedOut ? 'took too long' : `ended with exit code ${exit}`;
     const message = `${words.join(' ')} ${how}`;
@@ -193,10 +196,18 @@ function expectPath({ worker }: StepContext, path: unknown): string {
   throw badArgumentError(`${text} is no path in the workspace: ${why}`);
 }
 
-/** A file as it is on disk, so that a script sees what its commands have written. */
-async function readSaved({ repository, readFile }: WorkerContext, path: string): Promise<unknown> {
+/**
+ * A file as it is on disk, so that a script sees what its commands have written. Throws `secret`, since the
+ * result is recorded. With a mask in it, the script might write a damaged file.
+ */
+async function readSaved(
+  { repository, live, readFile }: WorkerContext,
+  path: string,
+): Promise<unknown> {
   try {
-    const text = (await readFile(join(repository.location.root, path))).toString();
+    const bytes = await readFile(join(repository.location.root, path));
+    await live.read(() => refuseUncommittedSecret(repository.own, { path, pieces: () => [bytes] }));
+    const text = bytes.toString();
     const matter = supportsFields(path) ? parseFrontMatterFields(text) : null;
     const fields = new Map<string, FieldValue>();
     for (const { key, value } of matter?.ok === true ? matter.entries : []) {
@@ -224,18 +235,13 @@ async function setFile(scope: StepContext, [path, argument]: readonly unknown[])
     if (replica.view.entry(name) === null) {
       const assignments = texts.map(([key, text]) => `${key}=${text}`);
       const made = { path: name, folder: false, type: null, assignments, body: '', message: null };
-      const { secrets } = await createWorknode(own, made, own);
-      for (const text of secretWarnings(secrets)) printWarning(scope, text);
+      await createWorknode(own, made, own);
       return;
     }
     const assignments = texts.map(([key, text]) => ({ key, operator: '=' as const, text }));
     await setFields(own, { path: name, assignments, message: null }, own);
   });
   return null;
-}
-
-function printWarning(scope: StepContext, text: UserText): void {
-  scope.print(Buffer.from(`wn: ${printText(text)}\n`));
 }
 
 /** Encodes a value as JSON, which is valid YAML, so that a string such as `"7"` keeps its type. */
@@ -250,12 +256,10 @@ async function writeFile(
   const name = expectPath(scope, path);
   const bytes = expectContent(content);
   const { own } = scope.worker.repository;
-  const { refused } = await scope.worker.live.commit(async () => {
+  const { refused } = await scope.worker.live.commit(() => {
     // Durable before the commit. Otherwise the next scan could take a power cut's damage for an edit.
     own.dir.write(name, bytes);
-    const committed = await own.commit({ message: null, under: [name], skipsCheck: true });
-    await warnOfScannedSecrets(own.replica, (text) => printWarning(scope, text), [name]);
-    return committed;
+    return own.commit({ message: null, under: [name], skipsCheck: true });
   });
   const [first] = refused;
   if (first !== undefined) throw new WnError('invalid', say`${first.path}: ${first.why}`);

@@ -18,7 +18,8 @@ import { whyFieldsInvalid } from '../text/invalid.js';
 import { IGNORE_FILES, isIgnored } from '../scan/ruleFiles.js';
 import { keptNewPathTest, readPrivateRecord } from '../private/record.js';
 import { keepingPrivate } from '../private/review.js';
-import { secretTest } from '../scan/secrets.js';
+import { secretsIn, versionOnDisk } from '../scan/fileSecrets.js';
+import { secretCheckOf } from '../scan/secretCheck.js';
 import { savedCopyPath } from '../write/materialise.js';
 import { whyUnsafePath, baseName, joinPath, parentPath } from '../paths/names.js';
 import { statOf, unlessPathFault } from '../write/onDisk.js';
@@ -26,7 +27,6 @@ import type { WritePlanInput } from '../write/plan.js';
 import { unsyncedInWorkspace } from '../write/withheld.js';
 import { renderNode, type RenderedFile } from '../text/renderFile.js';
 import { mergeCopiesWithoutBase } from './uniteCopies.js';
-import { SECRET_SCAN_BYTES } from '../../core/limits.js';
 import { readFileBytes, type FileBytes } from '../text/fileBytes.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 
@@ -164,10 +164,8 @@ function compareWithLocal(input: WritePlanInput, entry: ViewEntry, name: string)
   const isFile = shown.type === 'file' && stat.kind === 'file';
   const local = isFile ? readFileBytes(dir, path, stat.size) : null;
   const isSecret = (): boolean =>
-    secretTest(dir, replica.ports.storage)(
-      path,
-      dir.read(path, SECRET_SCAN_BYTES) ?? new Uint8Array(),
-    ) !== null;
+    secretsIn(versionOnDisk(dir, path, stat)).length > 0 ||
+    secretCheckOf(input).encryptedByGit(path, false) !== null;
   // An ignore file has to stay in place, or its rules would stop.
   const isPrivate = (): boolean =>
     !IGNORE_FILES.includes(baseName(path)) &&

@@ -3,7 +3,6 @@ import type { Commit } from '../../core/model/commit.js';
 import type { Hlc } from '../../core/model/hlc.js';
 import type { Value } from '../../crdt/value.js';
 import type { SkippedPath } from '../paths/names.js';
-import type { CommittedSecret } from '../scan/accidents.js';
 import type { HeldChange, Supervision } from '../scan/massChange.js';
 import type { DetectedMoves, Findings } from '../scan/moves.js';
 import type { ScanResult } from '../scan/scan.js';
@@ -64,6 +63,8 @@ export interface RecordedScan {
   readonly refused: readonly SkippedPath[];
   /** The files that a bug would have changed. The commit takes them as they are. */
   readonly mismatched: readonly string[];
+  /** The files that Git encrypts, and that the user has let in. */
+  readonly shared: readonly string[];
 }
 
 /** The part of a commit that the consensus group decided. */
@@ -103,8 +104,6 @@ export interface CommitOutcome {
   readonly invalid?: readonly FileWithInvalidFields[];
   /** The committed files that other devices have claimed. */
   readonly claimed?: readonly ClaimedFile[];
-  /** Made or moved files that look like secrets. A scan stores those that it takes instead. */
-  readonly secrets?: readonly CommittedSecret[];
   readonly fromPending?: readonly PendingPart[];
   /** The number of earlier commits that were made again because the clock had been ahead. */
   readonly remade?: number;

@@ -2,7 +2,6 @@
  * Changes single worknodes without a scan: new, mv, rm. A change is one commit of that worknode
  * alone; uncommitted edits of others stay as they are.
  */
-import { nonEmpty } from '../../core/collections.js';
 import { TREE_DEPTH_MAX } from '../../core/limits.js';
 import { WnError, safeAndNext } from '../../core/errors.js';
 import type { CommitId, NodeId } from '../../core/model/ids.js';
@@ -11,7 +10,7 @@ import { asTyped, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { withFinalNewline } from '../../crdt/diff/lines.js';
 import { denied } from '../../repo/rights/api.js';
-import { Draft, type OpSink } from '../../repo/draft.js';
+import type { OpSink } from '../../repo/draft.js';
 import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import { checkRulesText } from './brokenRules.js';
@@ -43,8 +42,6 @@ import { nodeAt, type CommitOutcome, type WorkCopy } from './workCopy.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import { FilelessCopy } from './filelessCopy.js';
 import { placeOps } from './placeOps.js';
-import type { CommittedSecret } from '../scan/accidents.js';
-import { encryptedAmong, secretByNewName, secretsInNewFile, secretTest } from '../scan/secrets.js';
 
 /**
  * Commits a change: through the working copy, or through the consensus group for a strong commit.
@@ -64,48 +61,17 @@ export interface CreateWorknodeRequest {
   readonly assignments: readonly string[];
   readonly body: string;
   readonly message: string | null;
+  /** True if the user has let a secret in. */
+  readonly takesSecrets?: boolean;
 }
 
-/** Asks the user before a commit, and throws if the answer is no. */
-export type ConfirmSecrets = (secrets: readonly CommittedSecret[]) => Promise<void>;
-
-interface ChangeWithSecrets {
-  readonly message: string | null;
-  readonly fill: (draft: OpSink) => void;
-  readonly findSecrets: () => readonly CommittedSecret[];
-}
-
-async function commitNamingSecrets(
-  work: WorkCopyWithoutCommit,
-  { message, fill, findSecrets }: ChangeWithSecrets,
-  by: ChangeCommitter<CommitOutcome>,
-  confirm: ConfirmSecrets | undefined,
-): Promise<CommitOutcome> {
-  const expected = confirm === undefined ? [] : findSecrets();
-  if (expected.length > 0) {
-    // Throws for a change that would fail, so that the user isn't asked in vain.
-    await work.plan(new Draft(work.replica.device, work.replica.ports.rng, null), fill);
-    await confirm?.(expected);
-  }
-  const committed = await by.change(message, fill);
-  // Looks again, because a moved folder takes its `.gitattributes` along.
-  return { ...committed, ...nonEmpty({ secrets: findSecrets() }) };
-}
-
-/**
- * Throws `exists`, or `invalid` for an impossible name or value. The caller must pass the outcome's
- * `secrets` on to whoever wanted the file.
- */
-export function createWorknode(
+/** Throws `exists`, `secret`, or `invalid` for an impossible name or value. */
+export async function createWorknode(
   work: WorkCopyWithoutCommit,
   made: CreateWorknodeRequest,
   by: ChangeCommitter<CommitOutcome>,
-  confirm?: ConfirmSecrets,
 ): Promise<CommitOutcome> {
-  const findSecrets = (): readonly CommittedSecret[] =>
-    secretsInNewFile(made, secretTest(work.dir, work.replica.ports.storage));
-  const change = { message: made.message, fill: fillForNewWorknode(work, made), findSecrets };
-  return commitNamingSecrets(work, change, by, confirm);
+  return by.change(made.message, fillForNewWorknode(work, made));
 }
 
 /** Returns the function that adds the worknode to a draft. Both throw as `createWorknode` does. */
@@ -117,6 +83,7 @@ export function fillForNewWorknode(
   if (made.assignments.length > 0) requireFieldSupport(made.path);
   return (draft) => {
     const { replica } = work;
+    draft.takesSecrets = made.takesSecrets;
     if (replica.view.entry(made.path) !== null || work.dir.stat(made.path) !== null)
       throw existsAlreadyError(made.path);
     const parent = foldersFor(work, draft, parentPath(made.path));
@@ -190,28 +157,20 @@ export interface MoveRequest {
   readonly from: string | readonly string[];
   readonly to: string;
   readonly message: string | null;
+  /** True if the user has let a secret in. */
+  readonly takesSecrets?: boolean;
 }
 
-/**
- * Throws `not_found`, `exists`, `invalid`. The outcome's `secrets` are files that Git encrypts, or that
- * get a name such as `.env`.
- */
-export function moveWorknode(
+/** Throws `not_found`, `exists`, `invalid`, or `secret` for a new name such as `.env`. */
+export async function moveWorknode(
   work: WorkCopyWithoutCommit,
-  { from, to, message }: MoveRequest,
+  { from, to, message, takesSecrets }: MoveRequest,
   by: ChangeCommitter<CommitOutcome>,
-  confirm?: ConfirmSecrets,
 ): Promise<CommitOutcome> {
-  const sources = [from].flat();
-  const fill = (draft: OpSink): void => sources.forEach((each) => addMove(work, draft, each, to));
-  const files = sources.flatMap((each) => filesAfterMove(work.replica, each, to));
-  const renamed = files.flatMap((file) => secretByNewName(work.dir, file) ?? []);
-  const others = files.filter((file) => !renamed.some(({ path }) => path === file.path));
-  const findSecrets = (): readonly CommittedSecret[] => [
-    ...renamed,
-    ...encryptedAmong(work.dir, others),
-  ];
-  return commitNamingSecrets(work, { message, fill, findSecrets }, by, confirm);
+  return by.change(message, (draft) => {
+    draft.takesSecrets = takesSecrets;
+    for (const each of [from].flat()) addMove(work, draft, each, to);
+  });
 }
 
 /** If `to` is another folder, the move goes into it. */
@@ -219,20 +178,6 @@ function pathAfterMove({ view }: Replica, from: string, to: string): string {
   const target = view.entry(to);
   const isInto = to === '' || (target?.type === 'folder' && target.node !== view.entry(from)?.node);
   return isInto ? joinPath(to, baseName(from)) : to;
-}
-
-/** The old and new paths of the file itself, or of all files below a folder. */
-function filesAfterMove(
-  replica: Replica,
-  from: string,
-  to: string,
-): readonly { readonly from: string; readonly path: string }[] {
-  const top = replica.view.entry(from);
-  if (top === null) return [];
-  const moved = pathAfterMove(replica, from, to);
-  return [top, ...replica.view.walk(top.path)]
-    .filter(({ type }) => type === 'file')
-    .map(({ path }) => ({ from: path, path: moved + path.slice(top.path.length) }));
 }
 
 function addMove(work: WorkCopyWithoutCommit, draft: OpSink, from: string, to: string): void {

@@ -1,6 +1,6 @@
 /**
  * Commits given files without a scan, so no ignore rule or guard applies, and the copy needs no files
- * on disk. Contents are stored whole: a merge of two builds would be neither of them.
+ * on disk. The caller has checked new ones for secrets. Contents are stored whole: a merge of two builds would be neither of them.
  */
 import type { NodeId } from '../../core/model/ids.js';
 import { ATTRIBUTE, type NodeType, type Op } from '../../core/model/op.js';
@@ -104,6 +104,7 @@ export async function commitExactFiles(
     await replica.flush(null);
   }, work.lockTimeoutMs);
   return work.change(message, (draft) => {
+    draft.takesSecrets = true;
     const writer = new ExactWriter(work, draft);
     for (const path of paths) writer.write(path, wanted.get(path), bodies.get(path));
   });

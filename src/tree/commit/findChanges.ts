@@ -9,7 +9,7 @@ import { isAtOrBelow } from '../paths/names.js';
 import {
   isStoppedByGuard,
   withoutLargeOrSecret,
-  withoutMovesIntoSecrets,
+  withSecretEditsRefused,
 } from '../scan/accidents.js';
 import { withoutWaitingLinks } from '../scan/waitingLinks.js';
 import { outlineReader } from '../scan/readContent.js';
@@ -39,12 +39,11 @@ import type { Schema } from '../fields/schema.js';
 import type { RestoredFiles } from './revival.js';
 import type { SaveKind } from './saveRecord.js';
 import { withoutUnreadable } from './unreadableFiles.js';
+import { ScanSecrets } from '../scan/scanSecrets.js';
 
 type Places = Pick<WritePlanInput, 'replica' | 'dir' | 'state' | 'commitsEachSave'>;
 
 interface FindOptions extends ChangeSelection {
-  /** Set for a strong commit, which can't record moves. A file at a known path is an edit then. */
-  readonly keepsPaths?: boolean;
   readonly restored?: RestoredFiles;
   /** If set, files are left out that other devices couldn't read. It says which keys are fields. */
   readonly schema?: Schema;
@@ -59,6 +58,8 @@ export interface FoundChanges extends Findings {
   readonly privateRecord: PrivateRecord;
   /** The open files that an automatic commit leaves out. `refused` has only the long waits. */
   readonly waits: readonly OpenFileWait[];
+  /** Still has to check the new files that are left to the commit. */
+  readonly secrets: ScanSecrets;
 }
 
 export function findChanges(
@@ -97,14 +98,13 @@ export function findChanges(
   const { found } = paired;
   const toKeep = exposed.length > 0 ? [] : exposedByMoves(places, found, paired.moves, selection);
   if (toKeep.length > 0) return findChanges(places, selection, isForCommit, toKeep);
-  const moves = withoutMovesIntoSecrets(places, paired, selection);
   let returned: FindingsWithReturned | undefined;
   const isReturned = (path: string): boolean =>
-    (returned ??= withReturned(places, { found, moves })).returned.has(path);
-  const meant = {
-    found: withoutLargeOrSecret({ ...places, isReturned }, found, moves, selection),
-    moves,
-  };
+    (returned ??= withReturned(places, paired)).returned.has(path);
+  const secrets = new ScanSecrets(places, paired, selection);
+  const guards = { ...places, secrets, isReturned };
+  const guarded = withoutLargeOrSecret(guards, paired, selection);
+  const meant = withSecretEditsRefused(secrets, guarded, isForCommit);
   const readable = schema ? withoutUnreadable({ ...places, schema }, meant) : meant;
   let leftOut: ReadonlySet<string> | undefined;
   const taken = withoutWaitingLinks(places, readable, (path) => {
@@ -112,9 +112,7 @@ export function findChanges(
       ...readable.found.refused.flatMap((each) => (each.lasting ? [] : each.path)),
       ...record.kept.flatMap((each) => (each.pin === undefined ? each.path : [])),
     ]);
-    return (
-      isAtOrBelow(path, leftOut) || isStoppedByGuard({ ...places, isReturned }, path, selection)
-    );
+    return isAtOrBelow(path, leftOut) || isStoppedByGuard(guards, path, selection);
   });
   const findings = withoutLeftOutDeletes(
     places,
@@ -126,6 +124,7 @@ export function findChanges(
   return {
     found: { ...findings.found, refused: refused.filter(({ path }) => !silent.has(path)) },
     waits,
+    secrets,
     moves: findings.moves,
     unsynced: all.unsynced,
     privateRecord: { ...record, renamed },

@@ -55,6 +55,7 @@ import type { TreeStateChanges } from '../snapshot/state.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import { FILE_CHANGE_RIGHTS } from '../../repo/author.js';
 import { isPlaceholder } from '../identity/untitledNotes.js';
+import type { ScanSecrets } from '../scan/scanSecrets.js';
 
 /**
  * Changes to the tree state, to store once the draft is committed. The bases of edited texts are
@@ -93,6 +94,7 @@ function begin(
   options: CommitOptions,
   findings: FindingsWithReturned,
   raced: ReadonlySet<NodeId>,
+  secrets: ScanSecrets,
 ) {
   const { found, returned } = findings;
   const { replica, commitsEachSave } = input;
@@ -117,6 +119,7 @@ function begin(
     mayReadOnce: readOnceTest(input, found.added),
     needStrong: [] as StrongNeed[],
     raced,
+    secrets,
     returned,
     revived: new Set<NodeId>(),
     modes: new PrivacyRecorder(replica, draft),
@@ -139,13 +142,14 @@ export async function addScanToDraft(
   draft: OpSink,
   options: CommitOptions,
   taken: Findings,
+  secrets: ScanSecrets,
 ): Promise<ScanToDraftResult> {
   const free = withoutTakenPaths(options.movesOnly ? onlyMoves(taken) : taken);
   // The strong log can't revive worknodes.
   const findings = draft.whole ? { ...free, returned: new Map() } : withReturned(input, free);
   const { found, moves } = findings;
   const raced = await nodesWithRaceNotes(input.replica.ports.storage);
-  const recording = begin(input, draft, options, findings, raced);
+  const recording = begin(input, draft, options, findings, raced, secrets);
   const staying = addConflictingDeletesAndMoves(input, draft, findings);
   const { progress, blobs } = input.replica;
   draft.expectFiles?.(found.added.length - moves.moved.size - findings.returned.size);
@@ -210,7 +214,7 @@ function recordNew(recording: RecordState, item: ScannedItem): void | Promise<vo
     return Promise.resolve(readContentToCommit(recording, item, null)).then((content) =>
       create(item, content),
     );
-  const file = readNewFile(recording, item, recording.options);
+  const file = readNewFile(recording, item, former?.hash);
   if (file === null) return;
   const content = recording.options.fallbacks?.has(path)
     ? readContentToCommit(recording, { ...file.item, bytes: file.bytes }, null)
@@ -230,6 +234,7 @@ async function recordOverDecided(
   // As a second file of that name, it would outlive the loser's choice.
   if (!recording.draft.whole) return leaveOutDisputed(recording, path);
   if (!literal) throw new UnmergedFileError(replica, { node, path });
+  if (item.isLeftToCommit === true && readNewFile(recording, item) === null) return;
   const content = await readContentToCommit(recording, item, node);
   const isText = replica.view.content(node).kind === 'text';
   const base = isText ? packBase(currentBase(replica, node)) : null;

@@ -46,6 +46,8 @@ export interface SetFieldsRequest {
   readonly seen?: ReadonlyMap<string, FieldOrUnset>;
   /** True if the user can't have seen other values that conflict with `seen`. Those then stay. */
   readonly keepsConflicts?: boolean;
+  /** True if the user has let a secret in. */
+  readonly takesSecrets?: boolean;
 }
 
 /** Throws `not_found`, or `invalid` for a value that the schema refuses. */
@@ -55,6 +57,7 @@ export function setFields<Done>(
   by: ChangeCommitter<Done>,
 ): Done | Promise<Done> {
   return by.change(change.message, (draft) => {
+    draft.takesSecrets = change.takesSecrets;
     const { path, node } = fieldHolder(work, change.path);
     const wasWhole = turnIntoText(work, draft, node, path);
     const docText = wasWhole ? '' : work.replica.view.text(node);

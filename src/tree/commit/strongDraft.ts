@@ -39,6 +39,8 @@ export function keyOfField({ node, path }: FieldOfNode): string {
 
 export class StrongDraft implements OpSink {
   readonly whole = true;
+  takesSecrets = false;
+  onCreate: OpSink['onCreate'];
   private readonly creates: StrongWrite[] = [];
   private readonly names = new Map<NodeId, StrongWrite>();
   private readonly made = new Set<NodeId>();
@@ -71,6 +73,7 @@ export class StrongDraft implements OpSink {
     // A folder made by this draft is unknown to others, so no name in it can be taken.
     if (!this.made.has(parent)) this.writeName(parent, name);
     this.made.add(node);
+    this.onCreate?.(node, parent, name, type);
     this.edits += 1;
     return node;
   }

@@ -21,12 +21,7 @@ import type { CommitOptions, CommitOutcome, RecordedScan, ScanGuard } from './co
 import { refuseWhileDeciding } from './decidingLock.js';
 import { closeSaves, noteSave } from './saveRecord.js';
 import { commitDespiteIndexDamage, type BeforeWrite } from './indexDamage.js';
-import {
-  arrivalListener,
-  checkScan,
-  untilCheckedAsRead,
-  type WorkCopyHooks,
-} from './hookPoints.js';
+import { arrivalListener, untilCheckedAsRead, type WorkCopyHooks } from './hookPoints.js';
 import { FollowedTag } from '../follow/followedTag.js';
 import { awaitedKeptFiles } from '../follow/awaitKeptFiles.js';
 import { stayBehind, writeTagged } from '../follow/writeTagged.js';
@@ -34,7 +29,6 @@ import type { AsideListener } from '../write/editsInTheWay.js';
 import { withoutChangedRepositories } from '../write/innerRepositories.js';
 import { NOTHING_HELD, type HeldFiles } from '../write/held.js';
 import { mergeByGitAttributes } from '../scan/gitAttributes.js';
-import { withoutMassChange } from '../scan/massChange.js';
 import {
   committedSchema,
   isCommittedSchemaText,
@@ -51,24 +45,20 @@ import {
 } from '../write/materialise.js';
 import { importLostCommits } from './formerLostCommits.js';
 import { endUnchangedCommits } from './pendingFiles.js';
-import { besidePendingCommits, endCommittedParts } from './pendingParts.js';
-import { permittedChanges } from './permittedChanges.js';
-import { checkDraft } from './checkDraft.js';
-import { requireMatch, withFallbacks } from './fallbacks.js';
+import { endCommittedParts } from './pendingParts.js';
+import { draftChangesOnDisk } from './draftScan.js';
+import { withFallbacks } from './fallbacks.js';
 import { withBasesAfterCommit } from '../text/editedBase.js';
 import { restorePurgedEntries, savePurgedEntries } from './purgedEntries.js';
 import { finishPurgedFiles, releasePurgedFiles } from './purgedFiles.js';
 import type { PurgeStep } from './purgeStep.js';
-import { addScanToDraft, type ScanToDraftResult } from './record.js';
-import { noteScannedOwners } from '../snapshot/owners.js';
+import type { ScanToDraftResult } from './record.js';
 import { writeView } from './writeView.js';
 import { noteUnrecordedModes } from '../write/applyPrivacy.js';
 import { recoverInterruptedWrites } from '../write/recover.js';
 import { checkAfterNewIndex } from './repairTreeState.js';
 import { TreeStateCache, type ScanKeeper } from './treeStateCache.js';
-import { findRevertedPaths } from './revertedFiles.js';
 import { reviveInDraft } from './revival.js';
-import { storeOpenFileWaits } from '../scan/openPrograms.js';
 import type { Schema } from '../fields/schema.js';
 import { forgetReplacedVersions } from '../text/staleSave.js';
 import { noteStrongSentFiles } from '../text/strongSentFiles.js';
@@ -77,12 +67,12 @@ import { rulesCheckFor } from './brokenRules.js';
 import type { TreeState } from '../snapshot/state.js';
 import { type SkippedPath } from '../paths/names.js';
 import { noteStaleSaves } from '../text/staleSaveNotes.js';
-import { writePrivateRecord } from '../private/record.js';
 import { mixingTest } from './replacement.js';
-import { findChanges } from './findChanges.js';
 import { readStatus, type StatusOptions } from './readStatus.js';
 import { followMovedCommits } from './movedBases.js';
 import { failureOfUpdate, type UpdateFailure } from '../follow/writtenMove.js';
+import { fillWithoutSecrets } from './draftSecrets.js';
+import { secretCheckOf, type SecretCheck } from '../scan/secretCheck.js';
 
 export type { CommitOptions, CommitOutcome, ScanGuard, StrongCommitInfo } from './commitTypes.js';
 
@@ -131,6 +121,8 @@ export class WorkCopy {
   awaitedKeptFiles: SkippedPath | null = null;
   private readonly states = new TreeStateCache(this);
   private parsed: { readonly text: string; readonly schema: Schema } | null = null;
+  /** The lines of a batch share one check, which then reads Git's attributes only once. */
+  private groupCheck: SecretCheck | null = null;
   /** The error by which earlier lines of a batch failed to be stored; `syncGroup` throws it. */
   private lost: Error | null = null;
 
@@ -416,31 +408,8 @@ export class WorkCopy {
   }
 
   /** Adds changes on disk to a draft. */
-  private async record(state: TreeState, draft: OpSink, options: CommitOptions) {
-    const { replica, dir } = this;
-    // Others rely on a strong commit, and nobody looks at the result of an automatic one.
-    const isFull = draft.whole || options.save === 'automatic';
-    const memory = options.under ? undefined : await this.keeper?.recall(state.entries, isFull);
-    const places = { replica, dir, state, commitsEachSave: this.commitsEachSave };
-    const selection = { ...options, keepsPaths: draft.whole, schema: this.schemaInForce(), memory };
-    const { found, moves, unsynced, privateRecord, waits } = await replica.progress.interruptible(
-      () => findChanges(places, selection, true),
-    );
-    await writePrivateRecord(replica.ports.storage, privateRecord);
-    await storeOpenFileWaits(replica.ports.storage, waits, options.under);
-    await noteScannedOwners(places, found);
-    options.onUnsynced?.(unsynced);
-    const meant = options.force ? found : (this.options.guard?.(state, found, moves) ?? found);
-    const permitted = permittedChanges(this, state, { found: meant, moves }, options);
-    const { pending, ...findings } = await besidePendingCommits(places, permitted, options);
-    const taken = await withoutMassChange(replica.ports.storage, state.entries, findings, options);
-    const recorded = await addScanToDraft(this.materialiseInput(state), draft, options, taken);
-    const faults = await checkDraft({ replica, dir, state }, draft, recorded);
-    const mismatched = requireMatch(options, faults);
-    if (draft.size > 0 && !options.skipsCheck) await checkScan(this, taken.found, recorded.refused);
-    await this.options.onRecorded?.({ state, taken, refused: recorded.refused, mismatched });
-    const reverted = options.restored ? [] : findRevertedPaths(places, taken, recorded);
-    return { ...recorded, heldBack: taken.heldBack, reverted, pending };
+  private record(state: TreeState, draft: OpSink, options: CommitOptions) {
+    return draftChangesOnDisk(this, this.options, this.materialiseInput(state), draft, options);
   }
 
   /**
@@ -455,7 +424,7 @@ export class WorkCopy {
     await restampFutureCommits(this);
     return this.transact(async (state) => {
       await this.replica.author.ownLog();
-      if (typeof change === 'function') return (change(draft), []);
+      if (typeof change === 'function') return (this.fillChecked(draft, change), []);
       const { put, refused } = await withFallbacks(change, (tried) => {
         draft.clear?.();
         return this.record(state, draft, tried);
@@ -484,7 +453,7 @@ export class WorkCopy {
     // second.
     const commit = () => {
       const draft = this.replica.author.draftInLog(message);
-      fill(draft);
+      this.fillChecked(draft, fill);
       return rulesCheckFor(this.replica, draft) === null ? this.commitFilled(draft) : alone();
     };
     return this.replica.inGroup ? commit() : this.beginGroup().then(commit);
@@ -502,7 +471,7 @@ export class WorkCopy {
       // If Ctrl-C stops this, `transact` drops what it has changed in memory.
       const draft = this.replica.author.draftInLog(message);
       const committed = await this.replica.progress.interruptible(() => {
-        fill(draft);
+        this.fillChecked(draft, fill);
         const checkRules = rulesCheckFor(this.replica, draft);
         const outcome = this.commitFilled(draft);
         checkRules?.();
@@ -518,6 +487,14 @@ export class WorkCopy {
         materialised: withoutEarlierFailures(known, await this.materialise(state, before)),
       };
     });
+  }
+
+  /** Throws `secret`. */
+  private fillChecked<Sink extends OpSink>(draft: Sink, fill: (draft: Sink) => void): void {
+    const { replica } = this;
+    const check = this.groupCheck ?? secretCheckOf(this);
+    if (replica.inGroup) this.groupCheck = check;
+    fillWithoutSecrets(replica, check, draft, fill);
   }
 
   private commitFilled(draft: Draft): CommitOutcome {
@@ -552,7 +529,7 @@ export class WorkCopy {
   }
 
   private endGroup(): void {
-    this.parsed = null;
+    this.parsed = this.groupCheck = null;
     this.replica.end();
   }
 

@@ -55,7 +55,7 @@ export type ConflictChoice =
   | { readonly take: SideName }
   | { readonly take: 'both' }
   /** As typed; the schema decides how to read it. */
-  | { readonly take: 'value'; readonly text: string };
+  | { readonly take: 'value'; readonly text: string; readonly takesSecrets?: boolean };
 
 export interface ResolveRequest {
   readonly path: string;
@@ -102,6 +102,8 @@ export async function resolveConflicts(
   const choices = new Map<NodeId, PlaceChoices>();
   const committer = matching().every(({ kind }) => kind === 'late') ? ordinary : by;
   const committed = await committer.change(FILE_MESSAGES.resolve(path, choice.take), (draft) => {
+    // Each side of a conflict is in the history. Only a value that the user has typed is new.
+    draft.takesSecrets = choice.take !== 'value' || choice.takesSecrets;
     const all = matching();
     resolved = all.length;
     checkMatches(path, choice, all);

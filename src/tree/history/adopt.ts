@@ -85,7 +85,10 @@ export async function adoptRevokedChanges(
     const { adopted, left, notAdopted, ...plan } = planAdoption(replica, quarantine, chosen);
     const [first] = left;
     if (adopted.length === 0 && first !== undefined) throw first.error;
-    const committed = await work.change(plan.message, plan.fill);
+    const committed = await work.change(plan.message, (draft) => {
+      draft.takesSecrets = true;
+      plan.fill(draft);
+    });
     return {
       ...committed,
       adopted,

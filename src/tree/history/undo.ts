@@ -132,6 +132,7 @@ async function commitInverse(
         hint: say`look at ${wn('log')}, and run the command again`,
       });
     }
+    draft.takesSecrets = true;
     const inverse = inverseOf(replica, target.run ?? commits);
     for (const op of withReopenedVersions(replica, inverse.ops, hidden)) draft.add(op);
     notUndone = inverse.notUndone;

@@ -78,7 +78,10 @@ export async function undoPeriod<Plan>(
   if (dryRun) await work.plan(replica.author.draftInLog(null), () => void findOps());
   const outcome = dryRun
     ? NO_COMMIT
-    : await work.change(message, (draft) => findOps().forEach((op) => draft.add(op)));
+    : await work.change(message, (draft) => {
+        draft.takesSecrets = true;
+        for (const op of findOps()) draft.add(op);
+      });
   const records = commits.flatMap((ref) => history.record(ref) ?? []);
   return {
     ...outcome,

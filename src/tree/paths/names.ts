@@ -218,8 +218,10 @@ export interface SkippedPath {
   readonly pending?: UserText;
   /** Present if Git has put back an old version of the file, which `wn restore` may replace. */
   readonly outdated?: true;
-  /** Present if the path is new, and the user can let it in. */
+  /** Present if the user can let the change in. */
   readonly guard?: NewFileGuard;
+  /** Present if that guard is the one for secrets. Such as `a private key`. */
+  readonly looksLike?: string;
   /** Present if the path now has this name, which wn ignores. */
   readonly renamedTo?: string;
   /** Present if the path is of a kind that never syncs, such as a link that leads outside. */

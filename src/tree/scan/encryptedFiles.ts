@@ -19,6 +19,8 @@ export interface EncryptedFile {
   readonly inode: string | undefined;
   readonly size: number;
   readonly hash: string | null;
+  /** Present once the user has let its plain text in. Its edits then go on syncing. */
+  readonly isShared?: true;
 }
 
 export function readEncryptedFiles(storage: Storage): readonly EncryptedFile[] {
@@ -60,18 +62,46 @@ function describe(dir: WorkDir, path: string, filter: string | null): readonly E
   return [{ path, filter, inode: inodeAt(dir, path).inode, size: stat.size, hash }];
 }
 
-/** `leftOut` are the secrets that a commit has left out, and `taken` says what it has let in. */
+/**
+ * `leftOut` are the secrets that a commit has left out. `taken` says what it has let in, and `shared`
+ * which of those Git encrypts.
+ */
 export async function rememberEncryptedFiles(
   storage: Storage,
   dir: WorkDir,
-  leftOut: readonly string[],
-  taken: readonly { readonly path: string }[],
+  { leftOut, shared, taken }: Record<'leftOut' | 'shared' | 'taken', readonly string[]>,
 ): Promise<void> {
   const earlier = readEncryptedFiles(storage);
-  if (earlier.length + leftOut.length === 0) return;
-  const filterOf = encryptionTest(dir, earlier, leftOut);
-  const now = leftOut.flatMap((path) => describe(dir, path, filterOf(path)));
-  const replaced = new Set([...now, ...taken].map(({ path }) => path));
-  const others = earlier.filter(({ path }) => !replaced.has(path)).slice(-GONE_KEPT_MAX);
-  await writeJsonList(storage, RECORD_PATH, [...others, ...now]);
+  const paths = [...leftOut, ...shared];
+  if (earlier.length + paths.length === 0) return;
+  const filterOf = encryptionTest(dir, earlier, paths);
+  const wasShared = new Set(earlier.flatMap(({ path, isShared }) => (isShared ? path : [])));
+  const describeAll = (all: readonly string[]): readonly EncryptedFile[] =>
+    all.flatMap((path) => describe(dir, path, filterOf(path)));
+  const now = [
+    ...describeAll(leftOut.filter((path) => !wasShared.has(path))),
+    ...describeAll(shared).map((file) => ({ ...file, isShared: true as const })),
+  ];
+  const ordinary = taken.filter((path) => !wasShared.has(path));
+  await replaceEncryptedFiles(storage, now, ordinary);
+}
+
+/** For files that Git has decrypted in another folder, whose attributes may not be here. */
+export function rememberDecryptedFiles(
+  storage: Storage,
+  dir: WorkDir,
+  filters: ReadonlyMap<string, string>,
+): Promise<void> {
+  const files = [...filters].flatMap(([path, filter]) => describe(dir, path, filter));
+  return replaceEncryptedFiles(storage, files, []);
+}
+
+function replaceEncryptedFiles(
+  storage: Storage,
+  now: readonly EncryptedFile[],
+  forgotten: readonly string[],
+): Promise<void> {
+  const replaced = new Set([...now.map(({ path }) => path), ...forgotten]);
+  const others = readEncryptedFiles(storage).filter(({ path }) => !replaced.has(path));
+  return writeJsonList(storage, RECORD_PATH, [...others.slice(-GONE_KEPT_MAX), ...now]);
 }

@@ -30,7 +30,7 @@ const WHOLE = ['binary', '-merge', 'merge=binary'];
 const ABOUT_FILTER = /^(?:[-!]?filter|filter=.*)$/;
 const FILTER_NAME = /(?<=\sfilter=)\S+/g;
 /** In the name or the commands of a filter. Others, such as `lfs` and `nbstripout`, hide nothing. */
-const ENCRYPTS =
+export const ENCRYPTS =
   /crypt|cipher|secret|vault|strongbox|openssl|(?<![a-z])(?:sops|r?age|gpg|pgp|enc)(?![a-z])/i;
 /** Not worth a start of Git for their commands. The last two are its answers for files without a filter. */
 const HARMLESS: readonly string[] = ['lfs', 'unspecified', 'unset'];

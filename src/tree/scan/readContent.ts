@@ -18,9 +18,8 @@ import type { TreeEntry } from '../snapshot/entry.js';
 import { hasContentConflict, hiddenTextVersions } from '../text/contentSides.js';
 import { fileHash, textFormOf } from '../text/renderFile.js';
 import { hasHadWholeText, isStoredWhole } from '../text/rewrites.js';
-import { secretRefusal, type NewFileConsent } from './accidents.js';
+import type { ScanSecrets } from './scanSecrets.js';
 import type { ScannedItem } from './scan.js';
-import { describeLikelySecret } from './secrets.js';
 import { filesThatShowWrites, hasSameStat } from './showsWrites.js';
 import type { Schema } from '../fields/schema.js';
 import { BODY_FIELD_PATH } from '../../core/model/op.js';
@@ -77,22 +76,21 @@ export function readScannedContent(
 
 /**
  * Reads a file that the scan has left to the commit, and returns the item with its hash. Null if the
- * file is refused.
+ * file is refused. `formerHash` is that of a deleted file which may be back.
  */
 export function readNewFile(
-  reading: Reading,
+  reading: Reading & { readonly secrets: ScanSecrets },
   item: ScannedItem,
-  consent: NewFileConsent,
+  formerHash?: string,
 ): { readonly item: ScannedItem; readonly bytes: Uint8Array } | null {
   const { path, type, stat } = item;
   const bytes = readUnchanged(reading, item);
-  const refusal =
-    bytes && secretRefusal(reading.replica, path, describeLikelySecret(path, bytes), consent);
-  if (refusal !== null) {
-    reading.refused.push(refusal);
-    return null;
-  }
-  return bytes && { item: { path, type, stat, hash: fileHash(bytes) }, bytes };
+  if (bytes === null) return null;
+  const hash = fileHash(bytes);
+  const refusal = hash === formerHash ? null : reading.secrets.afterReading(item, bytes);
+  if (refusal === null) return { item: { path, type, stat, hash }, bytes };
+  reading.refused.push(refusal);
+  return null;
 }
 
 function readUnchanged(reading: Reading, item: ScannedItem): Uint8Array | null {

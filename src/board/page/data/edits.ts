@@ -10,7 +10,7 @@ import { navigateTo, pageState } from './address.js';
 import { connectionStateStore, fetchApi, ServerResponseError } from './connection.js';
 import { moveDrafts, storedDraft, storeDraft } from './drafts.js';
 import { fieldLabel, pluralWithCount } from './format.js';
-import { failureText, notify, notifyWarnings } from './notices.js';
+import { failureText, notify } from './notices.js';
 import { keepSavedCard, offlineCopy, protectFromEviction } from './offlineCopy.js';
 import * as pending from './pending.js';
 import type { CardMove, PendingEdit, PendingFile } from './pending.js';
@@ -113,7 +113,6 @@ async function sendPendingEdits(): Promise<void> {
       const isAlone = waitedAndSent === 0 && unsentEdits().length === 0;
       if (isRecent || isAlone) showResult(next, saved);
       else waitedAndSent += 1;
-      notifyWarnings(saved);
       if (saved.wasDeleted) {
         const text = `Somebody had deleted “${next.title}”. Your change has brought it back.`;
         notify({ text, isError: true });
@@ -172,7 +171,7 @@ async function whyNotSendable({ device }: PendingEdit, body: object): Promise<st
 }
 
 async function confirm(sent: PendingEdit, saved: SavedCard): Promise<void> {
-  const { commit: _commit, wasDeleted: _wasDeleted, warnings: _warnings, ...card } = saved;
+  const { commit: _commit, wasDeleted: _wasDeleted, ...card } = saved;
   await keepSavedCard(card);
   const confirmed = { ...sent, card: card.id };
   confirmedEdits.set([...confirmedEdits.get(), confirmed]);

@@ -1,0 +1,206 @@
+/**
+ * Finds keys and tokens in a text. Each form needs enough of a real secret that a mention in prose
+ * doesn't match. A token has a prefix and a least length, because its issuer may lengthen it.
+ */
+import { groupBy, memoize } from '../collections.js';
+
+/**
+ * A secret is a match of `start` and then of `rest`. Neither has flags or capturing groups. `start`
+ * ends in a literal character that is rare in texts, best one that another form ends in.
+ */
+type SecretForm = readonly [kind: string, start: RegExp, rest: RegExp];
+
+/** Sites with Firebase or Maps must publish such a key. */
+export const GOOGLE_KEY = 'a Google API key';
+
+/** No form needs to see more characters. */
+export const SECRET_CHARS_MAX = 16 * 1024;
+
+const MASK = '[masked]';
+
+/** Also escaped, as in a string of code or JSON. */
+const LINE_BREAK = /(?:\s|\\{1,2}[rn]){1,80}/.source;
+const BASE64 = '[A-Za-z0-9+/=]';
+
+/** The whole key, since all keys of a type begin alike. A log may still lack its last lines. */
+const PEM_BODY = new RegExp(
+  `----${LINE_BREAK}(?:[A-Za-z-]{1,40}: [^\\n]{0,200}\\n\\s{0,80}){0,4}${BASE64}{32}` +
+    `(?:[A-Za-z0-9+/=\\s\\\\]{0,15000}-----END [\\w -]{1,40}?-----|${BASE64}*(?:${LINE_BREAK}${BASE64}{16,}){0,250})`,
+);
+
+/** These count wherever they are, also within a word. */
+const KEYS: readonly SecretForm[] = [
+  ['a private key', /-----BEGIN (?:[A-Z0-9]+ ){0,4}PRIVATE KEY(?: BLOCK)?-/, PEM_BODY],
+  [
+    // In base64, as in a kubeconfig or a secret of Kubernetes: plain, RSA, EC and OpenSSH.
+    'a private key',
+    /LS0tLS1CRUdJ/,
+    /TiB(?:QUklWQVRFIEtFWS0t|SU0EgUFJJVkFURSBLRVkt|FQyBQUklWQVRFIEtFWS0t|PUEVOU1NIIFBSSVZBVEUgS0VZ)[A-Za-z0-9+/]{64,}/,
+  ],
+  [
+    'a key of OpenVPN',
+    /-----BEGIN OpenVPN (?:Static key V1|tls-crypt-v2 (?:client|server) key)-/,
+    PEM_BODY,
+  ],
+  ['a private key of WireGuard', /^[ \t]{0,40}PrivateKey ?=/, / ?[A-Za-z0-9+/]{43}=/],
+  ['a file of passwords', /^[\w.@-]{1,64}:!?\$/, /(?:g?y|[1567]|2[abxy]|apr1)\$[\w./$=,]{28,}/],
+  ['a private SSH key', /^PuTTY-User-Key-File-/, /\d(?:[^]{0,8000}?Private-MAC: \w+)?/],
+  [
+    // Also as a mail quotes it, since `wn recover` takes that, too.
+    'a workspace’s recovery key',
+    /(?:wn-recovery-key|WN-RECOVERY-KEY)-/,
+    /\d+[\s<][^]{0,2000}?\b(?:key|KEY): *[0-9A-Za-z]{4,6}-[0-9A-Za-z-]*/,
+  ],
+  ['an npm token', /:_/, /(?:authToken|password|auth)=(?!["']?[$<{%])[^\s]{8,}/],
+  ['a Slack webhook', /hooks\.slack\./, /com\/(?:services|workflows|triggers)\/[A-Za-z0-9+/]{43,}/],
+  ['a Discord webhook', /discord(?:app)?\./, /com\/api\/webhooks\/\d{17,}\/[\w-]{60,}/],
+  ['an Azure storage key', /AccountKey=/, /(?!Eby8vdM02x)[A-Za-z0-9+/]{86,}=*/],
+];
+
+/** These count at the start of a word. */
+const TOKENS: readonly SecretForm[] = [
+  ['a ticket to a workspace', /wn-ticket-/, /\d+\.[\w-]{40,}/],
+  ['a private key of age', /AGE-SECRET-KEY-/, /(?:PQ-)?1[A-Z0-9]{58,}/],
+  ['a 1Password token', /ops_/, /eyJ[\w+/-]{100,}/],
+  ['an Airtable token', /pat[A-Za-z0-9]{14}\./, /[a-f0-9]{64,}/],
+  ['an Anthropic API key', /sk-ant-/, /[a-z0-9]{3,8}-[\w-]{40,}/],
+  ['an Atlassian token', /AT[AC]TT3xFfG/, /[\w=-]{100,}/],
+  ['an AWS access key', /A[KS]IA/, /[A-Z0-9]{16,}(?![A-Za-z0-9+/])/],
+  ['an AWS Bedrock key', /ABSKQ/, /[A-Za-z0-9+/]{100,}/],
+  ['an Azure client secret', /[\w~.-]{3}\dQ~/, /[\w~.-]{31,}/],
+  ['a Buildkite token', /bk(?:ua|aa|ct)_/, /[\w.-]{40,}/],
+  ['a CircleCI token', /CCIP(?:AT|RJ)_/, /\w{40,}/],
+  ['a DigitalOcean token', /do[opr]_v1_/, /[a-f0-9]{64,}/],
+  ['a Docker token', /dckr_(?:pat|oat)_/, /[\w-]{27,}/],
+  ['a Doppler token', /dp\.(?:pt|st|sa|ct)\./, /(?:[\w-]{2,35}\.)?[A-Za-z0-9]{40,}/],
+  ['a Fly.io token', /(?:fo1|fm1[ar]|fm2)_/, /[\w+/-]{43,}/],
+  ['a GitHub token', /gh[pousr]_/, /(?:[A-Za-z0-9]{36,}|\d+_eyJ[\w.-]{36,})/],
+  ['a GitHub token', /github_pat_/, /[A-Za-z0-9]{22,}_[A-Za-z0-9]{40,}/],
+  [
+    'a GitLab token',
+    /gl(?:pat|dt|rtr?|cbt|ptt|ft|ffct|imt|agent|oas|soat|wt)-/,
+    /[\w-]{20,}(?:\.[a-z0-9]{2,})*/,
+  ],
+  [GOOGLE_KEY, /AIz/, /a[\w-]{35,}/],
+  ['a Google client secret', /GOCSPX-/, /[\w-]{28,}/],
+  ['a Google access token', /ya29\./, /[\w.-]{50,}/],
+  ['a Grafana token', /gl(?:c|sa)_/, /[A-Za-z0-9+/]{32,}(?:_[a-f0-9]+)?/],
+  ['a Groq API key', /gsk_/, /[A-Za-z0-9]{48,}/],
+  ['a Heroku token', /HRKU-/, /[\w-]{36,}/],
+  ['a Hugging Face token', /hf_/, /[A-Za-z0-9]{34,}/],
+  ['a Linear API key', /lin_api_/, /[A-Za-z0-9]{40,}/],
+  ['a Netlify token', /nf[pcoub]_/, /[A-Za-z0-9]{36,}/],
+  ['a Notion token', /ntn_/, /[A-Za-z0-9]{40,}/],
+  ['an npm token', /npm_/, /[A-Za-z0-9]{36,}/],
+  [
+    'an OpenAI API key',
+    /sk-/,
+    /(?:(?:proj|svcacct|admin)-[\w-]{40,}|[\w-]{20,90}T3BlbkFJ[\w-]{20,})/,
+  ],
+  ['an OpenRouter API key', /sk-or-v1-/, /[a-f0-9]{64,}/],
+  ['an OpenShift token', /sha256~/, /[\w-]{43,}/],
+  ['a Perplexity API key', /pplx-/, /[A-Za-z0-9]{48,}/],
+  ['a PlanetScale token', /pscale_(?:tkn|oauth|pw)_/, /[\w=.-]{32,}/],
+  ['a Postman API key', /PMAK-/, /[a-f0-9-]{58,}/],
+  ['a Pulumi token', /pul-/, /[a-f0-9]{40,}/],
+  ['a PyPI token', /pypi-/, /AgE[\w-]{60,}/],
+  ['a RubyGems API key', /rubygems_/, /[a-f0-9]{48,}/],
+  ['a SendGrid API key', /SG\./, /[\w-]{20,30}\.[\w-]{39,}/],
+  ['a Sentry token', /sntry[su]_/, /[\w+/=]{60,}/],
+  ['a Shopify token', /shp(?:at|ca|pa|ss)_/, /[a-fA-F0-9]{32,}/],
+  ['a Slack token', /(?:xox[abceoprs]|xapp)-/, /\d[A-Za-z0-9-]{19,}/],
+  ['a Stripe key', /[sr]k_(?:live|prod)_/, /[A-Za-z0-9]{24,}/],
+  ['a Supabase key', /(?:sbp|sb_secret)_/, /[\w-]{30,}/],
+  [
+    'a Tailscale key',
+    /tskey-/,
+    /(?:api|auth|client|scim|webhook)-[A-Za-z0-9]{6,}-[A-Za-z0-9]{16,}/,
+  ],
+  ['a Telegram bot token', /(?:bot)?\d{8,12}:AA/, /[\w-]{32,}/],
+  ['a Terraform token', /[A-Za-z0-9]{14}\.atlasv1\./, /[\w=-]{60,}/],
+  ['a Vault token', /hv[sbr]\./, /[\w-]{24,}/],
+];
+
+export const SECRET_FORMS: readonly SecretForm[] = [...KEYS, ...TOKENS];
+
+/** A word also begins after an escape such as `\n` or `%20`, and after a colour in a log. */
+const WORD_START = /(?<=^|[^A-Za-z0-9]|\\[nrt]|%[0-9A-F]{2}|\[[\d;]{0,12}m)/.source;
+
+/** As manuals write a token. */
+const PLACEHOLDER = /^[^\n]{0,80}?(?:x{12}|X{12}|EXAMPLE)/;
+
+interface StartSearch {
+  /** Has one group for each of `forms`. */
+  readonly pattern: RegExp;
+  readonly forms: readonly SecretForm[];
+}
+
+let starts: StartSearch | undefined;
+
+/**
+ * Matches the last character of any start. It stops only at those few characters and looks back from
+ * there, which is much faster than a search for each form.
+ */
+function makeStartSearch(): StartSearch {
+  const byLast = [...groupBy(SECRET_FORMS, ([, start]) => start.source.slice(-1))];
+  const branches = byLast.map(
+    ([last, forms]) => `[${last}](?<=${forms.map(([, start]) => `(${start.source})`).join('|')})`,
+  );
+  return {
+    pattern: new RegExp(branches.join('|'), 'gm'),
+    forms: byLast.flatMap(([, forms]) => forms),
+  };
+}
+
+/** Made on first use, since compiling all forms would slow down each commit. */
+const patternOf = memoize(Infinity, (form: SecretForm): RegExp => {
+  const [, start, rest] = form;
+  return new RegExp((TOKENS.includes(form) ? WORD_START : '') + start.source + rest.source, 'my');
+});
+
+export interface SecretInText {
+  /** Completes "looks like …", such as `a private key`. */
+  readonly kind: string;
+  readonly start: number;
+  readonly end: number;
+}
+
+/** In the order of the text. */
+export function secretsInText(text: string): readonly SecretInText[] {
+  const { pattern: search, forms } = (starts ??= makeStartSearch());
+  const found: SecretInText[] = [];
+  for (let hit = search.exec(text); hit !== null; hit = search.exec(text)) {
+    const group = hit.findIndex((part, at) => at > 0 && part !== undefined);
+    const form = forms[group - 1]!;
+    const pattern = patternOf(form);
+    const start = (pattern.lastIndex = search.lastIndex - hit[group]!.length);
+    const [secret] = pattern.exec(text) ?? [];
+    if (secret === undefined) continue;
+    const end = (search.lastIndex = start + secret.length);
+    if (!PLACEHOLDER.test(secret)) found.push({ kind: form[0], start, end });
+  }
+  return found;
+}
+
+/** `spared` is a kind that stays. */
+export function maskSecrets(text: string, spared?: string): string {
+  let [masked, from] = ['', 0];
+  for (const { kind, start, end } of secretsInText(text)) {
+    if (kind === spared) continue;
+    masked += text.slice(from, start) + MASK;
+    from = end;
+  }
+  return masked + text.slice(from);
+}
+
+/** Like `maskSecrets`, for JSON and for the values of fields. */
+export function maskedValue<Value>(value: Value, spared?: string): Value {
+  const mask = (each: unknown): unknown => {
+    if (typeof each === 'string') return maskSecrets(each, spared);
+    if (typeof each !== 'object' || each === null || each instanceof Uint8Array) return each;
+    if (Array.isArray(each)) return each.map(mask);
+    if (each instanceof Map) return new Map(mask([...each]) as [unknown, unknown][]);
+    return Object.fromEntries(mask(Object.entries(each)) as [string, unknown][]);
+  };
+  return mask(value) as Value;
+}

@@ -1,0 +1,60 @@
+/** The steps from the changes on disk to a checked draft. Ordinary and strong commits share them. */
+import type { OpSink } from '../../repo/draft.js';
+import { writePrivateRecord } from '../private/record.js';
+import { withoutMassChange } from '../scan/massChange.js';
+import { storeOpenFileWaits } from '../scan/openPrograms.js';
+import { noteScannedOwners } from '../snapshot/owners.js';
+import type { WritePlanInput } from '../write/plan.js';
+import { checkDraft } from './checkDraft.js';
+import type { CommitOptions } from './commitTypes.js';
+import { requireMatch } from './fallbacks.js';
+import { findChanges } from './findChanges.js';
+import { checkScan } from './hookPoints.js';
+import { besidePendingCommits } from './pendingParts.js';
+import { permittedChanges } from './permittedChanges.js';
+import { addScanToDraft } from './record.js';
+import { findRevertedPaths } from './revertedFiles.js';
+import type { WorkCopy, WorkCopyOptions } from './workCopy.js';
+
+/** Needs the writer lock. Commits nothing, so a failure in any step leaves the history as it was. */
+export async function draftChangesOnDisk(
+  work: WorkCopy,
+  { guard, onRecorded }: WorkCopyOptions,
+  input: WritePlanInput,
+  draft: OpSink,
+  options: CommitOptions,
+) {
+  const { replica, dir, state, schema } = input;
+  const { storage } = replica.ports;
+  const places = { replica, dir, state, commitsEachSave: work.commitsEachSave };
+
+  // Find the changes, without secrets and large new files. The scan is a full one if others will rely
+  // on a strong commit, or if nobody looks at the result of an automatic one.
+  const isFull = draft.whole || options.save === 'automatic';
+  const memory = options.under ? undefined : await work.keeper?.recall(state.entries, isFull);
+  const selection = { ...options, keepsPaths: draft.whole, schema, memory };
+  const { found, moves, unsynced, privateRecord, waits, secrets } =
+    await replica.progress.interruptible(() => findChanges(places, selection, true));
+
+  // Store what the scan has learnt first, because it holds even if a later step fails.
+  await writePrivateRecord(storage, privateRecord);
+  await storeOpenFileWaits(storage, waits, options.under);
+  await noteScannedOwners(places, found);
+  options.onUnsynced?.(unsynced);
+
+  // Leave out what must stay here. The test for a mass change comes last, so it counts only the rest.
+  const meant = options.force ? found : (guard?.(state, found, moves) ?? found);
+  const permitted = permittedChanges(work, state, { found: meant, moves }, options);
+  const { pending, ...findings } = await besidePendingCommits(places, permitted, options);
+  const taken = await withoutMassChange(storage, state.entries, findings, options);
+
+  // Make the ops and check them. The user's hook runs after the reading, so a save during it shows.
+  const recorded = await addScanToDraft(input, draft, options, taken, secrets);
+  const { refused } = recorded;
+  const mismatched = requireMatch(options, await checkDraft(places, draft, recorded));
+  if (draft.size > 0 && !options.skipsCheck) await checkScan(work, taken.found, refused);
+
+  await onRecorded?.({ state, taken, refused, mismatched, shared: secrets.shared });
+  const reverted = options.restored ? [] : findRevertedPaths(places, taken, recorded);
+  return { ...recorded, heldBack: taken.heldBack, reverted, pending };
+}
