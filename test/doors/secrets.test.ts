@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { chmodSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { workspaceOfOne, type Machine } from '../commands/machine.js';
+import { workspaceOfOne, type Answer, type Machine } from '../commands/machine.js';
 import { inWorld } from '../world/load.js';
 import type { SimMachine, SimWorld } from '../world/world.js';
 import { DOORS } from './doors.js';
@@ -58,7 +58,7 @@ async function typed(machine: SimMachine, answers: string[], argv: readonly stri
 }
 
 const paste = (ann: Machine): void => ann.write('ci.yml', WITH_TOKEN);
-const leftOut = ({ result }: { result: any }): string[] =>
+const leftOut = ({ result }: Answer): string[] =>
   result.refused.map(({ path }: { path: string }) => path);
 
 interface Way {
@@ -143,7 +143,8 @@ const WAYS: Record<string, Way> = {
 };
 
 /** One way for each place in the code that asks. */
-const AT_A_TERMINAL = /^(?:a new file|an edit|a bare --force|a job’s --env|.*wn (?:sync -m|close|close -m|set|new --body|mv|note))$/;
+const AT_A_TERMINAL =
+  /^(?:a new file|an edit|a bare --force|a job’s --env|.*wn (?:sync -m|close|close -m|set|new --body|mv|note))$/;
 
 describe('a token', () => {
   for (const [way, { edit, argv, file }] of Object.entries(WAYS)) {

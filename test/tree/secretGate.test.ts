@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ATTRIBUTE } from '../../src/core/model/op.js';
+import type { Value } from '../../src/crdt/value.js';
 import { encodeBlobRef } from '../../src/repo/blobs/api.js';
 import { StrongDraft } from '../../src/tree/commit/strongDraft.js';
 import { registerOverwriteOp } from '../../src/tree/fields/fieldOps.js';
@@ -39,7 +40,7 @@ describe('the check for secrets', () => {
       await replica.flush(null);
       return encodeBlobRef(ref);
     }, 1_000);
-    const write = (key: string | number, value: any) =>
+    const write = (key: string | number, value: Value) =>
       registerOverwriteOp(replica, node, [key], value);
     const changes = {
       'the last character': () => textOps(replica, node, textHeadsOf(replica, node), [[10, '2']]),
