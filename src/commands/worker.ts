@@ -79,7 +79,7 @@ export default class Worker extends WnCommand<typeof Worker, WorkerEvent> {
     }),
     sandbox: Flags.boolean({
       description:
-        'Confine commands with bubblewrap: they can write only the workspace, and see no home folder.',
+        'Confine commands with bubblewrap: they can write only the workspace, see no home folder, and can’t use this machine’s Unix sockets.',
     }),
     'sandbox-network': Flags.boolean({
       dependsOn: ['sandbox'],

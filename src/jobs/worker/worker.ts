@@ -160,7 +160,8 @@ export class Worker {
       startCommand: (words, env, onOutput, folder) => {
         const inFolder = { ...context, cwd: folder ?? repository.location.root };
         const onEnd = folder === undefined ? leftovers.times.begin() : undefined;
-        return new GuardedCommand(inFolder, sandbox.wrap(words, folder), env, { onOutput, onEnd });
+        const wrapped = sandbox.wrap(words, folder);
+        return new GuardedCommand(inFolder, wrapped, sandbox.wrapEnv(env), { onOutput, onEnd });
       },
       catchUp: (maxAgeMs) => copy.catchUp(maxAgeMs),
       leases: new LeaseRenewer(group, options.leaseMs),

@@ -13,21 +13,20 @@ const FOLDER = join(ROOT, 'deploy/systemd');
 const PROGRAM = '/usr/local/bin/wn';
 /** On a scale to 100; a service without settings has 96. */
 const EXPOSURE_MAX = 20;
+const SANDBOX_UNIT = 'wn-sandbox-worker@.service';
+/** The namespaces and mounts with which bubblewrap confines jobs count as exposure. */
+const SANDBOX_EXPOSURE_MAX = 32;
 
 const units = (): readonly string[] =>
   readdirSync(FOLDER).filter((name) => /\.(service|timer)$/.test(name));
 const read = (name: string): string => readFileSync(join(FOLDER, name), 'utf8');
 
-/**
- * Units that readers of the manual write themselves, without the shell's lines around them. A block
- * that starts with `[Service]` is what they add to the worker's unit with `systemctl edit`.
- */
+/** Units that readers of the manual write themselves, without the shell's lines around them. */
 const inDocs = (): readonly string[] =>
   readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.md'))
     .flatMap((name) => readFileSync(join(ROOT, 'docs', name), 'utf8').split(/^```.*\n/m))
     .filter((block) => /^\[Service\]$/m.test(block))
-    .map((block) => (block.startsWith('[Service]') ? read('wn-worker@.service') + block : block))
     .map((block) => block.slice(block.indexOf('[Unit]')).replace(/^END\n/m, ''))
     .map((unit) => unit.replace('%h/.local/bin/wn', PROGRAM));
 
@@ -113,7 +112,7 @@ describe('deploy/systemd', () => {
         const { status, said } = analyse([
           'security',
           '--offline=yes',
-          `--threshold=${EXPOSURE_MAX}`,
+          `--threshold=${file.includes('wn-sandbox-worker') ? SANDBOX_EXPOSURE_MAX : EXPOSURE_MAX}`,
           file,
         ]);
         assert.equal(status, 0, said);
@@ -123,6 +122,27 @@ describe('deploy/systemd', () => {
 });
 
 describe('the lines of deploy/systemd', () => {
+  it('differ between the two workers only in what the sandbox needs', () => {
+    const settings = (name: string) => read(name).match(/^(?!Description)\w+=.*/gm)!;
+    const [plain, sandbox] = [settings('wn-worker@.service'), settings(SANDBOX_UNIT)];
+    const start = plain.find((line) => line.startsWith('ExecStart='));
+    const filter = 'SystemCallFilter=@system-service';
+    assert.deepEqual(
+      sandbox.filter((line) => !plain.includes(line)),
+      [
+        `${start} --sandbox`,
+        `${filter} @mount landlock_create_ruleset landlock_add_rule landlock_restrict_self`,
+      ],
+    );
+    assert.deepEqual(
+      plain.filter((line) => !sandbox.includes(line)).map((line) => line.split('=')[0]),
+      [
+        ...['ExecStart', 'ProtectHostname', 'ProtectKernelLogs', 'ProtectKernelTunables'],
+        ...['RestrictNamespaces', 'RestrictSUIDSGID', 'SystemCallFilter'],
+      ],
+    );
+  });
+
   it('are what wn takes, as a user that is made', async () => {
     const users = read('wn.sysusers');
     for (const name of units().filter((each) => each.endsWith('.service'))) {

@@ -95,7 +95,6 @@ function buildDisk(debian: string, folder: string): string {
     'opt/wn/bin': join(ROOT, 'bin'),
     'opt/wn/dist': join(ROOT, 'dist'),
     'opt/units': join(DEPLOY, 'systemd'),
-    'opt/workers.md': join(ROOT, 'docs/guide/workers.md'),
     'opt/checks.sh': join(import.meta.dirname, 'systemdGuest.sh'),
   };
   for (const [to, from] of Object.entries(copies))

@@ -138,24 +138,34 @@ jobs_run() {
   eventually grep -x wn "/home/ann/notes/jobs/command-$STAGE.1.txt"
 }
 
-# The unit forbids what bubblewrap needs. The lines of the guide are those that the error names.
-sandbox_needs_settings() {
-  local unit=wn-worker@srv-jobs.service start settings
-  start="$(sed -n 's/^ExecStart=.*/& --sandbox/p' $UNITS/wn-worker@.service)"
-  override $unit '[Service]' ExecStart= "$start" Restart=no
+plain_unit_names_sandbox_unit() {
+  local unit=wn-worker@srv-jobs.service
+  override $unit '[Service]' ExecStart= "$(grep ^ExecStart= $UNITS/wn-sandbox-worker@.service)" Restart=no
   systemctl daemon-reload
   systemctl restart $unit
   eventually systemctl is-failed $unit
-  settings=$(journalctl --unit $unit --output cat | sed -n 's/.*in a systemd unit, set \([^,]*\),.*/\1/p')
-  for line in $settings; do grep -x "$line" /opt/workers.md; done
-  override $unit '[Service]' ExecStart= "$start" $settings
-  systemctl daemon-reload
-  systemctl restart $unit
-  ann job submit --name confined -- sh -c 'echo "key: $(ls /var/lib/wn-worker)."'
-  eventually grep -x 'key: \.' /home/ann/notes/jobs/confined.1.txt
   rm -r $UNITS/$unit.d
   systemctl daemon-reload
-  systemctl restart $unit
+  journalctl --unit $unit --output cat | grep -F wn-sandbox-worker@.service
+}
+
+# The job tries the engine's socket, an agent's among the programs, and its own.
+sandbox_confines() {
+  local call='IO::Socket::UNIX->new(Peer => $_) and print "reached $_\n" for @ARGV'
+  local listen='$own = IO::Socket::UNIX->new(Local => "/tmp/own", Listen => 1)'
+  local sockets=(/run/wn-engine/socket /opt/agent/socket)
+  install -d -o wn /opt/agent
+  systemd-run --unit agent -p User=wn ssh-agent -D -a /opt/agent/socket
+  eventually test -S /opt/agent/socket
+  test "$(as wn perl -MIO::Socket::UNIX -e "$call" "${sockets[@]}" | wc -l)" = 2
+  systemctl start wn-sandbox-worker@srv-jobs
+  ann job submit --name confined -- perl -MIO::Socket::UNIX \
+    -e "$listen; $call; print 'key: ', </var/lib/wn-worker/*>" "${sockets[@]}" /tmp/own
+  eventually grep -x 'state: succeeded' /home/ann/notes/jobs/confined.md
+  eventually grep key: /home/ann/notes/jobs/confined.1.txt
+  test "$(cat /home/ann/notes/jobs/confined.1.txt)" = $'reached /tmp/own\nkey: '
+  systemctl stop wn-sandbox-worker@srv-jobs agent
+  systemctl start wn-worker@srv-jobs
 }
 
 anchor_decides() { ann set counter.md count++ --strong; }
@@ -258,7 +268,8 @@ if [ "$STAGE" = install ]; then
   check 'the anchor and the relay reload' servers_reload
   check 'systemd restarts a killed wn up' up_restarts
   check 'no service has failed' services_are_steady
-  check 'a worker with --sandbox names the settings that it needs' sandbox_needs_settings
+  check 'a worker with --sandbox names the unit that it needs' plain_unit_names_sandbox_unit
+  check 'under that unit, a job reaches only its own socket' sandbox_confines
   check 'on NFS, two commands write at once after the hint’s setting' nfs_needs_setting
 else
   check 'the services stopped by themselves' shutdown_was_clean
