@@ -18,8 +18,11 @@ import { timeoutFlag } from '../cli/options/groupFlags.js';
 import { ticketFlags } from '../cli/options/ticketFlags.js';
 import { asTyped, wn } from '../core/hints/commandLine.js';
 import { say, type UserText } from '../core/phrase.js';
+import { loadNativeCalls } from '../node/disk/nativeCalls.js';
+import { letsOnlyGroupRead } from '../node/workDir/fileModes.js';
 import { isBuildName } from '../tree/follow/moveRecord.js';
 import { matchesPathFilter } from '../tree/paths/names.js';
+import { readCopyUmask } from '../tree/snapshot/copyUmask.js';
 
 const RELEASE_FLAGS = ['to', 'build', 'test', 'secret'];
 
@@ -150,7 +153,12 @@ export default class Deploy extends WnCommand<typeof Deploy, DeployResult> {
       );
     }
     const source = { dir, folder, secrets: this.flags.secret ?? [] };
-    return new Build(this.context, source, repository?.location.root);
+    // Access lists are read through the addon.
+    await loadNativeCalls();
+    // People may build under the copy's umask, and cron may deploy under its own.
+    const umask = repository ? readCopyUmask(repository.replica.ports.storage) : undefined;
+    const context = letsOnlyGroupRead(umask) ? { ...this.context, umask } : this.context;
+    return new Build(context, source, repository?.location.root);
   }
 
   /** The test runs in the user's folder, also if the workspace is a temporary copy. */

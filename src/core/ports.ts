@@ -5,6 +5,7 @@
  */
 import type { GitCheckout, GitSettings } from './gitPorts.js';
 import type { Advice } from './errors.js';
+import type { ClosedMode, Ownership } from './modePorts.js';
 import type { MountPoints } from './mounts.js';
 import type { UserText } from './phrase.js';
 
@@ -200,24 +201,16 @@ export interface FileStat {
   readonly ino: number;
   readonly executable: boolean;
   /**
-   * True if only the owner has rights, false if everybody may read. Undefined if the mode says
-   * neither, as 640 does, or means nothing, as for a link or on FAT.
+   * False if everybody may read. True if only the owner has rights, or if others can't read and no
+   * umask explains that. Undefined otherwise, or if the mode means nothing, as for a link or on FAT.
    */
   readonly isPrivate?: boolean | undefined;
-  /** The permission bits if they keep others out without being private, and the umask doesn't explain that. */
-  readonly closedMode?: number | undefined;
+  /** Set if others can't read, but the owner isn't alone in having rights, as with 640 or 750. */
+  readonly closed?: ClosedMode | undefined;
   /** Set for a file with several hard links. */
   readonly hasOtherNames?: true | undefined;
   /** Set if a new file at this path would get another owner, group or mode. */
   readonly ownership?: Ownership | undefined;
-}
-
-export interface Ownership {
-  readonly uid: number;
-  readonly gid: number;
-  readonly mode: number;
-  /** Set if the owner is another account than that of this process. */
-  readonly isOthers?: true;
 }
 
 /**
@@ -346,6 +339,10 @@ export interface OuterIgnoreFile {
 export interface WorkDir {
   /** How this file system treats names. Detected once. */
   readonly traits: { readonly caseInsensitive: boolean; readonly normalises: boolean };
+  /** The umask under which this process creates files here. */
+  umask?(): number;
+  /** The owner, group, mode and access lists of a file or folder, also if they are usual. */
+  ownershipOf?(path: Path): Ownership | undefined;
   /** The ignore files outside the working directory that apply to it, lowest precedence first. */
   outerRules(): readonly OuterIgnoreFile[];
   /** Whether ignore rules match names in any letter case. */

@@ -239,6 +239,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'spare.bin': 'space that `wn` frees when other programs have filled the disk',
       'former-owners': 'the devices from which the copy was taken over',
       'index-writes': 'the number of writes to the index',
+      umask: 'the umask under which people work in this copy, in three octal digits',
       'arrivals last-sync waiting': 'when commits arrived, and since when some wait for an entry',
       'git-head': 'in a Git work tree: Git’s `HEAD` at the last full commit',
       'strong/deadlines claim-queue worktree-claims/ skipped-tasks skipped-jobs':
@@ -247,7 +248,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
       'tree/folder':
         'in a Git work tree: `marker` if the folder has one, or else its time of birth',
       'tree/owners.json':
-        'the owner, group and mode that paths last had here, by hashes of the paths',
+        'the owner, group, mode and access lists that paths last had here, by hashes of the paths',
       'tree/place.json':
         'the times in `.wn` that show a restore, as of the last comparison with the history',
       'tree/held.json tree/late-edits tree/privacy-changes.json tree/revocations tree/told':

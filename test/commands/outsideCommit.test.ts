@@ -297,44 +297,4 @@ describe('outside of a commit', () => {
       assert.equal((await lap.ok('status', '--check')).leftOut, undefined);
     });
   });
-
-  describe('a mode that keeps others out', () => {
-    before(function () {
-      needs(this, 'file modes');
-    });
-    function withUmask(mask: number) {
-      const before = process.umask(mask);
-      cleanUps.push(() => process.umask(before));
-    }
-    function writeWithModes(modes: Record<string, number>) {
-      for (const [path, mode] of Object.entries(modes)) {
-        if (!desk.has(path)) desk.write(path, `${path}\n`);
-        fs.chmodSync(join(desk.folder, path), mode);
-      }
-    }
-
-    it('is named once, by its outermost folder, unless the path is private', async () => {
-      withUmask(0o022);
-      writeWithModes({ 'db.yml': 0o640, 'own.yml': 0o600, 'old/b.yml': 0o660, old: 0o750 });
-      writeWithModes({ 'keys/c.yml': 0o640, keys: 0o700 });
-      assert.deepEqual((await desk.ok('commit')).closedModes, [
-        { path: 'db.yml', mode: '640' },
-        { path: 'old', mode: '750' },
-      ]);
-      writeWithModes({ 'own.yml': 0o640 });
-      for (const path of ['db.yml', 'own.yml', 'old/c.yml']) desk.write(path, 'edited\n');
-      assert.equal((await desk.ok('commit')).closedModes, undefined);
-      await lap.ok('sync');
-      assert.equal(fs.statSync(join(lap.folder, 'own.yml')).mode & 0o777, 0o600);
-    });
-
-    it('isn’t named if the umask explains it, or if the commit leaves the file out', async () => {
-      withUmask(0o027);
-      writeWithModes({ 'db.yml': 0o640 });
-      assert.equal((await desk.ok('commit')).closedModes, undefined);
-      withUmask(0o022);
-      writeWithModes({ '.env': 0o640 });
-      assert.equal((await desk.partly('commit')).closedModes, undefined);
-    });
-  });
 });

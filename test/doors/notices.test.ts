@@ -116,13 +116,6 @@ const TRIGGERS: Record<Exclude<NoticeField, 'fromPending'>, Trigger> = {
     now: (_, ben) => ben.write('.zshrc.CentOS', 'set -o vi\n'),
     says: /\.zshrc\.CentOS: has a name that programs use/,
   },
-  closedModes: {
-    now(_, ben) {
-      ben.write('group.conf', 'port = 81\n');
-      fs.chmodSync(join(ben.folder, 'group.conf'), 0o640);
-    },
-    says: /group\.conf has the mode 640/,
-  },
   secrets: {
     now(_, ben) {
       ben.write('.gitattributes', 'vault.conf filter=git-crypt\n');

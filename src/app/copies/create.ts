@@ -16,6 +16,7 @@ import { ignoringSystemErrors, toFileError } from '../../node/disk/faults.js';
 import { gitDataAround, gitFolder, gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import { createPrivateFolder } from '../../node/disk/trustedRoot.js';
 import { createWorkspace } from '../../repo/create.js';
+import { storeCopyUmask } from '../../tree/snapshot/copyUmask.js';
 import type { Context } from '../workspace/context.js';
 import {
   locationInGitFolder,
@@ -130,7 +131,7 @@ function workspaceName({ name }: InitOptions, root: string): string {
 }
 
 export interface NewLocation extends RepositoryLocation {
-  /** Call it once. Also records the device's home in the data. */
+  /** Call it once. Also records the device's home and the umask in the data. */
   readonly openPorts: () => Promise<DiskPorts>;
   /** Closes the ports' files, then removes the data and the folders that were made for it. */
   readonly discard: () => void;
@@ -199,6 +200,7 @@ export async function prepareLocation(
     const openPorts = async (): Promise<DiskPorts> => {
       ports = Object.assign(createDiskPorts(context, { root, data }), { signer });
       await recordDeviceHome(context, ports);
+      await storeCopyUmask(ports.storage, context.umask ?? process.umask());
       return ports;
     };
     const discard = (): void => {

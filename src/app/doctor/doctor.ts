@@ -31,6 +31,7 @@ import { checkDamage, checkDisk, checkService } from './machineChecks.js';
 import { fromList, ok, problem, type Finding } from './finding.js';
 import { checkFormat } from './formatCheck.js';
 import { checkKey } from './keyCheck.js';
+import { checkClosedModes } from './modeCheck.js';
 import { checkOlderMerges } from './olderMergesCheck.js';
 import { probeRemote, type RemoteProbe } from '../remotes/probe.js';
 import { diagnoseByProbes } from './probedDiagnosis.js';
@@ -87,6 +88,7 @@ export async function runChecks(
     disk: () => [...checkDisk(here, probes), ...checkDamage(here, probes)],
     files: () => [
       listed instanceof WnError ? failureOf(listed) : ok('all are committed and up to date'),
+      ...checkClosedModes(here),
     ],
     commits: () => (listed instanceof WnError ? [] : [ok('none waits')]),
   };

@@ -18,8 +18,8 @@ export async function isSeriousWarning(
 ): Promise<boolean> {
   if (finding.level !== 'warning') return false;
   const { kind, check, subject } = finding;
-  // `control` is advice on a risk, which monitors that were set up without it must not take for a fault.
-  if (kind === 'uncommitted' || check === 'control') return false;
+  // The last two are advice on a risk, which monitors that were set up without it must not take for a fault.
+  if (kind === 'uncommitted' || kind === 'closed_mode' || check === 'control') return false;
   if (kind !== 'unsynced') return true;
   const oldestMs = subject === undefined ? Infinity : await oldestUnsentMs(replica, subject);
   return replica.ports.clock.wallMs() - oldestMs > UNSENT_FOR_LONG_MS;

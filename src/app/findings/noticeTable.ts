@@ -5,7 +5,6 @@ import { orNull, type Advice } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { printText, say, named, type UserText } from '../../core/phrase.js';
 import { claimedByOthers, type ClaimedFile } from '../../tree/commit/claimedFiles.js';
-import { closedPathAdvice } from '../../tree/commit/closedModes.js';
 import {
   markPrivacyChangesTold,
   privacyChanges,
@@ -256,20 +255,6 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
       untold: ({ replica }) => privacyChanges(replica),
       markTold: ({ replica }, told) => markPrivacyChangesTold(replica, told),
     },
-  },
-  closedModes: {
-    shape: '[{path, mode}]',
-    sentences: each((closed) => ({ subject: closed.path, ...closedPathAdvice(closed) })),
-    more: (count) => `the same for ${countWithNoun(count, 'more path')}`,
-    isMailed: true,
-    record: oncePerPath(
-      'closedModes',
-      ({ replica, work }) =>
-        (path) =>
-          replica.view.entry(path) !== null &&
-          orNull(() => work.dir.stat(path))?.closedMode !== undefined,
-    ),
-    untoldAs: 'closed_mode',
   },
   otherOwners: {
     shape: '[{path, first}]',

@@ -4,7 +4,6 @@
  */
 import type { HealedCounts } from '../../repo/damage/record.js';
 import type { ClaimedFile } from '../../tree/commit/claimedFiles.js';
-import type { ClosedPath } from '../../tree/commit/closedModes.js';
 import type { PendingPart } from '../../tree/commit/pendingParts.js';
 import type { PrivacyChange } from '../../tree/commit/privacyChanges.js';
 import type { RevertedFile } from '../../tree/commit/revertedFiles.js';
@@ -37,8 +36,6 @@ export interface Notices {
   /** New paths that are ignored only because their names resemble those of temporary files. */
   readonly temporaryNames?: readonly SkippedPath[];
   readonly privacyChanges?: readonly PrivacyChange[];
-  /** Committed paths that other accounts can't read here, but can on other machines. */
-  readonly closedModes?: readonly ClosedPath[];
   /** Said once: the workspace has files of other accounts, such as `first`. */
   readonly otherOwners?: readonly { readonly path: string; readonly first: string }[];
   /** Committed links that lead out of the workspace, and that this copy doesn't write. */

@@ -1,6 +1,7 @@
 /** Opens a folder of the user's with Git's rules, and for a copy also with that copy's settings. */
-import { settingOf } from '../../repo/config/api.js';
+import { followedTagName, settingOf } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
+import { copyUmaskIn } from '../../tree/snapshot/copyUmask.js';
 import { formerOwnershipIn } from '../../tree/snapshot/owners.js';
 import type { Context } from './context.js';
 import { gitIgnoresCase, gitSettingsAt } from '../../node/workDir/gitRules.js';
@@ -25,6 +26,8 @@ export function folderOptionsOf(replica: Replica): WorkDirOptions {
   return {
     readsPrivacy: () => settingOf(replica.config, 'commit.privateBit'),
     keepsOutsideLinks: () => settingOf(replica.config, 'links.outside') === 'keep',
+    commitsFiles: () => followedTagName(replica.config) === null && replica.author.mayChange,
+    copyUmask: copyUmaskIn(replica.ports.storage),
     formerOwnership: formerOwnershipIn(replica.ports.storage),
   };
 }

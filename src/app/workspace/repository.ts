@@ -54,6 +54,7 @@ import { FilelessCopy } from '../../tree/commit/filelessCopy.js';
 import { WorkCopy, type ScanGuard, type Update } from '../../tree/commit/workCopy.js';
 import type { TreeState } from '../../tree/snapshot/state.js';
 import { compareIfRestored } from '../../tree/restored/compareRestored.js';
+import { storeCopyUmask } from '../../tree/snapshot/copyUmask.js';
 import { keepRestoreSign } from '../../tree/restored/placeNote.js';
 import { VoidedWork } from '../../tree/history/voidedWork.js';
 import { carryKey, restoreCarriedKey, unreachableHomeError } from './carriedKey.js';
@@ -371,7 +372,11 @@ export function repositoryFromReplica(
       return repository.extraGuard?.(state, found, moves) ?? found;
     },
     hooks: workCopyHooks(context, { location, replica }, replica, () => repository.arrivals),
-    onRecorded: (scan) => storeScanNotices(work, scan),
+    onRecorded: async (scan) => {
+      if (context.interactive)
+        await storeCopyUmask(replica.ports.storage, context.umask ?? process.umask());
+      await storeScanNotices(work, scan);
+    },
     onOutsideLinks: (paths) => storeOnce(replica, 'outsideLinks', paths),
     heldFiles: (state) => findHeldFiles(replica, state),
     onPurge: (step) => afterPurge(context, repository, step),

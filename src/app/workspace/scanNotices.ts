@@ -1,7 +1,6 @@
 /** Stores what the scan of a commit has found to tell the user, whichever way the commit was started. */
 import type { WorkDir } from '../../core/ports.js';
 import type { Replica } from '../../repo/replica.js';
-import { closedPathsAmong } from '../../tree/commit/closedModes.js';
 import type { RecordedScan } from '../../tree/commit/commitTypes.js';
 import { hasNewWindowsName } from '../../tree/paths/names.js';
 import { packageFoldersAmong } from '../../tree/scan/packageFolders.js';
@@ -11,7 +10,7 @@ import { readUntold, storeOnce, storeUntold, withoutTold } from './untoldFile.js
 
 export async function storeScanNotices(
   { replica, dir }: { readonly replica: Replica; readonly dir: WorkDir },
-  { state, taken: { found, moves }, refused, mismatched, shared }: RecordedScan,
+  { taken: { found, moves }, refused, mismatched, shared }: RecordedScan,
 ): Promise<void> {
   await storeUntold(replica, 'mismatched', mismatched);
   const lookalikes = withoutTold(replica, 'temporaryNames', found.lookalikes);
@@ -23,8 +22,6 @@ export async function storeScanNotices(
   const taken = [...found.added, ...found.modified].filter(
     ({ path }) => !left.has(path) && !moves.moved.has(path),
   );
-  const closed = closedPathsAmong(dir, state.entries, taken);
-  await storeOnce(replica, 'closedModes', closed);
   const owned = taken.find(({ stat }) => stat.ownership?.isOthers === true);
   // It is said once for the whole copy.
   const owners = owned === undefined ? [] : [{ path: '.', first: owned.path }];

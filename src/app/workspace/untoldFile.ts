@@ -21,12 +21,7 @@ export type StoredField =
   | OnceField
   | `${OnceField}Told`;
 /** Each commit finds the cause of these again, but the user hears of a path only once. */
-export type OnceField =
-  | 'temporaryNames'
-  | 'closedModes'
-  | 'packages'
-  | 'outsideLinks'
-  | 'otherOwners';
+export type OnceField = 'temporaryNames' | 'packages' | 'outsideLinks' | 'otherOwners';
 export type StoredItem = string | { readonly path: string };
 type Entry = readonly [StoredField, StoredItem];
 

@@ -9,7 +9,8 @@
  *
  * The two lowest bits of `flags` are the type. `stamped` says that the five numbers are valid, and
  * `hasPrivacy` that the two bits above it are. `ownMode` is set if the mode on disk said otherwise
- * than `private`.
+ * than `private`. `ownMode` without `hasPrivacy` stands for a closed mode, such as 640, of a worknode
+ * that isn't private.
  */
 import type { NodeType } from './op.js';
 import type { FileStat } from '../ports.js';

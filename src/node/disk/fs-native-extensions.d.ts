@@ -12,6 +12,7 @@ declare module 'fs-native-extensions' {
     listAttrsSync(fd: number): string[];
     getAttrSync(fd: number, name: string): Buffer | null;
     setAttrSync(fd: number, name: string, value: Buffer): void;
+    removeAttrSync(fd: number, name: string): void;
   };
   export default native;
 }

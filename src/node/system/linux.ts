@@ -17,6 +17,7 @@ import { POSIX, readFirstLine, readSystemFile, whyTooLongForSocket } from './pos
 export const LINUX: OperatingSystem = {
   files: {
     ...POSIX.files,
+    hasAccessLists: true,
     usersOfGroup,
     canSyncDisk,
     syncDisk,

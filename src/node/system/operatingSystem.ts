@@ -15,6 +15,8 @@ export interface OperatingSystem {
 export interface FileRules {
   /** Whether files have POSIX modes and owners. If not, access lists protect them. */
   readonly hasModes: boolean;
+  /** Set if POSIX access lists are extended attributes. */
+  readonly hasAccessLists?: true;
   /** Set if a new file always gets the group of its folder. */
   readonly inheritsGroup?: true;
   /** The ids of the users in a group. Null if a directory service may know more of them. */

@@ -1,12 +1,13 @@
 /**
  * Copies what a file or folder has on this device only to the one that takes its place: owner, group,
- * and extended attributes, which hold tags and, on Linux, access lists.
+ * mode, access lists, and other extended attributes, such as tags.
  */
 import * as fs from 'node:fs';
 import { ignoringSystemErrors } from '../disk/faults.js';
 import { loadedNativeCalls } from '../disk/nativeCalls.js';
 import { withOpenFile } from '../disk/readFile.js';
 import { SYSTEM } from '../system/current.js';
+import { isAccessList, readAccessLists, setModeWithLists } from './accessLists.js';
 
 const { O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = fs.constants;
 const READ_FLAGS = O_RDONLY | O_NOFOLLOW | O_NONBLOCK;
@@ -15,32 +16,34 @@ const READ_FLAGS = O_RDONLY | O_NOFOLLOW | O_NONBLOCK;
 const OF_CONTENT =
   /^(?:security\.(?:capability|ima|evm)|com\.apple\.(?:decmpfs|ResourceFork|cs\..*))$/;
 
-/** Copies as much as the disk and this user's rights allow. Leaves the mode to the caller. */
-export function copyLocalAttributes(from: string, { uid, gid }: fs.Stats, fd: number): void {
-  if (!SYSTEM.files.hasModes) return;
+/** Copies as much as the disk and this user's rights allow, and sets `mode`. */
+export function copyLocalAttributes(from: string, old: fs.Stats, fd: number, mode: number): void {
+  if (SYSTEM.files.hasModes) copyOwnersAndTags(from, old, fd);
+  setModeWithLists(fd, mode, readAccessLists(from));
+}
+
+function copyOwnersAndTags(from: string, { uid, gid }: fs.Stats, fd: number): void {
   const own = fs.fstatSync(fd);
   if (own.gid !== gid) ignoringSystemErrors(() => fs.fchownSync(fd, -1, gid));
   if (own.uid !== uid) ignoringSystemErrors(() => fs.fchownSync(fd, uid, -1));
   ignoringSystemErrors(() => withOpenFile(from, READ_FLAGS, (old) => copyExtended(old, fd)));
 }
 
-/** Copies the mode, too. */
 export function copyFolderAttributes(from: string, to: string): void {
   ignoringSystemErrors(() => {
     const old = fs.lstatSync(from);
     if (!SYSTEM.files.hasModes || !old.isDirectory()) return;
-    withOpenFile(to, READ_FLAGS, (fd) => {
-      copyLocalAttributes(from, old, fd);
-      // The folder's files are still to be written.
-      fs.fchmodSync(fd, old.mode | fs.constants.S_IRWXU);
-    });
+    // The folder's files are still to be written.
+    const mode = old.mode | fs.constants.S_IRWXU;
+    withOpenFile(to, READ_FLAGS, (fd) => copyLocalAttributes(from, old, fd, mode));
   });
 }
 
 function copyExtended(from: number, to: number): void {
   const native = loadedNativeCalls();
   if (native === undefined) return;
-  for (const name of native.listAttrsSync(from).filter((each) => !OF_CONTENT.test(each))) {
+  for (const name of native.listAttrsSync(from)) {
+    if (OF_CONTENT.test(name) || isAccessList(name)) continue;
     ignoringSystemErrors(() => {
       const value = native.getAttrSync(from, name);
       if (value !== null) native.setAttrSync(to, name, value);

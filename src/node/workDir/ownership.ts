@@ -1,10 +1,11 @@
 /** Tells which files have another owner, group or mode than a new one would get, and gives those back. */
 import * as fs from 'node:fs';
-import type { Ownership } from '../../core/ports.js';
+import type { Ownership } from '../../core/modePorts.js';
 import { GROUP_AND_OTHERS } from '../disk/entries.js';
 import { ignoringSystemErrors } from '../disk/faults.js';
 import { withOpenFile } from '../disk/readFile.js';
 import { SYSTEM } from '../system/current.js';
+import { readAccessLists, setModeWithLists } from './accessLists.js';
 
 const { O_NOFOLLOW, O_NONBLOCK, O_RDONLY, S_IRWXO, S_IRWXU, S_IXUSR } = fs.constants;
 const SET_GROUP = 0o2000;
@@ -26,7 +27,7 @@ export function unusualOwnershipTest(
   const usualGid = inherited !== 0 || SYSTEM.files.inheritsGroup ? top.gid : gid;
   return (stat) => {
     const isFolder = stat.isDirectory();
-    const mode = stat.mode & (isFolder ? FOLDER_BITS : FILE_BITS);
+    const mode = keptBits(stat);
     const usual = ((mode & S_IXUSR) !== 0 ? 0o777 : 0o666) & ~umask;
     const plain = isFolder ? mode ^ inherited : mode;
     const isUsualMode = stat.isSymbolicLink() || plain === usual || plain === (usual & S_IRWXU);
@@ -35,18 +36,29 @@ export function unusualOwnershipTest(
   };
 }
 
+export function readOwnership(path: string): Ownership | undefined {
+  const stat = ignoringSystemErrors(() => fs.lstatSync(path));
+  if (stat === undefined || !SYSTEM.files.hasModes) return undefined;
+  const lists = stat.isFile() || stat.isDirectory() ? readAccessLists(path) : undefined;
+  return { uid: stat.uid, gid: stat.gid, mode: keptBits(stat), lists };
+}
+
+function keptBits(stat: fs.Stats): number {
+  return stat.mode & (stat.isDirectory() ? FOLDER_BITS : FILE_BITS);
+}
+
 /** What is private now stays closed, unless only a group had been let in. */
 export function modeToGiveBack({ mode }: Ownership, isPrivate: boolean): number {
   return isPrivate && (mode & S_IRWXO) !== 0 ? mode & ~GROUP_AND_OTHERS : mode;
 }
 
 /** Does as much as this account may. A group's rights never go to another group. */
-export function giveBack(fd: number, { uid, gid }: Ownership, mode: number): void {
+export function giveBack(fd: number, { uid, gid, lists }: Ownership, mode: number): void {
   ignoringSystemErrors(() => fs.fchownSync(fd, -1, gid));
   ignoringSystemErrors(() => fs.fchownSync(fd, uid, -1));
   const hasGroup = fs.fstatSync(fd).gid === gid;
   const likeOthers = (mode & ~0o070 & ~SET_GROUP) | (mode & ((mode & S_IRWXO) << 3));
-  ignoringSystemErrors(() => fs.fchmodSync(fd, hasGroup ? mode : likeOthers));
+  ignoringSystemErrors(() => setModeWithLists(fd, hasGroup ? mode : likeOthers, lists));
 }
 
 export function giveBackFolder(path: string, former: Ownership, isPrivate: boolean): void {

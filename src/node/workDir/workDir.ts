@@ -10,6 +10,7 @@ import { refuseInnerRepository } from '../../core/innerRepository.js';
 import { isFileUnchanged } from '../../core/fileStat.js';
 import { WORKDIR_FILE_BYTES_MAX, WORKDIR_READ_BYTES_MAX } from '../../core/limits.js';
 import type { GitCheckout, GitSettings } from '../../core/gitPorts.js';
+import type { Ownership } from '../../core/modePorts.js';
 import type {
   DirEntry,
   FileRemoval,
@@ -34,7 +35,7 @@ import { readFolderEntries, toFileStat, withoutUnreliableTimes } from '../disk/e
 import { errnoOf, isMissingFileError } from '../disk/faults.js';
 import { loadNativeCalls } from '../disk/nativeCalls.js';
 import { pathInside } from '../disk/nativePaths.js';
-import { giveBackFolder, giveBackLink } from './ownership.js';
+import { giveBackFolder, giveBackLink, readOwnership } from './ownership.js';
 import { saveAside } from './saveAside.js';
 import { lookAhead, prepareStatThreads } from './lookAhead.js';
 import { checkLastPathPart, checkRelativePath, foldersAbove, parentOf } from '../disk/paths.js';
@@ -157,6 +158,12 @@ class DiskWorkDir implements WorkDir {
       const stat = workfile.lstatIfExists(absolute);
       return stat === undefined ? null : this.#toFileStat(path, stat);
     });
+  }
+
+  readonly umask = (): number => this.#options.umask ?? process.umask();
+
+  ownershipOf(path: Path): Ownership | undefined {
+    return (this.#keepsModes() && this.#inspect(path, readOwnership)) || undefined;
   }
 
   read(path: Path, bytesMax = Infinity, start = 0): Uint8Array | null {

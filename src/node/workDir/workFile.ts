@@ -4,7 +4,8 @@
  */
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
-import type { Ownership, WriteOptions } from '../../core/ports.js';
+import type { Ownership } from '../../core/modePorts.js';
+import type { WriteOptions } from '../../core/ports.js';
 import {
   ensureFolderDurably,
   FILE_MODE,
@@ -133,8 +134,7 @@ export function writeTemp(
     if (former === null || old === null) return temp;
     // The access list of an open file would open the new one, too.
     if (isPrivate && (old.mode & GROUP_AND_OTHERS) !== 0) return temp;
-    copyLocalAttributes(former, old, fd);
-    fs.fchmodSync(fd, withRunBits(old.mode, executable));
+    copyLocalAttributes(former, old, fd, withRunBits(old.mode, executable));
     return temp;
   } catch (error) {
     discardTemp(temp);

@@ -117,7 +117,7 @@ export const SETTINGS = {
   ),
   'commit.privateBit': spec(
     true,
-    'Commit whether only its owner may read a file or folder, as with mode 600 or 700.',
+    'Commit whether a file or folder is closed to other accounts, as with mode 600 or 640.',
     boolean,
   ),
   'core.sshCommand': spec(

@@ -24,7 +24,8 @@ export function recordReturned(recording: RecordState, item: ScannedItem, former
     draft.add(registerOverwriteOp(replica, node, [ATTRIBUTE.executable], executable));
   // A copy may have lost its mode on the way, which must not open a private file on all devices.
   const isPrivate = former.privacy?.isPrivate === true;
-  modes.addChange({ ...former, privacy: { isPrivate, hasOwnMode: isPrivate } }, item);
+  const privacy = { ...former.privacy, isPrivate, hasOwnMode: isPrivate };
+  modes.addChange({ ...former, privacy }, item);
   recording.put.push({
     ...former,
     stamp: statSignatureOf(item.stat, recording.nowMs),

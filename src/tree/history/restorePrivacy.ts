@@ -2,6 +2,7 @@
  * The modes of restored files and folders. A path is private if it was so then or is now, because an
  * old version of a secret is a secret, too.
  */
+import { isFileUnchanged } from '../../core/fileStat.js';
 import type { WorkDir } from '../../core/ports.js';
 import type { FoldedState } from '../../repo/past/api.js';
 import type { ViewEntry } from '../../repo/view.js';
@@ -48,6 +49,8 @@ export async function withRestoredPrivacy<T>(
     isPrivacyChanged(known?.privacy, stat) || (known?.privacy?.isPrivate === true) !== isPrivate;
   if (isPrivate && isChanged) dir.setPrivate(path, true);
   const result = await write(false);
-  if (!isPrivate && isChanged) dir.setPrivate(path, false);
+  // Whoever has run `chmod 640` and discards a bad edit doesn't mean to open the file.
+  const staysClosed = stat.closed !== undefined && !isFileUnchanged(stat, statOf(dir, path));
+  if (!isPrivate && isChanged && !staysClosed) dir.setPrivate(path, false);
   return result;
 }

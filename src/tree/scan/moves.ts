@@ -28,6 +28,7 @@ export function unchangedItem(
   path: string,
 ): ScannedItem {
   const isPrivate = privacy && privacy.isPrivate !== privacy.hasOwnMode;
-  const stat = { ...(stamp ?? unreadSignature(false)), kind: type, mtimeMs: -1, isPrivate };
+  const mode = { isPrivate, closed: privacy?.wasClosed && {} };
+  const stat = { ...(stamp ?? unreadSignature(false)), kind: type, mtimeMs: -1, ...mode };
   return { path, type, stat, hash: type === 'folder' ? '' : hash };
 }

@@ -418,7 +418,10 @@ function visitFolderMode(walk: Walk, path: string, stat: FileStat | null): void 
   const privacy = privacyAfterScan(known.privacy, stat);
   if (hasNewPrivacy(walk, known, stat))
     walk.modified.push({ path, type: 'folder', stat, hash: '', hasNewPrivacy: true });
-  else if (privacy.hasOwnMode !== known.privacy?.hasOwnMode)
+  else if (
+    privacy.hasOwnMode !== known.privacy?.hasOwnMode ||
+    privacy.wasClosed !== known.privacy.wasClosed
+  )
     walk.restamped.push({ ...known, hash: '', privacy });
 }
 

@@ -109,9 +109,7 @@ export function packEntry(entry: TreeEntry): Buffer {
     PACKED_NODE_TYPES.indexOf(entry.type) |
     (stamp === null ? 0 : PACKED_FLAG_BITS.stamped) |
     (stamp?.executable === true ? PACKED_FLAG_BITS.executable : 0) |
-    (privacy === undefined ? 0 : PACKED_FLAG_BITS.hasPrivacy) |
-    (privacy?.isPrivate === true ? PACKED_FLAG_BITS.private : 0) |
-    (privacy?.hasOwnMode === true ? PACKED_FLAG_BITS.ownMode : 0) |
+    (privacy === undefined ? 0 : privacyFlags(privacy)) |
     (entry.invalid ? PACKED_FLAG_BITS.invalid : 0);
   writeHex(entry.node, bytes, 1);
   writeHex(entry.hash, bytes, 17);
@@ -156,12 +154,27 @@ export function unpackEntry(bytes: Buffer, at: number): TreeEntry | null {
     hash: packedEntryHash(bytes, at),
     base: baseLength === 0 ? null : bytes.subarray(next - baseLength, next),
     invalid: hasPackedInvalidFlag(bytes, at),
-    ...((flags & PACKED_FLAG_BITS.hasPrivacy) !== 0 && {
-      privacy: {
-        isPrivate: (flags & PACKED_FLAG_BITS.private) !== 0,
-        hasOwnMode: (flags & PACKED_FLAG_BITS.ownMode) !== 0,
-      },
+    ...((flags & (PACKED_FLAG_BITS.hasPrivacy | PACKED_FLAG_BITS.ownMode)) !== 0 && {
+      privacy: privacyOfFlags(flags),
     }),
+  };
+}
+
+function privacyFlags({ isPrivate, hasOwnMode, wasClosed }: RecordedPrivacy): number {
+  if (wasClosed === true) return PACKED_FLAG_BITS.ownMode;
+  return (
+    PACKED_FLAG_BITS.hasPrivacy |
+    (isPrivate ? PACKED_FLAG_BITS.private : 0) |
+    (hasOwnMode ? PACKED_FLAG_BITS.ownMode : 0)
+  );
+}
+
+function privacyOfFlags(flags: number): RecordedPrivacy {
+  if ((flags & PACKED_FLAG_BITS.hasPrivacy) === 0)
+    return { isPrivate: false, hasOwnMode: false, wasClosed: true };
+  return {
+    isPrivate: (flags & PACKED_FLAG_BITS.private) !== 0,
+    hasOwnMode: (flags & PACKED_FLAG_BITS.ownMode) !== 0,
   };
 }
 

@@ -1,18 +1,39 @@
 /**
- * Remembers the owner, group and mode that each path last had on this device, so that a file or folder
+ * Remembers the owner, group, mode and access lists that each path last had on this device, so that it
  * gets them again when it comes back. It has only the paths that a new file wouldn't get right.
  */
 import { equalBytes, utf8 } from '../../core/bytes.js';
+import { memoize } from '../../core/collections.js';
 import { parseJson } from '../../core/encoding/json.js';
 import { orNull, rethrowIfBug } from '../../core/errors.js';
 import { hashHex } from '../../core/model/crypto.js';
-import type { FileStat, Ownership, Storage, WorkDir } from '../../core/ports.js';
-import { parentPath } from '../paths/names.js';
+import type { AccessLists, Ownership } from '../../core/modePorts.js';
+import type { FileStat, Storage, WorkDir } from '../../core/ports.js';
+import { joinPath, parentPath } from '../paths/names.js';
 
 const OWNERS = 'tree/owners.json';
 
+/** Versions up to 0.9.0 store no `More`. */
+type Owned = readonly [uid: number, gid: number, mode: number, inode?: number, more?: More];
+
+interface More {
+  readonly lists?: AccessLists | undefined;
+  /** Set while the path keeps a closed mode that such a version has stored. */
+  readonly isOld?: true | undefined;
+}
+
 /** The keys are hashes of a kind and a path, so that a purge leaves no name here. */
-type Stored = Record<string, readonly [uid: number, gid: number, mode: number, inode?: number]>;
+type Stored = Record<string, Owned>;
+
+const OTHERS_READ = 0o004;
+const GROUP_AND_OTHERS = 0o077;
+
+function isClosedSinceEarlierVersion(owned: Owned | undefined): boolean {
+  if (owned === undefined) return false;
+  const [, , mode, , more] = owned;
+  const isClosed = (mode & OTHERS_READ) === 0 && (mode & GROUP_AND_OTHERS) !== 0;
+  return isClosed && (more === undefined || more.isOld === true);
+}
 
 function keyOf(kind: FileStat['kind'], path: string): string {
   return hashHex('wn/owned-path/1', utf8(`${kind} ${path}`)).slice(0, 16);
@@ -35,7 +56,10 @@ export function formerOwnershipIn(
       void Promise.resolve().then(() => (isFresh = false));
     }
     const found = isEmpty ? undefined : stored[keyOf(kind, path)];
-    return found && { uid: found[0], gid: found[1], mode: found[2] };
+    if (found === undefined) return undefined;
+    const [uid, gid, mode, , more] = found;
+    const isFromEarlierVersion = isClosedSinceEarlierVersion(found);
+    return { uid, gid, mode, lists: more?.lists, isFromEarlierVersion };
   };
 }
 
@@ -44,7 +68,7 @@ type Items = Iterable<{ readonly path: string; readonly stat?: FileStat }>;
 interface Places {
   readonly replica: { readonly ports: { readonly storage: Storage } };
   readonly dir: WorkDir;
-  readonly state: { readonly entries: { values(): Items } };
+  readonly state: { readonly entries: { values(): Items; has(path: string): boolean } };
 }
 
 /** A `chown` or `chmod` changes a path's stamp, so the scan of a commit finds it. */
@@ -65,9 +89,13 @@ export async function noteOwners({ replica, dir, state }: Places, items: Items):
   const { storage } = replica.ports;
   let stored: Stored | undefined;
   let hasAny = false;
-  const isFirst = storage.readSync(OWNERS, 0, 0) === null;
+  const isFirst = !hasOwnersRecord(storage);
   let isChanged = isFirst;
   const folders = new Set(['']);
+  const hasDefaultList = memoize(
+    Infinity,
+    (folder: string) => orNull(() => dir.ownershipOf?.(folder))?.lists?.default !== undefined,
+  );
   const note = (path: string, stat = orNull(() => dir.stat(path))): void => {
     if (stored === undefined) {
       stored = (parseJson(storage.readSync(OWNERS)) ?? {}) as Stored;
@@ -78,19 +106,43 @@ export async function noteOwners({ replica, dir, state }: Places, items: Items):
       folders.add(folder);
       note(folder);
     }
-    if (stat === null || (stat.ownership === undefined && !hasAny)) return;
-    const { kind, ownership, ino } = stat;
-    const key = keyOf(kind, path);
-    // Nobody has chosen the mode of a new file that a script has moved over the old one.
-    if (ownership === undefined && kind === 'file' && (stored[key]?.[3] ?? ino) !== ino) return;
-    const now = ownership && ([ownership.uid, ownership.gid, ownership.mode, ino] as const);
-    isChanged ||= String(now) !== String(stored[key]);
+    if (stat === null) return;
+    const found = orNull(() => dir.ownershipOf?.(path)) ?? stat.ownership;
+    const isUsual = !stat.ownership && !found?.lists && !hasDefaultList(folder);
+    if (isUsual && !hasAny) return;
+    const key = keyOf(stat.kind, path);
+    const now = nextRecord(stored[key], stat, isUsual ? undefined : found);
+    const getsDefaultList = now?.[4]?.lists?.default && !stored[key]?.[4]?.lists?.default;
+    isChanged ||= JSON.stringify(now) !== JSON.stringify(stored[key]);
     if (now === undefined) delete stored[key];
     else stored[key] = now;
+    // What is in the folder already keeps its stamp, but would get that list if it came back.
+    for (const { name } of (getsDefaultList && orNull(() => dir.list(path))) || [])
+      if (state.entries.has(joinPath(path, name))) note(joinPath(path, name));
   };
   // An earlier version has kept no record.
   for (const { path } of isFirst ? state.entries.values() : []) note(path);
-  for (const { path, stat } of items) if (path !== '') note(path, stat);
+  for (const { path, stat } of items) if (path !== '' || hasDefaultList('')) note(path, stat);
   if (isChanged)
     await storage.replace(OWNERS, utf8(JSON.stringify(stored ?? {}))).catch(rethrowIfBug);
+}
+
+function nextRecord(
+  before: Owned | undefined,
+  { kind, ino, closed }: FileStat,
+  unusual: Ownership | undefined,
+): Owned | undefined {
+  if (unusual !== undefined) {
+    const isOld = (closed !== undefined && isClosedSinceEarlierVersion(before)) || undefined;
+    return [unusual.uid, unusual.gid, unusual.mode, ino, { lists: unusual.lists, isOld }];
+  }
+  if (before === undefined || kind !== 'file' || (before[3] ?? ino) === ino) return undefined;
+  // Nobody has chosen the mode of a new file that a script has moved over the old one.
+  const [uid, gid, mode, inode = ino, more] = before;
+  return [uid, gid, mode, inode, { lists: more?.lists }];
+}
+
+/** False if only a version that kept no such record has committed here. */
+export function hasOwnersRecord(storage: Storage): boolean {
+  return storage.readSync(OWNERS, 0, 0) !== null;
 }

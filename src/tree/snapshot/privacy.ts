@@ -10,11 +10,18 @@ export interface RecordedPrivacy {
   readonly isPrivate: boolean;
   /** True if the mode on disk said otherwise then. No `chmod` is a change until the two agree. */
   readonly hasOwnMode: boolean;
+  /**
+   * Set if a worknode that isn't private had a mode such as 640 then. That mode is no change under any
+   * umask, but 600 is one.
+   */
+  readonly wasClosed?: true | undefined;
 }
 
-type Mode = Pick<FileStat, 'isPrivate'>;
+type Mode = Pick<FileStat, 'isPrivate' | 'closed'>;
 
 export function recordedPrivacy(isPrivate: boolean, mode: Mode): RecordedPrivacy {
+  if (mode.closed !== undefined)
+    return { isPrivate, hasOwnMode: false, ...(!isPrivate && { wasClosed: true }) };
   return { isPrivate, hasOwnMode: isPrivate !== (mode.isPrivate === true) };
 }
 
@@ -34,6 +41,8 @@ export function isPrivacyChanged(
   mode: Mode,
   isForced = false,
 ): boolean {
-  if (known === undefined || (known.hasOwnMode && !isForced)) return false;
-  return mode.isPrivate === !known.isPrivate;
+  if (known === undefined || mode.isPrivate !== !known.isPrivate) return false;
+  const { closed } = mode;
+  const isStillClosed = closed !== undefined && (known.wasClosed ?? closed.isFromEarlierVersion);
+  return isForced || !(known.hasOwnMode || isStillClosed);
 }

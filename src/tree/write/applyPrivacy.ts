@@ -8,7 +8,9 @@ import type { NodeId } from '../../core/model/ids.js';
 import type { FileStat } from '../../core/ports.js';
 import type { UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
+import { readCopyUmask, storeCopyUmask } from '../snapshot/copyUmask.js';
 import type { TreeEntry } from '../snapshot/entry.js';
+import { hasOwnersRecord, noteOwners } from '../snapshot/owners.js';
 import { privacyAsFound, recordedPrivacy, type RecordedPrivacy } from '../snapshot/privacy.js';
 import { isPrivateNode } from '../text/renderFile.js';
 import { catchPathFault, statIfReadable, statOf } from './onDisk.js';
@@ -58,11 +60,14 @@ export class PrivacyUpdate {
       catchPathFault(this.faults, path, () => {
         const stat = statOf(dir, path);
         const isApplied = known?.privacy?.isPrivate === true;
-        // A private file that the user has opened by hand keeps that mode.
-        if (!isApplied || stat?.isPrivate === true) this.closed.add(node);
+        // A private file that the user has opened by hand keeps that mode, and so does an admin's 640.
+        const keepsMode = isApplied
+          ? !isOwnersAlone(stat)
+          : known !== undefined && stat?.closed?.isOwn;
+        if (!keepsMode) this.closed.add(node);
         if (isApplied || stat?.kind !== entry.type) return;
         if (known !== undefined) put.push(this.setPrivate(known, true));
-        else if (entry.type === 'folder') dir.setPrivate(path, true);
+        else if (entry.type === 'folder' && !isClosedEnough(stat)) dir.setPrivate(path, true);
       });
     }
     for (const path of privatePaths) {
@@ -112,17 +117,33 @@ export class PrivacyUpdate {
     const { dir } = this.places;
     const before = dir.stat(known.path);
     // The file may belong to another user, who has set the mode by hand.
-    const stat = before?.isPrivate === isPrivate ? before : dir.setPrivate(known.path, isPrivate);
-    if (stat.isPrivate !== before?.isPrivate) this.changed.add(known.node);
+    const isRight = isPrivate ? isClosedEnough(before) : before?.isPrivate === false;
+    const stat = before !== null && isRight ? before : dir.setPrivate(known.path, isPrivate);
+    if (stat.isPrivate !== before?.isPrivate || !stat.closed !== !before?.closed)
+      this.changed.add(known.node);
     return { ...known, privacy: recordedPrivacy(isPrivate, stat) };
   }
+}
+
+function isOwnersAlone(stat: FileStat | null): boolean {
+  return stat?.isPrivate === true && stat.closed === undefined;
+}
+
+/** A service that reads a file through its group must go on doing so when the file becomes private. */
+function isClosedEnough(stat: FileStat | null): boolean {
+  return isOwnersAlone(stat) || stat?.closed?.isOwn === true;
 }
 
 /**
  * Notes the modes of files that an earlier version has recorded, or that a repair has found. Until
  * then, a `chmod` can't be told from a mode that the file always had. Changes no file.
  */
-export async function noteUnrecordedModes({ replica, dir, state }: TrackedFolder): Promise<void> {
+export async function noteUnrecordedModes(places: TrackedFolder): Promise<void> {
+  await notePrivateBits(places);
+  await noteClosedModes(places);
+}
+
+async function notePrivateBits({ replica, dir, state }: TrackedFolder): Promise<void> {
   const { entries } = state;
   const [first] = entries.numbers();
   if (first === undefined || entries.at(first).privacy !== undefined) return;
@@ -137,4 +158,40 @@ export async function noteUnrecordedModes({ replica, dir, state }: TrackedFolder
     return [{ ...known, privacy }];
   });
   await state.store(replica, noted);
+}
+
+/** What a copy most likely has if all its paths have a mode such as 640. */
+const GROUP_UMASK = 0o027;
+
+/**
+ * Versions up to 0.9.0 have recorded 640 like 644, and have stored neither access lists nor the umask.
+ * If such a mode counted as a `chmod`, an upgrade would close files that services elsewhere read.
+ */
+async function noteClosedModes(places: TrackedFolder): Promise<void> {
+  const { replica, dir, state } = places;
+  const { storage } = replica.ports;
+  if (dir.umask === undefined || readCopyUmask(storage) !== undefined) return;
+  const found = [...state.entries.values()].flatMap((known) => {
+    const stat = known.type === 'symlink' ? null : statIfReadable(dir, known.path);
+    return stat === null ? [] : { path: known.path, known, stat };
+  });
+  const showsChmod = hasOwnersRecord(storage);
+  const noted = found.flatMap(({ known, stat }) => {
+    if (stat.closed === undefined || (showsChmod && isChmodSince(known, stat))) return [];
+    return { ...known, privacy: recordedPrivacy(known.privacy?.isPrivate === true, stat) };
+  });
+  if (noted.length > 0) await state.store(replica, noted);
+  if (found.length > 0) await noteOwners(places, found);
+  // This run may be cron's, whose umask isn't the user's.
+  const isAllClosed =
+    noted.length > 0 &&
+    statIfReadable(dir, '')?.closed !== undefined &&
+    found.every(({ stat }) => stat.isPrivate !== false);
+  await storeCopyUmask(storage, isAllClosed ? GROUP_UMASK : dir.umask());
+}
+
+/** Whether the path has changed since its stamp, and its last change was no write. */
+function isChmodSince({ stamp }: TreeEntry, { ctimeMs, mtimeMs, closed }: FileStat): boolean {
+  if (stamp === null || closed?.isFromEarlierVersion === true) return false;
+  return ctimeMs !== stamp.ctimeMs && ctimeMs > mtimeMs;
 }

@@ -148,6 +148,14 @@ describe('a job’s files', function () {
     assert.deepEqual(['pay/a', 'key', 'open'].map(isShared), [false, false, true]);
   });
 
+  it('are private as outputs if the worker’s umask doesn’t explain a mode such as 640', async () => {
+    const script = 'mkdir -m 750 team; echo 1 > team/a; echo 2 > group; chmod 640 group';
+    await run(script, '--at', 'HEAD', '--output', 'team', '--output', 'group');
+    await desk.json(['sync']);
+    const modeOf = (path: string) => fs.statSync(join(desk.root, path)).mode & 0o777;
+    assert.deepEqual(['team/a', 'group'].map(modeOf), [0o600, 0o600]);
+  });
+
   it('fail a wait if an output can’t reach the folder of its submitter', async () => {
     const job = ['job', 'submit', '--at', 'HEAD', '--output', 'built', '--wait', '--'];
     desk.write('built', 'mine\n');
