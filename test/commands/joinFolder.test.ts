@@ -44,7 +44,7 @@ describe('wn join in a folder with files', function () {
   for (const mine of ['TOKEN=mine\n', 'A=shared\nTOKEN=mine\n']) {
     it(`keeps a secret file here, though the workspace has one of its name: ${JSON.stringify(mine)}`, async () => {
       desk.write('.env', 'A=shared\n');
-      await desk.ok('commit', '--force');
+      await desk.ok('commit', '.env', '--force');
       const before = await pathsAtDesk();
       const { lap, result } = await joined({ '.env': mine });
       assert.equal(lap.read(result.folder.differ[0].kept), mine);

@@ -153,36 +153,28 @@ describe('outside of a commit', () => {
       desk.write('prod.yml', 'password: rose\n');
       desk.write('plain.yml', 'password: other\n');
       assert.deepEqual(await refusedOf('copy.yml'), ['copy.yml', 'db.bak', 'prod.yml']);
-      await desk.ok('commit', '--force');
+      await desk.ok('commit', '--force', 'copy.yml', 'db.bak', 'prod.yml');
       assert.deepEqual(await refusedOf(), []);
     });
 
-    it('is named if a committed file is moved under the rule', async () => {
-      desk.write('.gitattributes', 'vault/** filter=git-crypt\n');
-      desk.write('vault/.keep', '');
-      desk.rename('deny.conf', 'vault/deny.conf');
-      const { result } = await desk.run('commit');
-      assert.deepEqual(pathsOf(result.secrets), ['vault/deny.conf']);
-    });
+    for (const mover of ['mv', 'wn mv'])
+      it(`stays out from its first edit on, if ${mover} has put a committed file under the rule`, async () => {
+        desk.write('.gitattributes', 'vault/*.conf filter=git-crypt\n');
+        desk.write('vault/.keep', '');
+        await desk.ok('commit');
+        if (mover === 'mv') desk.rename('deny.conf', 'vault/deny.conf');
+        else await desk.ok('mv', 'deny.conf', 'vault/deny.conf');
+        assert.deepEqual(await refusedOf(), []);
+        assert.deepEqual(await refusedOf('vault/deny.conf'), ['vault/deny.conf']);
+      });
 
-    it('is named if wn mv puts it or its folder under the rule', async () => {
-      desk.write('.gitattributes', 'vault/**/*.conf filter=git-crypt\n');
-      for (const name of ['a.conf', 'b.txt']) desk.write(`etc/${name}`, `${name}\n`);
-      await desk.ok('commit');
-      const named = async (from, to) => pathsOf((await desk.ok('mv', from, to)).secrets ?? []);
-      assert.deepEqual(await named('etc', 'conf'), []);
-      assert.deepEqual(await named('deny.conf', 'vault/deny.conf'), ['vault/deny.conf']);
-      assert.deepEqual(await named('conf', 'vault'), ['vault/conf/a.conf']);
-    });
-
-    it('is named if wn new makes it, like other secrets', async () => {
+    it('is refused by wn new, like other secrets', async () => {
       desk.write('.gitattributes', 'vault/** filter=git-crypt\n');
-      const named = async (...argv) => pathsOf((await desk.ok('new', ...argv)).secrets ?? []);
-      assert.deepEqual(await named('vault/db.yml', '--body', 'password: rose'), ['vault/db.yml']);
-      assert.deepEqual(await named('.env'), ['.env']);
-      assert.deepEqual(await named('ci.md', '--set', `token=ghp_${'a'.repeat(36)}`), ['ci.md']);
-      assert.deepEqual(await named('vault/more/'), []);
-      assert.deepEqual(await named('plain.yml', '--body', 'port: 80'), []);
+      const failureOf = async (...argv) => (await desk.run('new', ...argv)).failure?.code;
+      assert.equal(await failureOf('vault/db.yml', '--body', 'password: rose'), 'secret');
+      assert.equal(await failureOf('.env'), 'secret');
+      assert.equal(await failureOf('vault/more/'), undefined);
+      assert.equal(await failureOf('plain.yml', '--body', 'port: 80'), undefined);
     });
 
     for (const mover of ['mv', 'wn mv', 'another device'])
@@ -208,10 +200,13 @@ describe('outside of a commit', () => {
         assert.match(JSON.stringify(await desk.ok('status')), /db\.yml[^}]*looks like a secret/);
       });
 
-    it('goes on syncing if it was committed before, with one warning', async () => {
+    it('stays out if it was committed before, and goes on syncing once it is forced', async () => {
       desk.write('.gitattributes', '*.conf filter=git-crypt\n');
       desk.write('deny.conf', 'deny 3;\n');
-      assert.deepEqual(pathsOf((await desk.ok('commit')).secrets), ['deny.conf']);
+      assert.deepEqual(pathsOf((await desk.partly('commit')).refused), ['deny.conf']);
+      assert.deepEqual(pathsOf((await desk.ok('commit', 'deny.conf', '--force')).secrets), [
+        'deny.conf',
+      ]);
       desk.write('deny.conf', 'deny 4;\n');
       assert.equal((await desk.ok('commit')).secrets, undefined);
       await lap.ok('sync');

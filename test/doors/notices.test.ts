@@ -30,7 +30,6 @@ const CONFS = [
   'conflict',
   'purged',
   'reverted',
-  'vault',
 ];
 const FILES = {
   ...Object.fromEntries(CONFS.map((name) => [`${name}.conf`, `${name} = 80\n`])),
@@ -60,8 +59,8 @@ function editOnBoth(path: string): Step {
   return (ann, ben) => [ann, ben].forEach((each) => each.write(path, `by = ${each.name}\n`));
 }
 
-/** A row of the table without a trigger doesn't compile. No automatic commit gives `fromPending`. */
-const TRIGGERS: Record<Exclude<NoticeField, 'fromPending'>, Trigger> = {
+/** A row of the table without a trigger doesn't compile. No automatic commit gives `fromPending` or `secrets`. */
+const TRIGGERS: Record<Exclude<NoticeField, 'fromPending' | 'secrets'>, Trigger> = {
   late: {
     earlier: (ann) => ann.write('late.md', PARAGRAPH),
     now: (_, ben) => ben.write('late.md', NOTE.replace('First.', 'First, edited.')),
@@ -115,13 +114,6 @@ const TRIGGERS: Record<Exclude<NoticeField, 'fromPending'>, Trigger> = {
   temporaryNames: {
     now: (_, ben) => ben.write('.zshrc.CentOS', 'set -o vi\n'),
     says: /\.zshrc\.CentOS: has a name that programs use/,
-  },
-  secrets: {
-    now(_, ben) {
-      ben.write('.gitattributes', 'vault.conf filter=git-crypt\n');
-      ben.write('vault.conf', 'password = rose\n');
-    },
-    says: /committed vault\.conf, which looks like/,
   },
   packages: {
     now: (_, ben) => ben.write('app/node_modules/pad/index.js', 'pad();\n'),

@@ -101,7 +101,8 @@ describe('guards and their answers', () => {
     assert.match(lap.read(FILE), /Share this secret/);
     await answer('Sync it');
     assert.deepEqual([desk.has('large.txt'), desk.has('.env')], [true, false]);
-    const { secrets } = await lap.ok('commit', '--force');
+    await lap.partly('commit', '--force');
+    const { secrets } = await lap.ok('commit', '.env', '--force');
     assert.deepEqual(secrets, [{ path: '.env', looksLike: 'an environment file with secrets' }]);
     assert.equal(lap.has(FILE), false);
   });
