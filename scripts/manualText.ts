@@ -109,5 +109,6 @@ export const REVISIONS =
   'A REV names the files at one moment. It can be a tag, the beginning of a commit’s id, HEAD for the ' +
   'newest commit, or @ for now. REV~2 goes two commits back, @~3 goes three of your own commits back, ' +
   'and TAG@{1} is what the tag named before. A remote’s name means what that remote had at your last ' +
-  'sync. You can also give a time, such as 2026-11-20T10:00Z, "2h ago" or "tuesday 12:00", or the exact ' +
+  'sync. You can also give a time, such as "2026-11-20 10:00", "2h ago" or "tuesday 12:00". ' +
+  'A time is local, unless it has a zone, as 2026-11-20T10:00Z has. Scripts can also give the exact ' +
   'stamp that JSON results have as hlc. A DURATION is a number with a unit, such as 500ms, 5s, 15m, 8h or 7d.';

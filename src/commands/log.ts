@@ -38,7 +38,7 @@ import type { Moment } from '../repo/past/api.js';
 import type { Replica } from '../repo/replica.js';
 import type { DiffWithVersions } from '../tree/versions/commitDiffs.js';
 import { OldMerges } from '../tree/versions/oldMerges.js';
-import { revisionArgument, revisionUpTo } from '../cli/options/revisionArgument.js';
+import { revisionSince, revisionUpTo } from '../cli/options/revisionArgument.js';
 import { wn } from '../core/hints/commandLine.js';
 import { say } from '../core/phrase.js';
 
@@ -237,7 +237,7 @@ export default class Log extends HistoryCommand<typeof Log, LogResult> {
     const words = this.args.path ?? [];
     const { revisions, paths } = await sortHistoryWords(context, repository, argv, words, wasPath);
     const resolved = async (text: string | undefined): Promise<Moment[]> =>
-      text === undefined ? [] : [await revisionArgument(context, replica, text)];
+      text === undefined ? [] : [await revisionSince(context, replica, text)];
     // Git's --after takes a time, and ours a cursor.
     const nowMs = context.clock.wallMs();
     const { after = '' } = flags;

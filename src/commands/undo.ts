@@ -19,7 +19,7 @@ import type { CommitRef } from '../repo/history/api.js';
 import { newestUndoableChange, undo, undoRun } from '../tree/history/undo.js';
 import { renderCommitted, renderNotUndone, renderUndoResult } from '../cli/render/committed.js';
 import { undoAuthor, type UndoAuthorResult } from '../app/history/undoAuthor.js';
-import { revisionArgument, revisionUpTo } from '../cli/options/revisionArgument.js';
+import { revisionArgument, revisionSince, revisionUpTo } from '../cli/options/revisionArgument.js';
 import { fetchRevivedBlobs } from '../app/remotes/oldVersions.js';
 import { undoConfirmation } from '../app/history/confirmUndo.js';
 import { confirmDeletion } from '../app/workspace/confirmDeletion.js';
@@ -187,7 +187,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     }
     const repository = await this.flushedRepository();
     const period = {
-      since: await revisionArgument(context, repository.replica, since),
+      since: await revisionSince(context, repository.replica, since),
       until:
         until === undefined ? undefined : await revisionUpTo(context, repository.replica, until),
     };

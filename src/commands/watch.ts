@@ -1,7 +1,7 @@
 /** Waits for changes and prints them. */
 import { Args, Flags, WnCommand, WnError, type TextOutput } from '../cli/command.js';
 import { deviceNameOrShortKey } from '../app/results/authorship.js';
-import { revisionArgument } from '../cli/options/revisionArgument.js';
+import { revisionSince } from '../cli/options/revisionArgument.js';
 import { watchWorkspace, type WatchEvent } from '../app/live/watch.js';
 import { spawnShell } from '../node/system/childProcess.js';
 
@@ -47,7 +47,7 @@ export default class Watch extends WnCommand<typeof Watch, WatchEvent> {
     const from =
       since === undefined
         ? undefined
-        : await revisionArgument(this.context, repository.replica, since);
+        : await revisionSince(this.context, repository.replica, since);
     const options = {
       words: this.args.what ?? [],
       free,

@@ -3,11 +3,12 @@
  * tagged state or its beginning, `@` (now), `@~3` (three own commits back), a printed stamp, a time,
  * or one of Git's spellings: `HEAD~2`, `main`, `origin/main`, `@{u}`, `2.weeks.ago`.
  * Each resolves to a moment. That of a commit's id is what its author had. `HEAD` names the first commit
- * of `wn log`, with the present files.
+ * of `wn log`, with the present files. A time without a zone is local.
  */
 import { orNull, WnError } from '../../core/errors.js';
 import { commandName } from '../../core/hints/commandName.js';
-import { hlcFromMs, type Hlc } from '../../core/model/hlc.js';
+import { CLOCK_AHEAD_MAX_MS } from '../../core/limits.js';
+import { hlcFromMs, hlcMs, type Hlc } from '../../core/model/hlc.js';
 import { showId } from '../../core/model/ids.js';
 import {
   commitByPrefix,
@@ -38,7 +39,7 @@ import type { StrongCommit } from '../../repo/strong/api.js';
 import { countWithNoun } from './counted.js';
 import { listedCommitBack, listedCommits } from './listedCommits.js';
 import type { TimelineCommit } from './timeline.js';
-import { parseLocalTime } from '../../core/text/localTime.js';
+import { localTimeText, parseLocalTime } from '../../core/text/localTime.js';
 import { parseGitTime } from '../../core/text/gitTime.js';
 import { wn, asTyped } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
@@ -143,9 +144,29 @@ export async function resolveRevisionUpTo(
 ): Promise<Revision> {
   const [clock, seconds, fraction] = CLOCK.exec(text) ?? [];
   const isRounded = clock !== undefined && fraction === undefined;
-  const ms = isRounded ? (parseDate(text) ?? parseLocalTime(text, nowMs)) : null;
+  const ms = isRounded ? parseTypedTime(text, nowMs) : null;
   if (ms === null) return resolveRevision(replica, text, nowMs);
   return atTime(replica.history, endOf(ms + (seconds === undefined ? 59_999 : 999)));
+}
+
+/**
+ * Like `resolveRevision`, but throws `usage` for a time in the future. After such a time there are no
+ * commits, so a revocation or an undo would succeed and take nothing back.
+ */
+export async function resolveRevisionSince(
+  replica: Replica,
+  text: string,
+  nowMs: number,
+): Promise<Revision> {
+  const revision = await resolveRevision(replica, text, nowMs);
+  const { time, tag, isByPosition } = revision;
+  const isTime = text !== '@' && !tag && !isByPosition && commitOfRevision(revision) === null;
+  // The time may have been read from a clock that is a little ahead of this one.
+  if (!isTime || hlcMs(time) <= nowMs + CLOCK_AHEAD_MAX_MS) return revision;
+  throw new WnError('usage', `${text} is in the future; it is ${localTimeText(nowMs)} now`, {
+    safe: 'nothing was changed',
+    hint: 'write an earlier time, such as "2h ago"',
+  });
 }
 
 async function resolveAncestor(replica: Replica, text: string, nowMs: number): Promise<Revision> {
@@ -347,10 +368,14 @@ function timeOf(text: string, nowMs: number): Hlc | null {
   const ago = spelt === null ? text : `${spelt[1]}${spelt[2]?.[0]} ago`;
   const span = ago.endsWith(' ago') ? parseRelativeTimeMs(ago) : null;
   if (span !== null) return endOf(nowMs + span);
-  const ms = parseDate(text) ?? parseLocalTime(text, nowMs);
+  const ms = parseTypedTime(text, nowMs);
   if (ms !== null) return endOf(ms);
   if (TIME.test(text)) throw new WnError('usage', `no such time: ${text}`, { hint: HINT });
   return null;
+}
+
+function parseTypedTime(text: string, nowMs: number): number | null {
+  return parseDate(text, 'local') ?? parseLocalTime(text, nowMs);
 }
 
 function stampTime(ms: number, counter: number): Hlc {

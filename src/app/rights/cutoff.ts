@@ -9,7 +9,7 @@ import { frontierArrivedBy } from '../../repo/arrivals.js';
 import { frontierAtTime, type Frontier } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { capsEverGranted } from '../results/capabilities.js';
-import { resolveRevision, type Revision } from '../results/revision.js';
+import { resolveRevisionSince, type Revision } from '../results/revision.js';
 import type { Context } from '../workspace/context.js';
 import { explainRemoteRevision } from '../workspace/remoteNotice.js';
 import { CapHolderLookup } from './holders.js';
@@ -26,7 +26,8 @@ export async function prepareCutoff(
   rev: string,
 ): Promise<(rights: readonly SignedCap[]) => Promise<RevocationCutoff>> {
   const nowMs = context.clock.wallMs();
-  const resolve = (): Promise<Revision> => resolveRevision(replica, rev, nowMs).catch(refuseCutoff);
+  const resolve = (): Promise<Revision> =>
+    resolveRevisionSince(replica, rev, nowMs).catch(refuseCutoff);
   const known = await resolve().catch(nullOn('not_found'));
   if (known !== null) await explainRemoteRevision(context, known);
   const arrivedMs = Math.min(nowMs, hlcMs(known?.time ?? 0n));

@@ -10,8 +10,6 @@ import { revisionArgument, revisionUpTo } from './revisionArgument.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 
-const DAY_MS = 86_400_000;
-
 interface PeriodFlags {
   readonly at?: string | undefined;
   readonly since?: string | undefined;
@@ -36,8 +34,9 @@ export async function auditPeriod(
     const localDay =
       /^[a-z ]+$/i.test(at) && !/noon$/i.test(at) ? parseLocalTime(at, wallMs) : null;
     fromMs = localDay ?? (await msOf(at));
-    if (localDay !== null) toMs = new Date(fromMs).setHours(24) - 1;
-    else toMs = /^\d{4}-\d\d-\d\d$/.test(at) ? fromMs + DAY_MS - 1 : fromMs;
+    const isDay = localDay !== null || /^\d{4}-\d\d-\d\d$/.test(at);
+    // A day has 23 or 25 hours if summer time begins or ends.
+    toMs = isDay ? new Date(fromMs).setHours(24, 0) - 1 : fromMs;
   }
   if (fromMs <= Math.min(toMs, nowMs)) return { fromMs, toMs: Math.min(toMs, nowMs) };
   const why = fromMs > nowMs ? 'begins in the future' : 'ends before it begins';

@@ -23,7 +23,7 @@ export const forceLeavingFlag = Flags.boolean({
 export const revokeFlags = {
   since: Flags.revision({
     description:
-      'Also void commits made after this revision. With a time, a commit stays if this copy had it ' +
+      'Also void commits made after this revision. A time without a zone is local. With a time, a commit stays if this copy had it ' +
       'by then, or if a remaining device had it and committed by then. Only for administrators, and for a member’s own devices.',
   }),
   'with-invited': Flags.boolean({

@@ -13,7 +13,7 @@ import { shownFieldAt } from '../../crdt/registry.js';
 import { isWasmPath, moduleArguments } from '../engine/engine.js';
 import { childJobName, isFinished, type JobStateSpec } from '../model/job.js';
 import type { StepRequest, BegunStep } from '../model/record.js';
-import { parseDate } from '../../tree/fields/dates.js';
+import { parseDate, withUtcZone } from '../../tree/fields/dates.js';
 import { STRONG_TIMEOUT_MS } from '../../consensus/limits.js';
 import { registerWriteOp } from '../../tree/fields/fieldOps.js';
 import { toJson } from '../../tree/fields/field.js';
@@ -219,7 +219,8 @@ function expectState(
     throw badArgumentError(`${path} is no path in the workspace: ${why}`);
   });
   return live.write(async () => {
-    const revision = await resolveRevisionUpTo(replica, typed, context.clock.wallMs());
+    // A script's date must mean the same on each worker.
+    const revision = await resolveRevisionUpTo(replica, withUtcZone(typed), context.clock.wallMs());
     return stateSpecOf(repository, typed, revision, paths);
   });
 }

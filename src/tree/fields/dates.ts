@@ -1,7 +1,7 @@
 /**
  * Times in fields and queries, as people and their programs write them: ISO 8601, YAML's and
  * Jekyll's `2026-12-22 11:30:00 +0100`, `22.12.2026`, English words, and spans from now. A time
- * without an offset is UTC, so that it is the same on every device.
+ * without an offset is UTC there, so that it is the same on every device.
  */
 import { WnError } from '../../core/errors.js';
 
@@ -22,7 +22,7 @@ const DAYS = [
 const ZONE = String.raw`z|utc|gmt|(?:utc|gmt)?(?<offset>[+-]\d{1,2}(?::?\d{2})?)(?: [a-z]{3,5}| \([a-z ]+\))?`;
 const CLOCK =
   String.raw`(?:t|,?[ \t]+(?:at )?)(?<hour>\d{1,2})(?::(?<minute>\d{2})|(?= ?[ap]\.?m))` +
-  String.raw`(?::(?<second>\d{2})(?:[.,](?<fraction>\d+))?)?(?: ?(?<half>[ap])\.?m\.?)?[ \t]*(?:${ZONE})?`;
+  String.raw`(?::(?<second>\d{2})(?:[.,](?<fraction>\d+))?)?(?: ?(?<half>[ap])\.?m\.?)?[ \t]*(?<zone>${ZONE})?`;
 const FORMS = DAYS.map((day) => new RegExp(`^${day}(?:${CLOCK})?$`, 'i'));
 /** `date` and `git log` print the year after the time: `Tue Dec 22 11:30:00 UTC 2026`. */
 const YEAR_LAST = /^([a-z]{3} [a-z]{3}) {1,2}(\d{1,2}) ([\d:]{8}(?: \S+)?) (\d{4})( \S+)?$/i;
@@ -35,9 +35,10 @@ type Parts = Readonly<Partial<Record<string, string>>>;
 
 /**
  * Milliseconds since 1970 of a day or a time. Null for anything else, and for a text with two
- * meanings, such as `01/02/2026` or a time in `IST`.
+ * meanings, such as `01/02/2026` or a time in `IST`. A local time that comes twice, at the end of
+ * summer time, is the earlier one.
  */
-export function parseDate(text: string): number | null {
+export function parseDate(text: string, withoutZone: 'utc' | 'local' = 'utc'): number | null {
   // Each form has a year. Compiling the forms would cost a query without dates a twentieth more time.
   if (!/\d{4}/.test(text)) return null;
   const ordered = text.replace(YEAR_LAST, '$1 $2 $4 $3$5');
@@ -45,7 +46,8 @@ export function parseDate(text: string): number | null {
   if (parts === undefined) return null;
   const [date, time] = [isoDay(parts), isoTime(parts)];
   if (date === null || time === null) return null;
-  const ms = Date.parse(`${date}T${time}`);
+  const isLocal = withoutZone === 'local' && parts['zone'] === undefined;
+  const ms = Date.parse(`${date}T${time}${isLocal ? '' : offsetOf(parts['offset'] ?? '')}`);
   // JavaScript reads 30 February as 2 March; this refuses it.
   return Number.isNaN(ms) || !new Date(`${date}T00:00Z`).toISOString().startsWith(date) ? null : ms;
 }
@@ -74,14 +76,14 @@ function isoDay({ year = '', month: name = '', day: digits, either }: Parts): st
 }
 
 function isoTime(parts: Parts): string | null {
-  const { minute = '00', second = '00', fraction = '', half, offset = '' } = parts;
+  const { minute = '00', second = '00', fraction = '', half } = parts;
   let hour = Number(parts['hour'] ?? 0);
   if (half !== undefined) {
     if (hour < 1 || hour > 12) return null;
     hour = (hour % 12) + (half.toLowerCase() === 'p' ? 12 : 0);
   }
   const milliseconds = fraction.slice(0, 3).padEnd(3, '0');
-  return `${twoDigits(hour)}:${minute}:${second}.${milliseconds}${offsetOf(offset)}`;
+  return `${twoDigits(hour)}:${minute}:${second}.${milliseconds}`;
 }
 
 function twoDigits(number: number): string {
@@ -128,5 +130,10 @@ export function parseDuration(text: string): number {
 
 /** True for a day or a time that names no zone. */
 export function lacksZone(text: string): boolean {
-  return parseDate(`${text} Z`) !== null || parseDate(`${text} 00:00Z`) !== null;
+  return withUtcZone(text) !== text;
+}
+
+/** Adds UTC to a day or a time that names no zone. Other texts stay as they are. */
+export function withUtcZone(text: string): string {
+  return [`${text} Z`, `${text} 00:00:00.000Z`].find((each) => parseDate(each) !== null) ?? text;
 }
