@@ -21,9 +21,9 @@ export default class Gc extends WnCommand<typeof Gc, GcResult> {
   static override readonly purpose = 'care';
   static override readonly description =
     'Compresses the logs and the index now; wn also does that by itself from time to time. ' +
-    'It deletes saved copies of replaced files that are older than 7 ' +
-    'days, or that exceed 256 MiB together, and what failed or killed commands have left. The ' +
-    'history stays complete.\n\n' +
+    'It deletes what failed or killed commands have left, and the edits that wn restore --saved ' +
+    'has kept for 7 days. Edits that a pull has merged into go sooner if they exceed 256 MiB ' +
+    'together. The history stays complete.\n\n' +
     'With --old-versions, wn also drops old versions of files above 1 MiB from this copy, if an ' +
     'anchor or a storage has them. To be sure of that, wn pulls, and downloads them once more. ' +
     'Other devices don’t count. If some have to stay, wn exits with 3. wn restore fetches a ' +

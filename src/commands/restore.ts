@@ -42,6 +42,7 @@ import { reviveFiles, type Deletion } from '../tree/versions/deleted.js';
 import { statOf } from '../tree/write/onDisk.js';
 import { confirmDeletion } from '../app/workspace/confirmDeletion.js';
 import { confirmRestoreOverOthers, confirmSavedOverLater } from '../app/history/othersCommits.js';
+import { refuseHardReset } from '../app/history/refuseReset.js';
 import { yesToUndoFlag } from '../cli/options/deletionFlags.js';
 import { renderDiscarded, renderUnchanged, type DiscardedChanges } from '../cli/render/restored.js';
 import { laterEntries } from '../tree/history/laterFiles.js';
@@ -61,7 +62,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     'stay. For 7 days, --saved brings the edited file back as it was, and commits it. If that takes ' +
     'back later changes, wn warns, and asks at a terminal. The path :/ is the whole workspace.\n\n' +
     'With --at, wn writes the files as they were at that revision, also deleted ones, and commits ' +
-    'them. wn first commits your uncommitted edits and says so, so nothing is lost. To take the ' +
+    'them. Your uncommitted edits of those files are dropped in the same way. To take the ' +
     'restore back, run wn undo. With --source, or --at and --discard, wn commits nothing.\n\n' +
     'To choose a version in a conflict, use wn conflicts. A restore replaces the whole file, so wn names ' +
     'the other lines that it takes back there, and asks at a terminal.\n\n' +
@@ -69,11 +70,11 @@ export default class Restore extends CommitCommand<typeof Restore> {
     'new commit, with their history. To find their names, run wn list --deleted. If you name a folder ' +
     'without edits, its last deleted files come back in two cases: the folder is empty, or your last ' +
     'change there is a delete that wn has committed by itself.\n\n' +
-    'In a folder, files that were made later stay, unless you add --exact. If a file that wn commit leaves out is in the ' +
-    'way, wn restores nothing.\n\n' +
+    'In a folder, files that were made later stay as they are, unless you add --exact. If an ignored file, or a new one that ' +
+    'wn commit leaves out, is in the way, wn restores nothing.\n\n' +
     'If an old version of a large file isn’t in this copy, wn pulls from the remotes until it has it.\n\n' +
-    'When a pull merges something into your uncommitted edits, wn keeps your version for 7 days. ' +
-    'So does a restore over edits that need a strong commit. Use --saved to bring it back.\n\n' +
+    '--saved also brings back what wn rm --force or --exact has deleted, even a file that was never ' +
+    'committed, and your version of a file from before a pull merged something into it.\n\n' +
     'If only strong commits may change a file, wn writes the old version but doesn’t commit it. ' +
     'Add --strong, or run wn commit --strong afterwards. A file that a strong commit deleted ' +
     'comes back as a new file.';
@@ -92,6 +93,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
       description: 'As in Git: short for --at REV --exact --discard.',
     }),
     'as-checkout': Flags.boolean({ hidden: true, dependsOn: ['discard'] }),
+    'as-reset': Flags.boolean({ hidden: true, dependsOn: ['source'] }),
     worktree: Flags.boolean({ char: 'W', hidden: true }),
     exact: Flags.boolean({
       dependsOn: ['at'],
@@ -146,6 +148,8 @@ export default class Restore extends CommitCommand<typeof Restore> {
     let paths = pathsIn();
     if (saved) return commitCommandResult(await this.restoreSaved(repository, paths));
     const old = rev === undefined ? null : await this.revision(repository, rev);
+    if (old !== null && this.flags['as-reset'])
+      await refuseHardReset(repository.replica, rev!, old.frontier);
     if (old !== null && paths.some(mayHaveOtherSpelling))
       paths = pathsIn(await stateAtMoment(repository.replica, old));
     const targets = paths.map((path) => ({ path, isPattern: isPattern(repository, path) }));
@@ -382,7 +386,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
   ): Promise<CommitOutcome> {
     const { strong, exact, message = null } = this.flags;
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
-    const request = { paths, message, strong, exact, onEditsCommitted: this.onEditsCommitted };
+    const request = { paths, message, strong, exact, onDiscarded: this.onDiscarded };
     return restoreAt(work, request, moment, committerOf(this.context, repository, this.flags));
   }
 
@@ -396,21 +400,10 @@ export default class Restore extends CommitCommand<typeof Restore> {
         hint: say`for each file: ${wn('restore', [asTyped('FILE')], { saved: true })}`,
       });
     }
-    const isGone = repository.own.shown.view.entry(path) === null;
-    if (isGone && path !== '' && new DeletedFiles(repository.replica).at(path).length > 0) {
-      const restore = (saved: boolean) => wn('restore', [workspacePath(path)], { saved });
-      throw new WnError('not_found', `${path} was deleted`, {
-        safe: 'nothing was changed',
-        hint: say`first bring it back: ${restore(false)}; then: ${restore(true)}`,
-      });
-    }
     const saved = await readSavedVersion(repository.own, path);
     await confirmSavedOverLater(this.context, repository, saved, this.flags);
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
-    const request = {
-      message: this.flags.message ?? null,
-      onEditsCommitted: this.onEditsCommitted,
-    };
+    const request = { message: this.flags.message ?? null, onDiscarded: this.onDiscarded };
     const committer = committerOf(this.context, repository, this.flags);
     const outcome = await restoreSavedVersion(work, saved, request, committer);
     if (!hasCommitted(outcome) && outcome.refused.length > 0 && !this.context.json)

@@ -3,7 +3,7 @@ import { Args, Flags, type Outcome } from '../cli/command.js';
 import { commitCommandResult, type CommitCommandResult } from '../app/results/committed.js';
 import { untoldOverrides } from '../app/results/overridden.js';
 import { committerOf, workCopyAfterClaimCheck } from '../app/strong/commitLevel.js';
-import { removeWorknode } from '../tree/commit/edit.js';
+import { removeWorknode } from '../tree/history/removeWorknode.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 import { confirmDeletion } from '../app/workspace/confirmDeletion.js';
 import { yesFlag } from '../cli/options/deletionFlags.js';
@@ -21,7 +21,8 @@ export default class Rm extends CommitCommand<typeof Rm> {
   static override readonly purpose = 'files';
   static override readonly description =
     'Deletes it on the disk and commits that. wn refuses to delete uncommitted changes unless you ' +
-    'add --force, which commits them first. If a strong commit wrote the file, add --strong.\n\n' +
+    'add --force. Nobody else gets those changes, and for 7 days, wn restore FILE --saved brings ' +
+    'them back. If a strong commit wrote the file, add --strong.\n\n' +
     'At a terminal, files that were never committed stay on disk and out of the history, as in ' +
     'Git. In a script, they count as uncommitted changes.\n\n' +
     'If somebody else edits the file at the same time, it comes back, and wn conflicts lists it.';
@@ -53,8 +54,8 @@ export default class Rm extends CommitCommand<typeof Rm> {
     }
     const path = [...named].filter((each) => !isBelowAnyFolder(each, named));
     const leavesNewFiles = this.context.interactive;
-    const { onEditsCommitted } = this;
-    const request = { path, force, message, leavesNewFiles, onEditsCommitted };
+    const { onDiscarded } = this;
+    const request = { path, force, message, leavesNewFiles, onDiscarded };
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const by = committerOf(this.context, repository, this.flags);
     const removed = await removeWorknode(work, request, by);

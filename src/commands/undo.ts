@@ -33,6 +33,7 @@ import {
   warningAfterUndo,
   type CommitLabel,
 } from '../app/history/othersCommits.js';
+import { refuseSoftReset } from '../app/history/refuseReset.js';
 import { unlistedKindOf } from '../app/results/listedCommits.js';
 import { commitOfRevision } from '../app/results/revision.js';
 import { say, type UserText } from '../core/phrase.js';
@@ -91,6 +92,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
       exclusive: ['author', 'run'],
       description: 'Change nothing, and exit with 14, unless this device’s last change is HEAD.',
     }),
+    'as-reset': Flags.boolean({ hidden: true, dependsOn: ['if-head'] }),
     author: Flags.string({
       helpValue: 'NAME',
       exclusive: ['run'],
@@ -139,6 +141,8 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
       await refuseUndoIfNewestIsStrong(repository);
     }
     const chosen = ifHead ? await this.ownChangeAtHead(repository) : named;
+    if (this.flags['as-reset'] && chosen !== null)
+      await refuseSoftReset(repository.replica, chosen);
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const { replica } = repository;
     const passesJobs =

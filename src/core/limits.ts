@@ -69,7 +69,7 @@ export const NEW_FILE_BYTES_MAX_IN_OLDER_COPY = 1 * MIB;
 /** Replaces both for automatic commits under the setting `up.allFiles`. */
 export const NEW_FILE_BYTES_MAX_WHEN_UP = 2_000_000_000;
 export const SIMILARITY_CANDIDATES_MAX = 1_000;
-/** Age and size limits for the backups of files that were overwritten with uncommitted edits. */
+/** Limits for the backups of uncommitted edits. The size doesn't count edits that a person has discarded. */
 export const OVERWRITTEN_FILES_KEPT_MS = 7 * 24 * 3_600_000;
 export const OVERWRITTEN_FILES_BYTES_MAX = 256 * MIB;
 

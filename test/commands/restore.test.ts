@@ -27,7 +27,7 @@ describe('wn restore', function () {
     assert.deepEqual([level, refused, desk.read('note.md')], ['local', [], NOTE]);
     assert.deepEqual((await desk.ok('show', 'note.md')).fields, { status: 'todo' });
     assert.equal((await desk.ok('status')).clean, true);
-    await desk.ok('undo');
+    await desk.ok('restore', 'note.md', '--saved');
     assert.equal(desk.read('note.md'), 'Not committed.\n');
   });
 
@@ -272,7 +272,7 @@ describe('wn restore', function () {
     lap.write('note.md', 'stray\n');
     lap.write('new.md', 'mine\n');
     const { exit, result } = await lap.run('restore', '.', '--at', '@');
-    assert.deepEqual([exit, result?.refused.map(({ path }: Json) => path)], [3, ['new.md']]);
+    assert.deepEqual([exit, result?.refused.map(({ path }: Json) => path)], [0, []]);
     assert.deepEqual([lap.read('note.md'), lap.read('new.md')], [NOTE, 'mine\n']);
   });
 

@@ -210,6 +210,8 @@ const MEANWHILE: readonly Row[] = [
     fs.mkdirSync(join(folder, 'notes'));
   }),
   ['restore notes/b.md --at @~1', 'busy', /run the command again/, heal],
+  (desk) => assert.equal(desk.read('notes/b.md'), 'two\n'),
+  ['restore notes/b.md --saved'],
   (desk) => assert.equal(desk.read('notes/b.md'), 'three\n'),
 ];
 

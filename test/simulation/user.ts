@@ -4,7 +4,8 @@
  */
 import { baseName } from '../../src/tree/paths/names.js';
 import { parseAssignment } from '../../src/tree/fields/assignments.js';
-import { createWorknode, moveWorknode, removeWorknode } from '../../src/tree/commit/edit.js';
+import { createWorknode, moveWorknode } from '../../src/tree/commit/edit.js';
+import { removeWorknode } from '../../src/tree/history/removeWorknode.js';
 import { setFields } from '../../src/tree/commit/setFields.js';
 import { WnError } from '../../src/core/errors.js';
 import type { Node } from '../sim/files.js';

@@ -26,7 +26,7 @@ describe('a restoring', () => {
     const { work } = ann;
     const transact = work.transact.bind(work);
     let steps = 0;
-    // The first transaction commits changes, the second writes.
+    // The first transaction finds the drafts, the second writes.
     work.transact = (run) => {
       if (++steps === 2) ann.files.save('a.md', 'typed\n');
       return transact(run);

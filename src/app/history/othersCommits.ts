@@ -226,11 +226,12 @@ export async function confirmSavedOverLater(
 ): Promise<void> {
   if (!saved.lacksChanges) return;
   const { replica } = repository;
-  const [later = null] = listedCommits(replica, { path: saved.entry.path, foldsRuns: true });
+  const { path } = saved.note;
+  const [later = null] = listedCommits(replica, { path, foldsRuns: true });
   const warning =
     later &&
     `this takes back changes that the saved version lacks; the file’s last commit is ${labelText(commitLabel(replica, later))}`;
-  const conflicted = beyondConflictsOf(replica, saved.entry.path, saved.bytes);
+  const conflicted = saved.bytes === null ? [] : beyondConflictsOf(replica, path, saved.bytes);
   await confirmWarnings(context, repository, warning, conflicted, yes);
 }
 

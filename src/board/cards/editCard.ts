@@ -5,8 +5,9 @@
 import { groupBy } from '../../core/collections.js';
 import { WnError } from '../../core/errors.js';
 import { showId } from '../../core/model/ids.js';
-import { createWorknode, removeWorknode, type ChangeCommitter } from '../../tree/commit/edit.js';
+import { createWorknode, type ChangeCommitter } from '../../tree/commit/edit.js';
 import { editBody } from '../../tree/commit/editBody.js';
+import { removeWorknode } from '../../tree/history/removeWorknode.js';
 import { setFields } from '../../tree/commit/setFields.js';
 import type { CommitOutcome } from '../../tree/commit/workCopy.js';
 import {

@@ -24,7 +24,7 @@ function rowOf(row: GitSpelling): GitPageRow {
   if ('why' in row) return { git, text: printText(say`${row.why}; ${filledText(row.hint)}`) };
   return {
     git,
-    runs: `wn ${row.runs.replace(/ --(?= )| FILE…/g, '')}`,
+    runs: `wn ${row.runs.replace(/ --(?= )| FILE…| --as-reset/g, '')}`,
     text: printText(row.differs ?? ''),
   };
 }

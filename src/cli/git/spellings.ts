@@ -88,7 +88,7 @@ export const GIT_SPELLINGS: Readonly<Record<string, readonly GitSpelling[]>> = {
     { git: ['commit -a', 'commit -am TEXT'], native: 'also takes new files, and says so' },
     {
       git: ['rm -r PATH…', 'mv PATH… DIR'],
-      native: 'the same, and commits at once; in a script, rm -f first commits new files, too',
+      native: 'the same, and commits at once; in a script, rm -f deletes new files, too',
     },
     {
       git: ['clean …'],
@@ -140,12 +140,12 @@ export const GIT_SPELLINGS: Readonly<Record<string, readonly GitSpelling[]>> = {
     { git: ['reset --hard [HEAD|@]', 'checkout -f|--force'], runs: 'restore --discard :/' },
     {
       git: ['reset --hard REV'],
-      runs: 'restore --source REV :/',
-      differs: say`${NO_REWRITING}, so only your files go back; the later commits stay, and a sync sends them; to take back their changes for everybody: ${wn('commit')}`,
+      runs: 'restore --as-reset --source REV :/',
+      differs: say`${NO_REWRITING}, so only your files go back; the later commits stay; to take back their changes for everybody: ${wn('commit')}`,
     },
     {
       git: [`reset [--soft|--mixed] ${ONE_PARENT}`],
-      runs: 'undo --keep --if-head',
+      runs: 'undo --keep --if-head --as-reset',
       differs: `${NO_REWRITING}, so a reset is a new commit that takes back HEAD, if that is your last change`,
     },
     {
@@ -166,7 +166,7 @@ export const GIT_SPELLINGS: Readonly<Record<string, readonly GitSpelling[]>> = {
     {
       git: ['reset …'],
       why: NO_REWRITING,
-      hint: say`to take back your last commit and keep the files, once for each commit: ${wn('undo', { keep: true })}`,
+      hint: say`to take back your last commit and keep the files, once for each commit: ${wn('undo', { keep: true })}; a sync still sends those commits, so to erase a secret, see: ${wn('purge', { help: true })}`,
     },
     { git: ['revert [--no-edit] REV'], runs: 'undo REV' },
     {

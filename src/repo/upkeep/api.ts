@@ -43,5 +43,12 @@ export {
   type ScrubParts,
 } from './scrub.js';
 export { editsOfPurgedFiles, eraseTraces, noteEditsOfPurgedFiles } from './purgeTraces.js';
+export {
+  readSavedNote,
+  removeSavedFile,
+  SAVED_FOLDER,
+  SAVED_NOTE_SUFFIX,
+  type SavedFileNote,
+} from './savedFiles.js';
 export { sizeOfFiles, sweepFiles } from './sweep.js';
 export { DATA_PARTS, partOfDataFile, rowOfDataFile, type DataPart } from '../dataFiles.js';

@@ -22,6 +22,7 @@ import {
 } from '../longMessages.js';
 import { verifyIndex } from '../openIndex.js';
 import { sealLogs } from '../sealLogs.js';
+import { dropOldSavedFiles } from './savedFiles.js';
 import { sweep } from './sweep.js';
 
 export interface FsckResult {
@@ -320,7 +321,7 @@ export async function gc(
   savedBytesMax = OVERWRITTEN_FILES_BYTES_MAX,
 ): Promise<CompactionResult> {
   return replica.transact(async () => {
-    await dropSaved(replica, savedOlderThanMs, savedBytesMax);
+    await dropOldSavedFiles(replica, savedOlderThanMs, savedBytesMax);
     const { freedBytes: freed, hasSweptChunks } = await sweep(replica);
     let [sealed, before, after] = [0, 0, 0];
     // Sealing needs room for a moment. What the sweep has freed counts even without it.
@@ -335,19 +336,4 @@ export async function gc(
     const result = { sealed, bytesBefore: before, bytesAfter: after, freed };
     return hasSweptChunks ? result : { ...result, note: CHUNKS_STAY };
   });
-}
-
-/** The names of saved files contain the time at which they were saved, in milliseconds. */
-async function dropSaved({ ports }: Replica, olderThanMs: number, bytesMax: number): Promise<void> {
-  const { storage, clock } = ports;
-  const savedMs = (file: string): number => Number(/\/(\d+)-/.exec(file)?.[1] ?? Infinity);
-  const newestFirst = (await storage.list('tree/saved')).toSorted(
-    (a, b) => savedMs(b) - savedMs(a),
-  );
-  let bytes = 0;
-  for (const file of newestFirst) {
-    bytes += (await storage.size(file)) ?? 0;
-    const isOld = savedMs(file) < clock.wallMs() - olderThanMs;
-    if (isOld || bytes > bytesMax) await storage.remove(file);
-  }
 }

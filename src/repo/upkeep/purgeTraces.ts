@@ -6,6 +6,7 @@ import type { Path, Storage } from '../../core/ports.js';
 import { DATA_FILES, rowOfDataFile, type PurgeRule } from '../dataFiles.js';
 import type { PurgedNames } from '../purge/names.js';
 import type { Replica } from '../replica.js';
+import { eraseSavedAtPurgedPaths } from './savedFiles.js';
 
 /** The files in `aside/` that a purge reports. It has their hashes, since a name may be the secret. */
 const REPORTED = 'purges/reported';
@@ -20,6 +21,7 @@ export async function eraseTraces(replica: Replica, names: PurgedNames): Promise
     if (rule !== 'remove by name') return rule === 'remove';
     return names.areIn(Buffer.from((await storage.read(file)) ?? []).toString());
   };
+  await eraseSavedAtPurgedPaths(storage, names);
   const reported: Path[] = [];
   for (const file of await storage.list('')) {
     const row = rowOfDataFile(file);

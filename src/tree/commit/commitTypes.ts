@@ -37,6 +37,8 @@ export interface CommitOptions extends ChangeSelection, Supervision {
   readonly keepsLostSaves?: boolean;
   /** Missing files whose deletion stays uncommitted, unless others have changed one since. */
   readonly undeleted?: ReadonlySet<string>;
+  /** Takes the changes of these paths alone, and none of what is below them. */
+  readonly only?: ReadonlySet<string>;
   /** Takes the moves alone. All edits, new files and deletes stay uncommitted. */
   readonly movesOnly?: boolean;
   /** Fields whose edits stay uncommitted, while the rest of their file is committed. */

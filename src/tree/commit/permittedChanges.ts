@@ -11,9 +11,10 @@ import { withoutForbiddenChanges } from './forbidden.js';
 export function permittedChanges(
   { replica, shown }: { readonly replica: Replica; readonly shown: Replica },
   state: TreeState,
-  { found, moves }: Findings,
-  { restored, undeleted, ...options }: CommitOptions,
+  findings: Findings,
+  { restored, undeleted, only, ...options }: CommitOptions,
 ): Findings {
+  const { found, moves } = only === undefined ? findings : findingsAt(findings, only);
   // A restore must not fail because of files that it didn't write.
   const leavesAll = options.leavesAll ?? (restored && !isAnyChanged(found, restored.paths));
   const allowed = withoutForbiddenChanges({ replica: shown, state }, { found, moves }, leavesAll);
@@ -23,6 +24,19 @@ export function permittedChanges(
   const isCrossed = allowed.vanished.some((entry) => isLeft(entry) && !isAsLeft(entry));
   const vanished = allowed.vanished.filter((entry) => isCrossed || !isLeft(entry));
   return { found: { ...allowed, vanished }, moves };
+}
+
+/** A move with one end outside of `paths` becomes a new file, or a delete. */
+function findingsAt({ found, moves }: Findings, paths: ReadonlySet<string>): Findings {
+  const isTaken = ({ path }: { readonly path: string }): boolean => paths.has(path);
+  const moved = new Map([...moves.moved].filter(([to, from]) => paths.has(to) && isTaken(from)));
+  const rest = {
+    added: found.added.filter(isTaken),
+    modified: found.modified.filter(isTaken),
+    vanished: found.vanished.filter(isTaken),
+  };
+  // The next scan must list the folders again, to find the other changes.
+  return { found: { ...found, ...rest, listed: [] }, moves: { ...moves, moved } };
 }
 
 function isAnyChanged({ added, modified }: ScanResult, paths: ReadonlySet<string>): boolean {

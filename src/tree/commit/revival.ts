@@ -26,7 +26,7 @@ export interface RestoredFiles {
 /** Entries among `wanted` that can be revived at their path, as if their files had stayed. */
 export function revivableEntries(
   replica: Replica,
-  wanted: Iterable<ViewEntry>,
+  wanted: Iterable<Pick<ViewEntry, 'node' | 'path' | 'type'>>,
 ): readonly TreeEntry[] {
   const { view, author } = replica;
   return [...wanted]

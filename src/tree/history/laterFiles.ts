@@ -1,18 +1,19 @@
 /**
- * What an exact restore removes: the files and folders that the restored state didn't have. Only
- * committed content goes, so that `wn undo` brings all of it back.
+ * What an exact restore removes: the files and folders that the restored state didn't have. `wn undo`
+ * brings the committed content back, and `wn restore --saved` the drafts.
  */
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
-import type { WorkDir } from '../../core/ports.js';
+import type { NodeId } from '../../core/model/ids.js';
 import type { FoldedState } from '../../repo/past/api.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
 import type { ViewEntry } from '../../repo/view.js';
 import type { WorkCopy } from '../commit/workCopy.js';
-import { joinPath, type SkippedPath, isAtOrBelow } from '../paths/names.js';
+import { joinPath, parentPath, type SkippedPath, isAtOrBelow } from '../paths/names.js';
 import type { TreeState } from '../snapshot/state.js';
-import { compareWithDisk, statOf } from '../write/onDisk.js';
+import { statOf } from '../write/onDisk.js';
 import { whyCounterStays } from './decidedNumbers.js';
+import { isCommitted, prepareBackup, type Drafts } from './savedVersions.js';
 
 export interface LaterFiles {
   /** A folder comes after what is in it. */
@@ -20,26 +21,36 @@ export interface LaterFiles {
   readonly kept: readonly SkippedPath[];
 }
 
-/** Looks at `tops` and all below them. Commit the changes there first. */
+/** Looks at `tops` and all below them. Of the uncommitted changes there, only `drafts` may go. */
 export function findLaterFiles(
   work: WorkCopy,
   state: TreeState,
   past: FoldedState,
   tops: readonly string[],
+  drafts: Drafts,
 ): LaterFiles {
   const { replica, dir } = work;
   const omitted = new OmittedFolders(replica);
+  const later = new Map<string, ViewEntry | null>();
+  for (const path of drafts.keys())
+    if (!wasThere(past, path, statOf(dir, path)?.kind)) later.set(path, null);
+  for (const top of tops)
+    for (const entry of laterEntries(replica, past, top)) later.set(entry.path, entry);
   const removable = new Set<string>();
   const kept: SkippedPath[] = [];
-  for (const entry of tops.flatMap((top) => laterEntries(replica, past, top)).toReversed()) {
-    const { path } = entry;
-    if (omitted.has(entry) || statOf(dir, path) === null) continue;
+  const explained = new Set<string>();
+  for (const path of [...later.keys()].sort().reverse()) {
+    const entry = later.get(path) ?? null;
+    if ((entry !== null && omitted.has(entry)) || statOf(dir, path) === null) continue;
     const why =
-      (tops.includes(path) ? null : whyCounterStays(replica, past, entry)) ??
-      whyKept(work, state, entry, removable);
+      (entry === null || tops.includes(path) ? null : whyCounterStays(replica, past, entry)) ??
+      whyKept(work, state, { path, node: entry?.node, isDraft: drafts.has(path) }, removable);
     if (why === null) removable.add(path);
-    // A folder that stays for a file that is reported needs no line of its own.
-    else if (!kept.at(-1)?.path.startsWith(`${path}/`)) kept.push({ path, why });
+    else {
+      // A folder that stays for a file that is reported needs no line of its own.
+      if (!explained.has(path)) kept.push({ path, why });
+      explained.add(parentPath(path));
+    }
   }
   return { removable, kept };
 }
@@ -67,41 +78,50 @@ export function laterEntries(
   top: string,
 ): readonly ViewEntry[] {
   const own = top === '' ? null : view.entry(top);
-  return [...(own === null ? [] : [own]), ...view.walk(top)].filter(({ path, type }) => {
-    const then = past.view.entry(path);
-    return then === null || (then.type === 'folder') !== (type === 'folder');
-  });
+  return [...(own === null ? [] : [own]), ...view.walk(top)].filter(
+    ({ path, type }) => !wasThere(past, path, type),
+  );
+}
+
+function wasThere({ view }: FoldedState, path: string, type: string | undefined): boolean {
+  const then = view.entry(path);
+  return then !== null && (then.type === 'folder') === (type === 'folder');
 }
 
 function whyKept(
   { replica, dir }: WorkCopy,
   { entries }: TreeState,
-  { node, path, type }: ViewEntry,
+  { path, node, isDraft }: { path: string; node: NodeId | undefined; isDraft: boolean },
   removable: ReadonlySet<string>,
 ): string | null {
-  if (!replica.author.may(['delete'], [node])) return 'this device may not delete it';
-  const known = entries.get(path);
-  if (known === undefined || compareWithDisk(dir, known).is !== 'same')
+  if (node !== undefined && !replica.author.may(['delete'], [node]))
+    return 'this device may not delete it';
+  if (!isDraft && !isCommitted(dir, entries.get(path)))
     return 'it has changes that aren’t committed, so it stays';
-  const inside = type === 'folder' ? (dir.list(path) ?? []) : [];
+  const inside = statOf(dir, path)?.kind === 'folder' ? (dir.list(path) ?? []) : [];
   const other = inside.find(({ name }) => !removable.has(joinPath(path, name)));
   return other === undefined ? null : `it has ${other.name}, which isn’t committed, so it stays`;
 }
 
 /** Returns the paths that were changed since they were found, and so stay. */
-export function removeLaterFiles(
-  dir: WorkDir,
-  { entries }: TreeState,
+export async function removeLaterFiles(
+  work: WorkCopy,
+  state: TreeState,
   paths: Iterable<string>,
-): readonly SkippedPath[] {
-  const isRemoved = (path: string): boolean => {
-    const [known, over] = [entries.get(path), statOf(dir, path)];
+  drafts: Drafts,
+): Promise<readonly SkippedPath[]> {
+  const { dir } = work;
+  const isRemoved = async (path: string): Promise<boolean> => {
+    const over = statOf(dir, path);
     if (over === null) return true;
     if (over.kind === 'folder') return dir.removeFolder(path);
-    if (known === undefined || compareWithDisk(dir, known).is !== 'same') return false;
-    dir.remove(path, { over });
+    if (!drafts.has(path) && !isCommitted(dir, state.entries.get(path))) return false;
+    const backup = drafts.has(path) ? await prepareBackup(work, state, path, drafts.get(path)) : {};
+    dir.remove(path, { over, ...backup });
     return true;
   };
   const why = 'another program has just changed it; restore it again';
-  return [...paths].filter((path) => !isRemoved(path)).map((path) => ({ path, why }));
+  const stayed: SkippedPath[] = [];
+  for (const path of paths) if (!(await isRemoved(path))) stayed.push({ path, why });
+  return stayed;
 }

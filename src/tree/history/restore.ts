@@ -3,16 +3,14 @@
  * delete by the strong log is final, so such a file comes back as a new worknode. Then the past
  * bytes are written to disk and committed like any edit.
  *
- * Uncommitted edits at these paths are committed first, so that they can be restored, too. If this
- * device may not commit them, or only strongly, they are kept like the files that a pull replaces.
- * A commit moves `@`, so nothing is committed until all content was read, nor is the deletion of a
- * file that comes back. So after damage is repaired, the same command works.
+ * Uncommitted edits that the restore replaces go into no commit, and stay on this device for
+ * `readSavedVersion`. Other uncommitted changes stay as they are. A commit moves `@`, so nothing is
+ * committed until all content was read. So after damage is repaired, the same command works.
  */
 import { withHint, WnError } from '../../core/errors.js';
 import { commandName } from '../../core/hints/commandName.js';
 import { forEachPiece, stepAfterPiece } from '../../core/progress.js';
 import type { WorkDir, WriteOptions } from '../../core/ports.js';
-import type { CommitId } from '../../core/model/ids.js';
 import { asTyped, shell, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, isText, type UserText } from '../../core/phrase.js';
 import type { OpSink } from '../../repo/draft.js';
@@ -36,7 +34,6 @@ import {
   type RenderedNode,
 } from '../text/renderFile.js';
 import { forgetReplacedVersions } from '../text/staleSave.js';
-import { changesNeedingStrong } from '../commit/boundFiles.js';
 import { forgetGoneFiles, revivableEntries } from '../commit/revival.js';
 import { closeSaves } from '../commit/saveRecord.js';
 import type { TreeState } from '../snapshot/state.js';
@@ -46,22 +43,31 @@ import {
   type CommitOptions,
   type WorkCopy,
 } from '../commit/workCopy.js';
-import {
-  whyBadLinkTarget,
-  matchesPathFilter,
-  parentPath,
-  type SkippedPath,
-} from '../paths/names.js';
+import { whyBadLinkTarget, parentPath, type SkippedPath } from '../paths/names.js';
 import { whyCounterStays } from './decidedNumbers.js';
-import { findLaterFiles, removeLaterFiles, undeletedLaterFiles } from './laterFiles.js';
+import {
+  findLaterFiles,
+  laterEntries,
+  removeLaterFiles,
+  undeletedLaterFiles,
+} from './laterFiles.js';
+import { findDrafts, refuseLoss } from './restoreDrafts.js';
 import { isRestoredPrivately, restoreFolders, withRestoredPrivacy } from './restorePrivacy.js';
-import { isCommitted, prepareBackup, type SavedVersion } from './savedVersions.js';
+import {
+  foldersAbove,
+  prepareBackup,
+  writeSavedFile,
+  type Drafts,
+  type SavedVersion,
+} from './savedVersions.js';
 import type { BlobRef } from '../../repo/blobs/api.js';
 import { OmittedFolders, WITHOUT } from '../../repo/omittedFolders.js';
 import { endRace } from '../commit/endRace.js';
 
 /** Makes the commit of restored files: this device, or the consensus group on request. */
 type Committer = Pick<WorkCopy, 'commit'>;
+
+type FileAtPath = Pick<ViewEntry, 'node' | 'path' | 'type'>;
 
 export interface RestoreRequest {
   /** Files, or folders with all that was in them; '' is the workspace. None is below another. */
@@ -71,8 +77,8 @@ export interface RestoreRequest {
   readonly strong: boolean;
   /** Removes what is at the path now and wasn't then. */
   readonly exact?: boolean;
-  /** Called with the commit that keeps the uncommitted edits at the path, if there were any. */
-  readonly onEditsCommitted?: (commit: CommitId) => Promise<void>;
+  /** Called with the files whose uncommitted content was discarded, if there are any. */
+  readonly onDiscarded?: (paths: readonly string[]) => Promise<void>;
 }
 
 /**
@@ -81,7 +87,7 @@ export interface RestoreRequest {
  */
 export async function restoreAt(
   work: WorkCopy,
-  { paths, message, strong, exact = false, onEditsCommitted }: RestoreRequest,
+  { paths, message, strong, exact = false, onDiscarded }: RestoreRequest,
   moment: Moment,
   by: Committer,
 ): Promise<CommitOutcome> {
@@ -96,12 +102,14 @@ export async function restoreAt(
   for (const { node, path: at } of all) await checkReadable(work, at, renderNode(before, node, at));
   const tops = new Set(paths);
   const under = tops.has('') ? {} : { under: paths };
-  // Before an uncommitted `chmod` is committed, since the restore takes that back.
   const closed = new Set(
     all.filter((entry) => isRestoredPrivately({ past: before, present: replica }, entry)),
   );
   if (!exact) for (const entry of all) checkKind(dir, entry);
-  const unkept = await keepUncommitted(work, before, all, under, onEditsCommitted);
+  // Incoming changes aren't written while their folder is missing, and would collide with the restored file.
+  for (const folder of new Set(paths.map(parentPath)))
+    restoreFolders(dir, { past: before, present: replica }, folder);
+  const { drafts, unkept } = await findDrafts(work, all, under.under);
   const past = await stateAtMoment(replica, moment);
   const spared = new Map<ViewEntry, SkippedPath>();
   for (const file of unkept) {
@@ -119,6 +127,13 @@ export async function restoreAt(
     if (why !== null) spared.set(entry, { path: entry.path, why });
   }
   const wanted = all.filter((entry) => !spared.has(entry));
+  const draftFiles = [...drafts.keys()].filter((path) => statOf(dir, path)?.kind !== 'folder');
+  const replaced = new Set(
+    wanted.flatMap(({ node, path }) =>
+      drafts.has(path) && !isThere(dir, path, renderNode(past, node, path)) ? path : [],
+    ),
+  );
+  await letWaitingChangesIn(work, wanted, drafts, under);
   // The strong log can't revive worknodes, so an ordinary commit does that first.
   const revive = (draft: OpSink): void => {
     for (const { node } of revivableEntries(replica, wanted)) draft.add({ op: 'revive', node });
@@ -132,13 +147,26 @@ export async function restoreAt(
       state,
       wanted.map((entry) => entry.path),
     );
-    if (exact) stayed.push(...clearLaterFiles(work, state, past, paths, wanted));
+    if (exact)
+      stayed.push(...(await clearLaterFiles(work, state, past, { tops: paths, wanted, drafts })));
     for (const entry of wanted)
       missing.push(...(await writeOut(work, state, past, entry, closed.has(entry))));
   });
   const left = new Set(missing.map((each) => each.path));
   const written = wanted.filter((entry) => !left.has(entry.path));
-  const options = { message, undeleted: left, ...under };
+  const isGone = (path: string): boolean => statOf(dir, path) === null;
+  const discarded = draftFiles.filter((path) =>
+    replaced.has(path) ? !left.has(path) : isGone(path),
+  );
+  if (discarded.length > 0) await onDiscarded?.(discarded);
+  const later = exact ? paths.flatMap((top) => laterEntries(replica, past, top)) : [];
+  const allowed = new Set(written.map(({ path }) => path));
+  const only = new Set([
+    ...allowed,
+    ...paths.flatMap(foldersAbove),
+    ...later.map(({ path }) => path).filter(isGone),
+  ]);
+  const options = { message, allowed, only, ...under };
   const committed = await commitRestored(by, replica, written, options);
   const isNothing = committed.commit === null && committed.strong === undefined;
   const done = isNothing && revived !== null ? revived : committed;
@@ -172,18 +200,21 @@ function noFilesError(done: string): WnError {
 }
 
 /** Returns the later files that stay. Throws `exists`, and removes none, if one of those is in the way. */
-function clearLaterFiles(
+async function clearLaterFiles(
   work: WorkCopy,
   state: TreeState,
   past: FoldedState,
-  tops: readonly string[],
-  wanted: readonly ViewEntry[],
-): readonly SkippedPath[] {
+  {
+    tops,
+    wanted,
+    drafts,
+  }: { tops: readonly string[]; wanted: readonly ViewEntry[]; drafts: Drafts },
+): Promise<readonly SkippedPath[]> {
   const { dir } = work;
-  const { removable, kept } = findLaterFiles(work, state, past, tops);
+  const { removable, kept } = findLaterFiles(work, state, past, tops, drafts);
   for (const entry of wanted)
     if (!removable.has(blockingPath(dir, entry.path, entry.type) ?? '')) checkKind(dir, entry);
-  return [...kept, ...removeLaterFiles(dir, state, removable)];
+  return [...kept, ...(await removeLaterFiles(work, state, removable, drafts))];
 }
 
 /**
@@ -244,7 +275,8 @@ export async function writeUncommitted(
       state,
       wanted.map((entry) => entry.path),
     );
-    const stayed = exact ? [...clearLaterFiles(work, state, past, [path], wanted)] : [];
+    const later = { tops: [path], wanted, drafts: new Map() };
+    const stayed = exact ? [...(await clearLaterFiles(work, state, past, later))] : [];
     for (const entry of wanted) checkKind(dir, entry);
     for (const entry of wanted) {
       const { node, path: at, type } = entry;
@@ -311,38 +343,43 @@ function transactKeepingPrivate<T>(
   return work.transact((state) => keepingPrivate({ replica, dir, state }, () => write(state)));
 }
 
-/** Throws `exists`. */
+/** Writes a saved version back, and commits it. Throws `exists`. */
 export async function restoreSavedVersion(
   work: WorkCopy,
-  { entry, bytes }: SavedVersion,
-  { message, onEditsCommitted }: Pick<RestoreRequest, 'message' | 'onEditsCommitted'>,
+  saved: SavedVersion,
+  { message, onDiscarded }: Pick<RestoreRequest, 'message' | 'onDiscarded'>,
   by: Committer,
 ): Promise<CommitOutcome> {
   const { replica, dir } = work;
-  const { node, path } = entry;
+  const { path } = saved.note;
+  const written = saved.entry === null ? [] : [saved.entry];
   const under = { under: [path] };
-  checkKind(dir, entry);
+  checkKind(dir, { path, type: 'file' });
   const commits = work.followed.name === null;
-  if (commits) refuseLoss(await keepUncommitted(work, replica, [entry], under, onEditsCommitted));
-  const isPrivate = statOf(dir, path) === null && isPrivateNode(replica.view, node);
-  await transactKeepingPrivate(work, async (state) =>
-    dir.write(path, bytes, { ...(await prepareBackup(work, state, entry)), isPrivate }),
-  );
+  const { drafts, unkept } = await findDrafts(work, [{ path }], [path]);
+  if (commits) refuseLoss(unkept);
+  if (commits) await letWaitingChangesIn(work, written, drafts, under);
+  await transactKeepingPrivate(work, async (state) => {
+    await forgetGoneFiles(work, state, [path]);
+    writeSavedFile(work, saved, await prepareBackup(work, state, path));
+  });
+  if (drafts.has(path)) await onDiscarded?.([path]);
   if (!commits) return by.commit({ message, leavesAll: true, ...under });
-  return commitRestored(by, replica, [entry], { message, ...under });
+  // Unlike an old version, a draft has never passed the checks for large files and secrets.
+  return commitRestored(by, replica, written, { message, named: true, ...under });
 }
 
 /** If this fails, or the group decides against it, the restored files stay on disk. */
 async function commitRestored(
   by: Committer,
   replica: Replica,
-  written: readonly ViewEntry[],
+  written: readonly FileAtPath[],
   options: CommitOptions,
 ): Promise<CommitOutcome> {
   const paths = new Set(written.map(({ path }) => path));
   try {
     const restored = { paths, deleted: revivableEntries(replica, written) };
-    return await by.commit({ ...options, restored, allowed: paths });
+    return await by.commit({ ...options, restored });
   } catch (error) {
     const next = error instanceof WnError ? nextStep(replica, error, options) : null;
     if (!(error instanceof WnError) || next === null) throw error;
@@ -398,64 +435,32 @@ function entriesAt(state: FoldedState, path: string): readonly ViewEntry[] {
 }
 
 /**
- * Commits uncommitted changes as `wn commit` does, so without large or secret new files. Returns
- * the files whose content would be lost by the restore.
+ * Incoming changes may wait for an uncommitted edit or delete. They must be on disk first, or the
+ * restore would count as made without them, and they would merge into it.
  */
-async function keepUncommitted(
+async function letWaitingChangesIn(
   work: WorkCopy,
-  past: FoldedState,
-  wanted: readonly ViewEntry[],
+  wanted: readonly FileAtPath[],
+  drafts: Drafts,
   under: { readonly under?: readonly string[] },
-  onCommitted: RestoreRequest['onEditsCommitted'],
-): Promise<readonly UncommittableFile[]> {
-  // Recreates a missing folder first. Incoming changes aren't written while it is missing, and
-  // would later collide with the restored file.
-  for (const folder of new Set(under.under?.map(parentPath)))
-    restoreFolders(work.dir, { past, present: work.replica }, folder);
-  const undeleted = new Set(wanted.map(({ path }) => path));
-  const { commit, refused } = await work.commit({
-    message: null,
-    leavesAll: true,
-    undeleted,
-    ...under,
+): Promise<void> {
+  const { replica, dir } = work;
+  const { entries } = await work.treeState();
+  const paths = wanted.map(({ path }) => path);
+  const missing = new Set(paths.filter((path) => entries.has(path) && statOf(dir, path) === null));
+  // Commits these deletes only if others have changed one of the files.
+  const deletes = { only: missing, undeleted: missing, ...under };
+  if (missing.size > 0) await work.commit({ message: null, leavesAll: true, ...deletes });
+  const inTheWay = paths.filter((path) => {
+    const [known, now] = [entries.get(path), replica.view.entry(path)];
+    if (!drafts.has(path) || now === null) return false;
+    return known?.node !== now.node || !isUpToDate(replica, known);
   });
-  if (commit !== null) await onCommitted?.(commit.id);
-  const state = await work.treeState();
-  const { entries } = state;
-  const changes = refused.length === 0 ? [] : (await work.status(under.under, state)).changes;
-  const needsStrong = new Set(changesNeedingStrong(work, state, changes).map(({ path }) => path));
-  return wanted.flatMap((entry) => {
-    const { path } = entry;
-    const isFile = (statOf(work.dir, path)?.kind ?? 'folder') !== 'folder';
-    if (!isFile || isCommitted(work.dir, entries.get(path)) || isSaved(work, path)) return [];
-    // The refused path may be a folder above this one.
-    const left = refused.find((each) => matchesPathFilter(path, [each.path]));
-    if (left?.outdated === true || needsStrong.has(path)) return [];
-    const isUnsynced = left === undefined && entries.has(path);
-    return [{ entry, left: left ?? { path, why: 'it is ignored' }, isUnsynced }];
-  });
-}
-
-/** A file that no commit takes, and the reason. */
-interface UncommittableFile {
-  readonly entry: ViewEntry;
-  readonly left: SkippedPath;
-  /** True for a tracked file that `.wnignore` names. */
-  readonly isUnsynced: boolean;
-}
-
-/** Throws `exists` before anything is written. */
-function refuseLoss([lost]: readonly UncommittableFile[]): void {
-  if (lost === undefined) return;
-  const { path, why } = lost.left;
-  throw new WnError('exists', say`${path} can’t be committed: ${why}`, {
-    safe: 'nothing was restored, since what stands there now would be lost',
-    hint: 'move it away first',
-  });
+  if (inTheWay.length > 0) await discardEdits(work, '', new Set(inTheWay));
 }
 
 /** Throws `exists` if a folder is in a file's place, or something else in a folder's. */
-function checkKind(dir: WorkDir, { path, type }: ViewEntry): void {
+function checkKind(dir: WorkDir, { path, type }: Pick<ViewEntry, 'path' | 'type'>): void {
   const at = blockingPath(dir, path, type);
   if (at === null) return;
   const isFolder = dir.stat(at)?.kind === 'folder';
@@ -467,13 +472,6 @@ function checkKind(dir: WorkDir, { path, type }: ViewEntry): void {
     safe: 'nothing was changed',
     hint: 'move it away first, then restore again',
   });
-}
-
-/** Whether this device may not commit a file. The restore then saves a copy of it instead. */
-function isSaved({ dir, replica }: WorkCopy, path: string): boolean {
-  const there = replica.view.entry(path);
-  if (there === null || replica.author.may(['write'], [there.node])) return false;
-  return dir.stat(path)?.kind === 'file';
 }
 
 /** Throws `damage` if content that would be written can't be read. */
@@ -536,7 +534,7 @@ async function writeContent(
     return [
       { path, why: say`${why}; choose another version: ${wn('log', [workspacePath(path)])}` },
     ];
-  const saved = await prepareBackup(work, state, entry);
+  const saved = await prepareBackup(work, state, path);
   // An incoming change may have waited for the edit that goes now.
   const known = state.entries.get(path);
   if (known?.node === node && !isUpToDate(work.replica, known)) work.replica.markOutdated(node);

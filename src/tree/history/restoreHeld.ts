@@ -36,7 +36,7 @@ export async function restoreHeldFile(
   const bytes = encodeText(textOfEntry(replica, known) ?? '', unpackBase(known.base).form);
   if (fileHash(bytes) !== known.hash) return [reason];
   if (isCommitted(dir, known)) return [];
-  const backup = await prepareBackup(work, state, entry);
+  const backup = await prepareBackup(work, state, path);
   dir.write(path, bytes, { executable: known.stamp?.executable === true, isPrivate, ...backup });
   return [];
 }
