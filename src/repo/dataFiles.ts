@@ -134,7 +134,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
     { holds: 'content', purge: 'remove by id', damage: 'harmless' },
     {
       'tree/saved/':
-        'uncommitted edits that a pull or a restore replaced, and notes on their versions',
+        'uncommitted edits that a pull replaced or a person discarded, and notes on them',
       'tree/races/': 'the disputed places of uncommitted edits that have lost a race',
       'tree/choices/': 'choices in a conflict of a strong or released text, until its last one',
       'tree/lost-commits tree/listed-edits':

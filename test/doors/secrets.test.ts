@@ -225,6 +225,19 @@ describe('a token', () => {
       assert.deepEqual(await claimAndPaste('ci.yml'), [0, true]);
     }));
 
+  for (const discard of [
+    ['rm', 'ci.yml', '--force'],
+    ['restore', 'ci.yml', '--at', 'HEAD'],
+  ])
+    it(`stays here if wn ${discard[0]} discards it, and if that draft comes back`, () =>
+      inWorld(async (world) => {
+        const { ann, hasArrived } = await setUp(world);
+        paste(ann);
+        await ann.ok(...discard);
+        assert.deepEqual(leftOut(await ann.run('restore', 'ci.yml', '--saved')), ['ci.yml']);
+        assert.deepEqual([ann.read('ci.yml'), await hasArrived()], [WITH_TOKEN, false]);
+      }));
+
   it('is masked in a message', () =>
     inWorld(async (world) => {
       const { ann, ben, ticket, hasArrived } = await setUp(world);

@@ -18,7 +18,7 @@ export default class ImportGit extends WnCommand<typeof ImportGit, GitImportResu
     'If you name a folder inside a checkout, only that folder and the commits that changed it come ' +
     'in. wn lists what it left out, such as submodules, uncommitted changes and other branches. A partial clone that lacks objects is ' +
     'refused: clone without --filter.\n\n' +
-    'wn leaves out each version of a file that looks like a secret, and the files that Git encrypts. It then exits with 3. At a terminal, it asks.\n\n' +
+    'wn leaves out each version of a file that looks like a secret, and the plain text of files that Git encrypts. It then exits with 3. At a terminal, it asks.\n\n' +
     'The attributes eol, ident and working-tree-encoding apply, but the settings core.autocrlf and ' +
     'core.eol don’t. Files with filter=lfs get the content that Git has already fetched, so run ' +
     'git lfs fetch --all first.\n\n' +

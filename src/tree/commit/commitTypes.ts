@@ -31,8 +31,6 @@ export interface CommitOptions extends ChangeSelection, Supervision {
   /** Set for wn's own records, such as a job's state, which the user's check must not hold up. */
   readonly skipsCheck?: boolean;
   readonly restored?: RestoredFiles;
-  /** No other device has this workspace yet, so the commit needn't prepare for concurrent edits. */
-  readonly isImport?: boolean;
   /** For a strong commit: saves that have lost a race win at the disputed places. */
   readonly keepsLostSaves?: boolean;
   /** Missing files whose deletion stays uncommitted, unless others have changed one since. */

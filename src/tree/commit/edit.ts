@@ -1,10 +1,10 @@
 /**
- * Changes single worknodes without a scan: new, mv, rm. A change is one commit of that worknode
+ * Changes single worknodes without a scan: new and mv. A change is one commit of that worknode
  * alone; uncommitted edits of others stay as they are.
  */
 import { TREE_DEPTH_MAX } from '../../core/limits.js';
 import { WnError, safeAndNext } from '../../core/errors.js';
-import type { CommitId, NodeId } from '../../core/model/ids.js';
+import type { NodeId } from '../../core/model/ids.js';
 import { type Op, BODY_FIELD_PATH } from '../../core/model/op.js';
 import { asTyped, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
@@ -16,15 +16,7 @@ import type { ViewEntry } from '../../repo/view.js';
 import { checkRulesText } from './brokenRules.js';
 import { checkFieldEdits } from '../fields/fieldLimits.js';
 import { fieldOps, registerWriteOp } from '../fields/fieldOps.js';
-import {
-  whyUnsafePath,
-  baseName,
-  joinPath,
-  parentPath,
-  splitPath,
-  matchesPathFilter,
-} from '../paths/names.js';
-import { unwrittenPaths } from '../write/upToDate.js';
+import { whyUnsafePath, baseName, joinPath, parentPath, splitPath } from '../paths/names.js';
 import { mayWriteLink } from '../write/unwrittenLinks.js';
 import { statOf } from '../write/onDisk.js';
 import { supportsFields } from '../text/renderFields.js';
@@ -37,10 +29,9 @@ import { keysWithUnsupportedValues } from '../fields/unsupportedValues.js';
 import { applyAssignments, parseAssignment, type Assignment } from '../fields/assignments.js';
 import type { FieldEdits } from '../fields/field.js';
 import type { Schema } from '../fields/schema.js';
-import { addOpsUnlessOwned, refuseIgnoredOp } from '../fields/owned.js';
+import { refuseIgnoredOp } from '../fields/owned.js';
 import { nodeAt, type CommitOutcome, type WorkCopy } from './workCopy.js';
 import { OmittedFolders } from '../../repo/omittedFolders.js';
-import { FilelessCopy } from './filelessCopy.js';
 import { placeOps } from './placeOps.js';
 
 /**
@@ -326,106 +317,10 @@ function sameFile(work: WorkCopyWithoutCommit, a: string, b: string): boolean {
   return work.dir.traits.caseInsensitive && a.toLowerCase() === b.toLowerCase();
 }
 
-export interface RemoveWorknodeRequest {
-  /** Of several, none is below another. */
-  readonly path: string | readonly string[];
-  readonly force: boolean;
-  readonly message: string | null;
-  /** Leaves files that were never committed on disk and out of the history, as Git does. */
-  readonly leavesNewFiles?: boolean;
-  /** Called with the commit that `force` makes of uncommitted changes. */
-  readonly onEditsCommitted?: (commit: CommitId) => Promise<void>;
-}
-
-/**
- * Throws `not_found`; `conflict` if the strong log owns the file; `exists` if there are uncommitted
- * changes. `force` commits those first, so that the delete loses nothing.
- */
-export async function removeWorknode(
-  work: WorkCopy,
-  { path: given, force, message, leavesNewFiles = false, onEditsCommitted }: RemoveWorknodeRequest,
-  by: ChangeCommitter<CommitOutcome>,
-): Promise<CommitOutcome> {
-  const paths = [given].flat();
-  for (const path of paths) {
-    nodeAt(work.replica, path);
-    if (path === '')
-      throw new WnError('invalid', 'the workspace itself is not a file', {
-        safe: 'nothing was changed',
-      });
-    if (!force) refuseOmittedBelow(work.replica, path);
-    if (!force) await refuseUnwrittenBehindLink(work, path);
-  }
-  if (!force && !(work instanceof FilelessCopy))
-    await refuseUncommitted(work, paths, leavesNewFiles);
-  const under = force && leavesNewFiles ? await editedFiles(work, paths) : paths;
-  const saved = force && under.length > 0 ? await work.commit({ message, under }) : null;
-  const removed = await by.change(message, (draft) => {
-    const ops = paths.flatMap((path) => deleteOps(work.replica, path));
-    const [first = '', ...more] = paths;
-    const command = wn('rm', { strong: true }, [workspacePath(first), ...more.map(workspacePath)]);
-    const hint = safeAndNext('nothing was deleted', say`let the group decide: ${command}`);
-    addOpsUnlessOwned(draft, work.replica, ops, hint);
-  });
-  if (saved?.commit != null && removed.ops > 0) await onEditsCommitted?.(saved.commit.id);
-  // If the file was already gone from disk, the first commit has deleted it.
-  return removed.commit === null && saved !== null ? saved : removed;
-}
-
 /** Deletes the worknode at a path and everything in it, from the inside out. */
 export function deleteOps({ view }: Replica, path: string): readonly Op[] {
   const entry = view.entry(path);
   const below: ViewEntry[] = entry?.type === 'folder' ? [...view.walk(path)] : [];
   const all = [...below.reverse(), ...(entry === null ? [] : [entry])];
   return all.flatMap(({ united }) => united.map((node): Op => ({ op: 'delete', node })));
-}
-
-function refuseOmittedBelow(replica: Replica, path: string): void {
-  const folder = new OmittedFolders(replica).below(path);
-  if (folder === null) return;
-  throw new WnError('exists', `${path} also holds ${folder}, which this copy leaves out`, {
-    safe: 'nothing was deleted',
-    hint: say`to delete that on all devices, too: ${wn('rm', { force: true }, [asTyped('PATH')])}`,
-  });
-}
-
-/** A folder that was moved behind a link gets no changes, so those of colleagues would be on no disk. */
-async function refuseUnwrittenBehindLink(work: WorkCopy, path: string): Promise<void> {
-  const { replica, dir } = work;
-  if (statOf(dir, path)?.kind !== 'symlink' || replica.view.entry(path)?.type === 'symlink') return;
-  const unwritten = unwrittenPaths(replica, await work.treeState(), dir);
-  const first = unwritten.find((each) => matchesPathFilter(each, [path]));
-  if (first === undefined) return;
-  const file = [workspacePath(path)] as const;
-  throw new WnError('exists', `${first} has received changes that never reached this disk`, {
-    safe: 'nothing was deleted',
-    hint: say`to get them: ${wn('restore', file, { at: 'HEAD', to: 'DIR' })}; then: ${wn('rm', { force: true }, file)}`,
-  });
-}
-
-/** The committed files at or below `paths` that have uncommitted edits. */
-async function editedFiles(
-  work: WorkCopyWithoutCommit,
-  paths: readonly string[],
-): Promise<readonly string[]> {
-  const { changes } = await work.status(paths);
-  return changes.flatMap(({ path, change }) =>
-    change === 'modified' && statOf(work.dir, path)?.kind !== 'folder' ? path : [],
-  );
-}
-
-async function refuseUncommitted(
-  work: WorkCopyWithoutCommit,
-  paths: readonly string[],
-  leavesNewFiles: boolean,
-): Promise<void> {
-  const { changes } = await work.status(paths);
-  const first = changes.find(
-    ({ change }) => change !== 'deleted' && !(leavesNewFiles && change === 'added'),
-  );
-  if (first === undefined) return;
-  throw new WnError('exists', `${first.path} has changes that are not committed`, {
-    safe: 'nothing was deleted',
-    hint: say`commit first, or run: ${wn('rm', { force: true }, [asTyped('PATH')])}`,
-  });
 }

@@ -166,7 +166,7 @@ export async function restoreAt(
     ...paths.flatMap(foldersAbove),
     ...later.map(({ path }) => path).filter(isGone),
   ]);
-  const options = { message, allowed, only, ...under };
+  const options = { message, allowed, allowedSecrets: allowed, only, ...under };
   const committed = await commitRestored(by, replica, written, options);
   const isNothing = committed.commit === null && committed.strong === undefined;
   const done = isNothing && revived !== null ? revived : committed;

@@ -34,6 +34,8 @@ export interface SecretConsent {
   readonly under?: readonly string[] | undefined;
   /** Set for a strong commit, which can't record moves. A file at a known path is an edit then. */
   readonly keepsPaths?: boolean;
+  /** The files come from Git's history. No other device has this workspace yet, so no edit is concurrent. */
+  readonly isImport?: boolean;
   /** Called for each file that is let in although it looks like a secret. */
   readonly onSecret?: (secret: FoundSecret) => void;
 }
@@ -56,6 +58,7 @@ export class ScanSecrets {
     const { added, modified, vanished } = findings.found;
     this.check = new SecretCheck({
       dir: folder.dir,
+      isImport: consent.isImport,
       settings: folder.replica,
       committed: folder.state === undefined ? null : folder.replica,
       changedPaths: () => [...vanished, ...modified, ...added].map(({ path }) => path),

@@ -60,6 +60,8 @@ export interface CheckedCopy {
   readonly committed: FoldedState | null;
   /** The paths that change together. A secret may have come from one of them. */
   readonly changedPaths?: () => readonly string[];
+  /** True if files are as Git stores them, except those that `rememberDecryptedFiles` has named. */
+  readonly isImport?: boolean | undefined;
 }
 
 /** Make a new one for each commit, since it remembers what it has read. */
@@ -86,10 +88,13 @@ export class SecretCheck {
 
   /** Git keeps such a file encrypted, and `wn` would send its plain text. */
   encryptedByGit(path: string, isEdit: boolean): LikelySecret | null {
-    const { dir, settings, changedPaths } = this.copy;
+    const { dir, settings, changedPaths, isImport } = this.copy;
     if (this.filterOf === undefined) {
       this.encrypted = settings.ports ? readEncryptedFiles(settings.ports.storage) : [];
-      this.filterOf = encryptionTest(dir, this.encrypted, changedPaths?.());
+      const recorded = new Map(this.encrypted.map((file) => [file.path, file.filter]));
+      this.filterOf = isImport
+        ? (each) => recorded.get(each) ?? null
+        : encryptionTest(dir, this.encrypted, changedPaths?.());
     }
     const filter = this.filterOf(path);
     if (filter === null || this.isAllowed(path)) return null;

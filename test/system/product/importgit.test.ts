@@ -54,20 +54,31 @@ describe('a Git repository', () => {
     assert.equal(git(from!, 'status', '--short'), '');
   });
 
-  it('names the secrets that come in, also deleted ones', async () => {
-    const [from, to] = [join(desk.root, 'from'), join(desk.root, 'to')];
-    execFileSync('git', ['init', '-q', from]);
-    for (const name of ['.env', 'notes.md']) fs.writeFileSync(join(from, name), 'KEY=1\n');
-    git(from, 'add', '-A');
-    git(from, 'commit', '-qm', 'first');
+  it('leaves out each version with a secret, unless --secret names its file', async () => {
+    const token = `ghp_${'a1B2'.repeat(9)}`;
+    const from = repository('from', { '.env': 'KEY=1\n', 'ci.yml': 'one\n' }, { 'ci.yml': token });
     git(from, 'rm', '-q', '.env');
-    git(from, 'commit', '-qm', 'second');
-    const { warnings } = await desk.ok('import', 'git', from, to);
-    assert.deepEqual(
-      warnings.map(({ path }) => path),
-      ['.env'],
-    );
-    assert.match(warnings[0].why, /looks like an environment file.*: wn purge \.env$/);
+    repository('from', { 'ci.yml': 'three\n' });
+    const commitsWithToken = async (to: string) =>
+      (await desk.ok('-C', join(desk.root, to), 'log', '-S', token)).items.length;
+    const { secretsLeftOut, warnings } = await desk.partly('import', 'git', from, '../to');
+    assert.deepEqual([secretsLeftOut, await commitsWithToken('to')], [['.env', 'ci.yml'], 0]);
+    assert.match(warnings.at(-1).why, /older versions are missing.*a GitHub token/);
+    assert.equal((await desk.ok('-C', '../to', 'show', 'ci.yml')).body, 'three\n');
+    await desk.ok('import', 'git', from, '../all', '--secret', '.env', '--secret', './ci.yml');
+    assert.equal(await commitsWithToken('all'), 2);
+  });
+
+  it('keeps the plain text of a file that Git encrypts out, also if the rule is above the folder', async () => {
+    const from = repository('from', { '.gitattributes': '*.key filter=crypt\n' });
+    git(from, 'config', 'filter.crypt.clean', 'tr a-z A-Z');
+    git(from, 'config', 'filter.crypt.smudge', 'tr A-Z a-z');
+    fs.mkdirSync(join(from, 'sub'));
+    for (const text of ['old', 'new']) repository('from', { 'sub/a.key': text });
+    const { secretsLeftOut } = await desk.partly('import', 'git', join(from, 'sub'), '../to');
+    assert.deepEqual(secretsLeftOut, ['a.key']);
+    assert.equal((await desk.run('-C', '../to', 'commit')).exit, 3);
+    assert.equal((await desk.ok('-C', '../to', 'show', 'a.key')).body, 'OLD');
   });
 
   it('gives a note the time of its last commit, also with a colon in its name', async () => {
@@ -262,12 +273,12 @@ describe('a Git repository', () => {
   });
 
   it('gives the checked-out version of a file with a filter, and runs no filter', async () => {
-    const from = repository('from', { '.gitattributes': '*.key filter=crypt eol=crlf\n' });
-    git(from, 'config', 'filter.crypt.clean', 'tr a-z A-Z');
+    const from = repository('from', { '.gitattributes': '*.key filter=upper eol=crlf\n' });
+    git(from, 'config', 'filter.upper.clean', 'tr a-z A-Z');
     for (const text of ['old', 'new']) repository('from', { 'a.key': text });
     const settings = join(desk.root, 'settings');
     const ran = join(desk.root, 'ran');
-    git(from, 'config', '--file', settings, 'filter.crypt.smudge', `touch '${ran}'`);
+    git(from, 'config', '--file', settings, 'filter.upper.smudge', `touch '${ran}'`);
     desk.env['GIT_CONFIG_GLOBAL'] = settings;
     const { files, warnings } = await imported(from);
     assert.equal(files['a.key'], 'new');
