@@ -16,7 +16,8 @@ import {
 } from '../../tree/commit/exactFiles.js';
 import {
   joinPath,
-  linkDestination,
+  goesUpAfterName,
+  linkStaysInWorkspace,
   matchesPathFilter,
   whyUnsafePath,
 } from '../../tree/paths/names.js';
@@ -176,8 +177,10 @@ export class Build {
   private readLink(path: string): ExactFile {
     const target = this.disk.readLink(path);
     if (target === null) throw this.changed(path);
-    if (linkDestination(path, target) === null)
-      throw this.refusal(path, 'it is a link that leads out of the build');
+    if (!linkStaysInWorkspace(path, target)) {
+      const how = goesUpAfterName(target) ? 'has .. after a name, and so can lead' : 'leads';
+      throw this.refusal(path, `it is a link that ${how} out of the build`);
+    }
     const hash = fileHash(utf8(target));
     const store = (): Promise<Value> => Promise.resolve(target);
     return { type: 'symlink', hash, isExecutable: false, isPrivate: false, store };

@@ -11,6 +11,7 @@ import {
   whyUnsafePath,
   whyUnsafeName,
   whyBadLinkTarget,
+  whyOutsideLink,
   joinPath,
   splitPath,
 } from '../../tree/paths/names.js';
@@ -227,7 +228,7 @@ export class GitTreeCheckout {
       }
       const isNewest = (): Promise<boolean> => this.isNewest(path, entry.id);
       const outcome = await (entry.kind === 'link'
-        ? this.writeLink(file, entry)
+        ? this.writeLink(path, entry)
         : this.writer.write(file, { path, entry, isNewest }));
       this.record(path, entry.id, outcome);
       if (outcome.whyMissing === undefined) this.changed.push(path);
@@ -240,12 +241,13 @@ export class GitTreeCheckout {
     this.onChange(path);
   }
 
-  private async writeLink(file: string, { id }: GitEntry): Promise<WriteOutcome> {
+  private async writeLink(path: string, { id }: GitEntry): Promise<WriteOutcome> {
     const target = (await this.readBlob(id)).toString();
-    const whyMissing = whyBadLinkTarget(target);
+    const outside = whyOutsideLink(path, target);
+    const whyMissing = outside === null ? whyBadLinkTarget(target) : `it is ${outside}`;
     if (whyMissing !== null) return { whyMissing };
     try {
-      fs.symlinkSync(target, file);
+      fs.symlinkSync(target, join(this.root, path));
       return {};
     } catch (error) {
       // Windows without its developer mode, and disks with FAT.

@@ -10,8 +10,10 @@ import { parentPath } from '../../tree/paths/names.js';
 import type { TreeState } from '../../tree/snapshot/state.js';
 import { renderNode, type RenderedNode } from '../../tree/text/renderFile.js';
 import { writeTargetsOf } from '../../tree/write/targets.js';
+import { whyLinkIsUnwritten } from '../../tree/write/unwrittenLinks.js';
 import { isUpToDate } from '../../tree/write/upToDate.js';
 import type { RepositoryLocation } from './location.js';
+import { folderOptionsOf } from './openFolder.js';
 
 const COPIED_BYTES_MAX = 1024 * 1024;
 
@@ -24,6 +26,7 @@ export interface ViewChanges {
 }
 
 export function changesOfView(replica: Replica, state: TreeState): ViewChanges {
+  const disk = folderOptionsOf(replica);
   const byPath = new Map<string, RenderedNode | null>();
   const files = new Set<string>();
   // Worknodes get their marks only when the commit is stored.
@@ -34,7 +37,8 @@ export function changesOfView(replica: Replica, state: TreeState): ViewChanges {
     const shown = entry && renderNode(replica, node, entry.path);
     if (entry !== null && shown === null) continue;
     if (known !== undefined && !byPath.has(known.path)) byPath.set(known.path, null);
-    if (entry !== null) byPath.set(entry.path, shown);
+    if (entry !== null && whyLinkIsUnwritten(replica, disk, entry, known) === null)
+      byPath.set(entry.path, shown);
     for (const each of [known, entry]) if (each && each.type !== 'folder') files.add(each.path);
   }
   return { byPath, files: [...files].sort() };

@@ -62,6 +62,8 @@ interface PublishRecord extends OldFoldersRecord {
   readonly shown?: ShownState | undefined;
   /** For each link that this copy has published at, its `purges`. Absent in earlier versions. */
   readonly links?: Readonly<Record<string, number>>;
+  /** Absent if 0.9 has published the folder, which may then have links that lead outside. */
+  readonly hasCheckedLinks?: boolean;
 }
 
 interface Prepared {
@@ -121,8 +123,8 @@ export class LinkPublisher implements Publisher {
       return new WnError('failed', record.problem.message, {
         hint: receivedHint(record.problem.hint),
       });
-    if (isKnown && record.problem === null && this.oldFolders(link).expired(record).length === 0)
-      return null;
+    const isDone = isKnown && record.problem === null && record.hasCheckedLinks === true;
+    if (isDone && this.oldFolders(link).expired(record).length === 0) return null;
     const checkMs = 1_000 * settingOf(this.work.replica.config, 'hooks.timeout');
     const timeoutMs = context.lockTimeoutMs === 0 ? 0 : context.lockTimeoutMs + checkMs;
     const unlock = await waitForLock(this.work.replica.ports, timeoutMs, LOCK);
@@ -215,6 +217,7 @@ export class LinkPublisher implements Publisher {
       shown,
       ...cleaned,
       links: { ...last?.links, [link.path]: cleaned.purges },
+      hasCheckedLinks: isPublished || last?.hasCheckedLinks === true,
     };
     await work.replica.ports.storage
       .replace(RECORD, encodeCheckedJson(record), false)

@@ -138,12 +138,21 @@ export function byPath(a: { readonly path: string }, b: { readonly path: string 
   return a.path < b.path ? -1 : 1;
 }
 
-/** Whether a symlink at `path` with this target stays inside the tree. The target needn't exist. */
+/**
+ * Whether a symlink at `path` with this target stays inside the tree, whichever other such links are
+ * there. The target needn't exist.
+ */
 export function linkStaysInWorkspace(path: string, target: string): boolean {
-  return linkDestination(path, target) !== null;
+  return !goesUpAfterName(target) && linkDestination(path, target) !== null;
 }
 
-/** The path to which such a symlink leads. Null if that is outside the tree. */
+/** Any name may be a link, or become one. The system then takes `..` from where that link leads. */
+export function goesUpAfterName(target: string): boolean {
+  const parts = target.split(/[/\\]/).filter((part) => part !== '' && part !== '.');
+  return parts.some((part, at) => part === '..' && at > 0 && parts[at - 1] !== '..');
+}
+
+/** The path that a symlink's target spells, if no name in it is a link. Null if that is outside the tree. */
 export function linkDestination(path: string, target: string): string | null {
   if (/^(?:[/\\]|[A-Za-z]:)/.test(target)) return null;
   const at = [...splitPath(parentPath(path))];
@@ -153,6 +162,14 @@ export function linkDestination(path: string, target: string): string | null {
     else if (at.pop() === undefined) return null;
   }
   return at.some(isGitOrWnName) ? null : at.join('/');
+}
+
+/** Why `linkStaysInWorkspace` fails, as words that follow "it is". Null if the link stays inside. */
+export function whyOutsideLink(path: string, target: string): string | null {
+  if (linkStaysInWorkspace(path, target)) return null;
+  return linkDestination(path, target) === null
+    ? 'a link to something outside the workspace'
+    : 'a link with .. after a name in its target, which can lead outside the workspace';
 }
 
 /** Why no file system can make a link with this target; null if one can. */

@@ -5,10 +5,10 @@ import { TREE_DEPTH_MAX, WORKNODES_MAX } from '../../core/limits.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import {
-  linkStaysInWorkspace,
   matchesPathFilter,
   nameCollisionKey,
   skippedPath,
+  whyOutsideLink,
   whyUnsafeName,
 } from '../paths/names.js';
 import type { TreeEntry } from '../snapshot/entry.js';
@@ -75,8 +75,9 @@ export function refusesOutsideLink(
   const { dir } = walk;
   const known = entry?.type;
   if (known === 'symlink' && entry?.hash === hash) return false;
-  if (linkStaysInWorkspace(path, dir.readLink(path) ?? '')) return false;
-  const message = 'is a link to something outside the workspace';
+  const why = whyOutsideLink(path, dir.readLink(path) ?? '');
+  if (why === null) return false;
+  const message = `is ${why}`;
   if (dir.keepsOutsideLinks?.() !== true) {
     refuseLasting(
       walk,

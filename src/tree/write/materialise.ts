@@ -67,6 +67,7 @@ import { writeNewCopy, type WriteNodes } from './newCopy.js';
 import { pathsToRewrite, putInPlace, withChainsOfRenames } from './putInPlace.js';
 import { renameFolders } from './renameFolders.js';
 import type { WriteTargets } from './targets.js';
+import { markLinksOnce } from './unwrittenLinks.js';
 import { addPass, emptyOutcome, type PassTotals } from './passTotals.js';
 
 export interface MaterialiseResult {
@@ -136,6 +137,7 @@ export async function materialise(
   input: WritePlanInput,
   held?: HeldFiles,
 ): Promise<MaterialiseResult> {
+  await markLinksOnce(input.replica, input.state);
   const attempts: PassTotals[] = [];
   do attempts.push(await materialiseOnce(input, held));
   while (attempts.length < ATTEMPTS && attempts.at(-1)!.overtaken.size > 0);

@@ -2,9 +2,11 @@
 import { utf8 } from '../../core/bytes.js';
 import type { WorkDir } from '../../core/ports.js';
 import type { FoldedState } from '../../repo/past/api.js';
+import type { Replica } from '../../repo/replica.js';
 import type { ViewEntry } from '../../repo/view.js';
 import {
   baseName,
+  goesUpAfterName,
   joinPath,
   linkStaysInWorkspace,
   nameCollisionKey,
@@ -12,10 +14,13 @@ import {
 } from '../paths/names.js';
 import { IGNORE_FILES } from '../scan/ruleFiles.js';
 import type { TreeEntry } from '../snapshot/entry.js';
+import type { TreeState } from '../snapshot/state.js';
 import { fileHash } from '../text/renderFile.js';
 
 type Link = Pick<ViewEntry, 'path' | 'node' | 'type'>;
 type Disk = Pick<WorkDir, 'keepsOutsideLinks'>;
+
+const CHECKED_NOTE = 'links checked';
 
 /** `wn` reads through an ignore file's link, so no other member may choose where that leads. */
 export function mayWriteLink(dir: Disk, path: string, target: string): boolean {
@@ -46,9 +51,12 @@ export function originalOfTwin(state: FoldedState, link: Link): ViewEntry | null
   return other !== null && linkTargetOf(state, other) === linkTargetOf(state, link) ? other : null;
 }
 
-/** Null for what belongs on disk. So does an outside link that `known` has there already. */
+/**
+ * Null for what belongs on disk. So does an outside link that `known` has there already, because the
+ * user has made or allowed it. But 0.9 wrote other devices' links with `..` after a name unasked.
+ */
 export function whyLinkIsUnwritten(
-  state: FoldedState,
+  state: FoldedState & Partial<Pick<Replica, 'author'>>,
   dir: Disk,
   link: Link,
   known: TreeEntry | null | undefined,
@@ -56,6 +64,20 @@ export function whyLinkIsUnwritten(
   const target = linkTargetOf(state, link);
   if (target === null) return null;
   if (originalOfTwin(state, link) !== null) return 'twin';
+  if (mayWriteLink(dir, link.path, target)) return null;
   const isThere = known?.path === link.path && known.hash === fileHash(utf8(target));
-  return isThere || mayWriteLink(dir, link.path, target) ? null : 'outside';
+  const isOwn = [...state.view.record(link.node).touches.keys()].every(
+    (log) => log === state.author?.log,
+  );
+  return isThere && (isOwn || !goesUpAfterName(target)) ? null : 'outside';
+}
+
+/** Once for each index, has the next update judge all links on disk, since 0.9 allowed more of them. */
+export async function markLinksOnce(replica: Replica, { entries }: TreeState): Promise<void> {
+  const note = replica.note(CHECKED_NOTE);
+  if (note.number() !== null) return;
+  const links = [...entries.numbers()].filter((number) => entries.typeAt(number) === 'symlink');
+  for (const number of links) replica.markOutdated(entries.at(number).node);
+  if (links.length > 0) await replica.flush(null);
+  note.write(1);
 }

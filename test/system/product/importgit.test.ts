@@ -54,6 +54,21 @@ describe('a Git repository', () => {
     assert.equal(git(from!, 'status', '--short'), '');
   });
 
+  it('gets no link that can lead outside', async () => {
+    const [from, to] = [join(desk.root, 'from'), join(desk.root, 'to')];
+    execFileSync('git', ['init', '-q', from]);
+    for (const [name, target] of Object.entries({ top: '.', through: 'top/..', up: '..' }))
+      fs.symlinkSync(target, join(from, name));
+    git(from, 'add', '-A');
+    git(from, 'commit', '-qm', 'links');
+    const { refused } = await desk.ok('import', 'git', from, to);
+    assert.deepEqual(
+      refused.map(({ path }) => path),
+      ['through', 'up'],
+    );
+    assert.deepEqual(fs.readdirSync(to).sort(), ['.wn', 'top']);
+  });
+
   it('leaves out each version with a secret, unless --secret names its file', async () => {
     const token = `ghp_${'a1B2'.repeat(9)}`;
     const from = repository('from', { '.env': 'KEY=1\n', 'ci.yml': 'one\n' }, { 'ci.yml': token });
