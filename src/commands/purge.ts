@@ -14,7 +14,8 @@ import { escapeTerminal } from '../core/text/escapeTerminal.js';
 import { filesBesideJobs, stopJobs } from '../jobs/client/purgeJobs.js';
 import { asTyped, wn } from '../core/hints/commandLine.js';
 import { invocationOf } from '../app/workspace/invocation.js';
-import { printText, say } from '../core/phrase.js';
+import { printText, say, type UserText } from '../core/phrase.js';
+import { firstFew } from '../core/text/firstFew.js';
 import { commandName } from '../core/hints/commandName.js';
 
 const LISTED_MAX = 10;
@@ -29,6 +30,8 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
     'To get rid of one line, remove it from the file, and add --keep. The present content then ' +
     'goes on as a new file without a history, also in the tags that had the file. Without --keep, ' +
     'those tags lose the file, and so do the servers that follow them.\n\n' +
+    'A file that .wnignore names is erased, too. But where such a file has changes that aren’t ' +
+    'committed, it stays, and --status says so.\n\n' +
     'To get space back and keep the originals, add --ignore. The files then stay on the disks ' +
     'that have them, but no longer sync.\n\n' +
     'A job’s file takes the job’s steps, output, module and inputs with it. A job that is running ' +
@@ -63,7 +66,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{purges: [{id, time, by, member?, worknodes, messages}], devices: [{name, member?, erased, revoked, note?}], remotes: [{name, erased, note?}], runners?, left, note?}; without --status also {paths, commits, outdated?, tags, kept, copies: {files, messages}}';
+    '{purges: [{id, time, by, member?, worknodes, messages}], devices: [{name, member?, erased, ignoredFiles?, revoked, note?}], remotes: [{name, erased, ignoredFiles?, note?}], here?: {ignoredFiles, note}, runners?, left, note?}; without --status also {paths, commits, outdated?, tags, ignored, kept, copies: {files, messages}}';
 
   protected async execute(): Promise<Outcome<PurgeResult | PurgeStatus>> {
     const { path: paths = [] } = this.args;
@@ -88,14 +91,8 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
       relatedFiles: filesBesideJobs,
       stopWriters: (group, nodes) => stopJobs(group, nodes, timeoutMs),
     });
-    // The lines that follow call each device's copy erased.
     if (ignore && yes && !this.context.json) await this.notice(IGNORED_FILES_STAY);
-    if (result.left.length === 0 && result.remotes.every(({ erased }) => erased)) return result;
-    const partly =
-      result.left.length > 0
-        ? say`the purge is decided, but this copy still has some purged content; see: ${wn('purge', { status: true })}`
-        : say`erased here, but not at every remote; run ${wn('sync')} later`;
-    return partlyIf(result, partly);
+    return partlyIf(result, whyUnfinished(result, ignore));
   }
 
   private async ask(preview: PurgePreview): Promise<boolean> {
@@ -108,6 +105,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
       ...(this.flags.keep ? ['The present content goes on as new files.'] : []),
       ...(preview.outdated ? [outdatedText(preview.outdated)] : []),
       ...(this.flags.ignore ? [IGNORED_FILES_STAY] : []),
+      ...(this.flags.ignore ? [] : ignoredLines(preview.ignored, this.flags.keep)),
       ...tagLines(preview.tags, this.flags.keep),
     ];
     const printed = lines.map((line) =>
@@ -135,10 +133,27 @@ const IGNORED_FILES_STAY =
   'The files stay on the disk of every device that has them, and no longer sync.';
 const QUOTES_LINE = 'That includes undos and adoptions that quote the message.';
 
+function whyUnfinished(result: PurgeResult, keepsIgnored: boolean): UserText | null {
+  const { left, remotes, ignored } = result;
+  if (left.length > 0)
+    return say`the purge is decided, but this copy still has some purged content; see: ${wn('purge', { status: true })}`;
+  if (remotes.some(({ erased, ignoredFiles }) => !erased && ignoredFiles === undefined))
+    return say`erased here, but not at every remote; run ${wn('sync')} later`;
+  const unknown = remotes.filter(({ ignoredFiles }) => ignoredFiles === 'unknown');
+  if (keepsIgnored || ignored.length === 0 || unknown.length === 0) return null;
+  return `erased here, but ${firstFew(ignored)} may still be at ${firstFew(unknown.map(({ name }) => name))}; look there, and delete by hand what is left`;
+}
+
 function describe({ paths, commits }: PurgePreview): string {
   if (paths.length === 0)
     return commits === 1 ? 'the message of 1 commit' : `the messages of ${commits} commits`;
   return `${countWithNoun(paths.length, 'path')} from ${countWithNoun(commits, 'commit')}`;
+}
+
+function ignoredLines(ignored: readonly string[], keeps: boolean): readonly string[] {
+  if (ignored.length === 0) return [];
+  const disks = keeps ? 'all other disks' : 'all disks';
+  return [`The files that .wnignore names leave ${disks}, too. To keep them, use --ignore.`];
 }
 
 function tagLines(tags: readonly string[], keeps: boolean): readonly string[] {
@@ -171,19 +186,21 @@ function deviceText(name: string, member: string | null | undefined): string {
   return authorText({ device: name, deviceName: name, member });
 }
 
-function renderStatus({ devices, remotes, runners, left }: PurgeStatus, out: TextOutput): void {
-  if (left.length === 0) out.line('this copy: erased');
+function renderStatus(status: PurgeStatus, out: TextOutput): void {
+  const { devices, remotes, here, runners, left } = status;
+  if (here !== undefined) out.line`this copy: ${here.note}`;
+  else if (left.length === 0) out.line('this copy: erased');
   for (const text of left) out.line`this copy still has ${text}`;
-  for (const { name, erased, note } of remotes) {
+  for (const { name, erased, ignoredFiles, note } of remotes) {
     const state = erased ? 'erased' : say`not yet; run: ${wn('sync')}`;
-    out.line`remote ${name}: ${state}${note === undefined ? '' : say` (${note})`}`;
+    const noted = note === undefined ? state : say`${state} (${note})`;
+    out.line`remote ${name}: ${ignoredFiles === undefined ? noted : note!}`;
   }
   for (const { name, member, erased, revoked, note } of devices) {
     const open = revoked
       ? 'has no right any more, so it keeps what it has'
       : 'no report yet; it erases at its next sync';
-    const done = note === undefined ? 'erased' : say`erased (${note})`;
-    out.line`device ${deviceText(name, member)}: ${erased ? done : (note ?? open)}`;
+    out.line`device ${deviceText(name, member)}: ${erased ? 'erased' : (note ?? open)}`;
   }
   if (runners)
     out.line`runners (${commandName('join')} --as) don’t report; each copy erases at its next sync`;

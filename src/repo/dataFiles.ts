@@ -198,6 +198,10 @@ export const DATA_FILES: readonly DataFileRow[] = [
     },
   ),
   ...rows(
+    { holds: 'names', purge: 'keep', damage: 'lost' },
+    { 'purges/ignored.json': 'the purged files that stay on disk because `.wnignore` names them' },
+  ),
+  ...rows(
     { holds: 'nothing', purge: 'keep', damage: 'rebuilt' },
     {
       'purges/ strong/erased': 'the orders of purges, and their progress',

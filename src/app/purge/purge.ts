@@ -35,6 +35,7 @@ import { purgeStatus, type PurgeStatus } from './status.js';
 import { changedTags, pathsByNode, recordKeptFiles } from './tags.js';
 import { isNoRoomThere } from '../../sync/session/refusal.js';
 import { addIgnoreRules, WN_IGNORE } from '../../tree/scan/ruleFiles.js';
+import { unsyncedTest } from '../../tree/scan/unsynced.js';
 import { warnOfGaps } from '../remotes/shortfalls.js';
 
 export type PurgeRequest =
@@ -47,6 +48,8 @@ export interface PurgePreview extends WithOutdated {
   readonly commits: number;
   /** The tags that lose these paths, or with `keep` get their present content. */
   readonly tags: readonly string[];
+  /** Those of `paths` that a `.wnignore` here names. They leave the disks, too, unless `ignore` is set. */
+  readonly ignored: readonly string[];
 }
 
 export interface PurgeResult extends PurgePreview, PurgeStatus {
@@ -114,7 +117,10 @@ async function orderAndErase(
   const shown =
     'paths' in request ? selectFiles(keep) : await selectMessage(replica, request.message);
   const tags = changedTags(replica, pathsByNode(replica, shown.nodes), shown.keeps);
-  if (!(await confirm({ ...shown, tags, ...outdated })))
+  const isUnsynced = unsyncedTest(own.dir);
+  const isIgnored = (path: string): boolean => isUnsynced({ path, type: 'file' });
+  const ignored = shown.paths.filter(isIgnored);
+  if (!(await confirm({ ...shown, tags, ignored, ...outdated })))
     throw new WnError('interrupted', 'nothing was erased');
   const notes = await stopWriters(group, named);
   if (ignore) await ignoreForGood(repository, given);
@@ -124,9 +130,10 @@ async function orderAndErase(
   const lastPaths = pathsByNode(replica, selected.nodes);
   const adopted = selected.messages.length > 0 ? quarantineOf(replica).adopted : [];
   const ledger = await group.ledger();
-  const kept = selected.keeps ? selected.paths.filter((path) => replica.view.entry(path)) : [];
+  const goesOn = (path: string): boolean => replica.view.entry(path) !== null && !isIgnored(path);
+  const kept = selected.keeps ? selected.paths.filter(goesOn) : [];
   const { orders, last } = await own.transact(async () => ({
-    orders: planOrders(replica, ledger, selected),
+    orders: planOrders(replica, ledger, { ...selected, keepsIgnored: ignore }),
     last: lastOrderIndex(replica, ledger),
   }));
   const { salt } = orders[0]!.order.targets;
@@ -150,7 +157,17 @@ async function orderAndErase(
   const status = await purgeStatus(repository, failures);
   const note = joinHints(...notes, status.note);
   const { paths, commits } = selected;
-  return { paths, commits, tags, copies, kept, ...status, ...outdated, ...(note && { note }) };
+  return {
+    paths,
+    commits,
+    tags,
+    ignored,
+    copies,
+    kept,
+    ...status,
+    ...outdated,
+    ...(note && { note }),
+  };
 }
 
 /** Commits the rules before the order, so that the other devices keep their files, too. */

@@ -1,10 +1,11 @@
 /** `wn purge --status`: who has erased, as far as this copy knows. Contacts nobody. */
-import { RIGHT_BITS } from '../../caps/acts.js';
 import { isRunnerCap } from '../../caps/cap.js';
+import { ANCHOR_RIGHTS } from '../../caps/roster/terms.js';
 import { showWallTime } from '../../core/model/hlc.js';
 import { showDevice, showId, type DeviceId } from '../../core/model/ids.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
+import { firstFew } from '../../core/text/firstFew.js';
 import type { Remote } from '../../repo/config/api.js';
 import { includesOrder } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -21,12 +22,27 @@ import { damageText, dataLosses } from '../results/damage.js';
 import { memberNameOf } from '../results/memberNames.js';
 import { CapHolderLookup } from '../rights/holders.js';
 import type { Repository } from '../workspace/repository.js';
-import { erasureReportOf, newestPurge, readPurgeNotices } from '../workspace/afterPurge.js';
+import { erasureReportOf, readPurgeNotices, type ErasureReport } from '../workspace/afterPurge.js';
+import {
+  ignoredFilesLeft,
+  knowsIgnoredFiles,
+  newestPurge,
+} from '../workspace/ignoredPurgedFiles.js';
 import { purgeLeftovers } from '../workspace/purgeLeftovers.js';
 import { hasLateContent } from '../strong/latePurges.js';
 import { mayPurge } from '../workspace/mayPurge.js';
 import { stillQuotedMessages } from './messages.js';
 import { mayHaveRunners } from './runners.js';
+
+/** Of a copy that has erased its history: whether it has purged files that `.wnignore` names. */
+export type IgnoredFiles = 'kept' | 'unknown';
+
+interface CopyErasure {
+  readonly erased: boolean;
+  /** Present if nothing else keeps `erased` false. */
+  readonly ignoredFiles?: IgnoredFiles;
+  readonly note?: UserText;
+}
 
 /** `member` is as in `DeviceAndMember`. */
 export interface PurgeStatus {
@@ -40,19 +56,14 @@ export interface PurgeStatus {
     readonly messages: number;
   }[];
   /** The other devices that have or had a right. */
-  readonly devices: readonly {
+  readonly devices: readonly (CopyErasure & {
     readonly name: string;
     readonly member?: string | null;
-    readonly erased: boolean;
     readonly revoked: boolean;
-    /** Present if the device has erased its history, and has or may have something else left. */
-    readonly note?: UserText;
-  }[];
-  readonly remotes: readonly {
-    readonly name: string;
-    readonly erased: boolean;
-    readonly note?: UserText;
-  }[];
+  })[];
+  readonly remotes: readonly (CopyErasure & { readonly name: string })[];
+  /** Present if this copy has or may have purged files that an order keeps. */
+  readonly here?: Required<Omit<CopyErasure, 'erased'>>;
   /** Present if there may be copies of runners, which don't report. */
   readonly runners?: true;
   /** What this copy still holds, each with the next step. Empty if it has erased everything. */
@@ -63,8 +74,12 @@ export interface PurgeStatus {
 
 const DAMAGE_NOTE = say`damage there may keep it from erasing; run there: ${elsewhere(wn('fsck', { repair: true }))}`;
 const PARTLY_NOTE = say`has erased its history, but has edits or copies of the files; to list them, run there: ${elsewhere(wn('purge', { status: true }))}`;
-const UNCHECKED_NOTE =
-  'reported by an earlier version, which may keep edits in .wn/purges/edits and .wn/aside';
+const IGNORED_NOTES: Readonly<Record<IgnoredFiles, string>> = {
+  kept: 'has purged its history, but keeps the files that .wnignore names',
+  unknown:
+    'has purged its history, but may still have the files: wn 0.9 and older keep those that .wnignore names',
+};
+const UNREPORTED_NOTE = 'has purged its history, but hasn’t reported yet that the files are gone';
 const LATE_NOTE = 'may have edits of purged files that came late';
 const STORAGE_DAMAGE_NOTE = say`damaged files there may have purged content; see: ${wn('status')}`;
 const ERASING_NOTE = 'it has the purge, but hasn’t finished it';
@@ -97,13 +112,15 @@ export async function purgeStatus(
   const reportOf = (device: DeviceId) => erasureReportOf(replica, device, newest);
   // Every place may have got the same late edits, and only a further order erases them.
   const isLate = await hasLateContent(replica);
-  const stateOf = (device: DeviceId): { erased: boolean; note?: UserText } => {
+  const lastReportOf = (device: DeviceId) =>
+    erasureReportOf(replica, device, replica.purges.all.at(-1)!);
+  const stateOf = (device: DeviceId): CopyErasure => {
     const first = reportOf(device);
-    const last = first && erasureReportOf(replica, device, replica.purges.all.at(-1)!);
+    const last = first && lastReportOf(device);
     if (first === null) return { erased: false };
     if ((last ?? first) === 'partly') return { erased: false, note: PARTLY_NOTE };
     if (last === null || isLate) return { erased: false, note: LATE_NOTE };
-    return { erased: true, ...(last === 'unchecked' && { note: UNCHECKED_NOTE }) };
+    return erasureByReport(replica, last);
   };
   const devices = replica.authority
     .allDevices()
@@ -119,19 +136,48 @@ export async function purgeStatus(
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   const states = remotes.map(async (remote) => {
     const state = await remoteState(replica, remote, failures.get(remote.name));
-    return state.erased && isLate ? { ...state, erased: false, note: LATE_NOTE } : state;
+    if (state.erased && isLate) return { ...state, erased: false, note: LATE_NOTE };
+    const device = lastDeviceAtRemote(storage, remote.name);
+    if (!state.erased || device === null || isOnlyAnchor(replica, device)) return state;
+    // A session shows only what the remote has done to its history.
+    return { ...state, ...erasureByReport(replica, lastReportOf(device)) };
   });
   const note = readPurgeNotices(replica).join('; ');
   const left = await leftHere(repository, isLate);
-  const rest = { ...(mayHaveRunners(replica) && { runners: true as const }), left };
+  const runners = mayHaveRunners(replica) && { runners: true as const };
+  const rest = { ...runners, ...ignoredFilesHere(repository), left };
   return { purges, devices, remotes: await Promise.all(states), ...rest, ...(note && { note }) };
+}
+
+/** For a device that has erased its history. */
+function erasureByReport({ purges }: Replica, report: ErasureReport | null): CopyErasure {
+  if (report === 'erased' || purges.scope.nodes.size === 0) return { erased: true };
+  const ignoredFiles = report === 'kept' ? 'kept' : 'unknown';
+  const note =
+    report === null || report === 'partly' ? UNREPORTED_NOTE : IGNORED_NOTES[ignoredFiles];
+  return { erased: false, ignoredFiles, note };
+}
+
+function ignoredFilesHere(repository: Repository): Pick<PurgeStatus, 'here'> {
+  const { replica } = repository;
+  const kept = ignoredFilesLeft(repository, 'kept');
+  if (kept.length > 0)
+    return { here: { ignoredFiles: 'kept', note: `${IGNORED_NOTES.kept}: ${firstFew(kept)}` } };
+  if (knowsIgnoredFiles(replica)) return {};
+  return { here: { ignoredFiles: 'unknown', note: IGNORED_NOTES.unknown } };
 }
 
 /** Neither reports. An anchor that is a remote shows as that, and a voter erases with its group. */
 function isRunnerOrAnchor(replica: Replica, device: DeviceId): boolean {
   return capsEverGranted(replica, device).some(
-    ({ cap }) => isRunnerCap(cap) || cap.act === (RIGHT_BITS.read | RIGHT_BITS.vote),
+    ({ cap }) => isRunnerCap(cap) || cap.act === ANCHOR_RIGHTS,
   );
+}
+
+/** Such an anchor has no files. A server's ordinary copy may vote, too, but has another right beside. */
+function isOnlyAnchor(replica: Replica, device: DeviceId): boolean {
+  const caps = capsEverGranted(replica, device);
+  return caps.length > 0 && caps.every(({ cap }) => cap.act === ANCHOR_RIGHTS);
 }
 
 async function remoteState(

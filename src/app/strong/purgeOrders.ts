@@ -20,6 +20,7 @@ import {
   PURGED_NAME,
   purgePlaceholderId,
   purgeScopeOf,
+  saltWithRule,
   type PurgeOrder,
   type PurgeScope,
   type PurgeTargets,
@@ -61,6 +62,8 @@ const LATER_ORDER_TIMEOUT_MS = 60_000;
 export interface PurgeSelection extends Pick<PurgeTargets, 'nodes' | 'messages' | 'keeps'> {
   /** The names that the worknodes have had. */
   readonly names: readonly Placeholder[];
+  /** True if the files that a `.wnignore` names stay on the disks. */
+  readonly keepsIgnored?: boolean;
 }
 
 const NOTHING_NEW: PurgeSelection = { nodes: [], messages: [], keeps: false, names: [] };
@@ -123,7 +126,7 @@ export function planOrders(
     const standIns = groups.splice(0, room);
     // The stand-ins of entries depend on all names, so they come after those.
     if (resets.length === 0) standIns.push(...entries.splice(0, room - standIns.length));
-    const salt = toHex(newNonce(replica));
+    const salt = saltWithRule(toHex(newNonce(replica)), selection.keepsIgnored ? 'keep' : 'erase');
     const targets = { ...named, salt, messages: ownMessages, names: namesIn(own) };
     orders.push({
       order: { targets, standIns, control, ...(links && { links }) },

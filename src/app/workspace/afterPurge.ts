@@ -21,7 +21,6 @@ import {
   hasUnerasedCommits,
   namesOfPaths,
   UNREPORTED_ERASURE,
-  type ErasureState,
   type PurgedNames,
 } from '../../repo/purge/api.js';
 import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
@@ -32,6 +31,12 @@ import type { PurgedFiles } from '../../tree/commit/purgedFiles.js';
 import type { PurgeStep } from '../../tree/commit/purgeStep.js';
 import { letGoOfWorkspaces } from '../../node/warm/askProcess.js';
 import type { Context } from './context.js';
+import {
+  forgetRemovedFiles,
+  knowsIgnoredFiles,
+  newestPurge,
+  noteIgnoredFiles,
+} from './ignoredPurgedFiles.js';
 import { purgeLeftovers, type CopyWithPurges } from './purgeLeftovers.js';
 
 interface PurgedCopy extends CopyWithPurges {
@@ -39,10 +44,20 @@ interface PurgedCopy extends CopyWithPurges {
 }
 
 const NOTICES = 'purges/notices';
-/** Begins the salt of a report, because earlier versions know a report only by its exact message. */
-const CHECKED_REPORT_MARK = utf8('checked');
 
-export type ErasureReport = Exclude<ErasureState, 'erasing'>;
+/**
+ * `partly`: something is left that only the device's user can remove. `kept`: files stay that an order
+ * keeps. `unchecked`: an earlier version has carried out the purge, and may have left ignored files.
+ */
+export type ErasureReport = 'erased' | 'partly' | 'kept' | 'unchecked';
+
+/** These begin the salt of a report, because earlier versions know a report only by its exact message. */
+const REPORT_MARKS: Readonly<Record<ErasureReport, string>> = {
+  erased: 'checkedfiles',
+  kept: 'checkedkeeps',
+  partly: 'checked',
+  unchecked: 'checked',
+};
 
 /** Runs under the lock. */
 export async function afterPurge(context: Context, copy: PurgedCopy, at: PurgeStep): Promise<void> {
@@ -65,6 +80,7 @@ async function noteReleasedFiles(repository: PurgedCopy, files: PurgedFiles): Pr
   // Notes may have been written since the history was erased, and a file may have had another name here.
   if (!replica.purges.isDue('logs')) await eraseTraces(replica, namesOfPaths(files.paths));
   await repository.arrivals.notePurge(namesOfPaths(files.paths), files.paths.length > 0);
+  await noteIgnoredFiles(replica, files.ignored);
   const setAside = [...(await editsOfPurgedFiles(storage)), ...files.setAside];
   const notices = noticesOf({ ...files, setAside }, (path) => join(location.data, path));
   await writeJsonList(storage, NOTICES, [...new Set([...readPurgeNotices(replica), ...notices])]);
@@ -90,7 +106,8 @@ function removePurgedLogLines({ env }: Context, names: PurgedNames): void {
 
 /** They name no purged file, since its name may be the secret. */
 function noticesOf(files: PurgedFiles, shown: (path: Path) => string): readonly string[] {
-  const { lostEdits, setAside, ignored } = files;
+  const { lostEdits, setAside } = files;
+  const ignored = files.ignored.length;
   const lost = `another device has purged ${lostEdits === 1 ? '1 file' : `${lostEdits} files`} that you had changed; your changes there are erased, too`;
   const stays = `${ignored} purged ${ignored === 1 ? 'file stays' : 'files stay'} in this folder because of .wnignore`;
   return [
@@ -112,13 +129,9 @@ export function markPurgeNoticesTold(replica: Replica, told: readonly string[]):
   return writeJsonList(replica.ports.storage, NOTICES, untold);
 }
 
-/** The newest order that names something. Later ones only list what arrived late. */
-export function newestPurge({ purges }: Replica): AcceptedOrder | undefined {
-  return purges.all.findLast(({ targets }) => targets.nodes.length + targets.messages.length > 0);
-}
-
 function reportMessage({ id }: AcceptedOrder, report: ErasureReport): string {
-  const rest = report === 'partly' ? ', except for what wn purge --status lists there' : '';
+  const hasRest = report === 'partly' || report === 'kept';
+  const rest = hasRest ? ', except for what wn purge --status lists there' : '';
   return `carry out purge ${showId(id).slice(0, 10)}${rest}`;
 }
 
@@ -129,9 +142,11 @@ async function dueReport(copy: PurgedCopy): Promise<ErasureReport | null> {
   const last =
     ports.storage.readSync(UNREPORTED_ERASURE, 0, 0) && ports.storage.readSync(UNREPORTED_ERASURE);
   if (last === null || purges.isDue('logs') || purges.isDue('files')) return null;
+  const keepsFiles = await forgetRemovedFiles(copy);
   const left = await purgeLeftovers(copy);
   if (hasUnerasedCommits(replica) || left.some(({ needsUser }) => !needsUser)) return null;
-  const report = left.length === 0 ? 'erased' : 'partly';
+  const complete = knowsIgnoredFiles(replica) ? 'erased' : 'unchecked';
+  const report = left.length > 0 ? 'partly' : keepsFiles ? 'kept' : complete;
   return Buffer.from(last).toString() === report ? null : report;
 }
 
@@ -142,7 +157,7 @@ async function reportErasureIfDue(copy: PurgedCopy): Promise<void> {
   for (const order of new Set([newestPurge(copy.replica), copy.replica.purges.all.at(-1)]))
     if (order !== undefined) await commitReport(copy, order, report);
   const { storage } = copy.replica.ports;
-  await (report === 'erased'
+  await (report === 'erased' || report === 'unchecked'
     ? storage.remove(UNREPORTED_ERASURE)
     : storage.replace(UNREPORTED_ERASURE, utf8(report)));
 }
@@ -162,7 +177,7 @@ async function commitReport(
     const key = await signer();
     checkSignerOwnsCopy(replica, key);
     const draft = await replica.author.draft(reportMessage(order, report));
-    draft.beginSaltWith(CHECKED_REPORT_MARK);
+    draft.beginSaltWith(utf8(REPORT_MARKS[report]));
     draft.add({ op: 'format', version: FORMAT_WITH_PURGES });
     replica.author.commit(draft);
   } catch (error) {
@@ -173,23 +188,23 @@ async function commitReport(
   await replica.flush(await signer());
 }
 
-/**
- * The device's newest report on this order. Null if there is none. `unchecked` is that of an earlier
- * version, which reports without looking for what is left.
- */
+/** The device's newest report on this order. Null if there is none. */
 export function erasureReportOf(
   { history, fold }: Replica,
   device: DeviceId,
   order: AcceptedOrder,
-): ErasureReport | 'unchecked' | null {
+): ErasureReport | null {
   const own = [...frontierNow(history)].filter(([log]) => history.log(log)?.dev === device);
   for (const ref of commitsNewestFirst(history, new Map(own))) {
     // A day allows for clocks that differ.
     if (hlcMs(ref.record.hlc) < order.timeMs - STRONG_STAMP_AGE_MAX_MS) break;
     for (const group of fold.groups.of(history.commit(ref))) {
-      if (group?.msg === reportMessage(order, 'partly')) return 'partly';
-      if (group?.msg !== reportMessage(order, 'erased')) continue;
-      return startsWithBytes(group.salt, CHECKED_REPORT_MARK) ? 'erased' : 'unchecked';
+      const found = (['erased', 'kept'] as const).find(
+        (report) => group?.msg === reportMessage(order, report),
+      );
+      if (group == null || found === undefined) continue;
+      if (startsWithBytes(group.salt, utf8(REPORT_MARKS[found]))) return found;
+      return found === 'kept' ? 'partly' : 'unchecked';
     }
   }
   return null;

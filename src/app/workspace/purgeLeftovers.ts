@@ -6,13 +6,13 @@ import { say, type UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
 import { editsOfPurgedFiles, isLedgerDue } from '../../repo/upkeep/api.js';
 import type { Arrivals } from './arrivals.js';
+import { ignoredFilesLeft, type CopyWithFolder } from './ignoredPurgedFiles.js';
 import type { RepositoryLocation } from './location.js';
 
 /** At the top of a folder that has begun again, with its former data. */
 export const FORMER_FOLDER = '.wn-former';
 
-export interface CopyWithPurges {
-  readonly replica: Replica;
+export interface CopyWithPurges extends CopyWithFolder {
   readonly location: RepositoryLocation;
   readonly arrivals: Arrivals;
 }
@@ -50,6 +50,11 @@ export async function purgeLeftovers(copy: CopyWithPurges): Promise<readonly Pur
     const file = join(location.data, path);
     add(`your version of a purged file; delete it when you are done: ${file}`, true);
   }
+  for (const path of ignoredFilesLeft(copy, 'changed'))
+    add(
+      say`your version of a purged file, which .wnignore names; delete it or move it out of the workspace, then run ${wn('sync')}: ${join(location.root, path)}`,
+      true,
+    );
   for (const { folder, isInUse } of arrivals.publisher?.foldersBeforePurge() ?? []) {
     const problem = isInUse ? arrivals.publisher!.problem : null;
     const why = problem?.wasTried === true ? `${problem.message}; ` : '';

@@ -3,7 +3,7 @@
  * stand-ins that replace groups of ops. A stand-in keeps everything that other files depend on: the
  * salt, and each op's kind, position and worknode.
  */
-import { equalBytes, fromHex } from '../bytes.js';
+import { equalBytes, fromHex, toHex, utf8 } from '../bytes.js';
 import { memoize } from '../collections.js';
 import {
   asBytes,
@@ -46,7 +46,7 @@ export const purgePlaceholderId = memoize(64, (root: NodeId): NodeId =>
 
 /** What an order erases. An order without targets only lists more stand-ins for earlier ones. */
 export const PURGE_TARGETS_CODEC = record('targets of a purge', {
-  /** Random, so that the ordering copy can recognise its order before the group has decided. */
+  /** Ends randomly, so that the ordering copy can recognise its order before the group has decided. */
   salt: hex('salt', 16),
   nodes: list('worknodes', hex('worknode', 16), PURGE_NODES_MAX),
   /** The `groupKey` of each group whose message is erased. */
@@ -59,6 +59,22 @@ export const PURGE_TARGETS_CODEC = record('targets of a purge', {
   seen: list('commits', record('commit', { log: hex('log', 16), seq: uint('seq') })),
 });
 export type PurgeTargets = Decoded<typeof PURGE_TARGETS_CODEC>;
+
+/** What an order does to the files that a `.wnignore` names. */
+export type IgnoredFilesRule = 'erase' | 'keep';
+
+/** These begin the salt, because 0.9 refuses an order with a further field. */
+const SALT_MARKS = { erase: 'eraseign', keep: 'keepsign' } as const;
+
+export function saltWithRule(salt: string, rule: IgnoredFilesRule): string {
+  const mark = toHex(utf8(SALT_MARKS[rule]));
+  return mark + salt.slice(mark.length);
+}
+
+/** Null for an order of 0.9 or earlier, which keeps those files whether or not its author meant to. */
+export function ignoredFilesRuleOf({ salt }: PurgeTargets): IgnoredFilesRule | null {
+  return (['erase', 'keep'] as const).find((rule) => saltWithRule(salt, rule) === salt) ?? null;
+}
 
 /** Each is the key of an original, and the `standInHash` of its replacement. */
 export const STAND_INS_CODEC = list(

@@ -1,6 +1,7 @@
 /** Carries out purges in the working directory, and in the records that describe it. */
 import { memoize } from '../../core/collections.js';
 import { showId } from '../../core/model/ids.js';
+import { ignoredFilesRuleOf } from '../../core/model/purge.js';
 import { repositoryFinder } from '../../core/innerRepository.js';
 import type { Path } from '../../core/ports.js';
 import type { AcceptedOrder } from '../../repo/history/api.js';
@@ -23,8 +24,14 @@ export interface PurgedFiles {
   readonly lostEdits: number;
   /** Files with such edits that were set aside, relative to the repository's folder. */
   readonly setAside: readonly Path[];
-  /** The number of files that stay on disk because `.wnignore` names them. */
-  readonly ignored: number;
+  readonly ignored: readonly IgnoredPurgedFile[];
+}
+
+/** A purged file that stays on disk because `.wnignore` names it. */
+export interface IgnoredPurgedFile {
+  readonly path: string;
+  /** The id of its order. If that order erases ignored files, this file isn't as `wn` has written it. */
+  readonly order: string;
 }
 
 /** Has this device's edits of purged files, until the user deletes them. */
@@ -58,23 +65,27 @@ export async function releasePurgedFiles(
     heldPointOf(dir, entry.path) === undefined &&
     (repositoryOf(entry.path) === undefined || isUnsynced(entry));
   const entries = [...state.entries.values()].filter(isDue);
-  // Whoever purges a secret often ignores it next. That rule must not keep it on a device that syncs later.
   const namedAfter = memoize(Infinity, (index: number) => namedOnlyAfterEntry(input, index));
-  const isIgnored = (entry: TreeEntry, { index }: AcceptedOrder): boolean =>
-    isUnsynced(entry) && (repositoryOf(entry.path) !== undefined || !namedAfter(index)(entry));
+  const staysAsIgnored = (entry: TreeEntry, { index, targets }: AcceptedOrder): boolean => {
+    if (!isUnsynced(entry)) return false;
+    if (repositoryOf(entry.path) !== undefined) return true;
+    if (ignoredFilesRuleOf(targets) === 'erase') return compareWithDisk(dir, entry).is !== 'same';
+    // Whoever purges a secret often ignores it next. That rule must not keep it on a device that syncs later.
+    return !namedAfter(index)(entry);
+  };
   const files = entries
     .filter(({ type }) => type !== 'folder')
     .map((entry) => {
       const order = orderOf.get(entry.node)!;
       const aside = `${PURGED_EDITS_FOLDER}/${showId(entry.node).slice(0, 10)}/${baseName(entry.path)}`;
-      return { ...entry, aside, fate: fateOf(input, entry, order, isIgnored(entry, order)) };
+      return { ...entry, aside, fate: fateOf(input, entry, order, staysAsIgnored(entry, order)) };
     });
   const having = (fate: Fate) => files.filter((file) => file.fate === fate);
   await tell({
     paths: entries.map(({ path }) => path),
     lostEdits: having('lost').length,
     setAside: having('aside').map(({ aside }) => aside),
-    ignored: having('ignored').length,
+    ignored: having('ignored').map(({ path, node }) => ({ path, order: orderOf.get(node)!.id })),
   });
   const leaving = files.filter(({ fate }) => fate !== 'ignored' && fate !== 'left');
   await input.beforeChange?.(leaving.map(({ path }) => path));
@@ -137,13 +148,13 @@ function fateOf(
   input: WritePlanInput,
   entry: TreeEntry,
   order: AcceptedOrder,
-  isIgnored: boolean,
+  staysAsIgnored: boolean,
 ): Fate {
   const { replica, dir } = input;
   const { targets } = order;
   const isOwn = isOwnOrder(input, order);
   if ((isOwn && targets.keeps) || statOf(dir, entry.path)?.kind !== entry.type) return 'left';
-  if (isIgnored) return 'ignored';
+  if (staysAsIgnored) return 'ignored';
   if (isOwn) return leavesFiles(input, order) ? 'ignored' : 'removed';
   // No history has an uncommitted edit, so no order covers it.
   if (compareWithDisk(dir, entry).is !== 'same') return entry.type === 'file' ? 'aside' : 'left';

@@ -139,7 +139,7 @@ export class WorkCopy {
     // A repair of the tree state needs what the order hides. But only the order lets commits heal.
     replica.beforeOrder = async (nodes) => {
       const state = await this.treeState().catch(nullOn('damage'));
-      if (state !== null) await savePurgedEntries(replica, state, nodes);
+      if (state !== null) await savePurgedEntries(replica, state, this.dir, nodes);
     };
     replica.onErasing = (names) => this.onPurge({ step: 'erasing', names });
   }

@@ -140,14 +140,14 @@ describe('what a purge leaves in a copy', () => {
     }));
 
   it('is in doubt after the report of an earlier version', async () => {
-    const pattern = 'draft.beginSaltWith(CHECKED_REPORT_MARK);';
+    const pattern = 'draft.beginSaltWith(utf8(REPORT_MARKS[report]));';
     const file = 'app/workspace/afterPurge.ts';
     const world = (await loadWorld({ file, pattern, replacement: '' }))();
     try {
       const [ann, ben] = await startPair(world);
       await ann.ok('purge', 'conf/db.conf', '--yes');
-      assert.equal((await stateOfBen(ann, ben)).erased, true);
-      assert.match(await ann.text('purge', '--status'), /ben: erased \(reported by an earlier/);
+      assert.equal((await stateOfBen(ann, ben)).erased, false);
+      assert.match(await ann.text('purge', '--status'), /ben: .* may still have the files/);
     } finally {
       await world.dispose();
     }
