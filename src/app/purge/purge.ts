@@ -149,7 +149,13 @@ async function orderAndErase(
   await own.updateFiles();
   await recordAdoptionsAgain(repository, adopted);
   if (kept.length > 0)
-    await own.commit({ message: 'keep after a purge', under: kept, force: true, skipsCheck: true });
+    await own.commit({
+      message: 'keep after a purge',
+      under: kept,
+      force: true,
+      allowedSecrets: new Set(kept),
+      skipsCheck: true,
+    });
   if (selected.keeps) await recordKeptFiles(own, salt, lastPaths);
   await purgeLateContent(group, timeoutMs).catch(rethrowIfBug);
   const failures = await exchange(context, repository, 'sync');
