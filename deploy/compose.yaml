@@ -3,7 +3,8 @@
 #
 #   docker compose -p wn -f deploy/compose.yaml up --detach --build
 #
-# To have them vote, by a name of this machine that they and the members reach it by (the KEYs are in their logs):
+# To have them vote, by a name of this machine that they and the members reach it by (the KEYs are in their
+# logs; copy each whole, since it ends with a secret that makes you the anchor's owner):
 #
 #   wn anchors add wn://KEY@HOST:5000 && wn anchors add wn://KEY@HOST:5010 && wn anchors add wn://KEY@HOST:5020
 

@@ -1,5 +1,6 @@
 /** 2,000 members on three anchors that are 150 ms apart. The laptop is 10 ms from the first. */
 import assert from 'node:assert/strict';
+import { withoutAnchorSecret } from '../../src/app/remotes/connect/address.js';
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AnchorProcess } from '../../test/support/anchor.js';
@@ -44,7 +45,9 @@ async function moveCloser(
 ): Promise<string> {
   const { result } = await device.json(['remote', 'list']);
   const remotes = result!['items'] as readonly { name: string; url: string }[];
-  const { name, url } = remotes.find((each) => each.url.startsWith(address.split('@')[0]!))!;
+  const { name, url } = remotes.find((each) =>
+    each.url.startsWith(withoutAnchorSecret(address).split('@')[0]!),
+  )!;
   const closer = url.replace(/@[\d.:]+/, `@127.0.0.1:${port}`);
   await device.json(['remote', 'set-url', name, closer]);
   return name;

@@ -1,4 +1,5 @@
-# Three anchors, each with a key, a name and a volume of its own.
+# Three anchors, each with a key, a name and a volume of its own. Until an anchor has an owner, the address
+# in its log includes a secret, and the first device that adds it by that address becomes the owner.
 apiVersion: v1
 kind: Service
 metadata:

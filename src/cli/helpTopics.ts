@@ -96,8 +96,8 @@ export const HELP_TOPICS: readonly HelpTopic[] = [
         'a2$ wn anchor --root ~/anchor --listen :5000 --address a2.example:5000 &',
         'a3$ wn anchor --root ~/anchor --listen :5000 --address a3.example:5000 &',
       ],
-      'Each prints its address, with a key in place of KEY. In your workspace, add these ' +
-        'right away, because an anchor belongs to the first device that adds it.',
+      'Each prints its address, with a key and a secret in place of KEY. The anchor belongs to ' +
+        'the first device that adds it by that address. In your workspace, run:',
       [
         'desk$ wn anchors add wn://KEY@a1.example:5000',
         'desk$ wn anchors add wn://KEY@a2.example:5000',

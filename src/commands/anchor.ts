@@ -5,7 +5,11 @@ import { parseListenAddress } from '../app/servers/listen.js';
 import { AnchorJobs } from '../jobs/dispatch/anchorJobs.js';
 import { serveAnchorBoard } from '../board/anchorBoard.js';
 import { readTlsFiles, type TlsCertAndKey } from '../board/server.js';
-import { isWildcardAddress, ANCHOR_ADDRESS_HINT } from '../app/remotes/connect/address.js';
+import {
+  anchorSecretIn,
+  isWildcardAddress,
+  ANCHOR_ADDRESS_HINT,
+} from '../app/remotes/connect/address.js';
 import { isHostAndPort } from '../app/servers/anchorConfig.js';
 import { WnError } from '../core/errors.js';
 import { styleFor, TextOutput } from '../cli/output.js';
@@ -22,11 +26,15 @@ export default class Anchor extends ServerCommand<typeof Anchor> {
     'wn anchors add, or with wn anchor allow if the anchor shouldn’t vote.\n\n' +
     'The anchor has a device key of its own, which it keeps in DIR. Only members of a workspace ' +
     'can find out that the anchor hosts it.\n\n' +
+    'Until the anchor has an owner, the address that it prints includes a secret. The first ' +
+    'device that gives this address to wn anchors add becomes the owner, and only owners can ' +
+    'add workspaces. So don’t show a new anchor’s output or log to others. The address is also in ' +
+    'DIR/address, and goes on working after the secret is spent.\n\n' +
     'With --dht the anchor needs no public address, and can run behind a home router. It prints ' +
     'a second address without a host, wn://KEY, at which members find it in the DHT.\n\n' +
     'DIR/anchor.json may hold settings as JSON:\n\n' +
     '  address                HOST:PORT at which others reach the anchor\n' +
-    '  owners                 devices that may bring workspaces\n' +
+    '  owners                 devices that may bring workspaces, without a secret\n' +
     '  quota                  most space for each workspace, such as "5GB"\n' +
     '  quotas                 exceptions, such as {"WORKSPACE": "20GB"}\n' +
     '  refuse                 devices that get no access\n' +
@@ -121,6 +129,8 @@ export default class Anchor extends ServerCommand<typeof Anchor> {
     const direct = isWildcardAddress(address) ? undefined : address;
     const addresses = [direct, dht].filter((one) => one !== undefined);
     if (addresses.length === 0) out.prose`Others can’t call ${address}: ${ANCHOR_ADDRESS_HINT}`;
+    if (anchorSecretIn(address) !== null)
+      out.prose('Its address includes a secret. Whoever adds the anchor with it first owns it.');
     for (const one of addresses) {
       const how = one === dht ? 'through the DHT' : 'to a workspace';
       out.nextStep(`To add it ${how}, run on your device`, elsewhere(wn('anchors add', [one])));

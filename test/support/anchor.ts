@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
+import { withoutAnchorSecret } from '../../src/app/remotes/connect/address.js';
 import { startWn, type RunOptions } from './program.js';
 import type { Device } from './device.js';
 import { descriptorsOf, rssOf } from './usage.js';
@@ -55,6 +56,11 @@ export class AnchorProcess {
   again(): Promise<AnchorProcess> {
     const listen = this.address.slice(this.address.indexOf('@') + 1);
     return AnchorProcess.start(this.root, { ...this.options, listen });
+  }
+
+  /** The address by which members list the anchor. */
+  get publicAddress(): string {
+    return withoutAnchorSecret(this.address);
   }
 
   get pid(): number {

@@ -32,7 +32,7 @@ export interface Target {
 }
 
 export function targetOf(address: string): Target {
-  const [, device, port] = /\/\/(z\w+)@[^/]*:(\d+)/.exec(address) ?? [];
+  const [, device, port] = /\/\/(z\w{47})\w*@[^/]*:(\d+)/.exec(address) ?? [];
   assert.ok(device !== undefined, `no address of a device: ${address}`);
   return { device: parseDevice(`did:key:${device}`), port: Number(port) };
 }

@@ -169,7 +169,7 @@ describe('the runbooks', function () {
   });
 
   it('go on after the only anchor was stolen', async () => {
-    const KEY = `did:key:${operator.keyOf('a1')}`;
+    const KEY = operator.deviceOf('a1');
     await assertJobDraws();
     await startEmpty('a1');
     await repair('the-only-anchor-was-stolen', { KEY });
@@ -265,7 +265,7 @@ describe('the runbooks', function () {
     await add('a2');
     await type('desk', `wn anchors remove ${old}`);
     await assertJobDraws();
-    await repair('it-was-stolen', { KEY: `did:key:${operator.keyOf('a3')}` });
+    await repair('it-was-stolen', { KEY: operator.deviceOf('a3') });
     await startEmpty('a3');
     await add('a3');
     await assertRepaired();

@@ -256,7 +256,9 @@ describe('workers of an anchor', function () {
       const { ann, anchors, leader, workers, count, submit, until } = await fleet(world, 3, 2);
       const first = anchors[await leader()]!;
       const { items } = await ann.ok('remote', 'list');
-      const follower = items.find(({ url }: { url: string }) => !url.startsWith(first.address));
+      const follower = items.find(
+        ({ url }: { url: string }) => !url.startsWith(first.publicAddress),
+      );
       await ann.ok('job', 'submit', '--name', 'kept', '--', 'sleep', '10');
       await ann.ok('push', follower.name);
       await until('kept (1): running');

@@ -45,7 +45,7 @@ export async function startSimFleet(
   const leader = async (): Promise<number> => {
     const { members } = await ann.ok('anchors', 'status');
     const address = members.find(({ state }: { state: string }) => state === 'leader')?.address;
-    return anchors.findIndex((anchor) => address?.startsWith(anchor.address));
+    return anchors.findIndex((anchor) => address?.startsWith(anchor.publicAddress));
   };
   return { ann, anchors, leader, workers, count, submit, until };
 }

@@ -68,7 +68,7 @@ describe('the queue for a lock', () => {
       for (const machine of [...machines, desk]) waiters.push(await ask(machine));
       const { members } = await desk.ok('anchors', 'status');
       const { address } = members.find(({ state }: { state: string }) => state === 'leader');
-      await anchors.find((one) => address.startsWith(one.address))!.command.kill();
+      await anchors.find((one) => address.startsWith(one.publicAddress))!.command.kill();
       await desk.ok('release', 'deploy.md', '--timeout', '30s');
       await finish(waiters);
       assert.deepEqual(order(), upTo(5));

@@ -6,6 +6,7 @@
  */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { withoutAnchorSecret } from '../../src/app/remotes/connect/address.js';
 import { closeRepositorySession } from '../../src/app/workspace/context.js';
 import { toWnError } from '../../src/app/workspace/failure.js';
 import { endingOfError, type CommandEnding } from '../../src/app/workspace/outcome.js';
@@ -224,12 +225,13 @@ export class SimMachine extends Machine {
     return this.start(...argv).wait();
   }
 
-  override async serve(...argv: readonly string[]): Promise<Server & { command: SimCommand }> {
+  override async serve(...argv: readonly string[]): Promise<SimServer> {
     const command = this.start(...argv, '--json');
     await this.world.until(() => command.stdout !== '' || !command.isRunning);
     if (!command.isRunning) throw new Error(`wn ${argv.join(' ')} ended: ${command.output}`);
     const ready = JSON.parse(command.stdout.split('\n')[0] ?? '') as Omit<Server, 'stop'>;
-    return { ...ready, command, stop: () => command.stop() };
+    const publicAddress = withoutAnchorSecret(ready.address ?? '');
+    return { ...ready, publicAddress, command, stop: () => command.stop() };
   }
 
   /** Runs a program that has opened this machine's folder with the library. */
@@ -263,6 +265,12 @@ export class SimMachine extends Machine {
       `${this.name}:5000`,
     );
   }
+}
+
+interface SimServer extends Server {
+  readonly command: SimCommand;
+  /** The address by which members list an anchor. */
+  readonly publicAddress: string;
 }
 
 /** One run of `wn`, in a process of its own. */

@@ -22,8 +22,10 @@ import type {
   Member,
   Seat,
 } from '../../consensus/strong/types.js';
+import { forgetAnchorSecret, keptAnchorSecret } from '../remotes/anchorSecrets.js';
 import { askToHost } from '../remotes/hostRequest.js';
 import {
+  anchorSecretIn,
   checkNotWildcardAddress,
   appendWorkspaceId,
   isWnUrl,
@@ -31,6 +33,7 @@ import {
   parseAddressOfKind,
   showDhtAddress,
   showWnAddress,
+  withoutAnchorSecret,
 } from '../remotes/connect/address.js';
 import { withConfiguredS3Endpoint } from '../remotes/connect/storageAddress.js';
 import { decidingRemoteOf, storageAddressOf } from '../remotes/decidingStorage.js';
@@ -145,7 +148,9 @@ async function addServer(
   const { context, repository } = group;
   const { device, address } = anchorAddress(repository, url);
   const right = await rightToVote(repository, device);
-  const seat = await requestHosting(group, address, right.chain);
+  const kept = keptAnchorSecret(context, device);
+  const seat = await requestHosting(group, address, right.chain, anchorSecretIn(url) ?? kept);
+  if (kept !== null) forgetAnchorSecret(context, device);
   // Commits the grant only after the anchor has agreed to host, so that an anchor that refuses or
   // is unreachable gets no right.
   const anchor = { device, seat, address };
@@ -221,7 +226,7 @@ function anchorAddress({ replica, location }: Repository, url: string): MemberAd
   if (inDht?.workspace === replica.ws) {
     return { device: inDht.device, address: showDhtAddress(inDht.device, replica.ws) };
   }
-  throw new WnError('usage', `not the address of an anchor for this workspace: ${url}`, {
+  throw new WnError('usage', `not the address of an anchor for this workspace: ${withoutAnchorSecret(url)}`, {
     safe: 'nothing was changed',
     hint: `take the address that ${commandName('anchor')} prints: wn://KEY@HOST:PORT; or name a Git repository, a bucket or an SFTP folder`,
   });
@@ -231,11 +236,12 @@ async function requestHosting(
   { context, repository: { replica } }: ConsensusClient,
   address: string,
   caps: CapChain,
+  secret: string | null,
 ): Promise<Seat> {
   const { ports, config } = replica;
   const { channel } = await endpointOf(address, context.cwd).open(context, config);
   const hello = greetingFrame('host', new ReplicaStore(replica), ports.rng);
-  const brought = { workspace: replica.ws, name: config.name, caps };
+  const brought = { workspace: replica.ws, name: config.name, caps, secret };
   return askToHost(channel, hello, brought, ports.clock);
 }
 

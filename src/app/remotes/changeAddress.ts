@@ -6,6 +6,7 @@ import { say } from '../../core/phrase.js';
 import type { Context } from '../workspace/context.js';
 import type { Repository } from '../workspace/repository.js';
 import { forgetDisk } from './absentDisk.js';
+import { keepAnchorSecret } from './anchorSecrets.js';
 import {
   appendWorkspaceId,
   checkNotWildcardAddress,
@@ -60,6 +61,7 @@ export async function changeAddress(
   }
   const url = completeAddress(context, repository, typed);
   prepareRemote(repository, url);
+  await keepAnchorSecret(context, typed, url);
   const servePath = parseAddressOfKind('ssh', url, context.cwd) && old.servePath;
   await putRemote(replica, {
     name,

@@ -1,11 +1,11 @@
 /**
  * Lets an anchor host a workspace (`wn anchors add`). The owner sends the anchor a capability, and
  * the anchor answers with its seat in the consensus group. An anchor accepts new workspaces only
- * from its owners: the devices that `anchor.json` names, else the first one that came to an empty
- * anchor. For a workspace that it already hosts, it also tells members the seat.
+ * from its owners: the devices that `anchor.json` names, else the first one that sent the secret
+ * from its printed address. For a workspace that it already hosts, it also tells members the seat.
  *
- *   asked    = [name, [[cap, sig]…]]      follows a greeting for `host`; the anchor's own capability is last
- *   answered = [seat]                      or an ERROR of a session
+ *   asked    = [name, [[cap, sig]…], secret?]   follows a greeting for `host`; the anchor's own capability is last
+ *   answered = [seat]                            or an ERROR of a session
  */
 import {
   asArray,
@@ -15,7 +15,7 @@ import {
   encodeCanonical,
 } from '../../core/encoding/canonical.js';
 import { cachedFromHex, toHex, utf8 } from '../../core/bytes.js';
-import { rethrowIfBug, WnError } from '../../core/errors.js';
+import { assert, rethrowIfBug, WnError } from '../../core/errors.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import type { WorkspaceId } from '../../core/model/ids.js';
 import { CAP_DEPTH_MAX, NAME_BYTES_MAX, SYNC_UNPROVEN_FRAME_BYTES } from '../../core/limits.js';
@@ -37,17 +37,20 @@ export interface HostingRequest {
   readonly name: string;
   /** The chain below the root, in order. The anchor's own capability is last. */
   readonly caps: readonly SignedCap[];
+  /** The secret from the anchor's printed address. It makes the caller the owner of a new anchor. */
+  readonly secret?: string | null;
 }
 
 /** Asks an anchor to host a workspace. Throws `denied` or `unreachable`. */
 export async function askToHost(
   channel: SecureChannel,
   hello: Uint8Array,
-  { name, caps }: HostingRequest,
+  { name, caps, secret = null }: HostingRequest,
   clock: Pick<Clock, 'after'>,
 ): Promise<Seat> {
+  assert(channel.peer === caps.at(-1)?.cap.aud, 'the anchor must prove its key before the request');
   const chain = caps.map(({ cap, sig }) => [encodeCap(cap), sig ?? new Uint8Array()]);
-  const frames = [hello, encodeCanonical([name, chain])];
+  const frames = [hello, encodeCanonical(secret === null ? [name, chain] : [name, chain, secret])];
   try {
     return decodeSeat((await sendAndRead(channel, frames, clock, STRONG_TIMEOUT_MS)).frame);
   } finally {
@@ -67,7 +70,7 @@ function decodeSeat(frame: Uint8Array): Seat {
 function notOwner(): WnError {
   return new WnError('denied', 'that anchor accepts new workspaces only from its owners', {
     safe: 'nothing was changed',
-    hint: say`let an owner run this, or add this device (${wn('id')}) to owners in its anchor.json; without that setting, replace its owner there: ${elsewhere(wn('anchor owner', ['KEY'], { root: 'DIR' }))}`,
+    hint: say`if the anchor is new, give the whole address that it prints, which includes a secret; otherwise let an owner run this, or add this device (${wn('id')}) to owners in its anchor.json; without that setting, replace its owner there: ${elsewhere(wn('anchor owner', ['KEY'], { root: 'DIR' }))}`,
   });
 }
 
@@ -99,7 +102,8 @@ export async function answerHostingRequest(
 
 /** Throws `invalid`. */
 function decodeRequest(frame: Uint8Array, workspace: WorkspaceId): HostingRequest {
-  const [name, list] = asArray(decodeCanonical(frame, SYNC_UNPROVEN_FRAME_BYTES), 'workspace', 2);
+  const parts = asArray(decodeCanonical(frame, SYNC_UNPROVEN_FRAME_BYTES), 'workspace');
+  const [name, list, secret] = asArray(parts, 'workspace', parts.length > 2 ? 3 : 2);
   const chain = asArray(list, 'capabilities');
   const caps = chain.map((link) => {
     const [cap, sig] = asArray(link, 'capability', 2);
@@ -113,5 +117,5 @@ function decodeRequest(frame: Uint8Array, workspace: WorkspaceId): HostingReques
   if (!fits || !good || utf8(text).byteLength > NAME_BYTES_MAX) {
     throw new WnError('invalid', 'no right to host a workspace under');
   }
-  return { workspace, name: text, caps };
+  return { workspace, name: text, caps, secret: secret === undefined ? null : asText(secret, 'secret') };
 }

@@ -67,13 +67,15 @@ export interface RunningBoard {
 /** The output once the anchor accepts connections. */
 export interface AnchorReadyResult {
   readonly ready: true;
-  /** The anchor's address. Add `/WORKSPACE` for a workspace. */
+  /** The anchor's address, with a secret until it has an owner. Add `/WORKSPACE` for a workspace. */
   readonly address: string;
   /** Its address without a host, if it listens in the DHT. */
   readonly dht?: string;
   readonly http: string;
   readonly board?: string;
 }
+
+type PrintedAddresses = Pick<AnchorReadyResult, 'address' | 'dht'>;
 
 /** The interval at which an idle anchor gives back the memory that it needed while it was busy. */
 const TRIM_MS = 10_000;
@@ -117,23 +119,25 @@ export async function runAnchor(
     options.http === null ? nextLocalPort(listenAt) : parseListenAddress(options.http),
     statusRoutes(() => troubleOf(host) ?? state, metrics),
   );
-  const publishAddress = async (settings: AnchorConfig): Promise<string> => {
+  const publishAddress = async (settings: AnchorConfig): Promise<PrintedAddresses> => {
     const configured = options.address ?? settings.address;
-    const address = showAnchorAddress(device, configured ?? showHostPort(listener.place));
+    const secret = await secretOf(context, folder, settings);
+    const address = showAnchorAddress(device, secret, configured ?? showHostPort(listener.place));
+    const dht = showAnchorAddress(device, secret, null);
     // `wn anchor allow` prints this one, so it has to be an address that others can reach.
-    const usesDht = inDht !== null && configured === null;
-    const published = usesDht ? showAnchorAddress(device, null) : address;
+    const published = inDht !== null && configured === null ? dht : address;
     // An anchor must start on a full disk, or nobody could purge there.
     await folder.writeAddress(published).catch(nullOn('disk_full'));
-    return address;
+    return { address, ...(inDht && { dht }) };
   };
-  const address = await publishAddress(config);
+  const printed = await publishAddress(config);
+  const { address } = printed;
   const http = `http://${showHostPort(statusServer.place)}`;
   const board = await options.startBoard?.(asAnchor, host);
 
   const reloadConfig = async (): Promise<void> => {
     const changed = readAnchorConfig(folder.root, context.clock);
-    const address = await publishAddress(changed);
+    const { address } = await publishAddress(changed);
     host.reconfigure(changed);
     log.info('reloaded', { address, refused: changed.refuse.size, ...changed.bounds });
   };
@@ -157,8 +161,7 @@ export async function runAnchor(
     log.info('ready', { address, http, board: board?.address, root: folder.root, next });
   await onReady({
     ready: true,
-    address,
-    ...(inDht && { dht: showAnchorAddress(device, null) }),
+    ...printed,
     http,
     ...(board && { board: board.address }),
   });
@@ -255,10 +258,25 @@ async function listenInDht(
   return { close: () => listener.close(ANCHOR_DRAIN_MS).finally(() => dht.release()) };
 }
 
+/** Null if the anchor has an owner. Also null on a full disk, where nobody could become the owner. */
+async function secretOf(
+  { rng }: Context,
+  folder: AnchorFolder,
+  { owners }: AnchorConfig,
+): Promise<string | null> {
+  if (owners === null) return folder.loadSecret(rng).catch(nullOn('disk_full'));
+  folder.spendSecret();
+  return null;
+}
+
 /** `wn://DEVICE@host:port`, or `wn://DEVICE` in the DHT. Add `/WORKSPACE` for a workspace. */
-function showAnchorAddress(device: DeviceId, hostAndPort: string | null): string {
+function showAnchorAddress(
+  device: DeviceId,
+  secret: string | null,
+  hostAndPort: string | null,
+): string {
   const host = hostAndPort === null ? '' : `@${hostAndPort}`;
-  return `wn://${showDevice(device).replace('did:key:', '')}${host}`;
+  return `wn://${showDevice(device).replace('did:key:', '')}${secret ?? ''}${host}`;
 }
 
 /** The next port if one was chosen, else any free port. */

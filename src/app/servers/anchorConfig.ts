@@ -38,7 +38,7 @@ export interface AnchorConfig {
   readonly refuse: ReadonlySet<DeviceId>;
   /**
    * Devices that may ask the anchor to host a new workspace. If null, only the first device that
-   * ever asked may.
+   * sent the anchor's secret may.
    */
   readonly owners: ReadonlySet<DeviceId> | null;
   /** The most bytes for each workspace that `quotas` doesn't name. */

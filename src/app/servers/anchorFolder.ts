@@ -3,18 +3,21 @@
  *
  *   anchor.json    the operator's settings (`anchorConfig.ts`)
  *   device/        the anchor's own key
- *   address        its address at its last start, for `wn anchor allow`
- *   owner          the device that brought the first workspace, or that `wn anchor owner` named
+ *   address        the address that it printed at its last start
+ *   secret         the secret in that address, until the anchor has an owner
+ *   owner          the device that sent the secret, or that `wn anchor owner` named
  *   spare.bin      space that is freed when the disk is full (`node/disk/room.ts`)
  *   lock           held while the anchor runs
  *   WORKSPACE/.wn  a copy without files, for each hosted workspace
  *   WORKSPACE.removed   an empty file, until that copy is deleted
  */
+import { timingSafeEqual } from 'node:crypto';
 import { closeSync, existsSync, mkdirSync, openSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { toHex, utf8 } from '../../core/bytes.js';
+import { fromBase32, toBase32, toHex, utf8 } from '../../core/bytes.js';
 import { orNull, tryOr, WnError } from '../../core/errors.js';
 import { commandName } from '../../core/hints/commandName.js';
+import { sha256 } from '../../core/model/crypto.js';
 import {
   parseDevice,
   parseId,
@@ -23,6 +26,7 @@ import {
   type DeviceId,
   type WorkspaceId,
 } from '../../core/model/ids.js';
+import type { Rng } from '../../core/ports.js';
 import {
   createFileIfAbsent,
   FILE_MODE,
@@ -37,6 +41,7 @@ import { createPrivateFolder } from '../../node/disk/trustedRoot.js';
 import type { NamedDeviceKey } from '../../node/home.js';
 import { createEmptyReplica } from '../../repo/create.js';
 import { writeJoinCredentials } from '../../repo/config/api.js';
+import { ANCHOR_SECRET_BYTES } from '../remotes/connect/address.js';
 import type { HostingRequest } from '../remotes/hostRequest.js';
 import type { Context } from '../workspace/context.js';
 import type { RepositoryLocation } from '../workspace/location.js';
@@ -84,8 +89,29 @@ export class AnchorFolder {
     return text === null ? null : orNull(() => parseDevice(text.trimEnd()));
   }
 
-  writeOwner(device: DeviceId): Promise<void> {
-    return this.replace('owner', showDevice(device));
+  async writeOwner(device: DeviceId): Promise<void> {
+    await this.replace('owner', showDevice(device));
+    this.spendSecret();
+  }
+
+  /** Makes the secret at first use. Null once an owner is stored. */
+  async loadSecret(rng: Rng): Promise<string | null> {
+    if (existsSync(join(this.root, 'owner'))) this.spendSecret();
+    else if (this.readSecret() === null)
+      await this.replace('secret', toBase32(rng.bytes(ANCHOR_SECRET_BYTES)));
+    return this.readSecret();
+  }
+
+  /** Old logs keep the secret, so it must not count again if the anchor ever loses its owners. */
+  spendSecret(): void {
+    const file = join(this.root, 'secret');
+    if (existsSync(file)) withFileErrors(file, () => rmSync(file, { force: true }));
+  }
+
+  /** Null for a damaged file, too, since an empty secret would let everybody in. */
+  private readSecret(): string | null {
+    const text = readText(join(this.root, 'secret'))?.trimEnd() ?? '';
+    return orNull(() => fromBase32(text))?.byteLength === ANCHOR_SECRET_BYTES ? text : null;
   }
 
   private async replace(name: string, line: string): Promise<void> {
@@ -96,13 +122,15 @@ export class AnchorFolder {
   }
 
   /**
-   * For an anchor whose settings name no owners: the first device that comes while it hosts nothing
-   * becomes its owner. Returns true for that device.
+   * For an anchor whose settings name no owners: the first device that sends the secret becomes its
+   * owner. Returns true for that device, which needs no secret from then on.
    */
-  async claimOwnership(device: DeviceId): Promise<boolean> {
-    const file = join(this.root, 'owner');
-    const isEmpty = this.hosted().length === 0;
-    if (isEmpty && (await createFileIfAbsent(file, utf8(`${showDevice(device)}\n`)))) return true;
+  async claimOwnership(device: DeviceId, sent: string | null): Promise<boolean> {
+    const secret = this.readSecret();
+    if (secret !== null && sent !== null && isSameSecret(secret, sent)) {
+      await createFileIfAbsent(join(this.root, 'owner'), utf8(`${showDevice(device)}\n`));
+      this.spendSecret();
+    }
     return this.readOwner() === device;
   }
 
@@ -190,4 +218,9 @@ export class AnchorFolder {
     await replica.close();
     return { renewed: false };
   }
+}
+
+/** Compares hashes, because the comparison in constant time needs equal lengths. */
+function isSameSecret(a: string, b: string): boolean {
+  return timingSafeEqual(sha256(utf8(a)), sha256(utf8(b)));
 }

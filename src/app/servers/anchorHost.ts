@@ -258,7 +258,7 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
       try {
         const isMember = hosted?.shared.store().admit(device, credential).ok === true;
         const isOwner =
-          this.config.owners?.has(device) ?? (await this.folder.claimOwnership(device));
+          this.config.owners?.has(device) ?? (await this.folder.claimOwnership(device, request.secret ?? null));
         return isOwner || isMember ? await this.seatFor(request, isOwner) : null;
       } finally {
         hosted?.release();

@@ -19,6 +19,7 @@ import { diskSpaceAt, folderBytes, updateAnchorSpareFile } from '../../node/disk
 import { parseSshPublicKey } from '../../node/sshPublicKey.js';
 import { readConfigIfValid } from '../../repo/config/api.js';
 import { hasSeatFile, noteRestored, readSeat } from '../../repo/strong/api.js';
+import { appendWorkspaceId } from '../remotes/connect/address.js';
 import type { Context } from '../workspace/context.js';
 import { interruptedError } from '../workspace/failure.js';
 import { createDiskPorts } from '../workspace/repository.js';
@@ -96,7 +97,7 @@ function notRemovedError(): WnError {
 }
 
 export interface AnchorOwners {
-  /** Empty if the first device that brings a workspace becomes the owner. */
+  /** Empty if the first device that sends the anchor's secret becomes the owner. */
   readonly owners: readonly string[];
 }
 
@@ -300,7 +301,7 @@ async function addByTicket(
     workspace: showId(workspace),
     name,
     path: folder.locate(workspace).root,
-    address: base === null ? null : `${base}/${showId(workspace)}`,
+    address: base === null ? null : appendWorkspaceId(base, workspace),
     expires: exp === null ? null : showWallTime(exp),
     renewed,
   };

@@ -9,7 +9,8 @@ export default class AnchorOwner extends WnCommand<typeof AnchorOwner, AnchorOwn
   static override readonly description =
     'Only an anchor’s owner can bring new workspaces with wn anchors add. Run this on the ' +
     'anchor’s machine. The change counts at once, and the hosted workspaces stay. For several ' +
-    'owners, set owners in DIR/anchor.json.';
+    'owners, set owners in DIR/anchor.json.\n\n' +
+    'An anchor without an owner prints a secret in its address. Naming an owner spends that secret.';
   static override readonly args = {
     device: Args.string({ description: 'The new owner’s key, as wn id prints it.' }),
   };

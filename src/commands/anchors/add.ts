@@ -25,7 +25,8 @@ export default class AnchorsAdd extends WnCommand<typeof AnchorsAdd, AddAnchorRe
     'when the first anchor votes, because others can’t reach it. Use --keep-founder to keep its ' +
     'vote.\n\n' +
     'An anchor accepts new workspaces only from its owners. Its anchor.json names them. Otherwise ' +
-    'the owner is the first device that brings a workspace.\n\n' +
+    'the owner is the first device that adds the anchor by its whole printed address, which ' +
+    'includes a secret.\n\n' +
     'An anchor’s right ends with that of the device that adds it. To renew it, run this command ' +
     'again on a device whose right lasts longer.\n\n' +
     'You can move between copies, anchors and storages at any time, or back to this copy with a dot ' +

@@ -4,6 +4,7 @@ import { checkServeCommand } from '../../app/remotes/connect/dialSsh.js';
 import { checkRemoteName, putRemote } from '../../app/remotes/remotes.js';
 import { withLastCopyWarning } from '../../app/remotes/lastCopyWarning.js';
 import { prepareRemote } from '../../app/remotes/newRemote.js';
+import { keepAnchorSecret } from '../../app/remotes/anchorSecrets.js';
 import { completeAddress } from '../../app/remotes/changeAddress.js';
 import { openRepositoryToHeal } from '../../app/workspace/repository.js';
 import { serveCommandFlag } from '../../cli/options/newCopy.js';
@@ -60,6 +61,7 @@ export default class RemoteAdd extends WnCommand<typeof RemoteAdd, RemoteAddResu
     const url = completeAddress(this.context, repository, this.args.url);
     const servePath = checkServeCommand(this.flags['serve-command'], url);
     prepareRemote(repository, url);
+    await keepAnchorSecret(this.context, this.args.url, url);
     const before = repository.replica.config.remotes.find((one) => one.name === name)?.url;
     const replaces = before !== undefined && before !== url;
     const added = await withLastCopyWarning(this.context, repository.replica, name, async () => {

@@ -69,6 +69,9 @@ const NUMBERED: readonly (readonly [name: string, pattern: RegExp])[] = [
   ['ID', /\b(?!\d+\b)(?:[0-9a-hjkmnp-tv-z]{10}|[0-9a-hjkmnp-tv-z]{20,})\b/g],
 ];
 
+/** The lines in which a new anchor prints its key with a secret. Anywhere else, a secret stays visible. */
+const KEY_WITH_SECRET = /(?<=(?:^listening: .*|^ +wn anchors add )wn:\/\/)(z6Mk\w{44})(\w{26})\b/gm;
+
 /** English words of ten letters that have only the letters of ids. */
 const WORDS =
   /^(afterwards|agreements|attachment|characters|parameters|references|remembered|statements)$/;
@@ -84,6 +87,8 @@ function asOnPosix(output: string, root: string): string {
 /** Replaces what differs between runs by placeholders, and back. */
 export class Placeholders {
   readonly #names = new Map<string, string>();
+  /** By the anchor's key. A typed `wn://[KEY1]` has the secret, as it does if a user pastes it. */
+  readonly #anchorSecrets = new Map<string, string>();
 
   constructor(private readonly root: string) {}
 
@@ -99,6 +104,7 @@ export class Placeholders {
       .replace(/(?<=^jobs\/\w+-)\w{8}(?=\.md)/gm, '[RANDOM]')
       .replace(/(?<=\bentry )\d+|(?<=, term )\d+/g, '[N]')
       .replace(/(\w)\1{39,}/g, '$1$1$1[…]')
+      .replace(KEY_WITH_SECRET, (_, key, secret) => (this.#anchorSecrets.set(key, secret), key))
       .replace(/ +$/gm, '');
     for (const [kind, pattern] of NUMBERED) {
       text = text.replace(pattern, (value) =>
@@ -117,6 +123,8 @@ export class Placeholders {
   reveal(line: string): string {
     let text = line.replaceAll('[ROOT]', this.root.replaceAll(sep, '/'));
     for (const [value, name] of this.#names) text = text.replaceAll(name, value);
+    for (const [key, secret] of this.#anchorSecrets)
+      text = text.replaceAll(`wn://${key}`, `wn://${key}${secret}`);
     return text;
   }
 

@@ -74,7 +74,7 @@ describe('an anchor that is looked after', function () {
     const other = new InProcessDevice(join(folder, 'other'), 'other');
     fs.mkdirSync(other.root);
     await other.json(['init', '--no-recovery-key']);
-    const add = ['anchors', 'add', anchor.address.replace('[::]', '127.0.0.1')];
+    const add = ['anchors', 'add', anchor.publicAddress.replace('[::]', '127.0.0.1')];
     const said = await other.refuses(add, 12, 'denied');
     assert.match(said, /owner.*\n.*owners/);
     assert.doesNotMatch(said, /wn join/);

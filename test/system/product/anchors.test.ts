@@ -145,7 +145,9 @@ describe('anchors that vote', function () {
     assert.ok(tokens.length > 0);
     const members = await group.members();
     assert.equal(members.length, 3);
-    assert.ok(!members.some(({ address }) => old.some((one) => address.startsWith(one.address))));
+    assert.ok(
+      !members.some(({ address }) => old.some((one) => address.startsWith(one.publicAddress))),
+    );
     await claim();
   });
 });

@@ -32,14 +32,13 @@ describe('a private DHT', () => {
     ann.write('a.md', 'one\n');
     await ann.json(['init']);
     await ann.json(['commit', '-m', 'start']);
-    const owner = (await ann.json(['id'])).result!['device'];
-    box.write('anchor/anchor.json', JSON.stringify({ owners: [owner] }));
+    box.write('anchor/anchor.json', '{}');
     const line = ['anchor', '--root', 'anchor', '--listen', '127.0.0.1:0', '--dht'];
     const anchor = await startServer(box, line);
     try {
       const { result } = await ann.json(['anchors', 'add', anchor.ready['dht']!]);
       const address = String(result!['address']);
-      assert.match(address, /^wn:\/\/z\w+\/\w+$/);
+      assert.match(address, /^wn:\/\/z\w{47}\/\w+$/);
       const ticket = join(folder, 'ticket');
       await ann.json(['invite', '--act', 'write,strong', '--via', address, '--out', ticket]);
       await ann.json(['sync']);

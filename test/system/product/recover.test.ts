@@ -29,7 +29,7 @@ describe('a group whose majority is lost', function () {
     const lap = new InProcessDevice(join(group.folder, 'lap'), 'lap');
     const ticket = join(group.folder, 'ticket');
     const remotes = (await desk.json(['remote', 'list'])).result?.['items'] as { url: string }[];
-    const { url = '' } = remotes.find((one) => one.url.startsWith(left.address)) ?? {};
+    const { url = '' } = remotes.find((one) => one.url.startsWith(left.publicAddress)) ?? {};
     await desk.json(['invite', '--act', 'write,strong', '--via', url, '--out', ticket]);
     await desk.json(['sync']);
     await lap.in(group.folder).json(['join', ticket, lap.root]);

@@ -1,5 +1,6 @@
 /** A device is revoked while it follows: it is told so and cut off, and the others are not. */
 import assert from 'node:assert/strict';
+import { withoutAnchorSecret } from '../../../src/app/remotes/connect/address.js';
 import { once } from 'node:events';
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -153,7 +154,7 @@ describe('a group of anchors', function () {
   });
 
   const deviceOf = ({ address }: AnchorProcess): string =>
-    `did:key:${address.slice('wn://'.length, address.indexOf('@'))}`;
+    `did:key:${new URL(withoutAnchorSecret(address)).username}`;
 
   it('a revoked anchor votes no more, also where it led', async () => {
     const { desk } = group;

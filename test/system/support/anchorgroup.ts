@@ -80,7 +80,7 @@ export class AnchorGroup {
   async replace(old: AnchorProcess): Promise<AnchorProcess> {
     const fresh = await this.add();
     const { address = '' } =
-      (await this.members()).find((one) => one.address.startsWith(old.address)) ?? {};
+      (await this.members()).find((one) => one.address.startsWith(old.publicAddress)) ?? {};
     await this.desk.json(['anchors', 'remove', address, '--timeout', '30s']);
     assert.equal(await old.stop('SIGTERM'), 0, old.text);
     return fresh;
@@ -95,7 +95,7 @@ export class AnchorGroup {
   leader(): Promise<AnchorProcess> {
     return eventually('a leader', async () => {
       const leader = (await this.members()).find(({ state }) => state === 'leader');
-      return this.anchors.find(({ address }) => leader?.address.startsWith(address) === true);
+      return this.anchors.find((one) => leader?.address.startsWith(one.publicAddress) === true);
     });
   }
 

@@ -30,9 +30,14 @@ export class Operator {
     for (const { host, line } of commands) if (host !== 'ci') await this.type(host, line);
   }
 
-  /** The key of the anchor that was started last on this host. */
+  /** What stands for `KEY` in the address of the anchor that was started last on this host. */
   keyOf(name: string): string {
     return this.anchors.get(name)![0]!.match;
+  }
+
+  /** That key without a new anchor's secret. */
+  deviceOf(name: string): string {
+    return `did:key:${this.keyOf(name).slice(0, 48)}`;
   }
 
   async kill(name: string, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {

@@ -72,8 +72,8 @@ describe('changes of the anchors that vote', () => {
       await away.command.machine.serveAnchor();
       assert.equal((await add(ann, moved)).voters, 3);
       const addresses = (await membersOf(ann)).map(({ address }) => String(address));
-      assert.ok(addresses.some((address) => address.startsWith(moved.address)));
-      assert.ok(!addresses.some((address) => address.startsWith(last.address)));
+      assert.ok(addresses.some((address) => address.startsWith(moved.publicAddress)));
+      assert.ok(!addresses.some((address) => address.startsWith(last.publicAddress)));
       await ann.ok('claim', '2.md', ...PATIENCE);
     }));
 
@@ -125,7 +125,7 @@ describe('an anchor that has moved, and votes beside the founder', () => {
       const moved = await move(first);
       // The group knows it by its old address.
       const leads = ({ address, state }: Json): boolean =>
-        state === 'leader' && address.startsWith(first.address);
+        state === 'leader' && address.startsWith(first.publicAddress);
       let other = second;
       for (let elections = 0; !(await membersOf(ann)).some(leads); elections++) {
         assert.ok(elections < ELECTIONS_MAX, 'the moved anchor never leads');

@@ -32,7 +32,8 @@ async function wipe({ command }: Anchor): Promise<void> {
   rmSync(join(command.machine.folder, 'root'), { recursive: true });
 }
 
-const deviceOf = ({ address }: Anchor): string => `did:key:${new URL(address).username}`;
+const deviceOf = ({ publicAddress }: Anchor): string =>
+  `did:key:${new URL(publicAddress).username}`;
 
 async function addressesOf(machine: SimMachine): Promise<string[]> {
   const { items } = await machine.ok('remote', 'list');
@@ -56,7 +57,7 @@ describe('every anchor serves a copy or a ticket', function () {
         for (const device of [ann, ben]) await device.ok('schedule', 'run');
         assert.equal(await drawAsRunner(world.machine(`runner${at}`)), at + 1);
         await ann.ok('anchors', 'remove', deviceOf(old));
-        present.push((await addAnchor(ann, `a${at + 1}`)).address);
+        present.push((await addAnchor(ann, `a${at + 1}`)).publicAddress);
       }
       // These two know none of the present keys.
       assert.equal(await drawAsRunner(world.machine('late')), 4);
@@ -111,7 +112,7 @@ describe('every anchor serves a copy or a ticket', function () {
   it('refuses a new key without the right to vote, and finds the group by a new ticket', () =>
     inWorld(async (world) => {
       const { ann, ben, anchors } = await team(world, 'a1');
-      const { address } = await addAnchor(ann, 'b1');
+      const { publicAddress: address } = await addAnchor(ann, 'b1');
       await ann.ok('anchors', 'remove', deviceOf(anchors[0]!));
       await wipe(anchors[0]!);
       await ann.ok('invite', '--out', '../new-ticket');

@@ -28,7 +28,7 @@ async function withPatient(world: SimWorld, role: string) {
   const { ann, anchors } = await threeAnchors(world);
   const { members } = await ann.ok('anchors', 'status');
   const { address } = members.find(({ state }: { state: string }) => state === role);
-  const { command } = anchors.find((anchor) => address.startsWith(anchor.address))!;
+  const { command } = anchors.find((anchor) => address.startsWith(anchor.publicAddress))!;
   const names = ann.remotes.toSorted(
     (a, b) => Number(b.url === address) - Number(a.url === address),
   );

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { withoutAnchorSecret } from '../../../src/app/remotes/connect/address.js';
 import { decodeTicket } from '../../../src/caps/ticket.js';
 import type { SimMachine, SimWorld } from '../world.js';
 import { Service, type Cluster } from './cluster.js';
@@ -14,6 +15,8 @@ import { insist, insistOnRemoval, repeatUntil, waitUntil, type Steps } from './s
 export interface Place {
   readonly name: string;
   url: string;
+  /** The address that an anchor has printed, which may include its secret. */
+  printed?: string;
   /** Missing for a storage. */
   readonly service?: Service;
   isGone: boolean;
@@ -51,13 +54,14 @@ export class Places {
     ];
     const service = new Service(host.start('anchor', ...flags, '--json'));
     this.cluster.servers.push(service);
-    return { name: host.name, url: yield* this.addressOf(service), service, isGone: false };
+    return { name: host.name, ...(yield* this.addressOf(service)), service, isGone: false };
   }
 
-  *addressOf(service: Service): Steps<string> {
+  *addressOf(service: Service): Steps<Pick<Place, 'url' | 'printed'>> {
     yield this.world.advance(20);
     yield* waitUntil(() => service.command.stdout.includes('"address"'));
-    return `${JSON.parse(service.command.stdout).address}/${this.workspace}`;
+    const printed = `${JSON.parse(service.command.stdout).address}/${this.workspace}`;
+    return { url: withoutAnchorSecret(printed), printed };
   }
 
   /** A bucket or a Git repository, or the same kind as `like`. */

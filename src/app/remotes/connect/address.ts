@@ -107,6 +107,10 @@ export type Address =
  */
 const OPTION_LIKE = /^([^/\\]*@)?-/;
 const WN_URL = /^wn:\/\/(z[1-9A-Za-z]+)@(\[[^\]/]*\]|[^:/[\]]*):(\d{1,5})\/([0-9A-Za-z]+)$/;
+/** The key of a device always has 48 characters, so a secret needs no separator. */
+const WN_URL_WITH_SECRET = /^(wn:\/\/z[1-9a-z]{47})([0-9a-z]{26})(?=[@/]|$)/i;
+/** The length of an anchor's secret. An address has it as 26 characters of Base32. */
+export const ANCHOR_SECRET_BYTES = 16;
 const DHT_URL = /^wn:\/\/z[1-9a-z]+\/[0-9a-z]+$/i;
 const RELAY_URL = /^wn\+relay(s|\+wss?)?:\/\/(\[[^\]/]*\]|[^:/[\]]*)(?::(\d{1,5}))?(?:\/(.*))?$/;
 const RELAY_DEVICE = /^(?:did:key:)?(z[1-9A-Za-z]+)(?:\/([0-9A-Za-z]+))?$/;
@@ -114,7 +118,8 @@ const UP_LINK = /^wn\+up:(\d{1,5}):([0-9a-f]{64})$/;
 const LAN = /^mdns:(z[1-9A-Za-z]+)?$/;
 
 /** Throws `usage`. Resolves relative folders against `cwd`. */
-export function parseAddress(text: string, cwd: string): Address {
+export function parseAddress(typed: string, cwd: string): Address {
+  const text = withoutAnchorSecret(typed);
   if (text === '' || OPTION_LIKE.test(text) || hasControlCharacters(text)) throw badAddress(text);
   const prefixed = parseAddressWithBranchPrefix(text, (url) => {
     const address = parseAddress(url, cwd);
@@ -161,6 +166,18 @@ export function parseAddressOfKind<Kind extends Address['kind']>(
 /** True for `wn://…`, the only kind of address that an anchor has. */
 export function isWnUrl(text: string): boolean {
   return /^wn:\/\//i.test(text);
+}
+
+/**
+ * An anchor without an owner prints a secret right after its key. Only the request to host a
+ * workspace may use the secret. No address that is stored or passed on has it.
+ */
+export function anchorSecretIn(text: string): string | null {
+  return WN_URL_WITH_SECRET.exec(text)?.[2] ?? null;
+}
+
+export function withoutAnchorSecret(text: string): string {
+  return text.replace(WN_URL_WITH_SECRET, '$1');
 }
 
 /**
@@ -312,17 +329,18 @@ function checkedHost(text: string, host: string, port: string | undefined): SshL
   return place;
 }
 
-/** The address as a configuration stores it, with an absolute path for a folder. */
+/** The address as a configuration stores it, with an absolute path for a folder, and no secret. */
 export function normaliseAddress(text: string, cwd: string): string {
   const address = parseAddress(text, cwd);
   if (address.kind === 'storage' && address.storage.kind === 'folder') {
     return showFolder(address.storage.folder);
   }
-  return address.kind === 'path' ? address.folder : text;
+  return address.kind === 'path' ? address.folder : withoutAnchorSecret(text);
 }
 
-/** Adds the workspace to an anchor's address as `wn anchor` prints it. */
-export function appendWorkspaceId(url: string, workspace: WorkspaceId): string {
+/** Turns the address that `wn anchor` prints into that of a workspace there, which has no secret. */
+export function appendWorkspaceId(printed: string, workspace: WorkspaceId): string {
+  const url = withoutAnchorSecret(printed);
   return /^wn:\/\/[^/]+\/?$/i.test(url) ? `${url.replace(/\/$/, '')}/${showId(workspace)}` : url;
 }
 
