@@ -17,6 +17,7 @@ import type { Replica } from '../repo/replica.js';
 import type { CheckpointStore } from './checkpointStore.js';
 import { offerOf } from './replicaOffer.js';
 import { vectorOf, type HeadsVector } from './session/have.js';
+import { ANCHOR_REMOVED_TEXT, refusalError } from './session/refusal.js';
 import { ReplicaStore } from './replicaStore.js';
 import type { Chunk, IngestResult, CommitRun } from './session/store.js';
 import { ReadWriteLock } from './readWriteLock.js';
@@ -208,8 +209,13 @@ export class SharedReplica {
   }
 
   /** Returns the store for a session. Omit `checkpoints` if there is no peer, as with mail. */
-  store(checkpoints?: CheckpointStore, limiter: RateLimiter = UNLIMITED): ReplicaStore {
-    return new SharedStore(this, checkpoints, this.lock, limiter);
+  store(
+    checkpoints?: CheckpointStore,
+    limiter: RateLimiter = UNLIMITED,
+    rule: ArrivalRule = 'store',
+  ): ReplicaStore {
+    const Store = { store: SharedStore, drop: DroppingStore, refuse: RefusingStore }[rule];
+    return new Store(this, checkpoints, this.lock, limiter);
   }
 
   /** Returns the store for a session that fetches chunks, and must leave the history as it is. */
@@ -318,12 +324,11 @@ class SharedStore extends ReplicaStore {
   }
 }
 
-/**
- * The protocol has no way to ask for chunks alone. So this store drops the commits that arrive, and
- * reports them as pending: then neither side saves a checkpoint that includes them.
- */
-class ChunkOnlyStore extends SharedStore {
-  readonly takesOnlyChunks = true;
+/** What a session does with the commits that arrive. Only a removed anchor refuses them. */
+export type ArrivalRule = 'store' | 'drop' | 'refuse';
+
+/** Reports the dropped commits as pending: then neither side saves a checkpoint that includes them. */
+class DroppingStore extends SharedStore {
   override readonly sources = undefined;
 
   override ingest(): Promise<IngestResult> {
@@ -332,5 +337,16 @@ class ChunkOnlyStore extends SharedStore {
 
   override pendingCommits(): number {
     return Infinity;
+  }
+}
+
+/** The protocol has no way to ask for chunks alone. */
+class ChunkOnlyStore extends DroppingStore {
+  readonly takesOnlyChunks = true;
+}
+
+class RefusingStore extends SharedStore {
+  override ingest(): Promise<IngestResult> {
+    return Promise.reject(refusalError('failed', ANCHOR_REMOVED_TEXT));
   }
 }

@@ -78,7 +78,11 @@ export const RIGHTS: ChecksByTest = {
   'world/members/revokedFounder': [
     ['app/workspace/revokedFounder.ts', 'startsRoster(data, root.id)', 'false'],
   ],
-  'rights/anchorOwner': [['app/servers/anchorFolder.ts', 'this.readOwner() === device']],
+  'rights/anchorOwner': [
+    ['app/servers/anchorFolder.ts', 'this.readOwner() === device'],
+    ['app/servers/anchorFolder.ts', 'isSameSecret(secret, sent)'],
+  ],
+  'world/anchors/removal': [['app/servers/anchorHost.ts', 'isAdmin(cap)']],
   'scenarios/anchors/anchors: owners': [
     [
       'app/servers/anchorHost.ts',

@@ -50,7 +50,6 @@ import type { ConsensusClient } from '../group/client.js';
 import { decidingSshRemoteOf } from '../group/sshVoter.js';
 import { configure, finishedConfiguration, untilMajorityHas } from './changeMembers.js';
 import { takeOver } from './takeOver.js';
-import { saveLastCopies } from './lastCopies.js';
 import {
   letRepositoryDecide,
   letStorageDecide,
@@ -226,10 +225,14 @@ function anchorAddress({ replica, location }: Repository, url: string): MemberAd
   if (inDht?.workspace === replica.ws) {
     return { device: inDht.device, address: showDhtAddress(inDht.device, replica.ws) };
   }
-  throw new WnError('usage', `not the address of an anchor for this workspace: ${withoutAnchorSecret(url)}`, {
-    safe: 'nothing was changed',
-    hint: `take the address that ${commandName('anchor')} prints: wn://KEY@HOST:PORT; or name a Git repository, a bucket or an SFTP folder`,
-  });
+  throw new WnError(
+    'usage',
+    `not the address of an anchor for this workspace: ${withoutAnchorSecret(url)}`,
+    {
+      safe: 'nothing was changed',
+      hint: `take the address that ${commandName('anchor')} prints: wn://KEY@HOST:PORT; or name a Git repository, a bucket or an SFTP folder`,
+    },
+  );
 }
 
 async function requestHosting(
@@ -341,13 +344,14 @@ function removedStorage(): RemoveAnchorResult {
 }
 
 /**
- * `who` is a device's id or name, an address, or a remote's name. Throws `not_found` or `conflict`.
+ * Ends only the vote; `retireAnchor` also ends the right. `who` is a device's id or name, an address,
+ * or a remote's name. `onFound` runs before the change. Throws `not_found` or `conflict`.
  */
 export async function removeAnchor(
   group: ConsensusClient,
   who: string,
   timeoutMs: number,
-  { savesLastCopies = false } = {},
+  onFound?: (member: Member) => Promise<void>,
 ): Promise<RemoveAnchorResult> {
   const { replica } = group.repository;
   const before = (await group.ledger()).state.configuration;
@@ -368,21 +372,17 @@ export async function removeAnchor(
     let changed = await finishedConfiguration(group, timeoutMs);
     const gone = findMember(replica, changed, who) ? undefined : findMember(replica, before, who);
     const member = gone ?? removable(replica, changed, who);
-    if (gone === undefined) {
-      await checkRemainingVoters(group, changed, member, timeoutMs);
+    if (gone === undefined) await checkRemainingVoters(group, changed, member, timeoutMs);
+    await onFound?.(member);
+    if (gone === undefined)
       changed = await configure(group, [{ change: 'remove', id: member.id }], timeoutMs);
-    }
     // The user may switch the anchor off after this returns, so the others must know of the change
     // by then.
     const left = changed.voters.filter(({ address }) => address !== '');
     if (left.length > 0) await untilMajorityHas(group, left, changed.index, timeoutMs);
     return { removed: member, voters: changed.voters.length };
   });
-  const warning =
-    savesLastCopies && removed.address !== ''
-      ? await saveLastCopies(group, removed, timeoutMs)
-      : null;
-  return { device: showDevice(removed.device), voters, ...(warning !== null && { warning }) };
+  return { device: showDevice(removed.device), voters };
 }
 
 /** What `removeAnchor` would do, by the ledger of this copy. Throws `not_found` or `conflict`. */
@@ -411,7 +411,7 @@ function isNamed(remote: Remote | null, nameOrUrl: string): boolean {
   return remote?.name === nameOrUrl || remote?.url === nameOrUrl;
 }
 
-function findMember(
+export function findMember(
   replica: Replica,
   configuration: Configuration,
   who: string,

@@ -4,6 +4,7 @@
  */
 import { mergeBases } from '../../consensus/strong/basis.js';
 import { WnError } from '../../core/errors.js';
+import type { DeviceId } from '../../core/model/ids.js';
 import {
   countCommitsBeyond,
   type AdvertisedLogHead,
@@ -12,6 +13,7 @@ import {
 import type { Replica } from '../../repo/replica.js';
 import { frontierOfLogHeads } from '../../repo/runs.js';
 import { ReplicaStore } from '../../sync/replicaStore.js';
+import type { AdmissionVerdict } from '../../sync/session/store.js';
 import { SharedReplica } from '../../sync/shared.js';
 import { type MemberAddress, syncWithMember } from '../group/callMember.js';
 import { countWithNoun } from '../results/counted.js';
@@ -28,8 +30,27 @@ export interface AnchorLag {
   readonly chunks: number;
 }
 
+/** Admits an anchor whose right has ended. Use it only for sessions that send no commits. */
+export class RescueStore extends ReplicaStore {
+  constructor(
+    replica: Replica,
+    private readonly rightless: DeviceId | null,
+  ) {
+    super(replica);
+  }
+
+  override admit(device: DeviceId | null, credential: Uint8Array): AdmissionVerdict {
+    if (device !== null && device === this.rightless) return { ok: true };
+    return super.admit(device, credential);
+  }
+
+  override readBlob(_hash: string): null {
+    return null;
+  }
+}
+
 /** Records what a session wants to send, and gives it nothing. */
-class ProbeStore extends ReplicaStore implements Holdings {
+class ProbeStore extends RescueStore implements Holdings {
   commits: Frontier = new Map();
   readonly missingChunks = new Set<string>();
 
@@ -56,8 +77,9 @@ export async function fetchHoldings(
   replica: Replica,
   anchor: MemberAddress,
   timeoutMs: number,
+  withoutRight = false,
 ): Promise<Holdings | null> {
-  const store = new ProbeStore(replica);
+  const store = new ProbeStore(replica, withoutRight ? anchor.device : null);
   const result = await syncWithMember(context, new SharedReplica(replica, context.clock), anchor, {
     ...{ mode: 'push', store, withoutStrongLog: true },
     ...{ signal: context.interruption.signal, connectMs: timeoutMs, idleMs: timeoutMs },

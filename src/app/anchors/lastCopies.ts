@@ -15,23 +15,37 @@ import { missingOldVersions, omittedContents } from '../../repo/upkeep/api.js';
 import { SharedReplica } from '../../sync/shared.js';
 import { type MemberAddress, syncWithMember } from '../group/callMember.js';
 import type { ConsensusClient } from '../group/client.js';
-import { anchorLagText, countCommitsOnlyAt, fetchHoldings, type Holdings } from './holdings.js';
+import {
+  anchorLagText,
+  countCommitsOnlyAt,
+  fetchHoldings,
+  RescueStore,
+  type Holdings,
+} from './holdings.js';
 
 /** A round that only pushes commits counts as idle, since an anchor may refuse them each time. */
 const IDLE_ROUNDS_MAX = 2;
+
+interface RescueOptions {
+  /** The command that the warning names. By default, it pulls from the anchor as a remote. */
+  readonly retry?: UserText;
+  /** Fetches from the anchor even if its right has ended. It gets no commits. */
+  readonly withoutRight?: boolean;
+}
 
 /** Returns a warning if the removed anchor may still have the last copy of something. Else null. */
 export async function saveLastCopies(
   group: ConsensusClient,
   removed: MemberAddress,
   timeoutMs: number,
+  { retry, withoutRight = false }: RescueOptions = {},
 ): Promise<UserText | null> {
   const { context, repository } = group;
   const { replica } = repository;
   const { voters } = (await group.ledger()).state.configuration;
   const remaining = voters.filter(({ address }) => address !== '');
   const ask = (anchor: MemberAddress): Promise<Holdings | null> =>
-    fetchHoldings(context, replica, anchor, timeoutMs);
+    fetchHoldings(context, replica, anchor, timeoutMs, withoutRight && anchor === removed);
   const askKeepers = async (): Promise<readonly Holdings[]> => {
     const answers = (await Promise.all(remaining.map(ask))).filter((one) => one !== null);
     return answers.length > 0 ? answers : [await ownHoldings(replica)];
@@ -47,7 +61,8 @@ export async function saveLastCopies(
       // Fetching a part would fill the disk, and the anchor would still be needed.
       isDiskFull ||= source !== null && !(await hasRoomForChunks(replica, chunks));
       const asked = isDiskFull ? [] : chunks;
-      const carried = await carry(group, source && removed, remaining, asked, timeoutMs);
+      const from = source && { ...removed, withoutRight };
+      const carried = await carry(group, from, remaining, asked, timeoutMs);
       isDiskFull ||= carried.isDiskFull;
       if (!carried.hasMoved) idleRounds += 1;
       continue;
@@ -62,6 +77,7 @@ export async function saveLastCopies(
       : source === null
         ? '; if its disk still exists, keep it, and once the anchor runs'
         : '; keep its data until this succeeds';
+    if (retry !== undefined) return say`${fact}${condition}: ${retry}`;
     return say`${fact}${condition}: ${shell`${wn('remote add', ['removed', removed.address])} && ${wn('pull', ['removed'], { 'old-versions': true })}`} && ${wn('remote remove', ['removed'])}${remaining.length > 0 ? say` && ${wn('sync')}` : ''}`;
   }
 }
@@ -109,7 +125,7 @@ interface Carried {
 /** Pulls new commits and these chunks, and pushes them on. */
 async function carry(
   { context, repository: { replica, work } }: ConsensusClient,
-  from: MemberAddress | null,
+  from: (MemberAddress & { readonly withoutRight: boolean }) | null,
   to: readonly MemberAddress[],
   chunks: readonly string[],
   connectMs: number,
@@ -118,7 +134,10 @@ async function carry(
   const { signal } = context.interruption;
   let [moved, isDiskFull] = [0, false];
   const exchange = async (anchor: MemberAddress, mode: 'pull' | 'push'): Promise<void> => {
-    const report = await syncWithMember(context, shared, anchor, { mode, signal, connectMs });
+    const rescue = mode === 'pull' &&
+      from?.withoutRight === true && { store: new RescueStore(replica, anchor.device) };
+    const options = { mode, signal, connectMs, ...rescue };
+    const report = await syncWithMember(context, shared, anchor, options);
     if (report instanceof WnError) isDiskFull ||= report.code === 'disk_full';
     else moved += report.received + report.blobsReceived + report.blobsSent;
   };

@@ -3,7 +3,7 @@
  * remote doesn't delay the others or their files. At the end, forwards what one remote sent to
  * those that lack it.
  */
-import { rethrowIfBug, adviceText } from '../../core/errors.js';
+import { rethrowIfBug, adviceText, WnError } from '../../core/errors.js';
 import { REMOTES_AT_ONCE_MAX } from '../../core/limits.js';
 import { advertisedLogHeads } from '../../repo/runs.js';
 import { commitDeviceIntroduction, isSilentRunner } from '../../repo/introduction.js';
@@ -320,7 +320,7 @@ async function rereadStorages(
  * runner's only sync could leave its commits at an anchor that is about to be switched off.
  */
 async function exchangeAndLearn(
-  { here, shared }: ExchangeContext,
+  { here, shared, gaps }: ExchangeContext,
   remotes: readonly Remote[],
   exchangeWithEach: (remotes: readonly Remote[]) => Promise<readonly RemoteOutcome[]>,
 ): Promise<{ readonly remotes: readonly Remote[]; readonly ends: readonly RemoteOutcome[] }> {
@@ -328,10 +328,18 @@ async function exchangeAndLearn(
   const first = await exchangeWithEach(remotes);
   if (first.every(({ error }) => error?.code === 'unreachable'))
     await exchangeWithEach(formerAnchorRemotes(here.replica));
-  const added = remotesNotIn(before, await currentRemotes(here.replica, shared));
+  const current = await currentRemotes(here.replica, shared);
+  const added = remotesNotIn(before, current);
+  // A removed anchor takes no commits. It counts as away, so another anchor must make up for it.
+  const gone = new Set(remotesNotIn(current, before).map(({ name }) => name));
+  const ends = first.map((end) =>
+    gone.has(end.name) && gaps.delete(end.name)
+      ? { ...end, gaps: [], error: new WnError('unreachable', 'it is no longer an anchor') }
+      : end,
+  );
   // A new anchor may have taken over the name of a removed one.
   const all = lastOfEach([...remotes, ...added], ({ name }) => name);
-  return { remotes: all, ends: mergeExchangeRounds(first, await exchangeWithEach(added)) };
+  return { remotes: all, ends: mergeExchangeRounds(ends, await exchangeWithEach(added)) };
 }
 
 /**

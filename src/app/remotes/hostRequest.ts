@@ -6,6 +6,9 @@
  *
  *   asked    = [name, [[cap, sig]…], secret?]   follows a greeting for `host`; the anchor's own capability is last
  *   answered = [seat]                            or an ERROR of a session
+ *
+ * `wn anchors remove` asks with an empty list, and gets one back. The anchor then takes no more
+ * commits for the workspace, until it is asked to host the workspace again.
  */
 import {
   asArray,
@@ -13,6 +16,7 @@ import {
   asText,
   decodeCanonical,
   encodeCanonical,
+  type Canonical,
 } from '../../core/encoding/canonical.js';
 import { cachedFromHex, toHex, utf8 } from '../../core/bytes.js';
 import { assert, rethrowIfBug, WnError } from '../../core/errors.js';
@@ -58,6 +62,19 @@ export async function askToHost(
   }
 }
 
+/** Tells an anchor that its right has ended. Ignores the answer, since nothing depends on it. */
+export async function askToFreeze(
+  channel: SecureChannel,
+  hello: Uint8Array,
+  clock: Pick<Clock, 'after'>,
+): Promise<void> {
+  try {
+    await sendAndRead(channel, [hello, encodeCanonical([])], clock, STRONG_TIMEOUT_MS);
+  } finally {
+    await channel.close();
+  }
+}
+
 function decodeSeat(frame: Uint8Array): Seat {
   const parts = asArray(decodeCanonical(frame, SYNC_UNPROVEN_FRAME_BYTES), 'answer');
   if (parts.length === 1) return toHex(asBytes(parts[0], 'seat', 8));
@@ -76,17 +93,24 @@ function notOwner(): WnError {
 
 /**
  * Answers a request to host a workspace with the seat that `host` returns. Refuses if `host`
- * returns null.
+ * returns null, or `freeze` false.
  */
 export async function answerHostingRequest(
   { hello, rest }: Greeting,
   clock: Pick<Clock, 'after'>,
   host: (brought: HostingRequest) => Promise<Seat | null>,
+  freeze: () => Promise<boolean>,
 ): Promise<void> {
   const cancel = clock.after(STRONG_TIMEOUT_MS, () => void rest.close());
   try {
     for await (const frame of rest.frames()) {
-      const seat = await host(decodeRequest(frame, hello.workspace));
+      const parts = asArray(decodeCanonical(frame, SYNC_UNPROVEN_FRAME_BYTES), 'workspace');
+      if (parts.length === 0) {
+        if (!(await freeze())) throw notAdmittedError();
+        await rest.send(encodeCanonical([]));
+        break;
+      }
+      const seat = await host(decodeRequest(parts, hello.workspace));
       if (seat === null) throw notAdmittedError();
       await rest.send(encodeCanonical([cachedFromHex(seat)]));
       break;
@@ -101,8 +125,7 @@ export async function answerHostingRequest(
 }
 
 /** Throws `invalid`. */
-function decodeRequest(frame: Uint8Array, workspace: WorkspaceId): HostingRequest {
-  const parts = asArray(decodeCanonical(frame, SYNC_UNPROVEN_FRAME_BYTES), 'workspace');
+function decodeRequest(parts: readonly Canonical[], workspace: WorkspaceId): HostingRequest {
   const [name, list, secret] = asArray(parts, 'workspace', parts.length > 2 ? 3 : 2);
   const chain = asArray(list, 'capabilities');
   const caps = chain.map((link) => {
@@ -117,5 +140,10 @@ function decodeRequest(frame: Uint8Array, workspace: WorkspaceId): HostingReques
   if (!fits || !good || utf8(text).byteLength > NAME_BYTES_MAX) {
     throw new WnError('invalid', 'no right to host a workspace under');
   }
-  return { workspace, name: text, caps, secret: secret === undefined ? null : asText(secret, 'secret') };
+  return {
+    workspace,
+    name: text,
+    caps,
+    secret: secret === undefined ? null : asText(secret, 'secret'),
+  };
 }

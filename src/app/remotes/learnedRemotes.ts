@@ -1,5 +1,6 @@
 /** Keeps a copy's remotes in step with the anchors or the storage that its ledger names. */
 import { RIGHT_BITS } from '../../caps/acts.js';
+import { ANCHOR_RIGHTS } from '../../caps/roster/terms.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { readConfig, type Config, type Remote } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -9,6 +10,7 @@ import { rethrowIfBug } from '../../core/errors.js';
 import { isWnUrl } from './connect/address.js';
 import { decidingRemoteOf } from './decidingStorage.js';
 import { endpointOrNull } from './endpoint.js';
+import { wasDeviceRevoked } from './refusals.js';
 import { changeRemotes, deleteRemoteState, readConfiguredRemotes } from './remotes.js';
 import { openLedger } from '../workspace/ledger.js';
 
@@ -29,8 +31,37 @@ export async function currentRemotes(
 ): Promise<readonly Remote[]> {
   // A copy that is busy or can't be written still syncs with the remotes that it has.
   const learn = replica.strong.storage === null ? learnAnchors : learnStorage;
-  if (replica.ports.isBare !== true) await learn(replica, shared).catch(rethrowIfBug);
+  if (replica.ports.isBare !== true) {
+    await learn(replica, shared).catch(rethrowIfBug);
+    await dropRemovedAnchors(replica, shared).catch(rethrowIfBug);
+  }
   return readConfiguredRemotes(replica);
+}
+
+/**
+ * If no anchor decides any more, the former ones stay remotes until their rights end. A copy keeps
+ * its last remote even then, so that its syncs say why they fail.
+ */
+async function dropRemovedAnchors(replica: Replica, shared?: SharedReplica): Promise<void> {
+  const { remotes } = replica.config;
+  const removed = remotes.filter(
+    (one) => one.learned && isRemovedAnchor(replica, deviceAt(one.url)),
+  );
+  if (removed.length === 0 || removed.length === remotes.length) return;
+  if ((await anchorAddresses(replica)).length > 0) return;
+  const drop = async (): Promise<void> => {
+    await replica.configure((config) => ({
+      ...config,
+      remotes: remotesNotIn(removed, config.remotes),
+      // So that the anchor counts as new if it is added again.
+      knownAnchors: (config.knownAnchors ?? []).filter((url) =>
+        removed.every((one) => one.url !== url),
+      ),
+    }));
+    for (const { name } of removed) await deleteRemoteState(replica, name);
+  };
+  const update = (): Promise<void> => replica.transact(drop);
+  await (shared?.write(update) ?? update());
 }
 
 /**
@@ -149,8 +180,27 @@ function isFormerAnchor(replica: Replica, anchors: readonly string[], url: strin
 }
 
 /** All rights that were ever given to the device at a `wn://` address. 0 for other addresses. */
-export function rightsOfDeviceAt({ authority }: Replica, url: string): number {
-  const device = deviceAt(url);
+export function rightsOfDeviceAt(replica: Replica, url: string): number {
+  return rightsOfDevice(replica, deviceAt(url));
+}
+
+/** True for a device that was let in to vote, and is neither a person's nor ever had other rights. */
+export function hasOnlyAnchorRights(replica: Replica, device: DeviceId): boolean {
+  const { roster } = replica.authority;
+  const key = roster.key(device);
+  const isOfMember = key !== null && roster.member(key.member)?.kind !== 'anchor';
+  return !isOfMember && rightsOfDevice(replica, device) === ANCHOR_RIGHTS;
+}
+
+/** True for an anchor whose right was ended, and not for one whose right has expired. */
+export function isRemovedAnchor(replica: Replica, device: DeviceId | null): boolean {
+  const { authority, ports } = replica;
+  if (device === null || authority.actingCap(device, ports.clock.wallMs()) !== null) return false;
+  const isListed = authority.roster.key(device)?.endedMs === null;
+  return !isListed && hasOnlyAnchorRights(replica, device) && wasDeviceRevoked(replica, device);
+}
+
+function rightsOfDevice({ authority }: Replica, device: DeviceId | null): number {
   const caps = device === null ? [] : authority.deviceOf(device).caps;
   return caps.reduce((rights, id) => rights | (authority.signedCap(id)?.cap.act ?? 0), 0);
 }

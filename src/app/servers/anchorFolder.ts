@@ -9,6 +9,7 @@
  *   spare.bin      space that is freed when the disk is full (`node/disk/room.ts`)
  *   lock           held while the anchor runs
  *   WORKSPACE/.wn  a copy without files, for each hosted workspace
+ *   WORKSPACE.frozen    an empty file, after `wn anchors remove` has ended the anchor's right there
  *   WORKSPACE.removed   an empty file, until that copy is deleted
  */
 import { timingSafeEqual } from 'node:crypto';
@@ -158,6 +159,25 @@ export class AnchorFolder {
       .filter((workspace) => this.isHosted(workspace));
   }
 
+  /** True while the anchor takes no commits for the workspace. */
+  isFrozen(workspace: WorkspaceId): boolean {
+    return existsSync(this.frozenMark(workspace));
+  }
+
+  setFrozen(workspace: WorkspaceId, isFrozen: boolean): void {
+    const mark = this.frozenMark(workspace);
+    if (existsSync(mark) === isFrozen) return;
+    withFileErrors(mark, () => {
+      if (isFrozen) closeSync(openSync(mark, 'a', FILE_MODE));
+      else rmSync(mark, { force: true });
+      fsyncFolderSync(this.root);
+    });
+  }
+
+  private frozenMark(workspace: WorkspaceId): string {
+    return `${this.locate(workspace).root}.frozen`;
+  }
+
   /** From now on, the workspace isn't hosted. The holder of the lock deletes its copy. */
   beginRemoval(workspace: WorkspaceId): void {
     const mark = this.removalMark(workspace);
@@ -177,6 +197,7 @@ export class AnchorFolder {
   async finishRemoval(workspace: WorkspaceId): Promise<void> {
     const { root } = this.locate(workspace);
     withFileErrors(root, () => rmSync(root, { recursive: true, force: true }));
+    this.setFrozen(workspace, false);
     await fsyncFolder(this.root);
     withFileErrors(root, () => rmSync(this.removalMark(workspace), { force: true }));
     // A mark that came back would remove the workspace after an owner has added it again.
@@ -197,6 +218,7 @@ export class AnchorFolder {
   ): Promise<{ readonly renewed: boolean }> {
     const location = this.locate(workspace);
     const joining = { deviceName: key.name, caps };
+    this.setFrozen(workspace, false);
     if (this.isHosted(workspace)) {
       await writeJoinCredentials(createDiskPorts(context, location).storage, joining);
       return { renewed: true };

@@ -24,6 +24,8 @@ import { readSeat, SEAT_BYTES, writeAnchorSeat } from '../../repo/strong/api.js'
 import type { SyncReport } from '../../sync/driver.js';
 import { ANY_WORKSPACE } from '../../sync/session/frames.js';
 import { denyAndClose, sendErrorAndClose, type Greeting } from '../../sync/session/readHello.js';
+import type { ArrivalRule } from '../../sync/shared.js';
+import { workspaceWideCapFilter } from '../group/requests/rights.js';
 import type { VoterCommits } from '../group/voterCommits.js';
 import { ALLOW_HOSTING_HINT } from '../remotes/advice.js';
 import { answerHostingRequest, type HostingRequest } from '../remotes/hostRequest.js';
@@ -32,7 +34,7 @@ import { createDiskPorts } from '../workspace/repository.js';
 import type { AnchorConfig } from './anchorConfig.js';
 import { AnchorFindings } from './anchorFindings.js';
 import type { AnchorFolder } from './anchorFolder.js';
-import { AnchorPeers, AnchorVoucher } from './anchorPeers.js';
+import { AnchorPeers, AnchorVoucher, otherAnchors } from './anchorPeers.js';
 import { HostedWorkspacePool, type HostedWorkspace } from './anchorWorkspaces.js';
 import { CallerRateLimiter } from './callers.js';
 import { commitVoidNotes, uncommittedVoidNotes } from '../workspace/voidRecord.js';
@@ -251,19 +253,28 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
    * the anchor's seat.
    */
   readonly acceptHosting = (greeting: Greeting): Promise<void> =>
-    answerHostingRequest(greeting, this.context.clock, async (request) => {
-      const device = provenDevice(greeting.channel);
-      const { workspace, credential } = greeting.hello;
-      const hosted = await this.workspaces.acquire(workspace);
-      try {
-        const isMember = hosted?.shared.store().admit(device, credential).ok === true;
-        const isOwner =
-          this.config.owners?.has(device) ?? (await this.folder.claimOwnership(device, request.secret ?? null));
-        return isOwner || isMember ? await this.seatFor(request, isOwner) : null;
-      } finally {
-        hosted?.release();
-      }
-    });
+    answerHostingRequest(
+      greeting,
+      this.context.clock,
+      (request) => this.beginHosting(greeting, request),
+      () => this.freeze(greeting),
+    );
+
+  /**
+   * A member who hasn't heard of this anchor's removal still brings commits, which nobody would fetch
+   * from here. A sync goes on without them if it can show the member where to go instead.
+   */
+  readonly arrivalRuleOf = async (
+    { shared }: HostedWorkspace,
+    { hello }: Greeting,
+  ): Promise<ArrivalRule> => {
+    const { replica } = shared;
+    if (!this.folder.isFrozen(replica.ws)) return 'store';
+    const hasHeir = async (): Promise<boolean> =>
+      replica.strong.storage !== null || (await otherAnchors(replica)).length > 0;
+    const fetches = hello.mode === 'sync' || hello.mode === 'follow';
+    return fetches && (await shared.read(hasHeir)) ? 'drop' : 'refuse';
+  };
 
   readonly onCommits = (received: number, sent: number): void => {
     this.metrics.moved('in', received);
@@ -333,12 +344,46 @@ export class AnchorHost implements SessionHost<HostedWorkspace> {
     this.log.warn('refused', { reason, ...fields, unwritten: dropped.get('refused') });
   }
 
+  private async beginHosting(greeting: Greeting, request: HostingRequest): Promise<Seat | null> {
+    const device = provenDevice(greeting.channel);
+    const { workspace, credential } = greeting.hello;
+    const hosted = await this.workspaces.acquire(workspace);
+    try {
+      const isMember = hosted?.shared.store().admit(device, credential).ok === true;
+      const isOwner =
+        this.config.owners?.has(device) ??
+        (await this.folder.claimOwnership(device, request.secret ?? null));
+      return isOwner || isMember ? await this.seatFor(request, isOwner) : null;
+    } finally {
+      hosted?.release();
+    }
+  }
+
+  /** False unless the caller administers the workspace. */
+  private async freeze({ channel, hello: { workspace } }: Greeting): Promise<boolean> {
+    const hosted = await this.workspaces.acquire(workspace);
+    if (hosted === null) return false;
+    const { replica } = hosted.shared;
+    const isAdmin = workspaceWideCapFilter(replica, RIGHT_BITS.admin);
+    const caps = replica.authority.capsInForce(provenDevice(channel), this.context.clock.wallMs());
+    hosted.release();
+    if (!caps.some(({ cap }) => isAdmin(cap))) return false;
+    this.folder.setFrozen(workspace, true);
+    this.log.info('frozen', { workspace: showId(workspace) });
+    this.peers.look(workspace);
+    // A follower's session would go on storing commits.
+    for (const [caller, open] of this.channels)
+      if (caller.workspace === workspace && caller.isFollowing) open.close().catch(this.onError);
+    return true;
+  }
+
   private async seatFor(request: HostingRequest, isOwner: boolean): Promise<Seat> {
     const { context, folder, key } = this;
     if (request.caps.at(-1)?.cap.aud !== toHex(key.publicKey)) {
       throw new WnError('invalid', 'the capability was issued to another device than this anchor');
     }
     if (isOwner) await folder.add(context, key, request);
+    else folder.setFrozen(request.workspace, false);
     const ports = createDiskPorts(context, folder.locate(request.workspace));
     const known = await readSeat(ports);
     if (known !== null) return known;

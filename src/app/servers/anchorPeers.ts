@@ -1,7 +1,7 @@
 /**
  * Lets an anchor follow the other anchors that each workspace's ledger names. It needs no vote for
- * that: a new anchor fills itself before it votes, and a removed one still passes on what devices
- * with its address bring.
+ * that: a new anchor fills itself before it votes, and one that stays as a plain copy passes on
+ * what devices with its address bring.
  */
 import { membersOf, storageOf } from '../../consensus/strong/configuration.js';
 import { BackgroundTask } from '../../core/backgroundTask.js';
@@ -137,7 +137,8 @@ class WorkspacePeers {
 
   private async findPeers(): Promise<readonly MemberAddress[]> {
     const { workspaces, isRefused } = this.options;
-    if (!workspaces.folder.isHosted(this.workspace)) return [];
+    const { folder } = workspaces;
+    if (!folder.isHosted(this.workspace) || folder.isFrozen(this.workspace)) return [];
     if (this.hosted === null) {
       this.hosted = await workspaces.acquire(this.workspace);
       if (this.hosted === null) return [];

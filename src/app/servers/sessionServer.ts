@@ -19,7 +19,7 @@ import { admitAndAnswerGreeting } from '../../sync/handover.js';
 import { denyAndClose, readGreeting, type Greeting } from '../../sync/session/readHello.js';
 import type { SyncStore } from '../../sync/session/store.js';
 import type { Voucher } from '../../sync/session/vouching.js';
-import type { RateLimiter, SharedReplica } from '../../sync/shared.js';
+import type { ArrivalRule, RateLimiter, SharedReplica } from '../../sync/shared.js';
 import { answerAboutStartingPoint } from '../../sync/startingPointCall.js';
 import type { FollowSession, WayName } from '../live/followSessions.js';
 import type { LiveWorkspace } from '../live/liveWorkspace.js';
@@ -102,6 +102,8 @@ export interface SessionHost<Workspace extends ServedWorkspace> {
   readonly acceptLink?: (channel: SecureChannel, caller: Caller) => Promise<void>;
   /** Answers a request to host a workspace. Only an anchor takes these. */
   readonly acceptHosting?: (greeting: Greeting) => Promise<void>;
+  /** Absent if the host stores all commits of admitted callers. */
+  readonly arrivalRuleOf?: (workspace: Workspace, greeting: Greeting) => Promise<ArrivalRule>;
   /** Whether to report a full disk to callers. */
   readonly isDiskFull?: () => boolean;
   /** True while the disk doesn't answer. */
@@ -194,7 +196,8 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       if ((mode === 'link' || mode === 'sessions') && caller.isLinked !== true)
         return await asCall(this.answerLink(workspace, greeting, caller));
       // The sync session also refuses the kinds of call that this host doesn't take.
-      const report = await this.exchange(workspace, greeting.channel, caller, 'answer');
+      const rule = await host.arrivalRuleOf?.(workspace, greeting);
+      const report = await this.exchange(workspace, greeting.channel, caller, 'answer', rule);
       const problem = await shared.read(() => sessionProblem(shared.replica, report));
       return { kind: 'exchange', report, problem: printTextsIn(problem) };
     } finally {
@@ -307,7 +310,8 @@ export class SessionServer<Workspace extends ServedWorkspace> {
       mayAsk: admissionCheck(shared, greeting),
       applyEntries: async () => host.beforeExchange?.(workspace),
       ingest: async (runs) => {
-        const result = await this.ingest(shared, shared.store(undefined, rateLimiter), runs);
+        const rule = await host.arrivalRuleOf?.(workspace, greeting);
+        const result = await this.ingest(shared, shared.store(undefined, rateLimiter, rule), runs);
         await live?.files.flush().catch(host.onError);
         return result;
       },
@@ -342,6 +346,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     channel: SecureChannel,
     caller: Caller,
     mode: 'answer' | 'follow',
+    rule?: ArrivalRule,
   ): Promise<SyncReport> {
     const [{ host }, { shared, live }, { signal, rateLimiter }] = [this, workspace, caller];
     const { clock, rng, storage } = shared.replica.ports;
@@ -398,7 +403,7 @@ export class SessionServer<Workspace extends ServedWorkspace> {
     const report = await shared
       .read(() =>
         runSync(
-          shared.store(checkpoints, rateLimiter),
+          shared.store(checkpoints, rateLimiter, rule),
           shared.channel(session, rateLimiter),
           { clock, rng },
           {

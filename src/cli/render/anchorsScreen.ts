@@ -14,7 +14,8 @@ import { printText } from '../../core/phrase.js';
 import type { Remote } from '../../repo/config/api.js';
 import type { TextOutput } from '../output.js';
 import { addressText } from './addresses.js';
-import type { AddAnchorResult, RemoveAnchorResult } from '../../app/anchors/addAndRemove.js';
+import type { AddAnchorResult } from '../../app/anchors/addAndRemove.js';
+import type { RetireAnchorResult } from '../../app/members/retireAnchor.js';
 import type { RemoteNames } from '../../app/remotes/remoteNames.js';
 import { wn } from '../../core/hints/commandLine.js';
 
@@ -104,14 +105,15 @@ export function renderAnchorAdded(
 }
 
 export function renderAnchorRemoved(
-  { voters, storage, secondAddress, dryRun }: RemoveAnchorResult & { readonly dryRun?: true },
+  { voters, storage, secondAddress, rightEnded, dryRun }: RetireAnchorResult,
   name: string,
   out: TextOutput,
 ): void {
   const stops = dryRun ? 'would no longer decide' : 'no longer decides';
   const where = secondAddress === true ? ' at that address' : '';
   const heir = storage === true ? ` This device ${dryRun ? 'would' : 'does'}.` : '';
-  out.prose`${out.style.bold(name)} ${stops} strong commits${where}.${heir}`;
+  const access = rightEnded ? `, and ${dryRun ? 'would get' : 'gets'} no further commits` : '';
+  out.prose`${out.style.bold(name)} ${stops} strong commits${where}${access}.${heir}`;
   if (!(dryRun ?? storage ?? secondAddress)) renderSpareAnchors(voters, out);
 }
 

@@ -17,8 +17,8 @@ export default class AnchorRemove extends WnCommand<typeof AnchorRemove, ListedW
     'Run this on the anchor’s machine. It deletes the anchor’s copy for good; members keep theirs. ' +
     'A running anchor goes on with its other workspaces.\n\n' +
     'The anchor may have the only copy of old versions of large files. So first let a member run ' +
-    'wn anchors remove if the anchor votes, and then wn pull --old-versions, which must exit ' +
-    'with 0. Or save everything on this machine: wn -C FOLDER backup FILE.';
+    'wn anchors remove, which must print no warning. For an anchor from wn anchor allow, run ' +
+    'wn pull --old-versions instead, which must exit with 0. Or save everything on this machine: wn -C FOLDER backup FILE.';
   static override readonly args = {
     workspace: Args.string({ required: true, description: 'Its id or name, from wn anchor list.' }),
   };

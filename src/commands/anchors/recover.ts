@@ -27,7 +27,7 @@ export default class AnchorsRecover extends WnCommand<typeof AnchorsRecover, Gro
     'decisions it can’t get. So first add the copies that were in use last as remotes, and try ' +
     '--dry-run. From then on this copy decides ' +
     'alone. Fields, claims and tokens stay. Next, add anchors again with wn anchors add, also ' +
-    'those that are left.\n\n' +
+    'those that are left. End the rights of the lost ones with wn anchors remove.\n\n' +
     'Decisions that this copy lacks are void; wn anchors void lists those that other copies ' +
     'still have. After a fork, the branch with the most decisions counts. Members never trust the ' +
     'old group again.\n\n' +

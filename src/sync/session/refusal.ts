@@ -51,6 +51,10 @@ export const DISK_HANGS_TEXT = 'its disk hangs';
 /** What an anchor tells a caller for whose session it has no room. */
 export const TOO_MANY_SESSIONS_TEXT = 'too many sessions';
 
+/** What an anchor tells a caller who brings commits after `wn anchors remove`. */
+export const ANCHOR_REMOVED_TEXT =
+  'this anchor was removed from the workspace, and takes no commits';
+
 export function noRoomThereText(isQuota: boolean): string {
   return isQuota ? 'the workspace has reached its quota there' : 'its disk is full';
 }
@@ -88,6 +92,7 @@ export const INDEX_FAULT = 'its index was damaged';
 
 /** Returns the error to send when this side's store has failed. */
 export function storeFailedError(error: WnError): WnError {
+  if (error.message === ANCHOR_REMOVED_TEXT) return error;
   if (isDamagedIndexError(error)) return refusalError('failed', INDEX_FAULT);
   if (hasReason(error, 'quota')) return refusalError('failed', noRoomThereText(true));
   return refusalError('failed', STORE_FAULTS[error.code] ?? 'its store failed');
@@ -123,9 +128,12 @@ export const OF_STRONG_LOG = 'wn refused records of the strong log';
 
 const FORKED = say`if a voter was rolled back, the decisions have forked: update wn on the other side, then run ${wn('sync')}, which names the repair`;
 
+const FIND_ANCHORS = say`to learn the present anchors: ${wn('pull')}; if there are none, ask a member for another address: ${wn('remote add', ['NAME', 'ADDRESS'])}`;
+
 /** Creates the error for a session that the peer ended, with the peer's text. */
 export function refusedByPeerError(kind: RefusalCode, text: string): WnError {
-  const hint = text.startsWith(OF_STRONG_LOG) ? FORKED : (HINTS[kind] ?? RESUME_HINT);
+  const usual = text === ANCHOR_REMOVED_TEXT ? FIND_ANCHORS : (HINTS[kind] ?? RESUME_HINT);
+  const hint = text.startsWith(OF_STRONG_LOG) ? FORKED : usual;
   return new WnError(
     kind === 'denied' ? 'denied' : 'unreachable',
     `the other side ended the session: ${text}`,

@@ -192,7 +192,7 @@ describe('old versions that only one remote has', () => {
       await assertRestores(ann, commit);
     }));
 
-  it('are saved by the hint of wn anchors remove for an anchor without a vote', () =>
+  it('are saved by wn anchors remove for an anchor without a vote', () =>
     inWorld(async (world) => {
       const ann = await found(world);
       const anchor = await world.machine('a1').serveAnchor();
@@ -200,9 +200,7 @@ describe('old versions that only one remote has', () => {
       const commit = await commitTwoVersions(ann);
       await ann.ok('anchors', 'add', '.');
       assert.match(await outputOf(ann, 0, 'gc', '--old-versions', '0'), /now relies on anchor /);
-      const { exit, failure } = await ann.run('anchors', 'remove', anchor.address);
-      assert.equal(exit, 1);
-      await follow(ann, failure!.hint!);
+      assert.equal((await ann.ok('anchors', 'remove', anchor.address)).warning, undefined);
       await anchor.command.kill();
       await assertRestores(ann, commit);
     }));

@@ -146,7 +146,7 @@ class Operator {
   *#addAnchor(machine?: SimMachine): Steps {
     const { places } = this;
     const anchor = yield* places.startAnchor(machine);
-    yield* insist(this.olga, 'anchors', 'add', anchor.url);
+    yield* insist(this.olga, 'anchors', 'add', anchor.printed!);
     places.deciding = [...places.deciding, anchor];
   }
 
@@ -161,11 +161,9 @@ class Operator {
       for (const { name } of others) network.cut(old.name, name);
     }
     yield* this.#leaveOldVersion(old);
-    const result = yield* insistOnRemoval(olga, 'anchors', 'remove', old.url);
+    const result = yield* insist(olga, 'anchors', 'remove', old.url);
     places.deciding = others;
-    // Only the answer of a removal says whether the anchor is still needed, and a kill loses it.
-    if (result === null) yield* this.#fetchAllFrom(old);
-    else yield* followAdvice(olga, [result.warning ?? '']);
+    yield* followAdvice(olga, [result.warning ?? '']);
     yield* this.#retire([old]);
   }
 
@@ -183,14 +181,6 @@ class Operator {
     if (typeof commit === 'string') record.oldVersion = { path, commit, content };
   }
 
-  *#fetchAllFrom({ url }: Place): Steps {
-    const { olga } = this;
-    yield* insist(olga, 'remote', 'add', 'removed', url);
-    yield* insist(olga, 'pull', 'removed', '--old-versions');
-    yield* insistOnRemoval(olga, 'remote', 'remove', 'removed');
-    yield* insist(olga, 'sync');
-  }
-
   *#wipeEachAnchor(): Steps {
     for (const anchor of this.places.deciding) yield* this.#wipeAnchor(anchor, false);
   }
@@ -206,8 +196,8 @@ class Operator {
     yield service.command.kill();
     service.command.machine.remove(lost);
     service.restartIfEnded();
-    anchor.url = yield* places.addressOf(service);
-    yield* insist(olga, 'anchors', 'add', anchor.url);
+    Object.assign(anchor, yield* places.addressOf(service));
+    yield* insist(olga, 'anchors', 'add', anchor.printed!);
     if (keepsKey) return;
     yield* insistOnRemoval(olga, 'anchors', 'remove', before.url);
     yield* places.removeTypedRemotes(before);
@@ -284,7 +274,7 @@ class Operator {
     this.record.note(`olga moves the decisions to ${place.name}`);
     // So the new place gets entries of the old one before the move exists.
     this.record.noteDraw(yield* attempt(this.olga, ...DRAW));
-    yield* this.#letDecide(place.url);
+    yield* this.#letDecide(place.printed ?? place.url);
     places.deciding = [place];
     if (hasNewcomer) yield* this.#joinAndDraw();
     yield* this.#retire(before);

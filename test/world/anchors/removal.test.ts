@@ -1,0 +1,305 @@
+/** A removed anchor gets no further commits. */
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { join } from 'node:path';
+import { inWorld, loadWorld } from '../load.js';
+import type { SimMachine, SimWorld } from '../world.js';
+
+/** Ann's workspace with an anchor on each host, and Ben, who knows them all. */
+async function team(
+  world: SimWorld,
+  hosts: string[],
+  { members = false, flags = [] as string[] } = {},
+) {
+  const [ann, ben] = [world.machine('ann'), world.machine('ben')];
+  ann.write('t.md', '---\nbuild: 0\n---\n');
+  await ann.ok('init', '--no-recovery-key');
+  await ann.ok('commit');
+  if (members) await ann.ok('member', 'init', '--yes');
+  const anchors = [];
+  for (const host of hosts) {
+    anchors.push(await world.machine(host).serveAnchor());
+    await ann.ok('anchors', 'add', anchors.at(-1)!.address, ...flags);
+  }
+  const invite = members ? ['member', 'add', 'ben'] : ['invite', '--act', 'write,strong'];
+  await ann.ok(...invite, '--out', '../ticket');
+  await ann.ok('sync');
+  await ben.ok('join', '../ticket', '.');
+  await ben.ok('sync');
+  await ann.ok('sync');
+  await world.advance(2_000);
+  return { ann, ben, anchors };
+}
+
+async function commit(machine: SimMachine, path: string): Promise<void> {
+  machine.write(path, 'Private.\n');
+  await machine.ok('commit', '-m', `add ${path}`);
+}
+
+/** Whether the anchor on that host has the commit that added `path`, once anchors have had time to pass it on. */
+async function has(world: SimWorld, host: string, path: string): Promise<boolean> {
+  await world.advance(10_000);
+  const machine = world.machine(host);
+  const [{ path: copy }] = (await machine.ok('anchor', 'list', '--root', 'root')).workspaces;
+  return JSON.stringify(await machine.ok('log', '-C', copy)).includes(`add ${path}`);
+}
+
+const THREE = ['a1', 'a2', 'a3'];
+
+describe('wn anchors remove', () => {
+  for (const members of [false, true]) {
+    const kind = members ? 'with members' : 'without members';
+
+    it(`cuts the anchor off from all copies until it is added again, ${kind}`, () =>
+      inWorld(async (world) => {
+        const { ann, ben, anchors } = await team(world, THREE, { members });
+        for (const round of [1, 2]) {
+          const { rightEnded, keepsRight, warning } = await ann.ok(
+            'anchors',
+            'remove',
+            anchors[0]!.address,
+          );
+          assert.deepEqual([rightEnded, keepsRight, warning], [true, undefined, undefined]);
+          for (const machine of [ann, ben]) {
+            const path = `${machine.name}${round}.md`;
+            await commit(machine, path);
+            await machine.ok('schedule', 'run');
+            assert.deepEqual(
+              [await has(world, 'a1', path), await has(world, 'a2', path)],
+              [false, true],
+            );
+            assert.equal(machine.remotes.length, 2);
+          }
+          assert.equal((await ann.ok('anchors', 'add', anchors[0]!.address)).voters, 3);
+          await ben.ok('sync');
+          await ben.ok('sync');
+          assert.ok(await has(world, 'a1', `ben${round}.md`));
+          assert.equal(ben.remotes.length, 3);
+          await ann.ok('anchors', 'status', '--check');
+        }
+      }));
+
+    it(`ends the right of an anchor that is down, ${kind}`, () =>
+      inWorld(async (world) => {
+        const { ann, anchors } = await team(world, THREE, { members });
+        await anchors[0]!.command.kill();
+        const { rightEnded, warning } = await ann.ok('anchors', 'remove', 'anchor');
+        assert.ok(rightEnded);
+        assert.match(warning, /didn’t answer.*: wn anchors remove wn:/);
+        await commit(ann, 'later.md');
+        await ann.ok('sync');
+        await world.machine('a1').serveAnchor();
+        assert.equal(await has(world, 'a1', 'later.md'), false);
+        assert.equal((await ann.ok('anchors', 'remove', anchors[0]!.address)).warning, undefined);
+        assert.equal(await has(world, 'a1', 'later.md'), false);
+      }));
+
+    it(`leads a copy that knows only that anchor to its successor, ${kind}`, () =>
+      inWorld(async (world) => {
+        const { ann, ben } = await team(world, ['a1'], { members });
+        await ann.ok('anchors', 'add', (await world.machine('b1').serveAnchor()).address);
+        await ann.ok('anchors', 'remove', 'anchor');
+        ben.write('video', createHash('shake256', { outputLength: 1_100_000 }).digest());
+        await ben.ok('commit', '--force');
+        await commit(ben, 'later.md');
+        const size = async () =>
+          (await world.machine('a1').ok('anchor', 'list', '--root', 'root')).workspaces[0].bytes;
+        const before = await size();
+        assert.match((await ben.run('push')).failure?.message ?? '', /this anchor was removed/);
+        await ben.ok('sync');
+        assert.deepEqual(
+          [await has(world, 'a1', 'later.md'), await has(world, 'b1', 'later.md')],
+          [false, true],
+        );
+        assert.ok((await size()) - before < 500_000);
+      }));
+
+    it(`finishes after a kill at any step, ${kind}`, async () => {
+      let isDone = false;
+      for (let killedAfterMs = 10; !isDone; killedAfterMs += 60) {
+        await inWorld(async (world) => {
+          const { ann } = await team(world, THREE, { members });
+          const removal = ann.start('anchors', 'remove', 'anchor-2');
+          await world.advance(killedAfterMs);
+          isDone = !removal.isRunning;
+          if (isDone) return;
+          await removal.kill();
+          await world.advance(5_000);
+          await ann.ok('sync');
+          assert.ok(
+            (await ann.ok('anchors', 'remove', 'anchor-2')).rightEnded,
+            `${killedAfterMs} ms`,
+          );
+          await commit(ann, 'later.md');
+          await ann.ok('sync');
+          assert.equal(await has(world, 'a2', 'later.md'), false);
+        });
+      }
+    });
+  }
+
+  it('leads a follower that was off to the successor', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await team(world, ['a1']);
+      await ann.ok('anchors', 'add', (await world.machine('b1').serveAnchor()).address);
+      await ann.ok('anchors', 'remove', 'anchor');
+      await commit(ben, 'later.md');
+      const following = ben.start('sync', '--follow');
+      assert.equal(await has(world, 'a1', 'later.md'), false);
+      assert.ok(await has(world, 'b1', 'later.md'), following.output);
+    }));
+
+  it('keeps a plain copy with --keep-copy, until it runs again without', () =>
+    inWorld(async (world) => {
+      const { ann, anchors } = await team(world, THREE);
+      assert.ok((await ann.ok('anchors', 'remove', 'anchor', '--dry-run')).rightEnded);
+      assert.ok((await ann.ok('anchors', 'remove', 'anchor', '--keep-copy')).keepsRight);
+      await commit(ann, 'first.md');
+      await ann.ok('sync');
+      assert.ok(await has(world, 'a1', 'first.md'));
+      await ann.ok('anchors', 'remove', anchors[0]!.address);
+      await commit(ann, 'second.md');
+      await ann.ok('sync');
+      assert.equal(await has(world, 'a1', 'second.md'), false);
+    }));
+
+  it('lets a copy that only pushes, and a job with an old ticket, go on with the other anchors', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await team(world, THREE);
+      await ann.ok('anchors', 'remove', 'anchor');
+      await commit(ben, 'pushed.md');
+      await ben.ok('push');
+      await world.machine('ci').ok('new', 'job.md', '-m', 'add job.md', '--ticket', '../ticket');
+      for (const path of ['pushed.md', 'job.md'])
+        assert.deepEqual(
+          [await has(world, 'a1', path), await has(world, 'a2', path)],
+          [false, true],
+        );
+    }));
+
+  it('of the last anchor leaves other remotes working, and fails the sync of a copy without any', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await team(world, ['a1']);
+      const cat = world.machine('cat');
+      await cat.ok('join', '../ticket', '.');
+      for (const machine of [cat, ann]) await machine.ok('sync');
+      const box = `file:${join(world.root, 'box')}`;
+      for (const machine of [ann, ben]) await machine.ok('remote', 'add', 'box', box);
+      for (const machine of [ann, ben]) await machine.ok('sync');
+      await ann.ok('anchors', 'add', '.');
+      await ann.ok('anchors', 'remove', 'anchor');
+      await ben.ok('sync');
+      for (const machine of [ann, ben]) {
+        await commit(machine, `${machine.name}.md`);
+        await machine.ok('sync');
+        assert.deepEqual(
+          machine.remotes.map(({ name }) => name),
+          ['box'],
+        );
+      }
+      await commit(cat, 'cat.md');
+      assert.match((await cat.run('sync')).failure?.message ?? '', /this anchor was removed/);
+      for (const name of ['ann', 'ben', 'cat'])
+        assert.equal(await has(world, 'a1', `${name}.md`), false);
+    }));
+
+  it('ends the right of an anchor that wn anchors recover has left out', () =>
+    inWorld(async (world) => {
+      const { ann, anchors } = await team(world, ['a1']);
+      await anchors[0]!.command.kill();
+      await ann.ok('anchors', 'recover');
+      await ann.ok('anchors', 'add', (await world.machine('b1').serveAnchor()).address);
+      assert.ok((await ann.ok('anchors', 'remove', anchors[0]!.address)).rightEnded);
+      await commit(ann, 'later.md');
+      await ann.ok('sync');
+      await world.machine('a1').serveAnchor();
+      await ann.ok('remote', 'add', 'lost', anchors[0]!.address);
+      assert.equal((await ann.run('sync', 'lost')).exit, 12);
+      assert.equal(await has(world, 'a1', 'later.md'), false);
+    }));
+
+  it('leaves the rights of a member’s device, and the right from wn anchor allow', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await team(world, ['a1', 'a2'], { flags: ['--keep-founder'] });
+      const host = world.machine('a3');
+      const { address } = await host.serveAnchor();
+      await host.ok(
+        'anchor',
+        'allow',
+        (await ann.ok('invite', '--act', 'read')).ticket,
+        '--root',
+        'root',
+      );
+      await ann.ok('remote', 'add', 'allowed', address);
+      for (const _ of [1, 2]) await ann.ok('sync');
+      await ann.ok('anchors', 'add', 'allowed', '--keep-founder');
+      assert.ok((await ann.ok('anchors', 'remove', 'allowed')).keepsRight);
+      assert.equal(
+        (await ann.ok('anchors', 'remove', (await ann.ok('id')).device)).rightEnded,
+        undefined,
+      );
+      await commit(ann, 'later.md');
+      await ann.ok('sync');
+      await ben.ok('sync');
+      assert.ok(ben.has('later.md') && (await has(world, 'a3', 'later.md')));
+    }));
+
+  it('exits with 3 on a device that may not end the right', () =>
+    inWorld(async (world) => {
+      const { ann, ben, anchors } = await team(world, THREE);
+      await ann.ok('anchors', 'remove', 'anchor', '--keep-copy');
+      const { exit, failure, result } = await ben.run('anchors', 'remove', anchors[0]!.address);
+      assert.deepEqual([exit, result.keepsRight], [3, true]);
+      await commit(ben, 'first.md');
+      await ben.ok('sync');
+      assert.ok(await has(world, 'a1', 'first.md'));
+      await ann.ok(...failure!.message.split(': wn ').at(-1)!.split(' '));
+      await commit(ben, 'second.md');
+      await ben.ok('sync');
+      assert.equal(await has(world, 'a1', 'second.md'), false);
+    }));
+
+  it('stops the anchor only for an administrator', async () => {
+    // This program tells the anchor even if it couldn't end the right.
+    const [file, pattern] = ['app/members/retireAnchor.ts', 'if (ended instanceof WnError) '];
+    const replacement = `${pattern}await disconnect(group, anchor, timeoutMs); $&`;
+    const world = (await loadWorld({ file, pattern, replacement }))();
+    try {
+      const { ann, ben, anchors } = await team(world, THREE);
+      await ann.ok('anchors', 'remove', 'anchor', '--keep-copy');
+      await ben.run('anchors', 'remove', anchors[0]!.address);
+      assert.match(anchors[0]!.command.stderr, /"refused"/);
+      await commit(ann, 'later.md');
+      await ann.ok('sync');
+      assert.ok(await has(world, 'a1', 'later.md'));
+    } finally {
+      await world.dispose();
+    }
+  });
+
+  it('doesn’t send the anchor the commits that were still unsent', () =>
+    inWorld(async (world) => {
+      const { ann } = await team(world, THREE);
+      await commit(ann, 'unsent.md');
+      await ann.ok('anchors', 'remove', 'anchor');
+      await ann.ok('sync');
+      assert.deepEqual(
+        [await has(world, 'a1', 'unsent.md'), await has(world, 'a2', 'unsent.md')],
+        [false, true],
+      );
+    }));
+
+  it('doesn’t take the heir of a name for the anchor of an unfinished removal', () =>
+    inWorld(async (world) => {
+      const { ann } = await team(world, THREE);
+      const cat = world.machine('cat');
+      await cat.ok('join', (await ann.ok('invite', '--act', 'write,strong,admin')).ticket, '.');
+      const { url } = cat.remotes.find(({ name }) => name === 'origin')!;
+      const removal = cat.start('anchors', 'remove', 'origin');
+      await world.until(() => cat.remotes.every((remote) => remote.url !== url));
+      await removal.kill();
+      const { exit, failure } = await cat.run('anchors', 'remove', 'origin');
+      assert.deepEqual([exit, failure?.hint?.endsWith(`wn anchors remove ${url}`)], [14, true]);
+      assert.equal((await cat.ok('anchors', 'remove', url)).voters, 2);
+    }));
+});
