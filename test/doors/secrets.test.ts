@@ -349,6 +349,22 @@ describe('the check for secrets', () => {
       assert.match(ben.read('build.yml'), /ghp_/);
     }));
 
+  it('finds a token in the new chunks of a large text, and takes other edits of it', () =>
+    inWorld(async (world) => {
+      const { ann } = await setUp(world);
+      const lines = Array.from({ length: 400_000 }, (_, at) => `row ${at * 7_919}`);
+      const commit = async () => {
+        ann.write('big.log', lines.join('\n'));
+        await world.advance(10_000);
+        return ann.run('commit');
+      };
+      assert.equal((await commit()).exit, 0);
+      lines[200_000] = 'changed';
+      assert.equal((await commit()).exit, 0);
+      lines[300_000] = TOKEN;
+      assert.match((await commit()).text, /big\.log: .* a GitHub token, in line 300001/);
+    }));
+
   it('stops another kind of secret in that file, and the same kind in another', () =>
     inWorld(async (world) => {
       const { ben } = await withCommittedToken(world);

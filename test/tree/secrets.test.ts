@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { SECRET_SCAN_BYTES } from '../../src/core/limits.js';
 import { encodeRecoveryKey } from '../../src/caps/recovery.js';
 import { maskSecrets, SECRET_CHARS_MAX, SECRET_FORMS } from '../../src/core/text/secretPatterns.js';
-import { secretsIn } from '../../src/tree/scan/fileSecrets.js';
+import { lineOfSecret, secretsIn } from '../../src/tree/scan/fileSecrets.js';
 
 const secretsOf = (path: string, content: string | Buffer, isPrivate = false) =>
   secretsIn({ path, isPrivate, pieces: () => [Buffer.from(content)] });
@@ -187,8 +187,9 @@ describe('tree/secrets: what is refused', () => {
 
   it('a token anywhere in a text, with its line, but only at the start of a binary file', () => {
     const late = `${'A line.\n'.repeat(SECRET_SCAN_BYTES)}${token}\n`;
-    const line = SECRET_SCAN_BYTES + 1;
-    assert.deepEqual(secretsOf('a.md', late), [{ kind: 'a GitHub token', text: token, line }]);
+    const pieces = () => late.match(/[^]{1,30000}/g)!.map((piece) => Buffer.from(piece));
+    assert.equal(lineOfSecret({ path: 'a.md', pieces }, token), SECRET_SCAN_BYTES + 1);
+    assert.deepEqual(secretsOf('a.md', late), [{ kind: 'a GitHub token', text: token }]);
     assert.equal(looks('a.db', `\0\0\0\x01 ${token}`), 'a GitHub token');
     assert.equal(looks('a.db', `\0\0\0\x01 ${late}`), null);
   });

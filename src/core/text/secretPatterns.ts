@@ -165,8 +165,13 @@ export interface SecretInText {
   readonly end: number;
 }
 
+/** Each secret has such a word. Most names and messages have none, which saves compiling the search. */
+const LONG_WORD = /\S{14}/;
+const SHORT_TEXT_CHARS = 1_000;
+
 /** In the order of the text. */
 export function secretsInText(text: string): readonly SecretInText[] {
+  if (text.length < SHORT_TEXT_CHARS && !LONG_WORD.test(text)) return [];
   const { pattern: search, forms } = (starts ??= makeStartSearch());
   const found: SecretInText[] = [];
   for (let hit = search.exec(text); hit !== null; hit = search.exec(text)) {

@@ -62,9 +62,8 @@ export interface CheckedFile {
 export interface LikelySecret {
   /** Completes "looks like …", such as `a private key`. */
   readonly kind: string;
-  /** The secret itself, and its line. Absent if the file's name makes it a secret. */
+  /** The secret itself. Absent if the file's name makes it a secret. */
   readonly text?: string;
-  readonly line?: number;
 }
 
 /** A smaller file is read at once, which is faster than in pieces. */
@@ -98,18 +97,48 @@ export function secretsIn(
   const isSettings = file.isPrivate === true && SETTINGS_NAME.test(name);
   const found = new Map<string, LikelySecret>();
   for (const { kind } of secretsInText(name)) found.set(kind, { kind });
-  for (const { head, text, from, to, lineAt } of windowsOf(file.pieces(), binary)) {
+  for (const { head, text, from, to } of windowsOf(file.pieces(), binary)) {
     for (const [pattern, kind, content] of head === null ? [] : NAMES)
       if (pattern.test(name) && (content?.test(head!) ?? true)) found.set(kind, { kind });
     const passwords = isSettings ? passwordsIn(text) : [];
     for (const { kind, start, end } of [...secretsInText(text), ...passwords]) {
       // A copy, because a slice would keep the whole window in memory.
-      const secret = Buffer.from(text.slice(start, end)).toString();
+      const secret = Buffer.from(text.slice(start, end), 'latin1').toString('latin1');
       if (start >= from && start < to && !found.has(secret))
-        found.set(secret, { kind, text: secret, line: lineAt(start) });
+        found.set(secret, { kind, text: secret });
     }
   }
   return [...found.values()];
+}
+
+/** The first line that has this secret. */
+export function lineOfSecret(file: CheckedFile, secret: string): number {
+  let line = 1;
+  for (const { text, from, to } of windowsOf(file.pieces(), 'start')) {
+    const at = text.indexOf(secret, from);
+    const isHere = at >= 0 && at < to;
+    line += text.slice(from, isHere ? at : to).split('\n').length - 1;
+    if (isHere) break;
+  }
+  return line;
+}
+
+/** False if these parts of a large text, with what surrounds them, have no secret. The rest isn't read. */
+export function mayHaveSecretAt(
+  dir: WorkDir,
+  file: CheckedFile,
+  parts: readonly { readonly start: number; readonly length: number }[],
+): boolean {
+  const read = (start: number, length: number): Buffer =>
+    bufferOf(dir.read(file.path, length, start) ?? new Uint8Array());
+  // The whole search of a binary file is quick.
+  if (looksBinary(read(0, CLASSIFY_HEAD_BYTES))) return true;
+  // UTF-16 has two bytes for each character.
+  const margin = 2 * SECRET_CHARS_MAX;
+  return parts.some(({ start, length }) => {
+    const pieces = () => [read(Math.max(0, start - margin), length + 2 * margin)];
+    return secretsIn({ ...file, pieces }, 'all').length > 0;
+  });
 }
 
 function passwordsIn(text: string): readonly SecretInText[] {
@@ -127,7 +156,6 @@ interface TextWindow {
   /** A match counts if it begins in this range, so that a cut never passes for the edge of a word. */
   readonly from: number;
   readonly to: number;
-  readonly lineAt: (index: number) => number;
 }
 
 /** Enough to show whether a word begins. */
@@ -135,20 +163,18 @@ const CONTEXT_CHARS = 16;
 
 /** Yields at least one window. Each byte is one character, since all secrets are ASCII. */
 function* windowsOf(pieces: Iterable<Uint8Array>, binary: 'start' | 'all'): Generator<TextWindow> {
-  let [text, from, linesBefore] = ['', 0, 0];
+  let [text, from] = ['', 0];
   let isBinary: boolean | undefined;
   const windowUpTo = (to: number): TextWindow => {
     const head = from === 0 ? text.slice(0, SECRET_SCAN_BYTES) : null;
-    return { head, text, from, to, lineAt: lineCounter(text, linesBefore) };
+    return { head, text, from, to };
   };
-  for (const piece of pieces) {
+  for (const bytes of shortPieces(pieces)) {
     if (text.length > SECRET_SCAN_BYTES) {
       const window = windowUpTo(text.length - SECRET_CHARS_MAX);
       yield window;
-      linesBefore = window.lineAt(window.to - CONTEXT_CHARS) - 1;
       [text, from] = [text.slice(window.to - CONTEXT_CHARS), CONTEXT_CHARS];
     }
-    const bytes = bufferOf(piece);
     isBinary ??= looksBinary(bytes.subarray(0, CLASSIFY_HEAD_BYTES));
     if (isBinary && binary === 'start') {
       text += bytes.toString('latin1', 0, SECRET_SCAN_BYTES - text.length);
@@ -159,6 +185,15 @@ function* windowsOf(pieces: Iterable<Uint8Array>, binary: 'start' | 'all'): Gene
     }
   }
   yield windowUpTo(text.length);
+}
+
+/** V8 gives each longer string pages of its own, which cost more than the search. */
+const SHORT_PIECE_BYTES = 96 * 1024;
+
+function* shortPieces(pieces: Iterable<Uint8Array>): Generator<Buffer> {
+  for (const piece of pieces)
+    for (let at = 0; at < piece.byteLength; at += SHORT_PIECE_BYTES)
+      yield bufferOf(piece).subarray(at, at + SHORT_PIECE_BYTES);
 }
 
 /** UTF-16 has NULs, too. PowerShell's `>>` appends it without a byte order mark. */
@@ -172,16 +207,4 @@ function looksBinary(head: Buffer): boolean {
 function asciiOfText(read: string, isFirst: boolean): string {
   const narrow = read.includes('\0') ? read.replaceAll('\0', '') : read;
   return isFirst ? narrow.replace(/^(?:\xef\xbb\xbf|\xff\xfe|\xfe\xff)/, '') : narrow;
-}
-
-/** The result is fastest for rising indexes. */
-function lineCounter(text: string, linesBefore: number): (index: number) => number {
-  let [position, line] = [0, linesBefore + 1];
-  return (index) => {
-    if (index < position) [position, line] = [0, linesBefore + 1];
-    for (let at = text.indexOf('\n', position); at >= 0 && at < index; line++)
-      at = text.indexOf('\n', at + 1);
-    position = index;
-    return line;
-  };
 }

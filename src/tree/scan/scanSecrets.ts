@@ -18,6 +18,8 @@ import { allowSecretsCommand, secretAllowance, type CopySettings } from './allow
 import {
   hasSecretName,
   isPasswordDatabase,
+  lineOfSecret,
+  mayHaveSecretAt,
   versionOnDisk,
   type CheckedFile,
   type LikelySecret,
@@ -77,9 +79,10 @@ export class ScanSecrets {
     const isRead = entries.length > 0 || item.isLeftToCommit !== true;
     try {
       const file = versionOnDisk(this.folder.dir, path, stat);
-      const inContent = isRead ? this.check.inContent(file, earlier) : null;
+      const inContent =
+        isRead && this.mayAddSecret(item, file) ? this.check.inContent(file, earlier) : null;
       const encrypted = isUnchanged ? null : this.check.encryptedByGit(path, entries.length > 0);
-      const refusal = this.judge(path, inContent ?? encrypted);
+      const refusal = this.judge(file, inContent ?? encrypted);
       if (refusal === null && encrypted !== null) this.shared.push(path);
       return refusal;
     } catch (error) {
@@ -89,7 +92,21 @@ export class ScanSecrets {
   }
 
   afterReading({ path, stat: { isPrivate } }: ScannedItem, bytes: Uint8Array): SkippedPath | null {
-    return this.judge(path, this.check.inContent({ path, isPrivate, pieces: () => [bytes] }));
+    const file = { path, isPrivate, pieces: () => [bytes] };
+    return this.judge(file, this.check.inContent(file));
+  }
+
+  /** If the scan has cut a large file, only its new chunks can add one. */
+  private mayAddSecret({ path, outline }: ScannedItem, file: CheckedFile): boolean {
+    const [{ folder }, entry] = [this, this.entryAt(path)];
+    if (outline === undefined || entry === undefined || folder.state === undefined) return true;
+    const blob = folder.replica.view.blobOf(entry.node);
+    const known = new Set(blob && folder.replica.blobs.chunksOf(blob));
+    return mayHaveSecretAt(
+      folder.dir,
+      file,
+      outline.chunks.filter(({ hash }) => !known.has(hash)),
+    );
   }
 
   private entryAt(path: string): TreeEntry | undefined {
@@ -110,14 +127,15 @@ export class ScanSecrets {
     return [...committedVersions(folder.replica, entry), { path: entry.path, pieces }];
   }
 
-  private judge(path: string, secret: LikelySecret | null): SkippedPath | null {
+  private judge(file: CheckedFile, secret: LikelySecret | null): SkippedPath | null {
+    const { path } = file;
     const { allowedSecrets, allFiles, under, onSecret } = this.consent;
     if (secret === null || (allFiles === true && isPasswordDatabase(path))) return null;
     const isMovedIn = secretAllowance(this.folder.replica, path) === 'moved in';
     const looksLike = secret.kind;
     if (allowedSecrets?.has(path) !== true && !(isMovedIn && under?.includes(path) === true))
       return {
-        ...skippedPath(path, this.advice(path, secret, isMovedIn)),
+        ...skippedPath(path, this.advice(file, secret, isMovedIn)),
         guard: 'secret',
         looksLike,
       };
@@ -125,7 +143,8 @@ export class ScanSecrets {
     return null;
   }
 
-  private advice(path: string, { kind, line }: LikelySecret, isMovedIn: boolean): Advice {
+  private advice(checked: CheckedFile, { kind, text }: LikelySecret, isMovedIn: boolean): Advice {
+    const { path } = checked;
     const file = [workspacePath(path)];
     if (isMovedIn) {
       return {
@@ -136,10 +155,10 @@ export class ScanSecrets {
     const entries = this.entriesOf(path);
     const strong = this.consent.keepsPaths === true || entries.some((each) => this.isStrong(each));
     const taking = say`${wn('commit', file, { force: true, ...(strong && { strong }) })} takes it, and every member can then read it; to take such files from now on: ${allowSecretsCommand(this.folder.replica, path)}`;
-    if (entries.length === 0 || line === undefined)
+    if (entries.length === 0 || text === undefined)
       return { message: `looks like ${kind}`, repair: say`${taking}; ${TO_LEAVE_OUT}` };
     return {
-      message: `its change looks like ${kind}, in line ${line}`,
+      message: `its change looks like ${kind}, in line ${lineOfSecret(checked, text)}`,
       repair: say`remove that from the file; or ${taking}`,
     };
   }

@@ -14,7 +14,7 @@ import { isMedia } from './largeFiles.js';
 import { renderNode } from '../text/renderFile.js';
 import { allowSecretsCommand, secretAllowance, type CopySettings } from './allowedSecrets.js';
 import { encryptionTest, readEncryptedFiles, type EncryptedFile } from './encryptedFiles.js';
-import { secretsIn, type CheckedFile, type LikelySecret } from './fileSecrets.js';
+import { secretsIn, versionOnDisk, type CheckedFile, type LikelySecret } from './fileSecrets.js';
 
 export interface FoundSecret {
   readonly path: string;
@@ -35,13 +35,17 @@ const SEARCHED_BYTES_MAX = 16 * 2 ** 20;
 export function secretsAddedTo(file: CheckedFile, earlier = NO_VERSIONS): readonly LikelySecret[] {
   const found = secretsIn(file);
   if (found.length === 0) return found;
-  const { isPrivate } = file;
-  // A version that is damaged, or hasn't arrived, excuses nothing.
-  const had = earlier().flatMap(
-    (version) => orNull(() => secretsIn({ ...version, isPrivate }, 'all')) ?? [],
-  );
+  const had = secretsOfVersions(earlier, file.isPrivate);
   const kinds = new Set(had.map(({ kind }) => kind));
   return found.filter(({ kind }) => !kinds.has(kind));
+}
+
+/** A version that is damaged, or hasn't arrived, has none. */
+function secretsOfVersions(
+  versions: EarlierVersions,
+  isPrivate?: boolean,
+): readonly LikelySecret[] {
+  return versions().flatMap((each) => orNull(() => secretsIn({ ...each, isPrivate }, 'all')) ?? []);
 }
 
 /** A file as the workspace has it now. Empty if its content isn't here. */
@@ -116,23 +120,25 @@ export class SecretCheck {
 
   /** Every member has these already. So they may be copied, or moved to another file. */
   private searchCommitted(): ReadonlySet<string> {
-    const { committed, changedPaths } = this.copy;
+    const { committed, dir, changedPaths } = this.copy;
     const texts = new Set<string>();
     if (committed === null) return texts;
     const { view } = committed;
     const changed = (changedPaths?.() ?? []).flatMap((path) => view.entry(path) ?? []);
     let [files, bytes] = [0, 0];
     for (const entries of [changed, view.walk('')]) {
-      for (const { node, path, type } of entries) {
+      for (const entry of entries) {
+        const { path, type } = entry;
         if (++files > SEARCHED_FILES_MAX || bytes > SEARCHED_BYTES_MAX) return texts;
-        const shown =
-          type === 'file' && !isMedia(path)
-            ? orNull(() => renderNode(committed, node, path))
-            : null;
-        if (shown?.type !== 'file' || shown.size > TEXT_BYTES_MAX) continue;
-        bytes += shown.size;
-        const version = { path, pieces: () => shown.pieces(), isPrivate: shown.isPrivate };
-        for (const { text = '' } of orNull(() => secretsIn(version)) ?? []) texts.add(text);
+        const stat = type === 'file' && !isMedia(path) ? orNull(() => dir.stat(path)) : undefined;
+        if (stat === undefined || (stat?.size ?? 0) > TEXT_BYTES_MAX) continue;
+        bytes += stat?.size ?? 0;
+        // A file is much quicker to read than its history, and shows whether that is worth it.
+        const isUnchanged = entries !== changed && stat !== null;
+        if (isUnchanged && !orNull(() => secretsIn(versionOnDisk(dir, path, stat)).length))
+          continue;
+        const versions = () => committedVersions(committed, entry);
+        for (const { text = '' } of secretsOfVersions(versions, stat?.isPrivate)) texts.add(text);
       }
     }
     return texts;
