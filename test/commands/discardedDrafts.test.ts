@@ -67,6 +67,19 @@ describe('a discarded draft', () => {
     });
   }
 
+  for (const line of ['rm --force d/a.md', 'rm --force d']) {
+    for (const how of ['edited', 'deleted']) {
+      it(`leaves wn undo able to bring back the file that was ${how} before ${line}`, async () => {
+        if (how === 'edited') desk.write('d/a.md', DRAFT);
+        else desk.remove('d/a.md');
+        await desk.ok(...line.split(' '));
+        await desk.ok('undo');
+        assert.equal(desk.read('d/a.md'), 'two\n');
+        assert.deepEqual((await desk.ok('status')).changes, []);
+      });
+    }
+  }
+
   it('brings a deleted file back with its history', async () => {
     const { id } = await desk.ok('show', 'd/a.md');
     desk.write('d/a.md', DRAFT);

@@ -113,6 +113,8 @@ describe('everyday work', function () {
     await a.json(['rm', 'mixed.md', '--force']);
     assert.equal(fs.existsSync(join(a.root, 'mixed.md')), false);
     await a.json(['undo']);
+    assert.equal(fs.readFileSync(join(a.root, 'mixed.md'), 'utf8'), 'a\r\nb\n');
+    await a.json(['restore', 'mixed.md', '--saved']);
     assert.equal(fs.readFileSync(join(a.root, 'mixed.md'), 'utf8'), 'edited\n');
     await sameOnBoth();
   });

@@ -15,6 +15,7 @@ import { statOf } from '../write/onDisk.js';
 import { unwrittenPaths } from '../write/upToDate.js';
 import { deleteOps, type ChangeCommitter } from '../commit/edit.js';
 import { FilelessCopy } from '../commit/filelessCopy.js';
+import { forgetGoneFiles } from '../commit/revival.js';
 import { nodeAt, type CommitOutcome, type WorkCopy } from '../commit/workCopy.js';
 
 export interface RemoveRequest {
@@ -53,19 +54,32 @@ export async function removeWorknode(
     const isNew = (path: string): boolean => !state.entries.has(path) && !drafts.get(path);
     return new Map([...drafts].filter(([path]) => !(leavesNewFiles && isNew(path))));
   };
-  if (!force) refuseDrafts(await findDrafts(await work.treeState()));
+  const commitDeletes = (): Promise<CommitOutcome> =>
+    by.change(message, (draft) => addDeletes(work.replica, draft, paths));
+  if (!force) {
+    refuseDrafts(await findDrafts(await work.treeState()));
+    return commitDeletes();
+  }
+  const committed = paths.flatMap((path) => pathsAtOrBelow(work.replica, path));
   const saved = new Map<string, Path>();
   try {
     // Before the delete, or a commit by cron in between would bring the edited files back.
-    if (force)
-      await work.transact(async (state) => takeOff(work, state, await findDrafts(state), saved));
-    return await by.change(message, (draft) => addDeletes(work.replica, draft, paths));
+    await work.transact(async (state) => takeOff(work, state, await findDrafts(state), saved));
+    const outcome = await commitDeletes();
+    // Otherwise, a file that an undo revives would count as deleted on this disk.
+    await work.transact((state) => forgetGoneFiles(work, state, committed));
+    return outcome;
   } catch (error) {
     if (saved.size > 0) await work.transact(() => putBack(work, saved));
     throw error;
   } finally {
     if (saved.size > 0) await onDiscarded?.([...saved.keys()].reverse());
   }
+}
+
+function pathsAtOrBelow({ view }: Replica, path: string): readonly string[] {
+  const below = view.entry(path)?.type === 'folder' ? [...view.walk(path)] : [];
+  return [path, ...below.map((entry) => entry.path)];
 }
 
 function addDeletes(replica: Replica, draft: OpSink, paths: readonly string[]): void {
