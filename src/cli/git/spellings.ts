@@ -460,7 +460,7 @@ export const GIT_FLAGS: readonly GitFlags[] = [
   },
   {
     commands: 'mv',
-    flags: '-f --force',
+    flags: '-f',
     hint: say`${commandName('mv')} replaces nothing; first delete the target: ${wn('rm', [asTyped('PATH')])}`,
   },
   {
