@@ -54,7 +54,7 @@ export async function removeWorknode(
     const isNew = (path: string): boolean => !state.entries.has(path) && !drafts.get(path);
     return new Map([...drafts].filter(([path]) => !(leavesNewFiles && isNew(path))));
   };
-  const commitDeletes = (): Promise<CommitOutcome> =>
+  const commitDeletes = async (): Promise<CommitOutcome> =>
     by.change(message, (draft) => addDeletes(work.replica, draft, paths));
   if (!force) {
     refuseDrafts(await findDrafts(await work.treeState()));
