@@ -75,6 +75,7 @@ export const ALWAYS_IN_GATE = Object.values({
     'world/delivery/serverList.property',
     'world/linksStayInside',
     'world/purge/ignored',
+    'world/purge/unsent',
   ],
 })
   .flat()

@@ -54,7 +54,9 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
     }),
     status: Flags.boolean({ description: 'Show which devices and remotes have erased.' }),
     yes: Flags.boolean({ description: 'Don’t ask.' }),
-    force: forceFormatFlag,
+    force: Flags.boolean({
+      description: `${forceFormatFlag.description} With --keep, also commit a new secret in a file that you name.`,
+    }),
     timeout: timeoutFlag,
   };
   static override readonly examples = [
@@ -66,7 +68,7 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
   ];
   static override readonly reports = true;
   static override readonly result =
-    '{purges: [{id, time, by, member?, worknodes, messages}], devices: [{name, member?, erased, ignoredFiles?, revoked, note?}], remotes: [{name, erased, ignoredFiles?, note?}], here?: {ignoredFiles, note}, runners?, left, note?}; without --status also {paths, commits, outdated?, tags, ignored, kept, copies: {files, messages}}';
+    '{purges: [{id, time, by, member?, worknodes, messages, uncheckedOn?}], devices: [{name, member?, erased, ignoredFiles?, revoked, note?}], remotes: [{name, erased, ignoredFiles?, note?}], here?: {ignoredFiles, note}, runners?, left, note?}; without --status also {paths, commits, outdated?, tags, ignored, kept, copies: {files, messages}}';
 
   protected async execute(): Promise<Outcome<PurgeResult | PurgeStatus>> {
     const { path: paths = [] } = this.args;
@@ -119,10 +121,12 @@ export default class Purge extends WnCommand<typeof Purge, PurgeResult | PurgeSt
     if ('paths' in result) renderPurged(result, out);
     else if (result.purges.length === 0) return out.line('nothing was ever purged here');
     else {
-      for (const { id, time, by, member, worknodes, messages } of result.purges) {
+      for (const { id, time, by, member, worknodes, messages, uncheckedOn } of result.purges) {
         const ofMessages = messages === 1 ? 'a message' : `${messages} messages`;
         const what = worknodes === 0 ? ofMessages : countWithNoun(worknodes, 'path');
         out.line`${id.slice(0, 10)} ${out.style.time(time)} ${deviceText(by, member)} purged ${what}`;
+        if (uncheckedOn !== undefined)
+          out.line`  may still be on ${uncheckedOn.join(', ')}: wn 0.9 and older keep files that .wnignore names`;
       }
     }
     renderStatus(result, out);

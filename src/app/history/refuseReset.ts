@@ -15,14 +15,14 @@ import {
   type Frontier,
 } from '../../repo/history/api.js';
 import type { Replica } from '../../repo/replica.js';
-import { frontierOfLogHeads } from '../../repo/runs.js';
-import { loadRemoteState } from '../../sync/remoteFiles.js';
 import type { FileDiff } from '../../tree/history/compare.js';
 import { newestUndoableChange } from '../../tree/history/undo.js';
 import { lastKnownPath } from '../../tree/paths/lastPath.js';
 import { changesIn, stretchesOf } from '../../tree/versions/commitDiffs.js';
 import { Versions } from '../../tree/versions/versions.js';
+import { mayPurge } from '../workspace/mayPurge.js';
 import { commitLabel } from './othersCommits.js';
+import { unsentTest } from './unsent.js';
 
 /** With more files, the hint has a placeholder, and the search stops. */
 const FILES_NAMED_MAX = 10;
@@ -72,14 +72,17 @@ function refusal(
   const files = isCut ? [asTyped('PATH…')] : paths.map(workspacePath);
   const erase = areAllNew
     ? say`to erase the new files from the history${keepsFiles ? ', and keep them on disk' : ' and the disk'}: ${wn('purge', { ignore: keepsFiles }, files)}`
-    : say`to erase what was added, with all older versions of the files, take it out of them, and run: ${wn('purge', { keep: true }, files)}`;
+    : say`to erase the history of these files, remove the private lines but not the files, and run: ${wn('purge', { keep: true }, files)}`;
+  const right = mayPurge(replica)
+    ? ''
+    : say`; this device may not purge yet, so first ask for the rights write,strong,purge, and don’t sync meanwhile: ${wn('request')}`;
   const list = isCut ? say`; to list the files: ${wn('log', { stat: true })}` : '';
   const { id } = commitLabel(replica, commit);
   const what = isCut ? `over ${FILES_NAMED_MAX} files` : firstFew(paths);
   return new WnError(
     'conflict',
     `a reset can’t keep ${id} on this device: the next sync would still send what was added in ${what}`,
-    { safe: 'nothing was changed', hint: say`${erase}${list}; ${letGo}` },
+    { safe: 'nothing was changed', hint: say`${erase}${right}${list}; ${letGo}` },
   );
 }
 
@@ -88,17 +91,15 @@ async function unsentAdditions(
   replica: Replica,
   commits: readonly CommitRef[],
 ): Promise<UnsentAdditions | null> {
-  const { history, view, device, purges } = replica;
-  const elsewhere = await frontiersElsewhere(replica);
+  const { history, view, purges } = replica;
+  const isUnsent = await unsentTest(replica);
   const versions = new Versions(replica);
   /** By path, whether one of the commits has made the file. */
   const isNew = new Map<string, boolean>();
   let newest: CommitRef | undefined;
   search: for (const commit of commits) {
     const record = history.record(commit);
-    if (history.log(commit.log)?.dev !== device || record?.state !== 'live' || record.part)
-      continue;
-    if (elsewhere.some((frontier) => includes(frontier, commit))) continue;
+    if (record?.state !== 'live' || record.part || !isUnsent(commit)) continue;
     const stretches = stretchesOf(versions, commitsOfChange(history, commit), null);
     for (const { node, diff } of changesIn(versions, stretches)) {
       if (purges.scope.nodes.has(node) || !addsContent(diff)) continue;
@@ -111,19 +112,6 @@ async function unsentAdditions(
   if (newest === undefined) return null;
   const areAllNew = isNew.size <= FILES_NAMED_MAX && [...isNew.values()].every(Boolean);
   return { commit: newest, paths: [...isNew.keys()].sort(), areAllNew };
-}
-
-/** What each remote had at the last exchange, and what other devices had when they last committed. */
-async function frontiersElsewhere(replica: Replica): Promise<readonly Frontier[]> {
-  const { history, config, ports, device } = replica;
-  const states = await Promise.all(
-    config.remotes.map(({ name }) => loadRemoteState(ports.storage, name)),
-  );
-  const others = [...frontierNow(history)].filter(([log]) => history.log(log)?.dev !== device);
-  return [
-    ...states.map((state) => frontierOfLogHeads((state?.seen ?? state)?.have ?? [])),
-    ...others.map(([log, seq]) => history.frontierOf({ log, seq })),
-  ];
 }
 
 function addsContent({ change, hunks, fields, binary }: FileDiff): boolean {

@@ -1,7 +1,7 @@
 /** `wn purge`: finds what to erase, asks, has the group decide, erases here, and tells the remotes. */
 import { utf8 } from '../../core/bytes.js';
-import { WnError, rethrowIfBug, joinHints } from '../../core/errors.js';
-import { wn } from '../../core/hints/commandLine.js';
+import { WnError, hasCode, rethrowIfBug, joinHints, withHint } from '../../core/errors.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { Remote } from '../../repo/config/api.js';
 import { FORMAT_WITH_PURGES } from '../../core/model/op.js';
@@ -10,7 +10,9 @@ import type { Replica } from '../../repo/replica.js';
 import { findDamagedCommits } from '../../repo/upkeep/api.js';
 import { LEAVES_FILES, ownOrderPath } from '../../tree/commit/purgedFiles.js';
 import { quarantineOf } from '../../tree/history/adoptions.js';
+import { SecretError } from '../../tree/scan/secretCheck.js';
 import { ConsensusClient } from '../group/client.js';
+import { unsentTest } from '../history/unsent.js';
 import { meansAllLanMembers } from '../remotes/connect/address.js';
 import { decidingRemoteOf } from '../remotes/decidingStorage.js';
 import { exchangeWithRemotes } from '../remotes/exchangeAll.js';
@@ -21,6 +23,7 @@ import { refreshConflictsFile } from '../trouble/conflictsFile.js';
 import type { Context } from '../workspace/context.js';
 import { mayPurge } from '../workspace/mayPurge.js';
 import type { Repository } from '../workspace/repository.js';
+import { confirmSecrets } from '../workspace/secretQuestions.js';
 import { purgeLateContent } from '../strong/latePurges.js';
 import { lastOrderIndex, planOrders, sendOrders } from '../strong/purgeOrders.js';
 import {
@@ -61,7 +64,7 @@ export interface PurgeResult extends PurgePreview, PurgeStatus {
 
 export interface PurgeOptions {
   readonly timeoutMs: number;
-  /** Go on even if a remote can't read purges. */
+  /** Go on even if a remote can't read purges, or a kept file that is named has a new secret. */
   readonly force?: boolean;
   /** Returns false to stop before anything is erased. */
   readonly confirm: (preview: PurgePreview) => Promise<boolean>;
@@ -105,7 +108,7 @@ async function orderAndErase(
   const { paths: given = [], keep = false, ignore = false } = 'paths' in request ? request : {};
   if (keep) own.followed.refuseOtherVersions();
   const group = new ConsensusClient(context, repository);
-  await group.refresh(timeoutMs);
+  await group.refresh(timeoutMs).catch(explainNoQuorum);
   // What the remotes have and this copy lacks would need a second round.
   await exchange(context, repository, 'pull');
   const outdated = await checkAnchorsCanFollow(context, repository, FORMAT_WITH_PURGES, force);
@@ -120,6 +123,7 @@ async function orderAndErase(
   const isUnsynced = unsyncedTest(own.dir);
   const isIgnored = (path: string): boolean => isUnsynced({ path, type: 'file' });
   const ignored = shown.paths.filter(isIgnored);
+  if (keep) await checkKeptFiles(context, repository, shown.paths, force ? given : []);
   if (!(await confirm({ ...shown, tags, ignored, ...outdated })))
     throw new WnError('interrupted', 'nothing was erased');
   const notes = await stopWriters(group, named);
@@ -139,9 +143,12 @@ async function orderAndErase(
   const { salt } = orders[0]!.order.targets;
   // Stays after a failure, because the group may have accepted the order anyway.
   await replica.ports.storage.replace(ownOrderPath(salt), utf8(ignore ? LEAVES_FILES : '\n'));
-  await sendOrders(group, orders, last, timeoutMs)
+  // A request that rests on commits sends them first, with what is to be erased. But whoever has a
+  // file that stays needs its rule from `.wnignore` before the order.
+  const goesAhead = !ignore || (await areOnlyHere(replica, selected.nodes));
+  await sendOrders(group, orders, last, timeoutMs, goesAhead)
     .catch((error: unknown) => {
-      if (!isNoRoomThere(error)) throw error;
+      if (goesAhead || !isNoRoomThere(error)) throw error;
       // The commits that don't fit there shrink only by this purge, so it can't rest on them.
       return sendOrders(group, orders, last, timeoutMs, true);
     })
@@ -176,6 +183,38 @@ async function orderAndErase(
   };
 }
 
+/** A kept file is committed with its edits, so a secret in those needs consent. Throws `secret`. */
+async function checkKeptFiles(
+  context: Context,
+  { own }: Repository,
+  paths: readonly string[],
+  forced: readonly string[],
+): Promise<void> {
+  const secrets = (await own.status(paths)).refused.flatMap(({ path, looksLike }) =>
+    looksLike !== undefined && paths.includes(path) && !forced.includes(path)
+      ? { path, looksLike, isEdit: true }
+      : [],
+  );
+  if (secrets.length === 0 || (await confirmSecrets(context, secrets))) return;
+  const files = secrets.map(({ path }) => workspacePath(path));
+  throw withHint(
+    new SecretError(secrets),
+    say`every member could read it, so remove the secret; to keep it this once, name the file, as in: ${wn('purge', { keep: true, force: true }, files)}`,
+  );
+}
+
+/** A copy without remotes doesn't know who has pulled from it. */
+async function areOnlyHere(replica: Replica, nodes: readonly NodeId[]): Promise<boolean> {
+  const { index, history, strong } = replica;
+  const isUnsent = await unsentTest(replica);
+  const isOnlyHere = (node: NodeId): boolean => {
+    const first = index.oldestOpRef(node);
+    if (first === undefined || strong.history.touches(node, 0, strong.index)) return false;
+    return isUnsent({ log: history.logOfNumber(first.log), seq: first.seq });
+  };
+  return namedRemotes(replica).length > 0 && nodes.every(isOnlyHere);
+}
+
 /** Commits the rules before the order, so that the other devices keep their files, too. */
 async function ignoreForGood(
   { own, replica }: Repository,
@@ -193,6 +232,14 @@ function checkMayPurge(replica: Replica): void {
     safe: 'nothing was changed',
     hint: say`run the command on the device that made the workspace, or ask for the rights write,strong,purge: ${wn('request')}`,
   });
+}
+
+function explainNoQuorum(error: unknown): never {
+  if (!hasCode(error, 'no_quorum')) throw error;
+  throw withHint(
+    error,
+    say`purge again once the group answers, and before you sync, which sends all commits; to see who is missing: ${wn('anchors status')}`,
+  );
 }
 
 function explainLostRace(error: unknown): never {

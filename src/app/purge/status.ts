@@ -7,6 +7,7 @@ import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import { firstFew } from '../../core/text/firstFew.js';
 import type { Remote } from '../../repo/config/api.js';
+import type { AcceptedOrder } from '../../repo/history/api.js';
 import { includesOrder } from '../../repo/purge/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { lastDeviceAtRemote } from '../../sync/checkpointStore.js';
@@ -54,6 +55,8 @@ export interface PurgeStatus {
     readonly member?: string | null;
     readonly worknodes: number;
     readonly messages: number;
+    /** Of an earlier purge: the devices on which 0.9 has carried it out, and has kept ignored files. */
+    readonly uncheckedOn?: readonly string[];
   }[];
   /** The other devices that have or had a right. */
   readonly devices: readonly (CopyErasure & {
@@ -102,10 +105,15 @@ export async function purgeStatus(
   };
   const purges = replica.purges.all
     .filter(({ targets }) => targets.nodes.length + targets.messages.length > 0)
-    .map(({ id, timeMs, author, targets }) => ({
-      ...{ id: showId(id), time: showWallTime(timeMs), by: nameOf(author), ...memberOf(author) },
-      ...{ worknodes: targets.nodes.length, messages: targets.messages.length },
-    }));
+    .map((order) => {
+      const { id, timeMs, author, targets } = order;
+      const uncheckedOn = order === newest ? [] : uncheckedDevices(replica, order).map(nameOf);
+      return {
+        ...{ id: showId(id), time: showWallTime(timeMs), by: nameOf(author), ...memberOf(author) },
+        ...{ worknodes: targets.nodes.length, messages: targets.messages.length },
+        ...(uncheckedOn.length > 0 && { uncheckedOn }),
+      };
+    });
   const { storage } = replica.ports;
   const remotes = replica.config.remotes.filter(({ url }) => !meansAllLanMembers(url));
   const atRemotes = new Set(remotes.map(({ name }) => lastDeviceAtRemote(storage, name)));
@@ -147,6 +155,13 @@ export async function purgeStatus(
   const runners = mayHaveRunners(replica) && { runners: true as const };
   const rest = { ...runners, ...ignoredFilesHere(repository), left };
   return { purges, devices, remotes: await Promise.all(states), ...rest, ...(note && { note }) };
+}
+
+function uncheckedDevices(replica: Replica, order: AcceptedOrder): readonly DeviceId[] {
+  if (order.targets.nodes.length === 0) return [];
+  return replica.authority
+    .allDevices()
+    .filter((device) => erasureReportOf(replica, device, order) === 'unchecked');
 }
 
 /** For a device that has erased its history. */

@@ -23,7 +23,11 @@ export function secretAdvice({ path, looksLike }: FoundSecret): Advice {
   };
 }
 
-async function confirm(context: Context, secrets: readonly ChangeSecret[]): Promise<boolean> {
+export async function confirmSecrets(
+  context: Context,
+  secrets: readonly ChangeSecret[],
+): Promise<boolean> {
+  if (!context.interactive) return false;
   for (const secret of secrets.slice(0, NAMED_MAX))
     await warnEvenIfQuiet(context, secretText(secret));
   if (secrets.length > NAMED_MAX)
@@ -46,7 +50,7 @@ export async function askingAboutSecrets<Done>(
     return await change(force);
   } catch (error) {
     if (!(error instanceof SecretError)) throw error;
-    if (context.interactive && (await confirm(context, error.secrets))) return change(true);
+    if (await confirmSecrets(context, error.secrets)) return change(true);
     // The corrected line would repeat the secret in a pipeline's log.
     throw withHint(error, say`${error.wording.hint ?? ''}; to commit it this once, add --force`);
   }
@@ -58,13 +62,12 @@ export async function askAboutRefusedSecrets(
   refused: readonly SkippedPath[],
   isEdit: (path: string) => boolean,
 ): Promise<readonly string[]> {
-  if (!context.interactive) return [];
   const secrets = refused.flatMap(({ path, looksLike }) =>
     looksLike === undefined ? [] : { path, looksLike, isEdit: isEdit(path) },
   );
   const allowed: string[] = [];
   for (const some of secrets.length > ASKED_MAX ? [secrets] : secrets.map((each) => [each]))
-    if (await confirm(context, some)) allowed.push(...some.map(({ path }) => path));
+    if (await confirmSecrets(context, some)) allowed.push(...some.map(({ path }) => path));
   return allowed;
 }
 

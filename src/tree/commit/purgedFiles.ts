@@ -69,7 +69,8 @@ export async function releasePurgedFiles(
   const staysAsIgnored = (entry: TreeEntry, { index, targets }: AcceptedOrder): boolean => {
     if (!isUnsynced(entry)) return false;
     if (repositoryOf(entry.path) !== undefined) return true;
-    if (ignoredFilesRuleOf(targets) === 'erase') return compareWithDisk(dir, entry).is !== 'same';
+    const rule = ignoredFilesRuleOf(targets);
+    if (rule !== null) return rule === 'keep' || compareWithDisk(dir, entry).is !== 'same';
     // Whoever purges a secret often ignores it next. That rule must not keep it on a device that syncs later.
     return !namedAfter(index)(entry);
   };

@@ -180,6 +180,9 @@ describe('a purge of files that .wnignore names', () => {
       const { here } = await ann.ok('purge', TEXT, '--yes');
       const { erased, ignoredFiles } = await stateOfBen(ann, ben);
       assert.deepEqual([here.ignoredFiles, erased, ignoredFiles], ['unknown', false, 'unknown']);
+      await ann.ok('purge', 'a.md', '--yes');
+      const { purges } = await ann.ok('purge', '--status');
+      assert.deepEqual(purges[0].uncheckedOn.toSorted(), ['ann', 'ben']);
     });
   });
 
