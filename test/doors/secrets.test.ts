@@ -325,6 +325,34 @@ describe('the check for secrets', () => {
     return { ann, ben };
   }
 
+  it('keeps leaving out a token after a colleague has committed another one to that file', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await withCommittedToken(world);
+      ann.write('o.md', 'One.\n\nTwo.\n');
+      await ann.ok('sync', '-m', 'plain');
+      await ben.ok('sync');
+      ben.write('o.md', `One.\n\nTwo.\n${OTHER}\n`);
+      assert.equal((await ben.run('sync', '-m', 'mine')).exit, 3);
+      ann.write('o.md', `${TOKEN}\nOne.\n\nTwo.\n`);
+      await ann.ok('sync', '-m', 'shared');
+      for (const message of ['merge', 'again'])
+        assert.equal((await ben.run('sync', '-m', message)).exit, 3);
+      assert.ok(ben.read('o.md').includes(TOKEN));
+      await ben.ok('commit', 'o.md', '--force');
+      ben.write('o.md', `${ben.read('o.md')}More.\n`);
+      await ben.ok('commit');
+    }));
+
+  it('refuses a token as the name of a tag', () =>
+    inWorld(async (world) => {
+      const { ben } = await withCommittedToken(world);
+      const { exit, failure } = await ben.run('tag', OTHER);
+      assert.deepEqual(
+        [exit, failure.message],
+        [2, 'the name of the tag looks like a GitHub token'],
+      );
+    }));
+
   it('lets a committed secret be renewed, moved, copied, and brought back', () =>
     inWorld(async (world) => {
       const { ben } = await withCommittedToken(world);

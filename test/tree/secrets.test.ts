@@ -180,8 +180,8 @@ describe('tree/secrets: what is refused', () => {
 
   const token = join('ghp_', 'a1B2'.repeat(9));
 
-  it('a token after an escape, a colour or an underscore', () => {
-    for (const before of ['\\n', 'token%3D', '\x1b[1;32m', 'OLD_', 'https://me:'])
+  it('a token after an escape, a colour, an underscore or an unfinished line', () => {
+    for (const before of ['\\n', 'token%3D', '\x1b[1;32m', 'OLD_', 'https://me:', 'Downloading'])
       assert.equal(looks('a.log', `${before}${token}`), 'a GitHub token', before);
   });
 

@@ -1,4 +1,5 @@
 /** Chooses the state that a new tag names, and describes the state of an existing one. */
+import { secretsInText } from '../../core/text/secretPatterns.js';
 import { hasCode, WnError } from '../../core/errors.js';
 import { currentStateOf, stateAtMomentSync } from '../../repo/past/api.js';
 import type { Replica } from '../../repo/replica.js';
@@ -26,6 +27,12 @@ import type { Rollout } from '../delivery/rollout.js';
 
 /** Throws `usage`. A name must not mean something else on a copy that lacks the tag. */
 export function checkTagName(name: string, nowMs: number): void {
+  const [secret] = secretsInText(name);
+  if (secret !== undefined)
+    throw new WnError('usage', `the name of the tag looks like ${secret.kind}`, {
+      safe: 'nothing was changed',
+      hint: 'every member could read it, so choose another name',
+    });
   if (isTagName(name) && !isTimeRevision(name, nowMs)) return;
   throw new WnError('usage', `not a name for a tag: ${name}`, { hint: hintForName(name) });
 }

@@ -55,15 +55,26 @@ const KEYS: readonly SecretForm[] = [
   ['a Slack webhook', /hooks\.slack\./, /com\/(?:services|workflows|triggers)\/[A-Za-z0-9+/]{43,}/],
   ['a Discord webhook', /discord(?:app)?\./, /com\/api\/webhooks\/\d{17,}\/[\w-]{60,}/],
   ['an Azure storage key', /AccountKey=/, /(?!Eby8vdM02x)[A-Za-z0-9+/]{86,}=*/],
+  // These are common in logs, where two streams run together, and no word ends in their prefix.
+  ['a ticket to a workspace', /wn-ticket-/, /\d+\.[\w-]{40,}/],
+  ['an Anthropic API key', /sk-ant-/, /[a-z0-9]{3,8}-[\w-]{40,}/],
+  ['a GitHub token', /gh[pousr]_/, /(?:[A-Za-z0-9]{36,}|\d+_eyJ[\w.-]{36,})/],
+  ['a GitHub token', /github_pat_/, /[A-Za-z0-9]{22,}_[A-Za-z0-9]{40,}/],
+  ['an npm token', /npm_/, /[A-Za-z0-9]{36,}/],
+  ['a PyPI token', /pypi-/, /AgE[\w-]{60,}/],
+  ['a Slack token', /(?:xox[abceoprs]|xapp)-/, /\d[A-Za-z0-9-]{19,}/],
+  [
+    'a GitLab token',
+    /gl(?:pat|dt|rtr?|cbt|ptt|ft|ffct|imt|agent|oas|soat|wt)-/,
+    /[\w-]{20,}(?:\.[a-z0-9]{2,})*/,
+  ],
 ];
 
 /** These count at the start of a word. */
 const TOKENS: readonly SecretForm[] = [
-  ['a ticket to a workspace', /wn-ticket-/, /\d+\.[\w-]{40,}/],
   ['a private key of age', /AGE-SECRET-KEY-/, /(?:PQ-)?1[A-Z0-9]{58,}/],
   ['a 1Password token', /ops_/, /eyJ[\w+/-]{100,}/],
   ['an Airtable token', /pat[A-Za-z0-9]{14}\./, /[a-f0-9]{64,}/],
-  ['an Anthropic API key', /sk-ant-/, /[a-z0-9]{3,8}-[\w-]{40,}/],
   ['an Atlassian token', /AT[AC]TT3xFfG/, /[\w=-]{100,}/],
   ['an AWS access key', /A[KS]IA/, /[A-Z0-9]{16,}(?![A-Za-z0-9+/])/],
   ['an AWS Bedrock key', /ABSKQ/, /[A-Za-z0-9+/]{100,}/],
@@ -74,13 +85,6 @@ const TOKENS: readonly SecretForm[] = [
   ['a Docker token', /dckr_(?:pat|oat)_/, /[\w-]{27,}/],
   ['a Doppler token', /dp\.(?:pt|st|sa|ct)\./, /(?:[\w-]{2,35}\.)?[A-Za-z0-9]{40,}/],
   ['a Fly.io token', /(?:fo1|fm1[ar]|fm2)_/, /[\w+/-]{43,}/],
-  ['a GitHub token', /gh[pousr]_/, /(?:[A-Za-z0-9]{36,}|\d+_eyJ[\w.-]{36,})/],
-  ['a GitHub token', /github_pat_/, /[A-Za-z0-9]{22,}_[A-Za-z0-9]{40,}/],
-  [
-    'a GitLab token',
-    /gl(?:pat|dt|rtr?|cbt|ptt|ft|ffct|imt|agent|oas|soat|wt)-/,
-    /[\w-]{20,}(?:\.[a-z0-9]{2,})*/,
-  ],
   [GOOGLE_KEY, /AIz/, /a[\w-]{35,}/],
   ['a Google client secret', /GOCSPX-/, /[\w-]{28,}/],
   ['a Google access token', /ya29\./, /[\w.-]{50,}/],
@@ -91,7 +95,6 @@ const TOKENS: readonly SecretForm[] = [
   ['a Linear API key', /lin_api_/, /[A-Za-z0-9]{40,}/],
   ['a Netlify token', /nf[pcoub]_/, /[A-Za-z0-9]{36,}/],
   ['a Notion token', /ntn_/, /[A-Za-z0-9]{40,}/],
-  ['an npm token', /npm_/, /[A-Za-z0-9]{36,}/],
   [
     'an OpenAI API key',
     /sk-/,
@@ -103,12 +106,10 @@ const TOKENS: readonly SecretForm[] = [
   ['a PlanetScale token', /pscale_(?:tkn|oauth|pw)_/, /[\w=.-]{32,}/],
   ['a Postman API key', /PMAK-/, /[a-f0-9-]{58,}/],
   ['a Pulumi token', /pul-/, /[a-f0-9]{40,}/],
-  ['a PyPI token', /pypi-/, /AgE[\w-]{60,}/],
   ['a RubyGems API key', /rubygems_/, /[a-f0-9]{48,}/],
   ['a SendGrid API key', /SG\./, /[\w-]{20,30}\.[\w-]{39,}/],
   ['a Sentry token', /sntry[su]_/, /[\w+/=]{60,}/],
   ['a Shopify token', /shp(?:at|ca|pa|ss)_/, /[a-fA-F0-9]{32,}/],
-  ['a Slack token', /(?:xox[abceoprs]|xapp)-/, /\d[A-Za-z0-9-]{19,}/],
   ['a Stripe key', /[sr]k_(?:live|prod)_/, /[A-Za-z0-9]{24,}/],
   ['a Supabase key', /(?:sbp|sb_secret)_/, /[\w-]{30,}/],
   [

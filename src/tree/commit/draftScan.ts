@@ -1,6 +1,7 @@
 /** The steps from the changes on disk to a checked draft. Ordinary and strong commits share them. */
 import type { OpSink } from '../../repo/draft.js';
 import { writePrivateRecord } from '../private/record.js';
+import { rememberRefusedSecrets } from '../scan/refusedSecrets.js';
 import { withoutMassChange } from '../scan/massChange.js';
 import { storeOpenFileWaits } from '../scan/openPrograms.js';
 import { noteScannedOwners } from '../snapshot/owners.js';
@@ -51,6 +52,7 @@ export async function draftChangesOnDisk(
   // Make the ops and check them. The user's hook runs after the reading, so a save during it shows.
   const recorded = await addScanToDraft(input, draft, options, taken, secrets);
   const { refused } = recorded;
+  await rememberRefusedSecrets(storage, secrets.refused);
   const mismatched = requireMatch(options, await checkDraft(places, draft, recorded));
   if (draft.size > 0 && !options.skipsCheck) await checkScan(work, taken.found, refused);
 

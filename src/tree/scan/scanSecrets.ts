@@ -50,6 +50,8 @@ type ScannedFolder =
 export class ScanSecrets {
   /** The files that Git encrypts, and that the user has let in. */
   readonly shared: string[] = [];
+  /** The secrets for which a file is left out. */
+  readonly refused: string[] = [];
   private readonly check: SecretCheck;
 
   constructor(
@@ -133,12 +135,14 @@ export class ScanSecrets {
     if (secret === null || (allFiles === true && isPasswordDatabase(path))) return null;
     const isMovedIn = secretAllowance(this.folder.replica, path) === 'moved in';
     const looksLike = secret.kind;
-    if (allowedSecrets?.has(path) !== true && !(isMovedIn && under?.includes(path) === true))
+    if (allowedSecrets?.has(path) !== true && !(isMovedIn && under?.includes(path) === true)) {
+      if (secret.text !== undefined) this.refused.push(secret.text);
       return {
         ...skippedPath(path, this.advice(file, secret, isMovedIn)),
         guard: 'secret',
         looksLike,
       };
+    }
     onSecret?.({ path, looksLike });
     return null;
   }

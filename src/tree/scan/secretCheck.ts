@@ -15,6 +15,7 @@ import { renderNode } from '../text/renderFile.js';
 import { allowSecretsCommand, secretAllowance, type CopySettings } from './allowedSecrets.js';
 import { encryptionTest, readEncryptedFiles, type EncryptedFile } from './encryptedFiles.js';
 import { secretsIn, versionOnDisk, type CheckedFile, type LikelySecret } from './fileSecrets.js';
+import { wasRefused } from './refusedSecrets.js';
 
 export interface FoundSecret {
   readonly path: string;
@@ -31,13 +32,24 @@ const NO_VERSIONS: EarlierVersions = () => [];
 const SEARCHED_FILES_MAX = 2_000;
 const SEARCHED_BYTES_MAX = 16 * 2 ** 20;
 
-/** The secrets of the kinds that no earlier version has. So a renewed key goes on syncing. */
-export function secretsAddedTo(file: CheckedFile, earlier = NO_VERSIONS): readonly LikelySecret[] {
+/**
+ * The secrets of the kinds that no earlier version has, so that a renewed key goes on syncing. Also
+ * those that are `isRefused`, until a version has them.
+ */
+export function secretsAddedTo(
+  file: CheckedFile,
+  earlier = NO_VERSIONS,
+  isRefused: (secret: string) => boolean = () => false,
+): readonly LikelySecret[] {
   const found = secretsIn(file);
   if (found.length === 0) return found;
   const had = secretsOfVersions(earlier, file.isPrivate);
   const kinds = new Set(had.map(({ kind }) => kind));
-  return found.filter(({ kind }) => !kinds.has(kind));
+  const texts = new Set(had.map(({ text }) => text));
+  return found.filter(
+    ({ kind, text }) =>
+      !kinds.has(kind) || (text !== undefined && !texts.has(text) && isRefused(text)),
+  );
 }
 
 /** A version that is damaged, or hasn't arrived, has none. */
@@ -83,7 +95,12 @@ export class SecretCheck {
 
   /** The first secret that the name or the content adds to the history. */
   inContent(file: CheckedFile, earlier?: EarlierVersions): LikelySecret | null {
-    const added = secretsAddedTo(file, earlier);
+    const { ports } = this.copy.settings;
+    const added = secretsAddedTo(
+      file,
+      earlier,
+      ports && ((text) => wasRefused(ports.storage, text)),
+    );
     if (added.length === 0 || this.isAllowed(file.path)) return null;
     const isNew = ({ text }: LikelySecret): boolean =>
       text === undefined || !(this.committedSecrets ??= this.searchCommitted()).has(text);
