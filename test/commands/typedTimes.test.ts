@@ -88,6 +88,7 @@ describe('a typed time', () => {
         const { exit, failure } = await desk.run(...words, '--since', since);
         assert.equal(exit, 2, `${words[0]} --since ${since}`);
         assert.match(failure.message, /in the future/);
+        assert.doesNotMatch(failure.hint ?? '', /nothing was changed.*nothing was changed/);
       }
     }
     for (const since of ['@', 'HEAD', 'now', '12:00', '2018-11-20 12:01'])

@@ -1,6 +1,13 @@
 /** Turns the value of `--since` into the commits that a revocation leaves valid. */
 import type { SignedCap } from '../../caps/cap.js';
-import { joinHints, nullOn, rethrowIfBug, withHint, WnError } from '../../core/errors.js';
+import {
+  joinHints,
+  nextStepOf,
+  nullOn,
+  rethrowIfBug,
+  withHint,
+  WnError,
+} from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { hlcMs, type Hlc } from '../../core/model/hlc.js';
 import type { LogId } from '../../core/model/ids.js';
@@ -45,7 +52,7 @@ export async function prepareCutoff(
 /** A stolen device must not stay in while its owner looks for the right revision. */
 function refuseCutoff(thrown: unknown): never {
   const error = rethrowIfBug(thrown);
-  const hint = error.wording.hint ?? say`see ${wn('log')}`;
+  const hint = nextStepOf(error) ?? say`see ${wn('log')}`;
   throw withHint(error, joinHints(WITHOUT_SINCE_HINT, say`for --since, ${hint}`));
 }
 
