@@ -6,6 +6,8 @@ import { importGit, type GitImportResult } from '../../app/git/importGit.js';
 import { Args, Flags, WnCommand, type TextOutput } from '../../cli/command.js';
 import { posix } from 'node:path';
 import { partlyIf, type Outcome } from '../../app/workspace/outcome.js';
+import { asTyped, wn } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
 import { firstFew } from '../../core/text/firstFew.js';
 
 export default class ImportGit extends WnCommand<typeof ImportGit, GitImportResult> {
@@ -55,7 +57,10 @@ export default class ImportGit extends WnCommand<typeof ImportGit, GitImportResu
     const secrets = this.flags.secret?.map((path) => posix.normalize(path));
     const result = await importGit(this.context, { from, folder: dir, secrets });
     const { secretsLeftOut: left } = result;
-    const message = `left out what looks like a secret in ${firstFew(left)}; the rest is imported; to have a file’s whole history, import again with --secret FILE`;
+    const again = wn('import git', [asTyped(from), asTyped('NEW-DIR')], {
+      secret: [...(secrets ?? []), ...left],
+    });
+    const message = say`left out what looks like a secret in ${firstFew(left)}; the rest is imported; to have that in the history, too, import into another folder: ${again}`;
     return partlyIf(result, left.length === 0 ? null : message);
   }
 

@@ -80,7 +80,9 @@ describe('a Git repository', () => {
     assert.deepEqual([secretsLeftOut, await commitsWithToken('to')], [['.env', 'ci.yml'], 0]);
     assert.match(warnings.at(-1).why, /older versions are missing.*a GitHub token/);
     assert.equal((await desk.ok('-C', '../to', 'show', 'ci.yml')).body, 'three\n');
-    await desk.ok('import', 'git', from, '../all', '--secret', '.env', '--secret', './ci.yml');
+    const { failure } = await desk.run('import', 'git', from, '../some', '--secret', './ci.yml');
+    const hinted = failure.message.split(': wn ')[1].replace('NEW-DIR', '../all');
+    await desk.ok(...hinted.split(' '));
     assert.equal(await commitsWithToken('all'), 2);
   });
 
