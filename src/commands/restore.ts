@@ -18,7 +18,11 @@ import {
   writeUncommitted,
   writePastTo,
 } from '../tree/history/restore.js';
-import { readSavedVersion } from '../tree/history/savedVersions.js';
+import {
+  listSavedFiles,
+  readSavedVersion,
+  writeSavedFilesTo,
+} from '../tree/history/savedVersions.js';
 import { CommitCommand, commitFlags } from '../cli/options/commitCommand.js';
 import {
   expandPatterns,
@@ -37,7 +41,7 @@ import { formerOwnershipIn } from '../tree/snapshot/owners.js';
 import { openWorkDir } from '../node/workDir/workDir.js';
 import { type FoldedState, stateAtMoment, type Moment } from '../repo/past/api.js';
 import { openTag } from '../tree/text/taggedFiles.js';
-import { nodeAt, type CommitOutcome } from '../tree/commit/workCopy.js';
+import type { CommitOutcome } from '../tree/commit/workCopy.js';
 import { reviveFiles, type Deletion } from '../tree/versions/deleted.js';
 import { statOf } from '../tree/write/onDisk.js';
 import { confirmDeletion } from '../app/workspace/confirmDeletion.js';
@@ -49,7 +53,8 @@ import { laterEntries } from '../tree/history/laterFiles.js';
 import { isBelowAnyFolder, matchesPathFilter, type SkippedPath } from '../tree/paths/names.js';
 import type { UncommittedChange } from '../tree/scan/uncommitted.js';
 import { mayHaveOtherSpelling } from '../core/text/nameKey.js';
-import { resolveTyped } from '../node/disk/nativePaths.js';
+import { pathInside, resolveTyped } from '../node/disk/nativePaths.js';
+import { checkCanDiscard } from '../tree/history/restoreDrafts.js';
 
 /** Git's name for the whole workspace, from any of its folders. */
 const TOP = ':/';
@@ -73,8 +78,11 @@ export default class Restore extends CommitCommand<typeof Restore> {
     'In a folder, files that were made later stay as they are, unless you add --exact. If an ignored file, or a new one that ' +
     'wn commit leaves out, is in the way, wn restores nothing.\n\n' +
     'If an old version of a large file isn’t in this copy, wn pulls from the remotes until it has it.\n\n' +
-    '--saved also brings back what wn rm --force or --exact has deleted, even a file that was never ' +
-    'committed, and your version of a file from before a pull merged something into it.\n\n' +
+    '--saved also brings back what wn rm --force or --exact has deleted, even a new file in a ' +
+    'deleted folder, and your version of a file from before a pull merged something into it. It takes ' +
+    'the newest saved version. With --to DIR, it commits nothing, and writes all saved versions of ' +
+    'files or folders: the newest into DIR/1, the one before it into DIR/2, and so on. DIR must be ' +
+    'outside the workspace.\n\n' +
     'If only strong commits may change a file, wn writes the old version but doesn’t commit it. ' +
     'Add --strong, or run wn commit --strong afterwards. A file that a strong commit deleted ' +
     'comes back as a new file.';
@@ -114,7 +122,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     }),
     to: Flags.string({
       helpValue: 'DIR',
-      exclusive: ['saved', 'strong', 'message'],
+      exclusive: ['strong', 'message'],
       description: 'Write the files into this new or empty folder, and commit nothing.',
     }),
     yes: yesToUndoFlag,
@@ -126,6 +134,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     'wn restore drafts/ --at 2026-11-20 --to ../old',
     'wn restore . --at v1.2 --exact',
     'wn restore notes.md --saved',
+    'wn restore notes.md --saved --to ../drafts',
   ];
   static override readonly result = '{commit, hlc, ops, level, refused, …} as in wn commit';
 
@@ -134,6 +143,8 @@ export default class Restore extends CommitCommand<typeof Restore> {
   #discarded: DiscardedChanges | undefined;
   /** Set if the restore has changed nothing. */
   #advice: readonly RestoreAdvice[] | undefined;
+  /** The files that `--saved --to` has written, by their paths in that folder. */
+  #written: readonly string[] = [];
 
   protected async execute(): Promise<Outcome<CommitCommandResult>> {
     const repository = await this.flushedRepository();
@@ -146,6 +157,8 @@ export default class Restore extends CommitCommand<typeof Restore> {
     const pathsIn = (state?: FoldedState): readonly string[] =>
       words.map((each) => (each === TOP ? '' : repository.path(each, state?.view)));
     let paths = pathsIn();
+    if (saved && to !== undefined)
+      return commitCommandResult(await this.writeSavedTo(repository, to, paths));
     if (saved) return commitCommandResult(await this.restoreSaved(repository, paths));
     const old = rev === undefined ? null : await this.revision(repository, rev);
     if (old !== null && this.flags['as-reset'])
@@ -284,7 +297,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
         hint: say`add --at REV ("2h ago", a commit of ${wn('log')}), --saved, or --discard to drop uncommitted edits`,
       });
     }
-    if (!isPattern) nodeAt(own.shown, path);
+    if (!isPattern) checkCanDiscard(own, own.shown, path);
   }
 
   private noteDiscarded(
@@ -400,7 +413,26 @@ export default class Restore extends CommitCommand<typeof Restore> {
         hint: say`for each file: ${wn('restore', [asTyped('FILE')], { saved: true })}`,
       });
     }
-    const saved = await readSavedVersion(repository.own, path);
+    const files = await listSavedFiles(repository.own, [path]);
+    const [newest, ...older] = files.filter((each) => each.path === path);
+    const writeAll = say`into a folder outside the workspace, without a commit: ${wn('restore', [workspacePath(path)], { saved: true, to: 'DIR' })}`;
+    if (newest === undefined) {
+      const paths = [...new Set(files.map((each) => each.path))].sort();
+      const shown = paths.map((each) => repository.pathFromCurrentFolder(each));
+      throw new WnError(
+        'not_found',
+        `--saved takes one file at a time; there are saved versions of ${firstFew(shown)}`,
+        {
+          safe: 'nothing was changed',
+          hint: say`to bring one back and commit it: ${wn('restore', [workspacePath(paths[0]!)], { saved: true })}; to write them all ${writeAll}`,
+        },
+      );
+    }
+    if (older.length > 0)
+      await this.notice(
+        say`wn takes the newest of ${older.length + 1} saved versions; to write them all ${writeAll}`,
+      );
+    const saved = await readSavedVersion(repository.own, newest);
     await confirmSavedOverLater(this.context, repository, saved, this.flags);
     const work = await workCopyAfterClaimCheck(this.context, repository, this.flags);
     const request = { message: this.flags.message ?? null, onDiscarded: this.onDiscarded };
@@ -409,6 +441,43 @@ export default class Restore extends CommitCommand<typeof Restore> {
     if (!hasCommitted(outcome) && outcome.refused.length > 0 && !this.context.json)
       await this.notice(`${path} has the saved version again, as an uncommitted edit`);
     return outcome;
+  }
+
+  private async writeSavedTo(
+    repository: Repository,
+    folder: string,
+    paths: readonly string[],
+  ): Promise<CommitOutcome> {
+    const { own, location } = repository;
+    const files = await listSavedFiles(own, paths);
+    if (pathInside(location.root, resolveTyped(this.context.cwd, folder)) !== null) {
+      throw new WnError(
+        'usage',
+        `${folder} is in the workspace, so the next commit would take the saved versions`,
+        {
+          safe: 'nothing was written',
+          hint: 'give --to a new folder outside the workspace',
+        },
+      );
+    }
+    this.#written = await writeSavedFilesTo(own, this.targetMaker(repository, folder)(), files);
+    return withoutCommit([]);
+  }
+
+  /** Throws `exists` unless the folder of `--to` is missing or empty. The returned function makes it. */
+  private targetMaker({ replica }: Repository, folder: string): () => WorkDir {
+    const root = resolveTyped(this.context.cwd, folder);
+    const there = statSync(root, { throwIfNoEntry: false });
+    if (there !== undefined && (!there.isDirectory() || readdirSync(root).length > 0))
+      throw new WnError('exists', `${folder} isn’t an empty folder`, {
+        safe: 'nothing was written',
+        hint: 'give --to a new folder',
+      });
+    return (): WorkDir => {
+      mkdirSync(root, { recursive: true });
+      // Otherwise a file with the mode 640 would be open to every account there.
+      return openWorkDir(root, { formerOwnership: formerOwnershipIn(replica.ports.storage) });
+    };
   }
 
   /** Throws `not_found` if nothing was at one of the paths. */
@@ -470,18 +539,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
         paths: [...each.paths, ...each.moved.map(({ path }) => path)],
       })),
     ];
-    const root = resolveTyped(this.context.cwd, folder);
-    const there = statSync(root, { throwIfNoEntry: false });
-    if (there !== undefined && (!there.isDirectory() || readdirSync(root).length > 0))
-      throw new WnError('exists', `${folder} isn’t an empty folder`, {
-        safe: 'nothing was written',
-        hint: 'give --to a new folder',
-      });
-    const makeTarget = (): WorkDir => {
-      mkdirSync(root, { recursive: true });
-      // Otherwise a file with the mode 640 would be open to every account there.
-      return openWorkDir(root, { formerOwnership: formerOwnershipIn(replica.ports.storage) });
-    };
+    const makeTarget = this.targetMaker(repository, folder);
     for (const each of groups) await this.fetchOldVersions(repository, each.paths, each.moment);
     const left: SkippedPath[] = [];
     for (const each of groups) {
@@ -497,6 +555,7 @@ export default class Restore extends CommitCommand<typeof Restore> {
     const isUncommitted = result.commit === null && (this.#discarded ?? to) !== undefined;
     if (!isUncommitted) super.render(result, out);
     if (to !== undefined) out.line`restored ${firstFew(this.args.path)} into ${to}`;
+    for (const path of this.#written) out.line`  ${path}`;
     if (this.#discarded !== undefined) renderDiscarded(this.#revision, this.#discarded, out);
     if (isUncommitted)
       for (const { path, why } of result.refused) out.prose`left out ${path}: ${why}`;

@@ -23,7 +23,7 @@ export default class Rm extends CommitCommand<typeof Rm> {
     'Deletes it on the disk and commits that. wn refuses to delete uncommitted changes unless you ' +
     'add --force. Nobody else gets those changes, and for 7 days, wn restore FILE --saved brings ' +
     'them back. If a strong commit wrote the file, add --strong.\n\n' +
-    'At a terminal, files that were never committed stay on disk and out of the history, as in ' +
+    'Each path must be committed. At a terminal, new files in a folder stay on disk and out of the history, as in ' +
     'Git. In a script, they count as uncommitted changes.\n\n' +
     'If somebody else edits the file at the same time, it comes back, and wn conflicts lists it.';
   static override readonly args = {

@@ -101,6 +101,75 @@ describe('a discarded draft', () => {
     assert.equal(desk.read('d/a.md'), DRAFT);
   });
 
+  describe('is written by --saved --to', () => {
+    const readOut = (path: string) => fs.readFileSync(join(desk.root, 'out', path), 'utf8');
+    const writeOut = (path: string) =>
+      desk.ok('restore', path, '--saved', '--to', join(desk.root, 'out'));
+
+    it('behind a later draft and a merge, and none of them is sent', async () => {
+      for (const text of ['wanted\n', DRAFT]) {
+        desk.write('d/a.md', text);
+        await desk.ok('restore', 'd/a.md');
+      }
+      await lap.ok('sync');
+      desk.write('d/a.md', 'two\nmine\n');
+      lap.write('d/a.md', 'theirs\ntwo\n');
+      await lap.ok('sync', '-m', 'theirs');
+      await writeOut('d/a.md');
+      assert.deepEqual(
+        [1, 2, 3].map((number) => readOut(`${number}/d/a.md`)),
+        ['two\nmine\n', DRAFT, 'wanted\n'],
+      );
+      assert.equal(desk.read('d/a.md'), 'theirs\ntwo\nmine\n');
+      await assertUnsent();
+      const { notices } = await desk.run('restore', 'd/a.md', '--saved');
+      assert.match(notices, /newest of 3 saved versions.*wn restore d\/a.md --saved --to DIR/);
+    });
+
+    it('for a deleted folder, whose files --saved alone names', async () => {
+      for (const path of ['d/a.md', 'd/sub/new.md']) desk.write(path, DRAFT);
+      await desk.ok('rm', '--force', 'd');
+      const { failure } = await desk.run('restore', 'd', '--saved');
+      assert.match(failure.message, /saved versions of d\/a.md, d\/sub\/new.md/);
+      assert.match(failure.hint, /wn restore d\/a.md --saved;.*wn restore d --saved --to DIR/);
+      await writeOut('d');
+      assert.deepEqual([readOut('1/d/a.md'), readOut('1/d/sub/new.md')], [DRAFT, DRAFT]);
+      assert.deepEqual(desk.files(), []);
+    });
+
+    it('with its mode, and never through a saved link', async function () {
+      if (process.platform === 'win32') this.skip();
+      desk.write('d/own/notes.md', DRAFT);
+      fs.chmodSync(join(desk.folder, 'd/own'), 0o700);
+      await desk.ok('rm', '--force', 'd');
+      await desk.ok('undo');
+      fs.symlinkSync('.', join(desk.folder, 'd/own'));
+      sharedClock(desk).aheadMs = 1000;
+      await desk.ok('rm', '--force', 'd');
+      await writeOut('.');
+      assert.deepEqual(fs.readdirSync(join(desk.root, 'out/1/d')), ['own']);
+      assert.equal(readOut('2/d/own/notes.md'), DRAFT);
+      assert.equal(fs.statSync(join(desk.root, 'out/2/d/own')).mode & 0o777, 0o700);
+    });
+
+    it('only outside the workspace, where no commit takes it', async () => {
+      desk.write('d/a.md', DRAFT);
+      await desk.ok('restore', 'd/a.md');
+      assert.equal((await desk.run('restore', 'd/a.md', '--saved', '--to', 'DIR')).exit, 2);
+      assert.ok(!desk.has('DIR'));
+    });
+  });
+
+  it('stays if it is a new file that is named, and no hint says to commit it', async () => {
+    desk.write('d/new.md', DRAFT);
+    for (const line of ['rm', 'rm --force', 'restore']) {
+      const { failure } = await desk.run(...line.split(' '), 'd/new.md');
+      assert.equal(failure.code, 'not_found');
+      assert.doesNotMatch(failure.hint, /commit/);
+    }
+    assert.equal(desk.read('d/new.md'), DRAFT);
+  });
+
   it('isn’t sent if a colleague’s change has waited for it', async () => {
     desk.write('d/a.md', '\0first');
     await desk.ok('commit');

@@ -8,6 +8,7 @@ import { OmittedFolders } from '../../repo/omittedFolders.js';
 import type { Replica } from '../../repo/replica.js';
 import { readSavedNote, removeSavedFile } from '../../repo/upkeep/api.js';
 import { addOpsUnlessOwned } from '../fields/owned.js';
+import { checkCanDiscard } from './restoreDrafts.js';
 import { draftsIn, prepareBackup, writeSavedFile, type Drafts } from './savedVersions.js';
 import { matchesPathFilter } from '../paths/names.js';
 import type { TreeState } from '../snapshot/state.js';
@@ -16,7 +17,7 @@ import { unwrittenPaths } from '../write/upToDate.js';
 import { deleteOps, type ChangeCommitter } from '../commit/edit.js';
 import { FilelessCopy } from '../commit/filelessCopy.js';
 import { forgetGoneFiles } from '../commit/revival.js';
-import { nodeAt, type CommitOutcome, type WorkCopy } from '../commit/workCopy.js';
+import type { CommitOutcome, WorkCopy } from '../commit/workCopy.js';
 
 export interface RemoveRequest {
   /** Of several, none is below another. */
@@ -40,7 +41,7 @@ export async function removeWorknode(
 ): Promise<CommitOutcome> {
   const paths = [given].flat();
   for (const path of paths) {
-    nodeAt(work.replica, path);
+    checkCanDiscard(work, work.replica, path);
     if (path === '')
       throw new WnError('invalid', 'the workspace itself is not a file', {
         safe: 'nothing was changed',

@@ -1,9 +1,10 @@
 /** Which uncommitted files a restore may discard. An ignored file or a new `.env` is meant to last, so it stays. */
 import { WnError } from '../../core/errors.js';
 import { say } from '../../core/phrase.js';
-import type { WorkCopy } from '../commit/workCopy.js';
+import type { Replica } from '../../repo/replica.js';
+import { nodeAt, type WorkCopy } from '../commit/workCopy.js';
 import { matchesPathFilter, type SkippedPath } from '../paths/names.js';
-import { statOf } from '../write/onDisk.js';
+import { statIfReadable, statOf } from '../write/onDisk.js';
 import { draftsIn, isCommitted, type Drafts } from './savedVersions.js';
 
 /** The drafts below `under`, and those of the `wanted` files whose content the restore must not replace. */
@@ -35,6 +36,17 @@ interface UncommittableFile<Entry = unknown> {
   readonly left: SkippedPath;
   /** True for a tracked file that `.wnignore` names. */
   readonly isUnsynced: boolean;
+}
+
+/** Throws `not_found`. For a new file, the hint of `nodeAt` would suggest committing what the user wants to discard. */
+export function checkCanDiscard({ dir }: WorkCopy, replica: Replica, path: string): void {
+  if (path !== '' && replica.view.entry(path) === null && statIfReadable(dir, path) !== null) {
+    throw new WnError('not_found', `${path} isn’t committed`, {
+      safe: 'nothing was changed',
+      hint: 'to discard it, delete it without wn',
+    });
+  }
+  nodeAt(replica, path);
 }
 
 /** Throws `exists` before anything is written. */

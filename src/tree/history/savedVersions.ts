@@ -19,14 +19,14 @@ import {
 import type { ViewEntry } from '../../repo/view.js';
 import type { WorkCopy } from '../commit/workCopy.js';
 import { lastKnownPath } from '../paths/lastPath.js';
-import { parentPath } from '../paths/names.js';
+import { matchesPathFilter, parentPath } from '../paths/names.js';
 import type { WorkDirStatus } from '../scan/uncommitted.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import type { TreeState } from '../snapshot/state.js';
 import { interruptiblyIfLarge } from '../text/fileBytes.js';
 import { fileHash, isPrivateNode, renderNode } from '../text/renderFile.js';
 import { savedCopyPath } from '../write/materialise.js';
-import { compareWithDisk, statOf } from '../write/onDisk.js';
+import { blockingPath, compareWithDisk, statOf } from '../write/onDisk.js';
 import { isUpToDate } from '../write/upToDate.js';
 
 const PIECE_BYTES = 2 ** 20;
@@ -36,9 +36,14 @@ const SAVED_NAME =
 /** The paths of drafts and of new folders. One that was moved there has its worknode. */
 export type Drafts = ReadonlyMap<string, NodeId | undefined>;
 
-export interface SavedVersion {
+export interface SavedVersionRef {
   /** Where it is in the repository. */
   readonly file: Path;
+  /** Its path in the workspace. */
+  readonly path: string;
+}
+
+export interface SavedVersion extends Pick<SavedVersionRef, 'file'> {
   readonly note: SavedFileNote;
   /** The present or deleted file that it replaces. Null if none was ever committed. */
   readonly entry: Pick<ViewEntry, 'node' | 'path' | 'type'> | null;
@@ -112,21 +117,36 @@ export function isCommitted(dir: WorkDir, known: TreeEntry | undefined): boolean
   return known !== undefined && compareWithDisk(dir, known).is === 'same';
 }
 
-/** The newest uncommitted version that was discarded, or that a pull has replaced. Throws `not_found`. */
-export async function readSavedVersion(work: WorkCopy, path: string): Promise<SavedVersion> {
+/**
+ * The uncommitted versions at or below `paths` that were discarded, or that a pull has replaced. The
+ * newest comes first. Throws `not_found` if a path has none.
+ */
+export async function listSavedFiles(
+  work: WorkCopy,
+  paths: readonly string[],
+): Promise<readonly SavedVersionRef[]> {
+  const { storage } = work.replica.ports;
+  const byHash = new Map(paths.map((path) => [fileHash(utf8(path)), path]));
+  const found = (await storage.list(SAVED_FOLDER)).toReversed().flatMap((file) => {
+    const { node, pathHash } = SAVED_NAME.exec(file)?.groups ?? {};
+    if (node !== undefined) return { file, path: lastKnownPath(work.shown.view, node) };
+    if (pathHash === undefined) return [];
+    const path = byHash.get(pathHash) ?? readSavedNote(storage, file)?.path;
+    return path === undefined ? [] : { file, path };
+  });
+  const missing = paths.find((top) => !found.some(({ path }) => matchesPathFilter(path, [top])));
+  if (missing === undefined) return found.filter(({ path }) => matchesPathFilter(path, paths));
+  throw new WnError('not_found', `no replaced version of ${missing || '.'} is kept`, {
+    hint: say`what was committed comes back with: ${wn('restore', [asTyped('PATH')], { at: 'REV' })}`,
+  });
+}
+
+export async function readSavedVersion(
+  work: WorkCopy,
+  { file, path }: SavedVersionRef,
+): Promise<SavedVersion> {
   const { storage } = work.replica.ports;
   const { view } = work.shown;
-  const pathHash = fileHash(utf8(path));
-  const file = (await storage.list(SAVED_FOLDER)).findLast((each) => {
-    const name = SAVED_NAME.exec(each)?.groups ?? {};
-    const node = name['node'];
-    return node === undefined ? name['pathHash'] === pathHash : lastKnownPath(view, node) === path;
-  });
-  if (file === undefined) {
-    throw new WnError('not_found', `no replaced version of ${path || '.'} is kept`, {
-      hint: say`what was committed comes back with: ${wn('restore', [asTyped('PATH')], { at: 'REV' })}`,
-    });
-  }
   const node = view.entry(path)?.node ?? SAVED_NAME.exec(file)?.groups?.['node'];
   const now = node === undefined ? null : renderNode(work.shown, node, path);
   const isPrivate = node !== undefined && isPrivateNode(view, node);
@@ -150,7 +170,7 @@ export async function readSavedVersion(work: WorkCopy, path: string): Promise<Sa
 
 /** Writes a saved file back, over what is at its path. Needs the lock. */
 export function writeSavedFile(
-  { dir, replica }: WorkCopy,
+  { dir, replica }: Pick<WorkCopy, 'dir' | 'replica'>,
   { file, note }: Pick<SavedVersion, 'file' | 'note'>,
   backup: Pick<WriteOptions, 'saveAs'> = {},
 ): void {
@@ -168,6 +188,34 @@ export function writeSavedFile(
       isPrivate,
       isRestored: true,
     });
+}
+
+/**
+ * Writes saved files into an empty folder: the newest version of each file below `1`, the one before
+ * it below `2`, and so on. Returns the paths in that folder.
+ */
+export async function writeSavedFilesTo(
+  work: WorkCopy,
+  dir: WorkDir,
+  files: readonly SavedVersionRef[],
+): Promise<readonly string[]> {
+  const lastNumbers = new Map<string, number>();
+  const written: string[] = [];
+  for (const saved of files) {
+    const { file, note } = await readSavedVersion(work, saved);
+    let number = (lastNumbers.get(saved.path) ?? 0) + 1;
+    // A file or link may have had the name of another version's folder.
+    while (blockingPath(dir, `${number}/${saved.path}`, 'file') !== null) number += 1;
+    lastNumbers.set(saved.path, number);
+    const path = `${number}/${saved.path}`;
+    const privateFolders = note.privateFolders.map((folder) => `${number}/${folder}`);
+    writeSavedFile(
+      { dir, replica: work.replica },
+      { file, note: { ...note, path, privateFolders } },
+    );
+    written.push(path);
+  }
+  return written;
 }
 
 function* piecesOf(storage: Storage, file: Path): Iterable<Uint8Array> {
