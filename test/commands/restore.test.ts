@@ -114,7 +114,7 @@ describe('wn restore', function () {
 
   it('takes what it restored, whatever it looks like', async () => {
     desk.write('drafts/.env', 'A=1\n');
-    await desk.ok('commit', '--force');
+    await desk.ok('commit', '--force', 'drafts/.env');
     const { commit } = (await desk.ok('log', '--limit', '1')).items[0];
     await desk.ok('rm', 'drafts/.env');
     await desk.ok('restore', 'drafts', '--at', commit);

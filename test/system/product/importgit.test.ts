@@ -75,7 +75,7 @@ describe('a Git repository', () => {
     git(from, 'rm', '-q', '.env');
     repository('from', { 'ci.yml': 'three\n' });
     const commitsWithToken = async (to: string) =>
-      (await desk.ok('-C', join(desk.root, to), 'log', '-S', token)).items.length;
+      (await desk.forScript('-C', join(desk.root, to), 'log', '-S', token, '--json')).items.length;
     const { secretsLeftOut, warnings } = await desk.partly('import', 'git', from, '../to');
     assert.deepEqual([secretsLeftOut, await commitsWithToken('to')], [['.env', 'ci.yml'], 0]);
     assert.match(warnings.at(-1).why, /older versions are missing.*a GitHub token/);
