@@ -7,7 +7,7 @@ import { showId, type WorkspaceId } from '../../core/model/ids.js';
 import { say } from '../../core/phrase.js';
 import { resolveTyped } from '../../node/disk/nativePaths.js';
 import { readConfig } from '../../repo/config/api.js';
-import { appendWorkspaceId } from '../remotes/connect/address.js';
+import { appendWorkspaceId, withoutAnchorSecret } from '../remotes/connect/address.js';
 import { endpointOf, type Endpoint } from '../remotes/endpoint.js';
 import { isDeviceRefused } from '../remotes/refusals.js';
 import type { Context } from '../workspace/context.js';
@@ -79,7 +79,7 @@ async function checkSource(context: Context, endpoint: Endpoint, ws: WorkspaceId
 
 /** A host gives strangers the same answer for every cause. */
 function refusedError(address: string, cause: WnError): WnError {
-  return new WnError('denied', `${address} refuses that recovery key`, {
+  return new WnError('denied', `${withoutAnchorSecret(address)} refuses that recovery key`, {
     safe: 'nothing was changed',
     hint: 'if the key was replaced, use the new key; otherwise check the address and this machine’s date, and update wn on that host',
     cause,
