@@ -142,6 +142,21 @@ describe('links that wn writes', function () {
         ['bad'],
       );
       assert.match(refused[0].why, /\.\. after a name/);
+      for (const command of ['status', 'commit', 'doctor']) {
+        const { text } = await web.run(command);
+        assert.match(text, /make the link again with each \.\. at the start/, command);
+        assert.doesNotMatch(text, /links\.outside/, command);
+      }
+    }));
+
+  it('lack an ignore file that leads outside, for which no setting is the repair', () =>
+    inWorld(async (world) => {
+      const { ann, web } = await startSite(world);
+      link(ann, 'd/.wnignore', '../../page');
+      await ann.ok('commit', '-m', 'link');
+      const { notices, text } = await web.run('sync');
+      assert.match(notices + text, /an ignore file must not be a link .* lacks d\/\.wnignore/);
+      assert.doesNotMatch(notices + text, /links\.outside/);
     }));
 
   it('are the only ones in the folder that hooks.check sees', () =>
@@ -179,7 +194,7 @@ describe('links that wn writes', function () {
 
       globalThis.isBeforeUpgrade = false;
       const { notices, text } = await web.run('sync');
-      assert.match(notices + text, /so it lacks bad/);
+      assert.match(notices + text, /may lead out .* so it lacks bad.*make the link again/);
       for (const folder of [web.folder, live])
         assert.deepEqual(resolveLinks(folder), { inside: ['a/b/top'], outside: [] });
       await web.ok('sync', '-m', 'no delete');

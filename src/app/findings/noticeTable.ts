@@ -12,7 +12,8 @@ import {
 } from '../../tree/commit/privacyChanges.js';
 import { markTakenOutTold } from '../../tree/history/takenOut.js';
 import { markKeptBackTold, untoldKeptBack } from '../../tree/private/keptBack.js';
-import { KEEP_OUTSIDE_LINKS } from '../../tree/scan/refuse.js';
+import { KEEP_OUTSIDE_LINKS, MAKE_LINK_AGAIN } from '../../tree/scan/refuse.js';
+import { isNamedLikeIgnoreFile } from '../../tree/write/unwrittenLinks.js';
 import { explainLookalike } from '../../tree/scan/temporaryNames.js';
 import { unsyncedTest } from '../../tree/scan/unsynced.js';
 import { unsyncedInWorkspace } from '../../tree/write/withheld.js';
@@ -265,12 +266,18 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
     untoldAs: 'other_owner',
   },
   outsideLinks: {
-    sentences: (paths) => [
-      {
-        message: `this copy doesn’t keep links that lead out of the workspace, so it lacks ${firstFew(paths)}`,
-        repair: say`to write them, except as ignore files: ${KEEP_OUTSIDE_LINKS}`,
-      },
-    ],
+    sentences: (paths) =>
+      [...groupBy(paths, isNamedLikeIgnoreFile)].map(([isIgnoreFile, links]) =>
+        isIgnoreFile
+          ? {
+              message: `an ignore file must not be a link that may lead out of the workspace, so this copy lacks ${firstFew(links)}`,
+              repair: 'on the device that has the link, replace it with a file',
+            }
+          : {
+              message: `this copy doesn’t keep links that may lead out of the workspace, so it lacks ${firstFew(links)}`,
+              repair: say`if a link has .. after a name, ${MAKE_LINK_AGAIN}; to let members link to any file on this machine: ${KEEP_OUTSIDE_LINKS}`,
+            },
+      ),
     record: oncePerPath(
       'outsideLinks',
       ({ replica, work }) =>

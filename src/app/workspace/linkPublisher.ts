@@ -263,7 +263,7 @@ export class LinkPublisher implements Publisher {
       if (link.current() !== draft.name) link.remove(draft.name);
     }
     if (outside.length > 0) {
-      const lacks = `${link.path} lacks the links that lead out of the workspace`;
+      const lacks = `${link.path} lacks the links that may lead out of the workspace`;
       await notice(this.context, `${lacks}: ${firstFew(outside, 1)}`);
     }
     const repaired = `repaired ${link.path}, where somebody had changed or removed ${firstFew(damaged, 1)}`;

@@ -59,7 +59,9 @@ export class AttemptFolder {
       signal,
     );
     if (outside.length > 0)
-      this.note(`its folder lacks the links that lead out of the workspace: ${firstFew(outside)}`);
+      this.note(
+        `its folder lacks the links that may lead out of the workspace: ${firstFew(outside)}`,
+      );
     return this.made.files;
   }
 

@@ -5,6 +5,7 @@ import { TREE_DEPTH_MAX, WORKNODES_MAX } from '../../core/limits.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import {
+  linkDestination,
   matchesPathFilter,
   nameCollisionKey,
   skippedPath,
@@ -65,6 +66,8 @@ export function refuseLasting(
 
 export const KEEP_OUTSIDE_LINKS = wn('config', ['links.outside', 'keep']);
 
+export const MAKE_LINK_AGAIN = 'make the link again with each .. at the start of its target';
+
 /** `entry` is what is committed at the link's path. */
 export function refusesOutsideLink(
   walk: Walk,
@@ -75,16 +78,16 @@ export function refusesOutsideLink(
   const { dir } = walk;
   const known = entry?.type;
   if (known === 'symlink' && entry?.hash === hash) return false;
-  const why = whyOutsideLink(path, dir.readLink(path) ?? '');
+  const target = dir.readLink(path) ?? '';
+  const why = whyOutsideLink(path, target);
   if (why === null) return false;
   const message = `is ${why}`;
   if (dir.keepsOutsideLinks?.() !== true) {
-    refuseLasting(
-      walk,
-      path,
-      message,
-      say`to sync such links: ${KEEP_OUTSIDE_LINKS}; ${TO_LEAVE_OUT}`,
-    );
+    const repair =
+      linkDestination(path, target) === null
+        ? say`to sync such links: ${KEEP_OUTSIDE_LINKS}`
+        : MAKE_LINK_AGAIN;
+    refuseLasting(walk, path, message, say`${repair}; ${TO_LEAVE_OUT}`);
     return true;
   }
   if (entry === undefined || known === 'symlink' || walk.options.isDeleted?.(entry)) return false;

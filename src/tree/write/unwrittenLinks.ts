@@ -25,8 +25,12 @@ const CHECKED_NOTE = 'links checked';
 /** `wn` reads through an ignore file's link, so no other member may choose where that leads. */
 export function mayWriteLink(dir: Disk, path: string, target: string): boolean {
   if (linkStaysInWorkspace(path, target)) return true;
+  return dir.keepsOutsideLinks?.() === true && !isNamedLikeIgnoreFile(path);
+}
+
+export function isNamedLikeIgnoreFile(path: string): boolean {
   const name = nameCollisionKey(baseName(path), { caseInsensitive: true, normalises: true });
-  return dir.keepsOutsideLinks?.() === true && !IGNORE_FILES.includes(name);
+  return IGNORE_FILES.includes(name);
 }
 
 /** Null for a file or folder. */
