@@ -27,7 +27,8 @@ import { endInRoster } from './endings.js';
 import { appendWorkspaceId } from '../remotes/connect/address.js';
 import { endpointOf } from '../remotes/endpoint.js';
 import { askToFreeze } from '../remotes/hostRequest.js';
-import { deviceAt, hasOnlyAnchorRights, isRemovedAnchor } from '../remotes/learnedRemotes.js';
+import { hasOnlyAnchorRights } from '../remotes/anchorRights.js';
+import { deviceAt, isRemovedAnchor } from '../remotes/learnedRemotes.js';
 import { dropRemote, readConfiguredRemotes } from '../remotes/remotes.js';
 import { fetchBeforeEnding } from '../rights/endingExchange.js';
 import { endRights } from '../rights/endRights.js';
@@ -57,8 +58,14 @@ export interface RetireAnchorOptions {
 }
 
 export interface RetireAnchorResult extends RemoveAnchorResult {
-  /** Present if the anchor has no right left, and so gets no more commits. */
+  /** Present if the anchor has no right left. Devices that know this send it no more commits. */
   readonly rightEnded?: true;
+  /** Present if the anchor hasn't confirmed that, and so may store what the other devices send. */
+  readonly unconfirmed?: true;
+  /** Present if a second run has found that nothing is left only at the anchor. */
+  readonly allCopied?: true;
+  /** Present if a run with this address would get that confirmation, or end the right of a plain copy. */
+  readonly address?: string;
   /** Present if the anchor still has a right, and so gets all new commits. */
   readonly keepsRight?: true;
   /** The remotes that don't know yet that its right has ended. */
@@ -83,6 +90,7 @@ export async function retireAnchor(
   if (dryRun) return { ...removed, ...rightAfter(replica, device, ending()), dryRun };
   if (anchor === null) return { ...removed, ...rightAfter(replica, device, []) };
 
+  const mayLoseRight = !rightAfter(replica, device, rightsFromAdding(replica, device)).keepsRight;
   const losesRight = rightAfter(replica, device, ending()).keepsRight !== true;
   const warning = await saveLastCopies(group, anchor, timeoutMs, {
     ...(losesRight && { retry: wn('anchors remove', [anchor.address]) }),
@@ -93,9 +101,16 @@ export async function retireAnchor(
   const result = { ...removed, ...(warning && { warning }), ...rightAfter(replica, device, []) };
   if (hasCode(ended, 'interrupted')) throw ended;
   if (ended instanceof WnError) return partlyIf(result, rightStaysText(anchor, ended));
-  if (isRemovedAnchor(replica, device)) await disconnect(group, anchor, timeoutMs);
+  const isRemoved = isRemovedAnchor(replica, device);
+  const unconfirmed = isRemoved && !(await disconnect(group, anchor, timeoutMs));
   await replica.ports.storage.remove(UNFINISHED_PATH);
-  return { ...result, ...nonEmpty({ unsent: ended }) };
+  return {
+    ...result,
+    ...(unconfirmed && { unconfirmed }),
+    ...(isRemoved && anchor.hadLeft && warning === null && { allCopied: true }),
+    ...((unconfirmed || (result.keepsRight && mayLoseRight)) && { address: anchor.address }),
+    ...nonEmpty({ unsent: ended }),
+  };
 }
 
 interface EndedVote {
@@ -218,19 +233,20 @@ function rightStaysText({ address }: MemberAddress, { message, code }: WnError):
   return say`the anchor no longer votes, but its removal isn’t finished: ${message}; run this ${where}: ${wn('anchors remove', [address])}`;
 }
 
-/** Tells the anchor if it answers, and drops its remotes, with which each sync would fail. */
+/** Tells the anchor, and drops its remotes, with which each sync would fail. True if it has confirmed. */
 async function disconnect(
   { context, repository: { replica } }: ConsensusClient,
   { device, address }: MemberAddress,
   connectMs: number,
-): Promise<void> {
+): Promise<boolean> {
   const { config, ports } = replica;
-  const tell = async (): Promise<void> => {
+  const tell = async (): Promise<boolean> => {
     const { channel } = await endpointOf(address, context.cwd).open(context, config, { connectMs });
     const hello = greetingFrame('host', new ReplicaStore(replica), ports.rng);
-    await askToFreeze(channel, hello, ports.clock);
+    return askToFreeze(channel, hello, ports.clock);
   };
-  await tell().catch(rethrowIfBug);
+  const answer = await tell().catch(rethrowIfBug);
   for (const { name, url } of await readConfiguredRemotes(replica))
     if (deviceAt(url) === device) await dropRemote(replica, name);
+  return answer === true;
 }

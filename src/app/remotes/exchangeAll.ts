@@ -39,7 +39,13 @@ import {
   withRefusedCommits,
   type WithRefusedCommits,
 } from '../results/refusedCommits.js';
-import { currentRemotes, formerAnchorRemotes, remotesNotIn } from './learnedRemotes.js';
+import {
+  currentRemotes,
+  deviceAt,
+  formerAnchorRemotes,
+  isRemovedAnchor,
+  remotesNotIn,
+} from './learnedRemotes.js';
 import {
   gapsOfCopy,
   gapsOfRight,
@@ -331,9 +337,12 @@ async function exchangeAndLearn(
   const current = await currentRemotes(here.replica, shared);
   const added = remotesNotIn(before, current);
   // A removed anchor takes no commits. It counts as away, so another anchor must make up for it.
-  const gone = new Set(remotesNotIn(current, before).map(({ name }) => name));
+  const gone = new Map(remotesNotIn(current, before).map(({ name, url }) => [name, deviceAt(url)]));
+  const isAway = ({ name, error }: RemoteOutcome): boolean =>
+    gone.has(name) &&
+    (gaps.delete(name) || (error === null && isRemovedAnchor(here.replica, gone.get(name)!)));
   const ends = first.map((end) =>
-    gone.has(end.name) && gaps.delete(end.name)
+    isAway(end)
       ? { ...end, gaps: [], error: new WnError('unreachable', 'it is no longer an anchor') }
       : end,
   );

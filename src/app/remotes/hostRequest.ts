@@ -18,7 +18,7 @@ import {
   encodeCanonical,
   type Canonical,
 } from '../../core/encoding/canonical.js';
-import { cachedFromHex, toHex, utf8 } from '../../core/bytes.js';
+import { cachedFromHex, equalBytes, toHex, utf8 } from '../../core/bytes.js';
 import { assert, rethrowIfBug, WnError } from '../../core/errors.js';
 import { elsewhere, wn } from '../../core/hints/commandLine.js';
 import type { WorkspaceId } from '../../core/model/ids.js';
@@ -62,14 +62,16 @@ export async function askToHost(
   }
 }
 
-/** Tells an anchor that its right has ended. Ignores the answer, since nothing depends on it. */
+/** Tells an anchor that its right has ended. False if it refuses, as an earlier version does. */
 export async function askToFreeze(
   channel: SecureChannel,
   hello: Uint8Array,
   clock: Pick<Clock, 'after'>,
-): Promise<void> {
+): Promise<boolean> {
   try {
-    await sendAndRead(channel, [hello, encodeCanonical([])], clock, STRONG_TIMEOUT_MS);
+    const empty = encodeCanonical([]);
+    const { frame } = await sendAndRead(channel, [hello, empty], clock, STRONG_TIMEOUT_MS);
+    return equalBytes(frame, empty);
   } finally {
     await channel.close();
   }

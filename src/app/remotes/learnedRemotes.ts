@@ -1,12 +1,12 @@
 /** Keeps a copy's remotes in step with the anchors or the storage that its ledger names. */
 import { RIGHT_BITS } from '../../caps/acts.js';
-import { ANCHOR_RIGHTS } from '../../caps/roster/terms.js';
 import type { DeviceId } from '../../core/model/ids.js';
 import { readConfig, type Config, type Remote } from '../../repo/config/api.js';
 import type { Replica } from '../../repo/replica.js';
 import { readJsonCache, writeJsonCache } from '../../sync/remoteFiles.js';
 import type { SharedReplica } from '../../sync/shared.js';
 import { rethrowIfBug } from '../../core/errors.js';
+import { hasOnlyAnchorRights, rightsOfDevice } from './anchorRights.js';
 import { isWnUrl } from './connect/address.js';
 import { decidingRemoteOf } from './decidingStorage.js';
 import { endpointOrNull } from './endpoint.js';
@@ -184,25 +184,12 @@ export function rightsOfDeviceAt(replica: Replica, url: string): number {
   return rightsOfDevice(replica, deviceAt(url));
 }
 
-/** True for a device that was let in to vote, and is neither a person's nor ever had other rights. */
-export function hasOnlyAnchorRights(replica: Replica, device: DeviceId): boolean {
-  const { roster } = replica.authority;
-  const key = roster.key(device);
-  const isOfMember = key !== null && roster.member(key.member)?.kind !== 'anchor';
-  return !isOfMember && rightsOfDevice(replica, device) === ANCHOR_RIGHTS;
-}
-
 /** True for an anchor whose right was ended, and not for one whose right has expired. */
 export function isRemovedAnchor(replica: Replica, device: DeviceId | null): boolean {
   const { authority, ports } = replica;
   if (device === null || authority.actingCap(device, ports.clock.wallMs()) !== null) return false;
   const isListed = authority.roster.key(device)?.endedMs === null;
   return !isListed && hasOnlyAnchorRights(replica, device) && wasDeviceRevoked(replica, device);
-}
-
-function rightsOfDevice({ authority }: Replica, device: DeviceId | null): number {
-  const caps = device === null ? [] : authority.deviceOf(device).caps;
-  return caps.reduce((rights, id) => rights | (authority.signedCap(id)?.cap.act ?? 0), 0);
 }
 
 /** Null unless `url` is a `wn://` address. */

@@ -1,5 +1,6 @@
 /** Exchanges commits with a `wn` on another machine, over any connection that leads to it. */
 import { overrideChannel } from '../../core/channels.js';
+import { rethrowIfBug, WnError } from '../../core/errors.js';
 import type { SecureChannel } from '../../core/ports.js';
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import type { Context } from '../workspace/context.js';
@@ -10,10 +11,11 @@ import type { Remote } from '../../repo/config/api.js';
 import { lastDeviceAtRemote, checkpointsOfRemote } from '../../sync/checkpointStore.js';
 import { runSync, type SyncReport } from '../../sync/driver.js';
 import type { SyncMode } from '../../sync/session/frames.js';
-import { isPeerFailure } from '../../sync/session/refusal.js';
+import { isAnchorRemovedError, isPeerFailure } from '../../sync/session/refusal.js';
 import { heldBackWarning } from '../results/clocks.js';
 import type { ExchangeContext, OpenedConnection } from './exchangeContext.js';
 import { gapOfLag } from './gaps.js';
+import { hasOnlyAnchorRights } from './anchorRights.js';
 import { noteReportedTo, reportsOfCopy } from './sessionReports.js';
 import { aboutThisSide, savePeerProgram } from '../../sync/about.js';
 
@@ -76,6 +78,9 @@ export async function exchangeOverStream(
       },
     ),
   );
+  const removal = mode === 'sync' ? await askIfRemoved(exchange, remote, report, connect) : null;
+  if (removal !== null)
+    return { ...report, ok: false, error: removal, sent: 0, sentRanges: new Map() };
   noteHeldBack(exchange, remote.name, report);
   if (reports && report.peer !== null) noteReportedTo(here, remote.name, reports);
   await Promise.all([checkpoints.save(), savePeerProgram(storage, report)]);
@@ -90,17 +95,36 @@ export async function exchangeOverStream(
   return fault === null || saysLess ? report : { ...report, error: fault };
 }
 
+/**
+ * In a sync, a removed anchor drops the commits from here, so that the session can go on and show
+ * the other anchors. It reports them as held back. Only a push gets its reason.
+ */
+async function askIfRemoved(
+  exchange: ExchangeContext,
+  remote: Remote,
+  report: SyncReport,
+  connect: () => Promise<Connection>,
+): Promise<WnError | null> {
+  const { replica } = exchange.here;
+  if (!report.ok || report.heldBack === 0 || lacksDecisions(exchange, report)) return null;
+  if (report.peer === null || !hasOnlyAnchorRights(replica, report.peer)) return null;
+  const push = await exchangeOverStream(exchange, remote, 'push', connect).catch(rethrowIfBug);
+  return !(push instanceof WnError) && isAnchorRemovedError(push.error) ? push.error : null;
+}
+
+function lacksDecisions({ here }: ExchangeContext, { peerStrongIndex }: SyncReport): boolean {
+  return (peerStrongIndex ?? Infinity) < here.replica.strong.index;
+}
+
 /** Notes the commits from here that the remote has stored, but doesn't apply yet. */
-export function noteHeldBack(
-  { here, warnings, gaps }: ExchangeContext,
-  remote: string,
-  { heldBack, rejectedByPeer, peerStrongIndex }: SyncReport,
-): void {
+export function noteHeldBack(exchange: ExchangeContext, remote: string, report: SyncReport): void {
+  const { here, warnings, gaps } = exchange;
+  const { heldBack, rejectedByPeer } = report;
   const { strong, ports } = here.replica;
   if (heldBack === 0 || rejectedByPeer.length > 0) return;
   const message = heldBackWarning(remote, heldBack, ports.clock.wallMs());
   // If a storage decides, commits usually wait there until the remote has fetched its entries.
   if (strong.storage !== null) return void warnings.push(message);
-  const lags = (peerStrongIndex ?? Infinity) < strong.index;
+  const lags = lacksDecisions(exchange, report);
   gaps.set(remote, [lags ? gapOfLag(remote, heldBack) : { kind: 'clock', remote, message }]);
 }

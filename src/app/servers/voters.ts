@@ -396,6 +396,9 @@ export class AnchorVoters {
     const repairable = [isLostDecisionsError, isForkedError, isDamagedIndexError];
     if (error instanceof WnError && repairable.some((is) => is(error)))
       return this.waitForRepair(workspace, error);
+    // The voter has learned of its removal from a sync, and not from the leader.
+    if (error instanceof WnError && error.details['removed'] === true)
+      return this.options.log.info('left', { workspace: showId(workspace) });
     this.noteDiskFailure(workspace, error);
     // Two failures aren't final: a recovery that left this anchor out, and a blocked write such as
     // a full disk or a lack of file descriptors. After those, a later call may start the voter again.

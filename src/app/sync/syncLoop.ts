@@ -18,6 +18,7 @@ import {
   tryIntroduceDevice,
   type ExchangeResult,
 } from '../remotes/exchangeAll.js';
+import { currentRemotes } from '../remotes/learnedRemotes.js';
 import { throughUpLinks } from '../remotes/linked.js';
 import { leaveStartingPointsIfDue } from '../remotes/startingPoints.js';
 import { purgeNotesAfterExchange } from '../strong/latePurges.js';
@@ -126,6 +127,8 @@ export class SyncLoop {
       if (!isHealable(repository, error)) throw error;
       return run();
     });
+    // Otherwise wn status would show an anchor of whose removal the named remote has told.
+    if (!withFailover) await currentRemotes(replica);
     if (done === null) return { remotes, lan, held, exchanged };
     const both = withLaterExchange(repository, done.exchanged, exchanged, 'everything', tolerance);
     return { ...done, exchanged: both };

@@ -224,7 +224,7 @@ async function stopVoterIfOutdated(
       LOST_ENTRIES_ERROR_DETAILS,
     );
   } else if (wasRemoved(voter, after, records)) {
-    await voter.supersede('this member was removed');
+    await voter.supersede('this member was removed', { removed: true });
   }
 }
 

@@ -105,14 +105,15 @@ export function renderAnchorAdded(
 }
 
 export function renderAnchorRemoved(
-  { voters, storage, secondAddress, rightEnded, dryRun }: RetireAnchorResult,
+  { voters, storage, secondAddress, rightEnded, unconfirmed, dryRun }: RetireAnchorResult,
   name: string,
   out: TextOutput,
 ): void {
   const stops = dryRun ? 'would no longer decide' : 'no longer decides';
   const where = secondAddress === true ? ' at that address' : '';
   const heir = storage === true ? ` This device ${dryRun ? 'would' : 'does'}.` : '';
-  const access = rightEnded ? `, and ${dryRun ? 'would get' : 'gets'} no further commits` : '';
+  const access =
+    rightEnded && !unconfirmed ? `, and ${dryRun ? 'would get' : 'gets'} no further commits` : '';
   out.prose`${out.style.bold(name)} ${stops} strong commits${where}${access}.${heir}`;
   if (!(dryRun ?? storage ?? secondAddress)) renderSpareAnchors(voters, out);
 }

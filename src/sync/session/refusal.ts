@@ -149,6 +149,10 @@ export function refusedByPeerError(kind: RefusalCode, text: string): WnError {
   );
 }
 
+export function isAnchorRemovedError(error: WnError | null): error is WnError {
+  return isPeerFailure(error) && error!.message.endsWith(ANCHOR_REMOVED_TEXT);
+}
+
 /** True if the peer has said that it failed. That explains more than the end of its connection. */
 export function isPeerFailure(error: unknown): boolean {
   return error instanceof WnError && error.details['refusal'] === 'failed';

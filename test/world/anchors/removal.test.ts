@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
 import { inWorld, loadWorld } from '../load.js';
 import type { SimMachine, SimWorld } from '../world.js';
 
@@ -42,6 +43,14 @@ async function has(world: SimWorld, host: string, path: string): Promise<boolean
   const machine = world.machine(host);
   const [{ path: copy }] = (await machine.ok('anchor', 'list', '--root', 'root')).workspaces;
   return JSON.stringify(await machine.ok('log', '-C', copy)).includes(`add ${path}`);
+}
+
+/** What a terminal shows, in one line. */
+async function screenOf(machine: SimMachine, ...argv: string[]): Promise<string> {
+  const shell = { cwd: machine.folder, env: {}, terminal: { hasStdout: true, answers: [] } };
+  const command = machine.startWith(shell, argv);
+  await command.wait();
+  return stripVTControlCharacters(command.output).replaceAll(/\s+/g, ' ');
 }
 
 const THREE = ['a1', 'a2', 'a3'];
@@ -149,18 +158,72 @@ describe('wn anchors remove', () => {
       assert.ok(await has(world, 'b1', 'later.md'), following.output);
     }));
 
-  it('keeps a plain copy with --keep-copy, until it runs again without', () =>
+  it('says who still sends to an anchor that was down, and when its disk may go', () =>
     inWorld(async (world) => {
-      const { ann, anchors } = await team(world, THREE);
+      const { ann, ben, anchors } = await team(world, THREE);
+      await anchors[2]!.command.kill();
+      const first = await screenOf(ann, 'anchors', 'remove', 'anchor-3');
+      assert.match(first, /a device may send it commits until that device has synced/);
+      assert.doesNotMatch(first, /no further commits|are copied/);
+      await world.machine('a3').serveAnchor();
+      await commit(ben, 'stale.md');
+      await ben.ok('sync', 'anchor-3');
+      assert.ok(await has(world, 'a3', 'stale.md'));
+
+      const second = await screenOf(ann, 'anchors', 'remove', /wn:\/\/\S+/.exec(first)![0]);
+      assert.match(second, /gets no further commits.* are copied, .* no longer needs its disk/);
+      assert.ok(await has(world, 'a1', 'stale.md'));
+      await commit(ben, 'later.md');
+      await ben.run('sync', 'anchor-3');
+      assert.equal(await has(world, 'a3', 'later.md'), false);
+    }));
+
+  for (const command of ['pull', 'sync', 'sync origin'])
+    it(`no longer counts an anchor that was down, after wn ${command}`, () =>
+      inWorld(async (world) => {
+        // So Ben calls the removed anchor first.
+        for (const host of ['a1', 'a2']) world.network.distanceMs.set(host, 150);
+        const { ann, ben, anchors } = await team(world, THREE);
+        await anchors[2]!.command.kill();
+        await ann.ok('anchors', 'remove', 'anchor-3');
+        await world.machine('a3').serveAnchor();
+        const screen = await screenOf(ben, ...command.split(' '));
+        assert.match(screen, /(In sync|Up to date) with (2 anchors|origin)\./);
+        assert.doesNotMatch((await ben.run('status')).text, /anchor-3/);
+        await commit(ben, 'later.md');
+        await ben.ok('sync');
+        assert.equal(await has(world, 'a3', 'later.md'), false);
+      }));
+
+  it('is the reason that a sync with only that anchor gives', () =>
+    inWorld(async (world) => {
+      const { ann, ben } = await team(world, THREE);
+      await ann.ok('anchors', 'remove', 'anchor-3');
+      await commit(ben, 'later.md');
+      const screen = await screenOf(ben, 'sync', 'anchor-3');
+      assert.match(screen, /this anchor was removed/);
+      assert.doesNotMatch(screen + (await screenOf(ben, 'status')), /holds back|clock|Sent/);
+      await ben.ok('sync');
+      assert.ok(await has(world, 'a1', 'later.md'));
+    }));
+
+  it('keeps a plain copy with --keep-copy, until the command of its hint runs', () =>
+    inWorld(async (world) => {
+      const { ann, anchors } = await team(world, THREE, { members: true });
       assert.ok((await ann.ok('anchors', 'remove', 'anchor', '--dry-run')).rightEnded);
-      assert.ok((await ann.ok('anchors', 'remove', 'anchor', '--keep-copy')).keepsRight);
+      const { result, text } = await ann.run('anchors', 'remove', 'anchor-3', '--keep-copy');
+      assert.ok(result.keepsRight);
       await commit(ann, 'first.md');
       await ann.ok('sync');
-      assert.ok(await has(world, 'a1', 'first.md'));
-      await ann.ok('anchors', 'remove', anchors[0]!.address);
+      await world.advance(60_000);
+      assert.ok(await has(world, 'a3', 'first.md'));
+      assert.match(anchors[2]!.command.stderr, /"event":"left"/);
+      assert.doesNotMatch(anchors[2]!.command.stderr, /"level":"error"/);
+      await ann.ok(.../to end that: wn (.*)/.exec(text)![1]!.split(' '));
+      assert.doesNotMatch((await ann.run('member', 'list')).text, /a3|no device/);
       await commit(ann, 'second.md');
       await ann.ok('sync');
-      assert.equal(await has(world, 'a1', 'second.md'), false);
+      assert.equal(await has(world, 'a3', 'second.md'), false);
     }));
 
   it('lets a copy that only pushes, and a job with an old ticket, go on with the other anchors', () =>
