@@ -236,10 +236,8 @@ function checkMayPurge(replica: Replica): void {
 
 function explainNoQuorum(error: unknown): never {
   if (!hasCode(error, 'no_quorum')) throw error;
-  throw withHint(
-    error,
-    say`purge again once the group answers, and before you sync, which sends all commits; to see who is missing: ${wn('anchors status')}`,
-  );
+  const unsent = 'if what you want to erase isn’t sent yet, don’t sync before the purge';
+  throw withHint(error, joinHints(error.wording.hint, unsent));
 }
 
 function explainLostRace(error: unknown): never {
