@@ -75,8 +75,19 @@ export function versionOnDisk(
   { size, isPrivate }: Pick<FileStat, 'size' | 'isPrivate'>,
 ): CheckedFile {
   const pieces = (): Iterable<Uint8Array> =>
-    size > SMALL_BYTES_MAX ? dir.readPieces(path) : [dir.read(path) ?? new Uint8Array()];
+    size > SMALL_BYTES_MAX ? headAndRest(dir, path) : [dir.read(path) ?? new Uint8Array()];
   return { path, pieces, isPrivate };
+}
+
+/** The search of a binary file ends after its head, so that it needs no reading of the whole file. */
+function* headAndRest(dir: WorkDir, path: string): Generator<Uint8Array> {
+  const head = dir.read(path, SECRET_SCAN_BYTES) ?? new Uint8Array();
+  yield head;
+  let skipped = head.byteLength;
+  for (const piece of dir.readPieces(path)) {
+    yield piece.subarray(skipped);
+    skipped = Math.max(0, skipped - piece.byteLength);
+  }
 }
 
 /** True also for a name that only some contents make a secret. */
