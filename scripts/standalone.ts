@@ -29,17 +29,24 @@ const ADDED = {
   '.gitignore': '*\n',
   'dist/standalone/unpacked.txt': 'The standalone file of wn has unpacked these files.\n',
 };
-/** The window is the largest, because the bundle repeats modules. Better qualities take much longer. */
-const BROTLI = { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 24 };
+/** These are small enough for a better quality, which would take a minute for the bundle. */
+const BINARY = /\.(node|wasm)$/;
+
+/** The window is the largest, because the bundle repeats modules. */
+function compress(files: readonly (readonly [string, Buffer])[], quality: number): Promise<Buffer> {
+  const params = { [constants.BROTLI_PARAM_QUALITY]: quality, [constants.BROTLI_PARAM_LGWIN]: 24 };
+  return promisify(brotliCompress)(Buffer.concat(files.map(([, bytes]) => bytes)), { params });
+}
 
 /** `outdir` has the other files of `dist`. */
 export async function writeStandalone(root: string, outdir: string): Promise<void> {
   const contents = readContents(root, outdir);
   const text = (path: string): string => contents.get(path)!.toString();
   const { version } = JSON.parse(text('package.json')) as { version: string };
-  const packed = await promisify(brotliCompress)(Buffer.concat([...contents.values()]), {
-    params: BROTLI,
-  });
+  const texts = [...contents].filter(([path]) => !BINARY.test(path));
+  const binaries = [...contents].filter(([path]) => BINARY.test(path));
+  const streams = await Promise.all([compress(texts, 9), compress(binaries, 10)]);
+  const packed = Buffer.concat(streams);
   const launcher = await bundleLauncher(root);
   const sha256 = createHash('sha256').update(packed).digest('hex');
   const buildId = createHash('sha256').update(sha256).update(launcher).digest('hex').slice(0, 16);
@@ -47,7 +54,8 @@ export async function writeStandalone(root: string, outdir: string): Promise<voi
     folder: `${FOLDER_PREFIX}${version}-${buildId}`,
     sha256,
     packedBytes: packed.length,
-    files: [...contents].map(([path, { length }]) => [path, length]),
+    secondStreamAt: streams[0].length,
+    files: [...texts, ...binaries].map(([path, { length }]) => [path, length]),
   };
   const licences = ['NOTICE', 'LICENSE', 'dist/THIRD-PARTY-LICENSES.txt'].map(text).join('\n');
   const whole = [

@@ -13,6 +13,8 @@ export interface PackedBuild {
   /** Of the compressed files. They are the standalone file's last line, as a comment in Base85. */
   readonly sha256: string;
   readonly packedBytes: number;
+  /** Where the second of the two Brotli streams begins. */
+  readonly secondStreamAt: number;
   /** In the order of their bytes. */
   readonly files: readonly (readonly [path: string, size: number])[];
 }
@@ -28,13 +30,16 @@ const TEMPORARY_PREFIX = 'unpacking-';
 /** The content of each file by its path. Null if `file` is damaged, or is another build by now. */
 export function readPackedFiles(
   file: string,
-  { sha256, packedBytes, files }: PackedBuild,
+  { sha256, packedBytes, secondStreamAt, files }: PackedBuild,
 ): ReadonlyMap<string, Buffer> | null {
   const whole = fs.readFileSync(file);
   const lastLine = whole.subarray(whole.lastIndexOf('\n//') + '\n//'.length);
   const packed = fromBase85(lastLine, packedBytes);
   if (createHash('sha256').update(packed).digest('hex') !== sha256) return null;
-  const bytes = brotliDecompressSync(packed, { chunkSize: 1 << 20 });
+  const streams = [packed.subarray(0, secondStreamAt), packed.subarray(secondStreamAt)];
+  const bytes = Buffer.concat(
+    streams.map((each) => brotliDecompressSync(each, { chunkSize: 1 << 20 })),
+  );
   let end = 0;
   const contents = files.map(([path, size]) => [path, bytes.subarray(end, (end += size))] as const);
   return new Map([...contents, [OWN_COPY, whole]]);

@@ -183,7 +183,13 @@ describe('a power cut', () => {
   });
 
   it('leaves no torn file of the standalone program', async () => {
-    const build = { folder: 'build', sha256: '', packedBytes: 0, files: [['a', 3]] } as const;
+    const build = {
+      folder: 'build',
+      sha256: '',
+      packedBytes: 0,
+      secondStreamAt: 0,
+      files: [['a', 3]],
+    } as const;
     const contents = new Map(['a', OWN_COPY].map((path) => [path, Buffer.from(NEW)]));
     const losses = await lossesAfter(() => unpack(at('a/build'), build, contents));
     // Each start writes missing files again.
