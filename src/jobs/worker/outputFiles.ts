@@ -82,9 +82,9 @@ async function writeAllOrNone(
   const { own, replica } = repository;
   const under = outputs.map(({ path }) => path);
   const undos: (readonly [OutputFile, () => void])[] = [];
-  const onRefused = (refused: SkippedPath): never => {
+  const onRefused = ({ path, why, looksLike }: SkippedPath): never => {
     // The repair is for somebody who edits files.
-    throw notKept(refused.path, adviceOf(refused.why).message);
+    throw notKept(path, looksLike ? `it looks like ${looksLike}` : adviceOf(why).message);
   };
   try {
     for (const output of outputs) {
