@@ -187,7 +187,7 @@ describe('a server’s folder', function () {
       await keep(web);
       await keep(lap);
       issue(1);
-      await web.json(['commit', '--force', '-m', 'first']);
+      await web.json(['commit', '.', 'archive/key1.pem', '--force', '-m', 'first']);
       issue(2);
       fs.rmSync(at(web, 'archive/key1.pem'));
       const { stdout } = await web.run(['commit', '-m', 'renew']);
@@ -218,13 +218,13 @@ describe('a server’s folder', function () {
       fs.rmSync(at(web, 'env.example'));
       await share(3);
       assert.ok(!isThere(at(lap, name)));
-      await web.json(['commit', '--force', '-m', 'meant']);
+      await web.json(['commit', '.', name, '--force', '-m', 'meant']);
       await share();
       assert.ok(isThere(at(lap, name)) && !isThere(at(lap, 'env.example')));
       // A secret that is committed already moves like any file.
-      fs.renameSync(at(web, name), at(web, '.env.local'));
+      fs.renameSync(at(web, name), at(web, `${name}.local`));
       await share();
-      assert.ok(isThere(at(lap, '.env.local')));
+      assert.ok(isThere(at(lap, `${name}.local`)));
     });
   }
 
