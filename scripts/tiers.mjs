@@ -70,7 +70,7 @@ export const ALWAYS_IN_GATE = Object.values({
     'tree/write/closedModes',
     'tree/write/renames',
     'world/anchors/ownership',
-    'world/anchors/removal',
+    'world/anchors/removalByAdmin',
     'world/delivery/rollbackState',
     'world/delivery/serverList.property',
     'world/linksStayInside',

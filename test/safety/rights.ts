@@ -82,7 +82,7 @@ export const RIGHTS: ChecksByTest = {
     ['app/servers/anchorFolder.ts', 'this.readOwner() === device'],
     ['app/servers/anchorFolder.ts', 'isSameSecret(secret, sent)'],
   ],
-  'world/anchors/removal': [['app/servers/anchorHost.ts', 'isAdmin(cap)']],
+  'world/anchors/removalByAdmin': [['app/servers/anchorHost.ts', 'isAdmin(cap)']],
   'scenarios/anchors/anchors: owners': [
     [
       'app/servers/anchorHost.ts',

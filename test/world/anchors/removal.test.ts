@@ -2,58 +2,8 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { stripVTControlCharacters } from 'node:util';
-import { inWorld, loadWorld } from '../load.js';
-import type { SimMachine, SimWorld } from '../world.js';
-
-/** Ann's workspace with an anchor on each host, and Ben, who knows them all. */
-async function team(
-  world: SimWorld,
-  hosts: string[],
-  { members = false, flags = [] as string[] } = {},
-) {
-  const [ann, ben] = [world.machine('ann'), world.machine('ben')];
-  ann.write('t.md', '---\nbuild: 0\n---\n');
-  await ann.ok('init', '--no-recovery-key');
-  await ann.ok('commit');
-  if (members) await ann.ok('member', 'init', '--yes');
-  const anchors = [];
-  for (const host of hosts) {
-    anchors.push(await world.machine(host).serveAnchor());
-    await ann.ok('anchors', 'add', anchors.at(-1)!.address, ...flags);
-  }
-  const invite = members ? ['member', 'add', 'ben'] : ['invite', '--act', 'write,strong'];
-  await ann.ok(...invite, '--out', '../ticket');
-  await ann.ok('sync');
-  await ben.ok('join', '../ticket', '.');
-  await ben.ok('sync');
-  await ann.ok('sync');
-  await world.advance(2_000);
-  return { ann, ben, anchors };
-}
-
-async function commit(machine: SimMachine, path: string): Promise<void> {
-  machine.write(path, 'Private.\n');
-  await machine.ok('commit', '-m', `add ${path}`);
-}
-
-/** Whether the anchor on that host has the commit that added `path`, once anchors have had time to pass it on. */
-async function has(world: SimWorld, host: string, path: string): Promise<boolean> {
-  await world.advance(10_000);
-  const machine = world.machine(host);
-  const [{ path: copy }] = (await machine.ok('anchor', 'list', '--root', 'root')).workspaces;
-  return JSON.stringify(await machine.ok('log', '-C', copy)).includes(`add ${path}`);
-}
-
-/** What a terminal shows, in one line. */
-async function screenOf(machine: SimMachine, ...argv: string[]): Promise<string> {
-  const shell = { cwd: machine.folder, env: {}, terminal: { hasStdout: true, answers: [] } };
-  const command = machine.startWith(shell, argv);
-  await command.wait();
-  return stripVTControlCharacters(command.output).replaceAll(/\s+/g, ' ');
-}
-
-const THREE = ['a1', 'a2', 'a3'];
+import { inWorld } from '../load.js';
+import { commit, has, screenOf, team, THREE } from './removalTeam.js';
 
 describe('wn anchors remove', () => {
   for (const members of [false, true]) {
@@ -122,29 +72,6 @@ describe('wn anchors remove', () => {
         );
         assert.ok((await size()) - before < 500_000);
       }));
-
-    it(`finishes after a kill at any step, ${kind}`, async () => {
-      let isDone = false;
-      for (let killedAfterMs = 10; !isDone; killedAfterMs += 60) {
-        await inWorld(async (world) => {
-          const { ann } = await team(world, THREE, { members });
-          const removal = ann.start('anchors', 'remove', 'anchor-2');
-          await world.advance(killedAfterMs);
-          isDone = !removal.isRunning;
-          if (isDone) return;
-          await removal.kill();
-          await world.advance(5_000);
-          await ann.ok('sync');
-          assert.ok(
-            (await ann.ok('anchors', 'remove', 'anchor-2')).rightEnded,
-            `${killedAfterMs} ms`,
-          );
-          await commit(ann, 'later.md');
-          await ann.ok('sync');
-          assert.equal(await has(world, 'a2', 'later.md'), false);
-        });
-      }
-    });
   }
 
   it('leads a follower that was off to the successor', () =>
@@ -321,24 +248,6 @@ describe('wn anchors remove', () => {
       await ben.ok('sync');
       assert.equal(await has(world, 'a1', 'second.md'), false);
     }));
-
-  it('stops the anchor only for an administrator', async () => {
-    // This program tells the anchor even if it couldn't end the right.
-    const [file, pattern] = ['app/members/retireAnchor.ts', 'if (ended instanceof WnError) '];
-    const replacement = `${pattern}await disconnect(group, anchor, timeoutMs); $&`;
-    const world = (await loadWorld({ file, pattern, replacement }))();
-    try {
-      const { ann, ben, anchors } = await team(world, THREE);
-      await ann.ok('anchors', 'remove', 'anchor', '--keep-copy');
-      await ben.run('anchors', 'remove', anchors[0]!.address);
-      assert.match(anchors[0]!.command.stderr, /"refused"/);
-      await commit(ann, 'later.md');
-      await ann.ok('sync');
-      assert.ok(await has(world, 'a1', 'later.md'));
-    } finally {
-      await world.dispose();
-    }
-  });
 
   it('doesn’t send the anchor the commits that were still unsent', () =>
     inWorld(async (world) => {
