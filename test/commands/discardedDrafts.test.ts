@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { TEXT_BYTES_MAX } from '../../src/core/limits.js';
+import { needs } from '../support/needs.js';
 import { sharedClock } from './clock.js';
 import { workspaceOfTwo, type Machine } from './machine.js';
 
@@ -138,7 +139,7 @@ describe('a discarded draft', () => {
     });
 
     it('with its mode, and never through a saved link', async function () {
-      if (process.platform === 'win32') this.skip();
+      needs(this, 'file modes', 'symlinks');
       desk.write('d/own/notes.md', DRAFT);
       fs.chmodSync(join(desk.folder, 'd/own'), 0o700);
       await desk.ok('rm', '--force', 'd');
@@ -247,7 +248,7 @@ describe('a discarded draft', () => {
   });
 
   it('comes back with its mode, in its private folder, or as a link', async function () {
-    if (process.platform === 'win32') this.skip();
+    needs(this, 'file modes', 'symlinks');
     const at = (path: string): string => join(desk.folder, path);
     desk.write('d/own/notes.md', DRAFT);
     desk.write('d/run.sh', DRAFT);

@@ -63,19 +63,20 @@ export async function removeWorknode(
   }
   const committed = paths.flatMap((path) => pathsAtOrBelow(work.replica, path));
   const saved = new Map<string, Path>();
+  let outcome: CommitOutcome;
   try {
     // Before the delete, or a commit by cron in between would bring the edited files back.
     await work.transact(async (state) => takeOff(work, state, await findDrafts(state), saved));
-    const outcome = await commitDeletes();
-    // Otherwise, a file that an undo revives would count as deleted on this disk.
-    await work.transact((state) => forgetGoneFiles(work, state, committed));
-    return outcome;
+    outcome = await commitDeletes();
   } catch (error) {
     if (saved.size > 0) await work.transact(() => putBack(work, saved));
     throw error;
   } finally {
     if (saved.size > 0) await onDiscarded?.([...saved.keys()].reverse());
   }
+  // Otherwise, a file that an undo revives would count as deleted on this disk.
+  await work.transact((state) => forgetGoneFiles(work, state, committed));
+  return outcome;
 }
 
 function pathsAtOrBelow({ view }: Replica, path: string): readonly string[] {
