@@ -180,5 +180,5 @@ function renderDroppedCommits({ commits, toSend }: DroppedCommits, out: TextOutp
   const sent = new Set(toSend);
   const waiting = new Set(commits.flatMap(({ files }) => files).filter((path) => !sent.has(path)));
   if (sent.size > 0) out.prose`automatic commits will now send: ${toSend.join(', ')}`;
-  if (waiting.size > 0) out.prose`still only for a strong commit: ${[...waiting].join(', ')}`;
+  if (waiting.size > 0) out.prose`automatic commits still leave out: ${[...waiting].join(', ')}`;
 }

@@ -41,6 +41,7 @@ export const EXIT_BY_ERROR_CODE = {
   usage: EXIT.usage,
   partly: EXIT.partly,
   secret: EXIT.partly,
+  stale_save: EXIT.partly,
   condition_not_met: EXIT.conditionNotMet,
   no_repository: EXIT.noRepository,
   busy: EXIT.busy,

@@ -115,7 +115,8 @@ export const DATA_FILES: readonly DataFileRow[] = [
     { holds: 'content', purge: 'rewrite', damage: 'harmless' },
     {
       'strong/set-aside/ strong/forks/': 'records of a damaged or forked ledger',
-      'tree/replaced tree/stale-saves.json': 'versions that an editor may still show',
+      'tree/replaced tree/stale-saves.json tree/held-saves.json':
+        'versions that an editor may still show',
       'conflict-notes.json': 'what the conflicts file shows',
       'tree/sent': 'files as a strong commit has sent them',
     },
@@ -162,7 +163,7 @@ export const DATA_FILES: readonly DataFileRow[] = [
   ...rows(
     { holds: 'names', purge: 'remove by name', damage: 'harmless' },
     {
-      'held-back holds.json commit-failed tree/open-files.json tree/encrypted.json':
+      'held-back holds.json commit-failed tree/held-edits.json tree/open-files.json tree/encrypted.json':
         'what automatic commits have left out, and why',
       'up.json problems-*.json schedule.*.json remotes/*.failed':
         'the state of `wn up`, and the problems of the last runs',

@@ -1,5 +1,7 @@
-/** A commit that the user types holds the bytes on disk, also if they look like an old buffer. */
+/** A save that looks like an old buffer stays on its device until somebody answers. */
 import assert from 'node:assert/strict';
+import { renameSync } from 'node:fs';
+import { join } from 'node:path';
 import { workspaceOfTwo, type Json, type Machine } from './machine.js';
 
 /** A file as it was opened, after the arrival, as saved, and with both changes. */
@@ -51,27 +53,32 @@ describe('a save that lacks what arrived', () => {
     await lap.ok('pull');
     for (const [path, [, , saved]] of all) lap.write(path, form(saved));
   }
-  const listed = async (): Promise<unknown> => (await lap.ok('status')).staleSaves;
+  const heldPaths = ({ refused }: Json): string[] =>
+    refused.flatMap(({ path, guard }: Json) => (guard === 'stale' ? path : [])).sort();
+  const held = async (): Promise<string[]> => heldPaths(await lap.ok('status'));
+  async function assertOnBoth(path: string, text: string): Promise<void> {
+    await lap.ok('sync');
+    assert.deepEqual([lap.read(path), desk.read(path), await held()], [text, text, []]);
+  }
 
   for (const [command, files] of [
     ['commit -m typed', { ...PROGRAM_FILES, 'todo.md': NOTE }],
     ['sync -m typed', { ...PROGRAM_FILES, 'todo.md': NOTE }],
     ['schedule run --commit', PROGRAM_FILES],
   ] as const) {
-    it(`stays as it is after wn ${command}, which lists it with a command that restores it`, async () => {
+    it(`is held by wn ${command}, and the listed command puts the changes back`, async () => {
       await saveOver(files);
-      const { late, staleSaves } = await lap.ok(...command.split(' '));
+      lap.write('new.md', 'Other work.\n');
+      const { exit, result } = await lap.run(...command.split(' '));
+      const paths = Object.keys(files).sort();
+      assert.deepEqual([exit, heldPaths(result), await held()], [3, paths, paths]);
       await lap.ok('sync');
-      for (const [path, [, , saved]] of Object.entries(files))
-        assert.deepEqual([lap.read(path), desk.read(path)], [saved, saved]);
-      assert.equal(late, undefined);
-      assert.deepEqual(staleSaves.map(({ path }: Json) => path).sort(), Object.keys(files).sort());
-      assert.deepEqual((await lap.ok('conflicts')).items, []);
-      for (const { hint } of staleSaves) await lap.ok(...hint.split(' ').slice(1));
-      await lap.ok('sync');
-      for (const [path, [, , , both]] of Object.entries(files))
-        assert.deepEqual([lap.read(path), desk.read(path)], [both, both]);
-      assert.equal(await listed(), undefined);
+      assert.equal(desk.read('new.md'), 'Other work.\n');
+      for (const [path, [, arrived, saved]] of Object.entries(files))
+        assert.deepEqual([lap.read(path), desk.read(path)], [saved, arrived]);
+      for (const { hint } of (await lap.ok('conflicts')).staleSaves)
+        await lap.ok(...hint.split(' ').slice(1));
+      for (const [path, [, , , both]] of Object.entries(files)) await assertOnBoth(path, both);
     });
   }
 
@@ -79,41 +86,94 @@ describe('a save that lacks what arrived', () => {
     const form = (text: string): string => `\uFEFF${text.replaceAll('\n', '\r\n')}`;
     const file = PROGRAM_FILES['sshd.conf']!;
     await saveOver({ 'sshd.conf': file }, form);
-    assert.deepEqual((await lap.text('commit')).split('\n').slice(2, 5), [
+    await lap.run('commit');
+    assert.deepEqual((await lap.text('conflicts')).split('\n').slice(2, 4), [
       '  dropped    PermitRootLogin yes',
       '  old text   PermitRootLogin no',
-      '  to bring the changes back: wn conflicts sshd.conf --stale-save restore',
     ]);
     await lap.ok(...RESTORE);
-    assert.equal(lap.read('sshd.conf'), form(file[3]));
+    await assertOnBoth('sshd.conf', form(file[3]));
   });
 
-  it('is restored with later edits, and listed again if the editor saves once more', async () => {
+  it('stays held after edits that alone would raise no doubt, and is restored with them', async () => {
     await saveOver({ 'todo.md': NOTE });
-    await lap.ok('commit');
-    const later = change('Week', 'Week 47');
+    await lap.run('commit');
+    const later = (text: string): string => text.replace(/# Week[^]*plants./, '# Other plans');
     lap.write('todo.md', later(SAVED));
+    assert.equal((await lap.run('commit')).exit, 3);
     await lap.ok(...RESTORE);
-    assert.equal(lap.read('todo.md'), later(BOTH));
-    lap.write('todo.md', later(SAVED).replace('rent', 'June rent'));
-    assert.deepEqual((await lap.ok('commit')).staleSaves[0].removed, ['- Call the plumber.']);
+    await assertOnBoth('todo.md', later(BOTH));
   });
 
-  it('leaves the list once the user has typed the lines again', async () => {
+  it('stays held under a new name', async () => {
     await saveOver({ 'todo.md': NOTE });
-    await lap.ok('commit');
-    lap.write('todo.md', BOTH);
-    await lap.ok('commit');
-    assert.equal(await listed(), undefined);
-    assert.equal((await lap.run(...RESTORE)).failure?.code, 'not_found');
+    await lap.run('commit');
+    renameSync(join(lap.folder, 'todo.md'), join(lap.folder, 'week.md'));
+    assert.deepEqual([(await lap.run('sync', '-m', 'x')).exit, await held()], [3, ['week.md']]);
+    assert.equal(desk.read('todo.md'), NOTE[1]);
+    await lap.ok(...RESTORE);
+    await assertOnBoth('week.md', BOTH);
   });
 
-  for (const answer of ['undo', 'dismiss']) {
-    it(`stays as it was saved after --stale-save ${answer}`, async () => {
+  it('keeps the lines of a later arrival, too', async () => {
+    const [, arrived, , both] = PROGRAM_FILES['sshd.conf']!;
+    await saveOver({ 'sshd.conf': PROGRAM_FILES['sshd.conf']! });
+    await lap.run('commit');
+    const later = change('INFO', 'DEBUG');
+    desk.write('sshd.conf', later(arrived));
+    await desk.ok('commit');
+    assert.equal((await lap.run('schedule', 'run', '--commit')).exit, 3);
+    await lap.ok(...RESTORE);
+    await assertOnBoth('sshd.conf', later(both));
+  });
+
+  it('is committed once the user has typed the lines again, and may then lose them', async () => {
+    await saveOver({ 'todo.md': NOTE });
+    await lap.run('commit');
+    lap.write('todo.md', BOTH);
+    assert.deepEqual(await held(), []);
+    await lap.ok('commit');
+    assert.equal((await lap.run(...RESTORE)).failure?.code, 'not_found');
+    lap.write('todo.md', SAVED);
+    await lap.ok('commit');
+    await assertOnBoth('todo.md', SAVED);
+  });
+
+  it('is held again if the editor saves its old text once more', async () => {
+    await saveOver({ 'todo.md': NOTE });
+    await lap.run('commit');
+    await lap.ok(...RESTORE);
+    await lap.ok('commit');
+    lap.write('todo.md', SAVED.replace('rent', 'June rent'));
+    assert.deepEqual(heldPaths((await lap.run('commit')).result), ['todo.md']);
+  });
+
+  it('is forgotten after wn restore', async () => {
+    await saveOver({ 'todo.md': NOTE });
+    await lap.run('commit');
+    await lap.ok('restore', 'todo.md');
+    await assertOnBoth('todo.md', NOTE[1]);
+    assert.equal((await lap.ok('conflicts')).staleSaves, undefined);
+  });
+
+  it('gets its lines back from the next automatic commit, if it is a note', async () => {
+    await saveOver({ 'todo.md': NOTE });
+    await lap.run('commit');
+    await lap.ok('schedule', 'run', '--commit');
+    await assertOnBoth('todo.md', BOTH);
+  });
+
+  for (const answer of [
+    'commit todo.md --force',
+    'conflicts todo.md --stale-save undo',
+    'conflicts todo.md --stale-save dismiss',
+    'conflicts todo.md --resolve mine',
+  ]) {
+    it(`is committed as it was saved by wn ${answer}`, async () => {
       await saveOver({ 'todo.md': NOTE });
-      await lap.ok('commit');
-      await lap.ok('conflicts', 'todo.md', '--stale-save', answer);
-      assert.deepEqual([lap.read('todo.md'), await listed()], [SAVED, undefined]);
+      await lap.run('commit');
+      await lap.ok(...answer.split(' '));
+      await assertOnBoth('todo.md', SAVED);
     });
   }
 });

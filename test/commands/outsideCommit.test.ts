@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { SILENT_WAIT_MS } from '../../src/tree/scan/openPrograms.js';
+import { LONG_SILENT_WAIT_MS, SILENT_WAIT_MS } from '../../src/tree/scan/openFiles.js';
 import { needs } from '../support/needs.js';
 import { skip } from '../support/skip.js';
 import { sharedClock } from './clock.js';
-import { type Machine, workspaceOfTwo } from './machine.js';
+import { type Json, type Machine, workspaceOfTwo } from './machine.js';
 
 const pathsOf = (items: readonly { path: string }[] = []) => items.map(({ path }) => path).sort();
 
@@ -238,6 +238,26 @@ describe('outside of a commit', () => {
     assert.equal(lap.read('rules.conf'), 'deny 7;\n');
   });
 
+  it('cron holds files of an old backup that would take back changes of another device', async () => {
+    await lap.ok('sync');
+    const backup = { 'deny.conf': lap.read('deny.conf'), 'old/a.md': lap.read('old/a.md') };
+    desk.write('deny.conf', 'deny 3;\n');
+    fs.rmSync(join(desk.folder, 'old/a.md'));
+    await desk.ok('commit');
+    await lap.ok('pull');
+    for (const [path, text] of Object.entries(backup)) {
+      lap.write(path, text);
+      fs.utimesSync(join(lap.folder, path), new Date(2020, 0), new Date(2020, 0));
+    }
+    const { exit, result } = await lap.run('schedule', 'run', '--commit');
+    assert.deepEqual([exit, pathsOf(result.refused)], [3, Object.keys(backup)]);
+    assert.deepEqual([desk.files(), desk.read('deny.conf')], [['deny.conf'], 'deny 3;\n']);
+    const [toDrop, toKeep] = result.refused.map(({ why }: Json) => String(why).match(/wn [^;]+/g));
+    for (const hint of [toDrop[0], toKeep[0]]) await lap.ok(...hint.split(' ').slice(1));
+    await lap.ok('schedule', 'run', '--commit');
+    assert.deepEqual([lap.read('deny.conf'), desk.read('old/a.md')], ['deny 3;\n', 'a\n']);
+  });
+
   describe('a file that a program is writing', () => {
     before(function () {
       needs(this, 'Linux');
@@ -257,6 +277,31 @@ describe('outside of a commit', () => {
       for (const close of closes) close('end\n');
       await cron();
       assert.deepEqual([desk.read('deny.conf'), desk.read('new.json')], ['end\n', 'end\n']);
+    });
+
+    it('waits if it is an archive or a rewritten table, which is reported only after an hour', async () => {
+      const rows = (count: number, word: string) => `id,state\n${`1,${word}\n`.repeat(count)}`;
+      const zip = 'PK\x03\x04\0text';
+      const whole = `${zip}PK\x05\x06${'\0'.repeat(18)}`;
+      const before = { 'a.tgz': '\0whole', 'all.csv': rows(3, 'old'), 'half.xlsx': whole };
+      for (const [path, text] of Object.entries({ ...before, 'grown.csv': rows(3, 'old') }))
+        lap.write(path, text);
+      await cron();
+      openOn(lap, 'a.tgz', '\0half, and longer than before');
+      openOn(lap, 'all.csv', rows(5, 'new'));
+      openOn(lap, 'half.xlsx', zip.repeat(9));
+      openOn(lap, 'begun.mp4', '');
+      openOn(lap, 'grown.csv', '2,new\n', 'a');
+      openOn(lap, 'saved.docx', whole);
+      await cron();
+      sharedClock(lap).aheadMs += SILENT_WAIT_MS;
+      assert.equal((await cron()).exit, 0);
+      for (const [path, text] of Object.entries(before)) assert.equal(desk.read(path), text);
+      for (const path of ['grown.csv', 'saved.docx']) assert.equal(desk.read(path), lap.read(path));
+      sharedClock(lap).aheadMs += LONG_SILENT_WAIT_MS;
+      const { exit, result } = await cron();
+      const waiting = [...Object.keys(before), 'begun.mp4'].sort();
+      assert.deepEqual([exit, pathsOf(result.refused)], [3, waiting]);
     });
 
     it('stays at its place elsewhere if the script has moved the old version away', async () => {

@@ -7,7 +7,7 @@ import { ConflictWatch } from '../../src/app/trouble/watchTrouble.js';
 import { closeRepositorySession } from '../../src/app/workspace/context.js';
 import { openCurrentRepository } from '../../src/app/workspace/repository.js';
 import { WnError } from '../../src/core/errors.js';
-import { SILENT_WAIT_MS } from '../../src/tree/scan/openPrograms.js';
+import { SILENT_WAIT_MS } from '../../src/tree/scan/openFiles.js';
 import { memoryContext } from '../cli/memory.js';
 import { workspaceOfOne } from '../commands/machine.js';
 import { settle, SimClock } from '../sim/clock.js';

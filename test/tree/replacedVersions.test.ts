@@ -24,7 +24,7 @@ function begin() {
     await storage.appendAll(await noteReplacedVersions(storage, entries, ms));
   };
   const basesOf = (node: string, read = readReplacedVersions(storage, NOW_MS)) =>
-    (read.get(node) ?? []).map(({ base }) => toHex(base));
+    (read.get(node) ?? []).flatMap(({ base, isOld }) => (isOld ? [] : toHex(base)));
   return { storage, note, basesOf };
 }
 
@@ -73,13 +73,17 @@ describe('tree/staleSave: the stored versions', () => {
     assert.equal(toHex(storage.readSync(FILE)!), toHex(undecodable));
   });
 
-  it('stay for longer than a day only if their file is strong', async () => {
-    const { storage, note, basesOf } = begin();
-    await note([ONE, OTHER], Uint8Array.of(1), NOW_MS - 72 * 3_600_000);
-    const large = { node: NODES[2], base: new Uint8Array(8192) } as TreeEntry;
+  it('stay for longer than a day in a limited number, in which other files push no strong one out', async () => {
+    const { storage, note } = begin();
+    const oldMs = NOW_MS - 72 * 3_600_000;
+    await note([ONE], Uint8Array.of(1), oldMs);
+    const others = Array.from({ length: 600 }, (_, at) => `f${at}`.padEnd(32, 'a'));
+    const texts = others.map((node) => [fromHex(node), Uint8Array.of(1)]);
+    await storage.append(FILE, encodeRecord(encodeCanonical([oldMs, texts])));
+    const large = { node: OTHER, base: new Uint8Array(8192) } as TreeEntry;
     await noteReplacedVersions(storage, [large], NOW_MS, (node) => node === ONE);
-    assert.deepEqual([...replacedBasesOfAnyAge(storage).keys()], [ONE]);
-    assert.deepEqual(basesOf(ONE), []);
+    assert.deepEqual([...replacedBasesOfAnyAge(storage).keys()], [ONE, ...others.slice(0, 500)]);
+    assert.equal(readReplacedVersions(storage, NOW_MS).get(ONE)?.[0]?.isOld, true);
   });
 
   for (const [how, spoil] of [

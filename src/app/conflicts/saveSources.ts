@@ -4,14 +4,18 @@ import { orNull, WnError } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { parseDevice, showDevice } from '../../core/model/ids.js';
 import { say } from '../../core/phrase.js';
+import { findHeldSaves } from '../../tree/commit/staleSavePolicy.js';
+import { pathsClashingInCommit } from '../../tree/conflicts/textClashes.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
+import { readHeldSaves } from '../../tree/text/staleSave.js';
 import { listStaleSaves } from '../../tree/text/staleSaveNotes.js';
 import { commitResult } from '../results/committed.js';
 import type { ConflictResult } from '../results/conflict.js';
-import { staleSaveResult, type StaleSaveResult } from '../results/staleSave.js';
+import { heldSaveResult, staleSaveResult, type StaleSaveResult } from '../results/staleSave.js';
 import { NOTHING_COMMITTED } from '../strong/strongCommit.js';
 import { answerStaleSaves, type StaleSaveAnswer } from '../trouble/answerSaves.js';
 import { readTypedOverConflicts, updateConflictsFile } from '../trouble/conflictsFile.js';
+import type { Repository } from '../workspace/repository.js';
 import {
   selectsAll,
   type ConflictRequest,
@@ -21,15 +25,12 @@ import {
 } from './conflictSource.js';
 
 export const STALE_SAVES: ConflictSource<SourceConflict & { readonly save: StaleSaveResult }> = {
-  list(request) {
-    const saves = selected(request, listStaleSaves(request.repository.replica));
-    return Promise.resolve(
-      saves.map((save) => ({
-        save: staleSaveResult(save),
-        result: { path: save.path, kind: 'body', field: null, kept: null, lost: [] },
-        authors: { shown: [], hidden: [] },
-      })),
-    );
+  async list(request) {
+    return selected(request, await listedSaves(request.repository)).map((save) => ({
+      save,
+      result: { path: save.path, kind: 'body', field: null, kept: null, lost: [] },
+      authors: { shown: [], hidden: [] },
+    }));
   },
 
   choose(request, listed, { take }) {
@@ -52,13 +53,27 @@ export const STALE_SAVES: ConflictSource<SourceConflict & { readonly save: Stale
   },
 };
 
+async function listedSaves({ own, replica }: Repository): Promise<readonly StaleSaveResult[]> {
+  const committed = listStaleSaves(replica).map(staleSaveResult);
+  if (readHeldSaves(replica.ports.storage).length === 0) return committed;
+  const state = await own.treeState();
+  const { changes } = await own.status(undefined, state);
+  const held = findHeldSaves({ replica, dir: own.dir, state }, undefined, changes);
+  return [...held.map(heldSaveResult), ...committed];
+}
+
 export async function chooseForStaleSaves(
   { repository, path }: ConflictRequest,
   answer: StaleSaveAnswer,
 ): Promise<ResolvedResult> {
   const { answered, committed } = await answerStaleSaves(repository, path, answer);
-  const remaining = listStaleSaves(repository.replica).length;
-  return { ...commitResult(committed ?? NOTHING_COMMITTED), resolved: answered, remaining };
+  const remaining = (await listedSaves(repository)).length;
+  const commit = committed?.commit;
+  const clashing = commit
+    ? pathsClashingInCommit(repository.replica, { log: commit.log, seq: commit.header.seq })
+    : [];
+  const result = commitResult(committed ?? NOTHING_COMMITTED, { clashing });
+  return { ...result, resolved: answered, remaining };
 }
 
 export const TYPED_OVER: ConflictSource<SourceConflict<ConflictResult>> = {

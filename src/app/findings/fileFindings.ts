@@ -9,6 +9,7 @@ import { chunkPlanOf } from '../../repo/upkeep/api.js';
 import { choicesAt, type DisputedFiles } from '../../tree/conflicts/disputeHints.js';
 import { strongChangesAmong } from '../../tree/conflicts/strongChanges.js';
 import { discardHint } from '../../tree/commit/forbidden.js';
+import { heldEditsAmong } from '../../tree/commit/heldEdits.js';
 import { ownOverruledCommits, readLostNotes } from '../../tree/commit/lostNotes.js';
 import { IN_PENDING_COMMIT } from '../../tree/commit/pendingParts.js';
 import type { StatusOptions } from '../../tree/commit/readStatus.js';
@@ -107,7 +108,12 @@ export async function readFilesStatus(
     ...(disputes > 0 && { uncommittedConflicts: disputes }),
     // The folder may have further disputes outside of the scanned paths.
     ...(disputedTogether && under === undefined && { disputedTogether }),
-    ...outsideCommit(repository, status, needStrong),
+    ...outsideCommit(
+      repository,
+      status,
+      needStrong,
+      heldEditsAmong({ replica, dir: work.dir, state }, under),
+    ),
   };
 }
 
@@ -126,8 +132,9 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
     ...(files.disputedTogether ? [disputedFilesFinding(files.disputedTogether)] : []),
     ...leftOut
       .filter(({ kind }) => hasRight || kind !== 'denied')
-      .filter(({ why }) => adviceOf(why).message !== IN_PENDING_COMMIT)
+      .filter(({ why, waitsFor }) => !waitsFor && adviceOf(why).message !== IN_PENDING_COMMIT)
       .map(outsideCommitFinding),
+    ...waitingFindings(leftOut.filter(({ waitsFor }) => waitsFor !== undefined)),
     ...pendingCommits.map((each) => pendingCommitFinding(each, replica.ports.clock.wallMs())),
     ...packageAdvice(files.packages ?? []).map((advice) => finding('packages', advice)),
     ...lostEditFindings(repository),
@@ -147,6 +154,14 @@ export function fileFindings(repository: Repository, files: FilesStatus): readon
     }),
     ...(files.waiting.length > 0 ? unwrittenFindings(repository, files) : []),
   ];
+}
+
+/** One for all files, so that cron sends one mail. */
+function waitingFindings(waiting: readonly SkippedPath[]): readonly CopyFinding[] {
+  if (waiting.length === 0) return [];
+  const { message, repair = '' } = adviceOf(waiting[0]!.why);
+  const paths = firstFew(waiting.map(({ path }) => path));
+  return [finding('left_out', { message: say`${paths} ${message}`, repair })];
 }
 
 function pendingCommitFinding(commit: PendingCommitResult, nowMs: number): CopyFinding {
@@ -270,8 +285,9 @@ function unwrittenFindings(repository: Repository, files: FilesStatus): readonly
   const [all, lacking] = [new Set(waiting), new Set(incomplete)];
   const hints = new Map(blocked.map(({ path, hint }) => [path, hint]));
   const keptEdits = keptBack.filter(({ path }) => !hints.has(path));
+  const held = [...needStrong, ...files.refused.filter(({ guard }) => guard === 'stale')];
   const explained = new Set(
-    [...denied, ...inUse, ...keptEdits, ...needStrong.filter(({ path }) => !lacking.has(path))].map(
+    [...denied, ...inUse, ...keptEdits, ...held.filter(({ path }) => !lacking.has(path))].map(
       ({ path }) => path,
     ),
   );

@@ -203,7 +203,7 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
   },
   refused: {
     shape:
-      '[{path, why, repair?, guard?, looksLike?, outdated?, renamedTo?, lasting?, reported?, pending?}]',
+      '[{path, why, repair?, guard?, looksLike?, outdated?, renamedTo?, lasting?, reported?, pending?, waitsFor?}]',
     sentences: (paths) => [
       ...withReason(paths.filter(({ pending }) => pending === undefined)),
       ...[

@@ -1,7 +1,7 @@
 /** The one list of what is on disk, but wouldn't get into an ordinary commit. Ignored files aren't in it. */
 import { nonEmpty } from '../../core/collections.js';
 import type { SkippedPath } from '../../tree/paths/names.js';
-import { hasLasted, readOpenFileWaits, stillOpen } from '../../tree/scan/openPrograms.js';
+import { hasLasted, readOpenFileWaits, stillOpen } from '../../tree/scan/openFiles.js';
 import type { WorkDirStatus } from '../../tree/scan/uncommitted.js';
 import { explainLookalike } from '../../tree/scan/temporaryNames.js';
 import type { Repository } from '../workspace/repository.js';
@@ -17,6 +17,7 @@ export function outsideCommit(
   repository: Repository,
   status: WorkDirStatus,
   needStrong: readonly SkippedPath[] = [],
+  held: readonly SkippedPath[] = [],
 ): { readonly leftOut?: readonly PathOutsideCommit[] } {
   const { denied, refused, keptBack = [], lookalikes } = status;
   const of = (kind: PathOutsideCommit['kind'], paths: readonly SkippedPath[]) =>
@@ -26,7 +27,7 @@ export function outsideCommit(
   return nonEmpty({
     leftOut: [
       ...of('denied', denied),
-      ...of('left_out', [...refused, ...openForLong(repository, status)]),
+      ...of('left_out', [...refused, ...held, ...openForLong(repository, status)]),
       ...of('kept_back', keptBack),
       ...of('needs_strong', needStrong),
       ...of('temporary_name', unnamed.map(explainLookalike)),

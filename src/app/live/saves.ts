@@ -13,6 +13,7 @@ import { gitWorkTreeRoot } from '../../node/workDir/gitCheckout.js';
 import type { FolderWatch } from '../../node/workDir/folderWatch.js';
 import { AUTOSAVE_MESSAGE } from '../../repo/history/api.js';
 import { boundFieldsOf } from '../../tree/commit/boundFiles.js';
+import { lastingHolds } from '../../tree/commit/heldEdits.js';
 import { storedPendingCommits } from '../../tree/race/pendingCommits.js';
 import { withPendingHints } from '../strong/openCommits.js';
 import { DecidingError } from '../../tree/commit/decidingLock.js';
@@ -40,7 +41,7 @@ import type { LiveProblem, LiveProblemKind } from './problems.js';
 import { keptBackIn } from '../../tree/private/keptBack.js';
 import { RULES_SETTLE_MS } from '../../tree/private/review.js';
 import { readPrivateRecord } from '../../tree/private/record.js';
-import { hasLasted, readOpenFileWaits, type OpenFileWait } from '../../tree/scan/openPrograms.js';
+import { hasLasted, readOpenFileWaits, type OpenFileWait } from '../../tree/scan/openFiles.js';
 import { HALF_SAVED_MS, SaveQueue, type ChangeKind } from './saveQueue.js';
 import { settingOf } from '../../repo/config/api.js';
 
@@ -95,13 +96,13 @@ class SaveCommitter {
   private scanIntervalMs = SCAN_MS.first;
   private nextScanMs = -Infinity;
   private failure: WnError | null = null;
-  /** Databases, code and settings that were left out because a program was changing them. */
+  /** The files that were left out because a program was changing them. */
   private readonly inUse = new Set<string>();
   /** True if an ignore file seemed half written at the last commit. */
   private hasUnsettledRules = false;
   /** The signature of the mount points at the last full scan. */
   private disks = '';
-  /** What held files back for the group at the last commit. Empty if nothing did. */
+  /** What held files back at the last commit. Empty if nothing did. */
   private holds = '';
 
   constructor(
@@ -212,14 +213,17 @@ class SaveCommitter {
     return this.live.repository.own.dir.mounts?.guard?.signature() ?? '';
   }
 
-  /** Changes when a pending commit ends, or the group releases a part of a file that was left out. */
+  /** Changes when a pending commit or a hold ends, or the group releases a part of a file that was left out. */
   private async holdsNow(): Promise<string> {
     const { repository, problems } = this.live;
     const leftOut = problems.subjectsOf('left_out');
     if (leftOut.length === 0) return '';
     const pending = await storedPendingCommits(repository.replica.ports.storage);
     const bound = leftOut.flatMap((path) => boundFieldsOf(repository.own, path));
-    return [...pending.map(({ id, files }) => `${id} ${files.length}`), ...bound].join();
+    const { own, replica } = repository;
+    const held = lastingHolds({ replica, dir: own.dir, state: await own.treeState() });
+    const edits = held.map(({ is, path }) => `${is} ${path}`);
+    return [...pending.map(({ id, files }) => `${id} ${files.length}`), ...bound, ...edits].join();
   }
 
   /** Commits these files, by default everything. */

@@ -1,12 +1,13 @@
 /** How results show a save that lacked received changes. */
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
+import type { OldBufferSave } from '../../tree/text/oldBuffer.js';
 import { isRestorable, type StaleSave } from '../../tree/text/staleSaveNotes.js';
 
 export interface StaleSaveResult {
   readonly path: string;
-  /** `restored` if wn applied the received changes again, `dropped` if the save stands. */
-  readonly kind: 'restored' | 'dropped';
+  /** `restored` if wn applied the received changes again, `dropped` if the save stands, `held` if it isn't committed. */
+  readonly kind: 'restored' | 'dropped' | 'held';
   /** The lines and sentences that wn put back, or that the save has in an older form. */
   readonly added: readonly string[];
   /** The lines and sentences that wn took out, or that the save dropped. */
@@ -21,6 +22,10 @@ export function staleSaveResult({ path, note }: StaleSave): StaleSaveResult {
   const hint = restoreSaveCommand(path);
   const lines = { added: note.revived ?? [], removed: note.dropped };
   return { path, kind, ...lines, ...(isRestorable(note) && { hint }) };
+}
+
+export function heldSaveResult({ path, dropped, revived }: OldBufferSave): StaleSaveResult {
+  return { path, kind: 'held', added: revived, removed: dropped, hint: restoreSaveCommand(path) };
 }
 
 const LINES_SHOWN_MAX = 10;

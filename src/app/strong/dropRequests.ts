@@ -13,6 +13,7 @@ import { matchesPathFilter } from '../../tree/paths/names.js';
 import type { UncommittedChange } from '../../tree/scan/uncommitted.js';
 import { listOpenCommits } from './openCommits.js';
 import { endPendingCommit } from './whilePending.js';
+import { waitingForOthers } from '../../tree/commit/heldEdits.js';
 
 export interface DropResult {
   readonly dropped: number;
@@ -64,10 +65,12 @@ export async function dropPendingCommits(
   }
   const requests = await dropPendingRequests(group, timeoutMs, ids);
   for (const id of ids) await endPendingCommit(group, id);
-  const waiting = new Set(
-    (await strongChangesAmong(own, changes)).needStrong.map(({ path }) => path),
-  );
+  const { needStrong } = await strongChangesAmong(own, changes);
   const isChanged = new Set(changes.map(({ path }) => path));
+  const waiting = new Set([
+    ...needStrong.map(({ path }) => path),
+    ...waitingForOthers(places, needStrong, [...isChanged]),
+  ]);
   return {
     ...requests,
     commits: open.map(({ pending: { message }, files }) => ({ message, files })),

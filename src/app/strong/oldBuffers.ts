@@ -1,18 +1,17 @@
 /**
  * Keeps a strong commit from sending a save that lacks a decision, because the editor still showed the
- * version before it. An ordinary commit goes on and lists such a save. But others act on a decision at
- * once, so here the user answers first.
+ * version before it. An ordinary commit leaves such a file out, but the group takes all files or none.
  */
 import { WnError } from '../../core/errors.js';
 import { wn, workspacePath } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
 import type { CommitOptions } from '../../tree/commit/commitTypes.js';
-import type { OldBufferSave } from '../../tree/text/oldBuffer.js';
-import { findOldBufferSaves } from '../../tree/commit/staleSavePolicy.js';
+import { heldSaveOf, type OldBufferSave } from '../../tree/text/oldBuffer.js';
+import { findOldBufferSaves, LACKS_CHANGES } from '../../tree/commit/staleSavePolicy.js';
 import { mergeAsEditOf } from '../../tree/conflicts/decideDisputes.js';
 import { listDisputes } from '../../tree/conflicts/disputes.js';
 import { nodesWithRaceNotes } from '../../tree/race/raceNotes.js';
-import { forgetReplacedVersions } from '../../tree/text/staleSave.js';
+import { forgetReplacedVersions, holdSaves } from '../../tree/text/staleSave.js';
 import { isUpToDate } from '../../tree/write/upToDate.js';
 import { isCounter } from '../group/counters.js';
 import type { ConsensusClient } from '../group/client.js';
@@ -22,25 +21,18 @@ import type { Repository } from '../workspace/repository.js';
 import { sameCommit, takenNumberHint, takenNumbersAmong } from './lostRaces.js';
 import { compareSaves, type ComparedSave } from './touchedDecisions.js';
 
-interface StrongOldBuffer extends OldBufferSave {
-  /** False if the commit may go on when nobody can be asked. It then names what it takes back. */
-  readonly needsAnswer: boolean;
-}
-
 /** Leaves out the files of a lost race, whose merge brings back what a save lacks. */
 export async function oldBuffersForGroup(
   repository: Repository,
   under: readonly string[] | undefined,
-): Promise<readonly StrongOldBuffer[]> {
+): Promise<readonly OldBufferSave[]> {
   const { own, replica } = repository;
   const places = { replica, dir: own.dir, state: await own.treeState() };
-  const saves = new Map<string, StrongOldBuffer>();
-  for (const save of await compareSaves(repository, under)) {
-    const needsAnswer = await lowersCounter(repository, save);
-    if (needsAnswer || save.mayBeOldBuffer) saves.set(save.path, { ...save, needsAnswer });
-  }
-  for (const save of findOldBufferSaves(places, under, true))
-    saves.set(save.path, { ...save, needsAnswer: true });
+  const saves = new Map<string, OldBufferSave>();
+  for (const save of await compareSaves(repository, under))
+    if (save.mayBeOldBuffer || (await lowersCounter(repository, save))) saves.set(save.path, save);
+  for (const save of findOldBufferSaves(places, under, { isStrong: true }))
+    saves.set(save.path, save);
   if (saves.size === 0) return [];
   const raced = await nodesWithRaceNotes(replica.ports.storage);
   return [...saves.values()].filter(({ node }) => !raced.has(node));
@@ -65,28 +57,29 @@ export async function answerOldBuffer(
   await own.transact(() => forgetReplacedVersions(replica.ports.storage, new Set([node])));
 }
 
-/** Carries out the user's answers. Throws `conflict` if one that is needed is missing. */
+/** Carries out the user's answers. If one is missing, holds that file, and throws `stale_save`. */
 export async function settleOldBuffers(
   repository: Repository,
   options: CommitOptions,
 ): Promise<void> {
+  const { own, replica } = repository;
+  const unanswered: OldBufferSave[] = [];
   for (const save of await oldBuffersForGroup(repository, options.under)) {
-    const { path, dropped, revived } = save;
-    const answer = options.staleSaveAnswers?.get(path);
-    if (answer !== undefined) {
-      await answerOldBuffer(repository, save, answer);
-      continue;
-    }
-    if (!save.needsAnswer) continue;
-    const lines = lackedLines(dropped, revived).map((line) => line.replace(/ {2,}(.*)/, ' "$1"'));
-    const answering = (word: string) =>
-      wn('conflicts', [workspacePath(path)], { 'stale-save': word });
-    const message = `${path} lacks changes of another device, so your editor may have shown an old version: ${lines.join(', ')}`;
-    throw new WnError('conflict', message, {
-      safe: 'nothing was committed',
-      hint: say`to put them back: ${answering('restore')}; to keep the file as you saved it: ${answering('undo')}; then: ${sameCommit(options)}`,
-    });
+    const answer = options.staleSaveAnswers?.get(save.path);
+    if (answer === undefined) unanswered.push(save);
+    else await answerOldBuffer(repository, save, answer);
   }
+  const [first] = unanswered;
+  if (first === undefined) return;
+  await own.transact(() => holdSaves(replica.ports.storage, unanswered.map(heldSaveOf)));
+  const { path, dropped, revived } = first;
+  const lines = lackedLines(dropped, revived).map((line) => line.replace(/ {2,}(.*)/, ' "$1"'));
+  const answering = (word: string) =>
+    wn('conflicts', [workspacePath(path)], { 'stale-save': word });
+  throw new WnError('stale_save', `${path} ${LACKS_CHANGES}: ${lines.join(', ')}`, {
+    safe: 'nothing was committed',
+    hint: say`to put them back: ${answering('restore')}; to keep the file as you saved it: ${answering('undo')}; then: ${sameCommit(options)}`,
+  });
 }
 
 /** The changed files that lack a decision, and the warnings about numbers that they would give out twice. */

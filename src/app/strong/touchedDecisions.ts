@@ -62,10 +62,10 @@ export async function compareSaves(
     const all = tried.map((packed) => {
       const base = recordedOrCurrentBase(replica, node, packed);
       const text = withoutDecisions(rules, current, textOfBase(replica, entry, base));
-      return { text, form: base.form, ...compareWithDecisions(text, current, saved) };
+      return { text, base, ...compareWithDecisions(text, current, saved) };
     });
     if (all.some(({ hasOtherChange }) => !hasOtherChange)) return null;
-    const { text, form, ...lines } = all.toSorted((a, b) => undoneCount(b) - undoneCount(a))[0]!;
+    const { text, ...lines } = all.toSorted((a, b) => undoneCount(b) - undoneCount(a))[0]!;
     // This is the file after a lost race in which the user has chosen their own side.
     const withOwnSide = (): string =>
       withMineAtClashes(
@@ -75,7 +75,8 @@ export async function compareSaves(
       ...lines,
       node,
       path: entry.path,
-      opened: encodeText(text, form),
+      over: entry.hash,
+      opened: encodeText(text, lines.base.form),
       mayBeOldBuffer: undoneCount(lines) > 0 && withOwnSide() !== saved,
       lowered: undoneCount(lines) > 0 ? loweredFields(rules, current, saved) : [],
     };

@@ -80,8 +80,9 @@ export async function whilePending(
     const failed = again instanceof WnError ? pending : again.pending;
     if (failed === null) throw error;
     await underLock(group, () => keepFailed(replica, failed)).catch(rethrowIfBug);
-    // The hint of a lost race has all the steps.
-    if (error.code === 'conflict' && terms.expect.length === 0) throw error;
+    // The hint of a lost race or a stale save has all the steps.
+    const hasAllSteps = error.code === 'conflict' || error.code === 'stale_save';
+    if (hasAllSteps && terms.expect.length === 0) throw error;
     await notice(
       group.context,
       say`the commit stays pending, so automatic commits leave its files out; see: ${wn('status')}`,

@@ -1,7 +1,7 @@
 /** Asks the user at a terminal before a commit of a save that may come from an old buffer. */
 import { escapeTerminal } from '../../core/text/escapeTerminal.js';
 import type { CommitOptions } from '../../tree/commit/commitTypes.js';
-import { findOldBufferSaves } from '../../tree/commit/staleSavePolicy.js';
+import { findOldBufferSaves, putChangesBack } from '../../tree/commit/staleSavePolicy.js';
 import { lackedLines } from '../results/staleSave.js';
 import { oldBuffersForGroup } from '../strong/oldBuffers.js';
 import { messageLine, type Context } from '../workspace/context.js';
@@ -22,13 +22,16 @@ export async function askAboutSaves(
   const saves = isStrong
     ? await oldBuffersForGroup(repository, under)
     : findOldBufferSaves(places, under);
-  for (const { path, dropped, revived } of saves) {
+  for (const save of saves) {
+    const { path, dropped, revived } = save;
     const warning = `${path} lacks changes of another device. Your editor may have shown an old version.`;
     const lines = lackedLines(dropped, revived).map((line) => `  ${escapeTerminal(line)}\n`);
     await stderr.write(messageLine(stderr, warning) + lines.join(''));
     // A mere Enter must not take back a decision.
     const question = { text: 'Put those changes back', flag: '--force', isYesUsual: isStrong };
-    staleSaveAnswers.set(path, await prompter.confirm(context, question));
+    const putsBack = await prompter.confirm(context, question);
+    const isBack = putsBack && !isStrong && (await putChangesBack(own, save));
+    staleSaveAnswers.set(path, putsBack && !isBack);
   }
   return { staleSaveAnswers };
 }

@@ -3,6 +3,12 @@ import { WnError } from '../../core/errors.js';
 import { wn } from '../../core/hints/commandLine.js';
 import { say } from '../../core/phrase.js';
 import type { CommitOutcome } from '../../tree/commit/commitTypes.js';
+import {
+  findOldBufferSaves,
+  putChangesBack,
+  watchForSameSaves,
+} from '../../tree/commit/staleSavePolicy.js';
+import { strongChangesAmong } from '../../tree/conflicts/strongChanges.js';
 import { FILE_MESSAGES } from '../../tree/paths/fileMessages.js';
 import { matchesPathFilter } from '../../tree/paths/names.js';
 import { noteReplacedVersions } from '../../tree/text/staleSave.js';
@@ -23,6 +29,11 @@ import { answerOldBuffer, oldBuffersForGroup } from '../strong/oldBuffers.js';
 export const STALE_SAVE_ANSWERS = ['restore', 'undo', 'dismiss'] as const;
 export type StaleSaveAnswer = (typeof STALE_SAVE_ANSWERS)[number];
 
+interface AnsweredSaves {
+  readonly answered: number;
+  readonly committed: CommitOutcome | null;
+}
+
 /**
  * Answers for all listed saves at or below `under`. After `restore`, the files have the received
  * changes. After `undo`, they are as they were saved. `dismiss` changes no file. Throws `not_found`
@@ -32,15 +43,13 @@ export async function answerStaleSaves(
   repository: Repository,
   under: string,
   answer: StaleSaveAnswer,
-): Promise<{ readonly answered: number; readonly committed: CommitOutcome | null }> {
+): Promise<AnsweredSaves> {
   const notes = listStaleSaves(repository.replica)
     .filter(({ path }) => matchesPathFilter(path, [under]))
     .map(({ note }) => note)
     .filter((note) => answer !== 'restore' || note.kind === 'restored' || isRestorable(note));
-  // Those that a strong commit has refused.
-  const uncommitted = await oldBuffersForGroup(repository, [under]);
-  for (const save of uncommitted) await answerOldBuffer(repository, save, answer === 'restore');
-  if (notes.length + uncommitted.length === 0) {
+  const held = await answerUncommitted(repository, under, answer === 'restore');
+  if (notes.length + held.answered === 0) {
     throw new WnError('not_found', `there is no stale save to ${answer} at ${under || '.'}`, {
       safe: 'nothing was changed',
       hint: say`to list them: ${wn('conflicts')}`,
@@ -48,14 +57,49 @@ export async function answerStaleSaves(
   }
   const changesFile = ({ kind }: StaleSaveNote): boolean =>
     answer === (kind === 'restored' ? 'undo' : 'restore');
-  let committed: CommitOutcome | null = null;
+  let { committed } = held;
   for (const note of notes.filter(changesFile).toReversed())
     committed = await reverseChoice(repository, note);
   await dismissSaves(
     repository,
     notes.filter((note) => !changesFile(note)),
   );
-  return { answered: notes.length + uncommitted.length, committed };
+  return { answered: notes.length + held.answered, committed };
+}
+
+/** Commits the files, except those that only the group can take, or that are part of a pending commit. */
+export async function answerUncommitted(
+  repository: Repository,
+  under: string,
+  putsBack: boolean,
+): Promise<AnsweredSaves> {
+  const { own, replica } = repository;
+  const state = await own.treeState();
+  const { changes } = await own.status(undefined, state);
+  const { needStrong } = await strongChangesAmong(own, changes);
+  const isForGroup = new Set(needStrong.map(({ path }) => path));
+  const ordinary = findOldBufferSaves({ replica, dir: own.dir, state }, [under], {
+    changes,
+  }).filter(({ path }) => !isForGroup.has(path));
+  const staleSaveAnswers = new Map(ordinary.map(({ path }) => [path, false]));
+  const others = (await oldBuffersForGroup(repository, [under])).filter(
+    ({ path }) => !staleSaveAnswers.has(path),
+  );
+  for (const save of others) await answerOldBuffer(repository, save, putsBack);
+  const answered = ordinary.length + others.length;
+  if (ordinary.length === 0) return { answered, committed: null };
+  // Where both have changed one place, the commit makes a conflict of it.
+  for (const save of putsBack ? ordinary : [])
+    staleSaveAnswers.set(save.path, !(await putChangesBack(own, save)));
+  const oldNames = changes.flatMap(({ path, from }) => (staleSaveAnswers.has(path) && from) || []);
+  const commit = {
+    message: null,
+    under: [...staleSaveAnswers.keys(), ...oldNames],
+    staleSaveAnswers,
+  };
+  const committed = await commitUnlessBranchSwitched(repository, commit);
+  if (putsBack) await watchForSameSaves(own, ordinary);
+  return { answered, committed };
 }
 
 export async function dismissSaves(

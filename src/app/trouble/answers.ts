@@ -6,7 +6,7 @@ import { addIgnoreRules } from '../../tree/scan/ruleFiles.js';
 import { commitUnlessBranchSwitched } from '../remotes/gitBranch.js';
 import { holdOf, type ChangeHold, type FileHold } from '../workspace/heldBack.js';
 import type { Repository } from '../workspace/repository.js';
-import { dismissSaves, reverseChoice } from './answerSaves.js';
+import { answerUncommitted, dismissSaves, reverseChoice } from './answerSaves.js';
 import { listQuestions, outdatedQuestionError, type QuestionAnswer } from './questions.js';
 
 const AUTOMATIC = { message: null, unattended: true, automatic: true, leavesAll: true } as const;
@@ -22,8 +22,20 @@ export async function answerQuestion(
   const { subject } = question;
   if ('digest' in subject) return decideChange(repository, subject, answer);
   if ('path' in subject) return decideFile(repository, subject, answer);
+  if (subject.kind === 'held') return decideSave(repository, question.title, answer);
   if (answer === 'other') await reverseChoice(repository, subject);
   else await dismissSaves(repository, [subject]);
+}
+
+async function decideSave(
+  repository: Repository,
+  path: string,
+  answer: QuestionAnswer,
+): Promise<void> {
+  const { answered, committed } = await answerUncommitted(repository, path, answer === 'keep');
+  if (answered === 0) throw outdatedQuestionError();
+  const [refused] = committed?.refused ?? [];
+  if (refused !== undefined) throw new WnError('failed', say`left out ${path}: ${refused.why}`);
 }
 
 async function decideChange(

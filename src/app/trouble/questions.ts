@@ -10,6 +10,7 @@ import {
   listStaleSaves,
   type StaleSaveNote,
 } from '../../tree/text/staleSaveNotes.js';
+import { readHeldSaves, type HeldSave } from '../../tree/text/staleSave.js';
 import { versionOnDisk } from '../../tree/scan/fileSecrets.js';
 import { uncommittedSecret } from '../../tree/scan/secretCheck.js';
 import { statOf, unlessPathFault } from '../../tree/write/onDisk.js';
@@ -21,7 +22,7 @@ export type QuestionAnswer = 'keep' | 'other';
 
 export interface OpenQuestion {
   readonly key: string;
-  readonly subject: Hold | StaleSaveNote;
+  readonly subject: Hold | HeldSave | StaleSaveNote;
   /** A path, or the reason for a held change. */
   readonly title: string;
   /** Sentences of wn's own, each with the text from users that it introduces. */
@@ -35,6 +36,10 @@ export function listQuestions(repository: Repository): readonly OpenQuestion[] {
     ...readHolds(replica).flatMap((hold) =>
       'path' in hold ? aboutFile(repository, hold) : aboutChange(hold),
     ),
+    ...readHeldSaves(replica.ports.storage).flatMap((save) => {
+      const path = replica.view.pathOf(save.node);
+      return path === null || save.isPutBack ? [] : aboutSave(path, save);
+    }),
     ...listStaleSaves(replica).map(({ path, note }) => aboutSave(path, note)),
   ];
 }
@@ -113,10 +118,24 @@ function aboutSecretEdit(subject: FileHold, secret: string): OpenQuestion {
   };
 }
 
-function aboutSave(title: string, subject: StaleSaveNote): OpenQuestion {
+function aboutSave(title: string, subject: HeldSave | StaleSaveNote): OpenQuestion {
   const quoting = (text: string, lines: readonly string[]): OpenQuestion['parts'] =>
     lines.length === 0 ? [] : [{ text, quote: lines.join('\n') }];
   const about = { key: keyOf(subject), subject, title };
+  if (subject.kind === 'held') {
+    const parts = [
+      {
+        text: 'Your save lacks changes of another device. Your editor may have shown an old version, so the save is only on this device.',
+      },
+      ...quoting('It would remove this text:', subject.dropped),
+      ...quoting('It would bring this old text back:', subject.revived),
+    ];
+    const choices = {
+      keep: 'Put those changes back, and sync my own',
+      other: 'I meant it: sync the file as I saved it',
+    };
+    return { ...about, parts, choices };
+  }
   if (subject.kind === 'dropped') {
     const parts = [
       { text: 'You saved it without changes of another device, and your version stands.' },

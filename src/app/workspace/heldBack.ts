@@ -100,7 +100,10 @@ async function noteHolds(
     under === undefined
       ? [heldBack ?? []].flat().map(holdOf)
       : before.filter((hold) => !('path' in hold && matchesPathFilter(hold.path, under)));
-  const files = refused.flatMap(({ path, guard }) => (guard === undefined ? [] : { guard, path }));
+  // A stale save has a record of its own.
+  const files = refused.flatMap(({ path, guard }) =>
+    guard === undefined || guard === 'stale' ? [] : { guard, path },
+  );
   await writeJsonList(
     replica.ports.storage,
     HOLDS_PATH,

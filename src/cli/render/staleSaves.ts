@@ -14,7 +14,7 @@ export function renderStaleSaveList(
     out.line`${style.bold(path)}  ${style.yellow('saved without changes of another device')}`;
     for (const { kind, added, removed } of saves) {
       const lines =
-        kind === 'dropped'
+        kind !== 'restored'
           ? lackedLines(removed, added, Infinity)
           : [
               ...added.map((text) => `put back   ${text}`),
@@ -27,8 +27,8 @@ export function renderStaleSaveList(
       out.line`  ${style.dim(`${purpose}: ${out.printed(command)}`)}`;
     };
     if (saves.some(({ hint }) => hint !== undefined)) offer('to bring the changes back', 'restore');
-    if (saves.some(({ kind }) => kind === 'restored'))
+    if (saves.some(({ kind }) => kind !== 'dropped'))
       offer('to keep the file as you saved it', 'undo');
-    offer('to leave it as it is now', 'dismiss');
+    if (saves.some(({ kind }) => kind !== 'held')) offer('to leave it as it is now', 'dismiss');
   }
 }

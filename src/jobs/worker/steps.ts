@@ -259,7 +259,9 @@ async function writeFile(
   const { refused } = await scope.worker.live.commit(() => {
     // Durable before the commit. Otherwise the next scan could take a power cut's damage for an edit.
     own.dir.write(name, bytes);
-    return own.commit({ message: null, under: [name], skipsCheck: true });
+    // The script means these bytes, even if they lack a received change.
+    const staleSaveAnswers = new Map([[name, false]]);
+    return own.commit({ message: null, under: [name], skipsCheck: true, staleSaveAnswers });
   });
   const [first] = refused;
   if (first !== undefined) throw new WnError('invalid', say`${first.path}: ${first.why}`);

@@ -26,7 +26,7 @@ export interface BoundFile {
   readonly fields: readonly string[];
 }
 
-type Files = Pick<WorkCopy, 'replica' | 'dir' | 'schemaInForce'>;
+export type Files = Pick<WorkCopy, 'replica' | 'dir' | 'schemaInForce'>;
 
 /** What the entry `index` has bound. Leaves out fields that `wn.yaml` reserves anyway. */
 export function filesBoundBy(

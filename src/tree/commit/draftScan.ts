@@ -3,18 +3,20 @@ import type { OpSink } from '../../repo/draft.js';
 import { writePrivateRecord } from '../private/record.js';
 import { rememberRefusedSecrets } from '../scan/refusedSecrets.js';
 import { withoutMassChange } from '../scan/massChange.js';
-import { storeOpenFileWaits } from '../scan/openPrograms.js';
+import { storeOpenFileWaits } from '../scan/openFiles.js';
 import { noteScannedOwners } from '../snapshot/owners.js';
 import type { WritePlanInput } from '../write/plan.js';
 import { checkDraft } from './checkDraft.js';
 import type { CommitOptions } from './commitTypes.js';
 import { requireMatch } from './fallbacks.js';
 import { findChanges } from './findChanges.js';
+import { besideHeldEdits } from './heldEdits.js';
 import { checkScan } from './hookPoints.js';
 import { besidePendingCommits } from './pendingParts.js';
 import { permittedChanges } from './permittedChanges.js';
 import { addScanToDraft } from './record.js';
 import { findRevertedPaths } from './revertedFiles.js';
+import { besideStaleSaves } from './staleSavePolicy.js';
 import type { WorkCopy, WorkCopyOptions } from './workCopy.js';
 
 /** Needs the writer lock. Commits nothing, so a failure in any step leaves the history as it was. */
@@ -43,14 +45,23 @@ export async function draftChangesOnDisk(
   await noteScannedOwners(places, found);
   options.onUnsynced?.(unsynced);
 
-  // Leave out what must stay here. The test for a mass change comes last, so it counts only the rest.
+  // Leave out what must stay here. A mass change is counted without that, but with what only waits for it.
   const meant = options.force ? found : (guard?.(state, found, moves) ?? found);
   const permitted = permittedChanges(work, state, { found: meant, moves }, options);
-  const { pending, ...findings } = await besidePendingCommits(places, permitted, options);
-  const taken = await withoutMassChange(storage, state.entries, findings, options);
+  const { pending, ...free } = await besidePendingCommits(places, permitted, options);
+  // A strong commit has asked about its saves before, since it can't leave a file out.
+  const isLiteral = options.force === true || options.restored !== undefined || draft.whole;
+  const { opened, ...fresh } = isLiteral
+    ? { ...free, opened: new Map() }
+    : await besideStaleSaves(work, input, free, options);
+  const { heldBack, ...limited } = await withoutMassChange(storage, state.entries, fresh, options);
+  const taken =
+    options.automatic === true && !draft.whole
+      ? await besideHeldEdits(work, places, { found, moves }, limited, options)
+      : limited;
 
   // Make the ops and check them. The user's hook runs after the reading, so a save during it shows.
-  const recorded = await addScanToDraft(input, draft, options, taken, secrets);
+  const recorded = await addScanToDraft(input, draft, options, taken, secrets, opened);
   const { refused } = recorded;
   await rememberRefusedSecrets(storage, secrets.refused);
   const mismatched = requireMatch(options, await checkDraft(places, draft, recorded));
@@ -58,5 +69,5 @@ export async function draftChangesOnDisk(
 
   await onRecorded?.({ state, taken, refused, mismatched, shared: secrets.shared });
   const reverted = options.restored ? [] : findRevertedPaths(places, taken, recorded);
-  return { ...recorded, heldBack: taken.heldBack, reverted, pending };
+  return { ...recorded, heldBack, reverted, pending };
 }

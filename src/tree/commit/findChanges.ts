@@ -28,9 +28,9 @@ import { withoutOmitted } from '../scan/omitted.js';
 import {
   hasLasted,
   readOpenFileWaits,
-  withoutOpenPrograms,
+  withoutOpenFiles,
   type OpenFileWait,
-} from '../scan/openPrograms.js';
+} from '../scan/openFiles.js';
 import { namedPathTest, type ChangeSelection } from '../scan/selection.js';
 import type { WritePlanInput } from '../write/plan.js';
 import { isCreatedOrOwnedByStrongLog } from '../../repo/fold/api.js';
@@ -87,7 +87,7 @@ export function findChanges(
   const { nowMs } = options;
   const { found: closed, waits } =
     selection.save === 'automatic' && schema !== undefined
-      ? withoutOpenPrograms(
+      ? withoutOpenFiles(
           { ...places, schema },
           all,
           readOpenFileWaits(replica.ports.storage),

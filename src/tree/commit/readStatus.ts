@@ -16,6 +16,7 @@ import type { TreeState } from '../snapshot/state.js';
 import type { ScanGuard } from './commitTypes.js';
 import { findChanges } from './findChanges.js';
 import { forbiddenChanges } from './forbidden.js';
+import { findHeldSaves, leftOutAsStale } from './staleSavePolicy.js';
 import type { TreeStateCache } from './treeStateCache.js';
 import { unreadableFiles } from './unreadableFiles.js';
 import type { WorkCopy } from './workCopy.js';
@@ -66,10 +67,12 @@ export async function readStatus(
     : [];
   const keptBack = keptBackIn(privateRecord, under);
   const packages = packageFoldersAmong(limited.added, moves);
+  const changes = uncommittedChangesOf({ found: { ...limited, vanished }, moves });
   return {
-    changes: uncommittedChangesOf({ found: { ...limited, vanished }, moves }),
+    changes,
     refused: [
       ...limited.refused,
+      ...findHeldSaves({ replica, dir, state }, under, changes).map(leftOutAsStale),
       ...unreadableFiles({ replica, dir, state, schema }, { found: limited, moves }),
     ],
     denied: forbiddenChanges({ replica: shown, state }, { found: limited, moves }),

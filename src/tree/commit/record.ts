@@ -8,7 +8,7 @@ import type { FieldPath } from '../../core/model/op.js';
 import { forEachInSteps } from '../../core/progress.js';
 import type { OpSink } from '../../repo/draft.js';
 
-import { packBase, type TreeEntry } from '../snapshot/entry.js';
+import { packBase, type BaseVersion, type TreeEntry } from '../snapshot/entry.js';
 import {
   hadSeenCurrentVersion,
   recordedFolderNode,
@@ -33,8 +33,6 @@ import { PrivacyRecorder } from './recordPrivacy.js';
 import { refusesDamagedText, refusesFormerText } from './unusableBases.js';
 import { isUpToDate } from '../write/upToDate.js';
 import { filesWithInvalidFields } from '../text/invalid.js';
-import { readReplacedVersions } from '../text/staleSave.js';
-import { putBackTest } from './staleSavePolicy.js';
 import { deletedEntries, onlyMoves, withoutTakenPaths } from '../scan/leftOut.js';
 import { unchangedItem, type Findings } from '../scan/moves.js';
 import { ReplacementFinder } from './replacement.js';
@@ -95,13 +93,12 @@ function begin(
   findings: FindingsWithReturned,
   raced: ReadonlySet<NodeId>,
   secrets: ScanSecrets,
+  opened: ReadonlyMap<NodeId, BaseVersion>,
 ) {
   const { found, returned } = findings;
-  const { replica, commitsEachSave } = input;
-  const { storage } = replica.ports;
+  const { replica } = input;
   const nowMs = input.nowMs();
   const literal = options.force === true || options.restored !== undefined;
-  const mayBeLate = !literal && !draft.whole && found.modified.length > 0;
   // A strong commit conflicts with concurrent edits anyway, and a restore brings the same document.
   const marksReplacements = !draft.whole && !options.restored && options.isImport !== true;
   return {
@@ -111,8 +108,7 @@ function begin(
     nowMs,
     /** Whether to take files literally: text that they lack was deleted on purpose. */
     literal,
-    replaced: mayBeLate ? readReplacedVersions(storage, nowMs, commitsEachSave) : new Map(),
-    mayPutBack: putBackTest(options, input.schema),
+    opened,
     isSave: options.save !== undefined,
     namesTimes: replica.author.mayNameTimes && !isOneFreshEdit(found, nowMs),
     refused: [...found.refused],
@@ -136,20 +132,21 @@ function begin(
   };
 }
 
-/** Adds the operations of a scan to a draft, and stores new blobs. */
+/** Adds the operations of a scan to a draft, and stores new blobs. For `opened`, see `FindingsWithOpened`. */
 export async function addScanToDraft(
   input: WritePlanInput,
   draft: OpSink,
   options: CommitOptions,
   taken: Findings,
   secrets: ScanSecrets,
+  opened: ReadonlyMap<NodeId, BaseVersion>,
 ): Promise<ScanToDraftResult> {
   const free = withoutTakenPaths(options.movesOnly ? onlyMoves(taken) : taken);
   // The strong log can't revive worknodes.
   const findings = draft.whole ? { ...free, returned: new Map() } : withReturned(input, free);
   const { found, moves } = findings;
   const raced = await nodesWithRaceNotes(input.replica.ports.storage);
-  const recording = begin(input, draft, options, findings, raced, secrets);
+  const recording = begin(input, draft, options, findings, raced, secrets, opened);
   const staying = addConflictingDeletesAndMoves(input, draft, findings);
   const { progress, blobs } = input.replica;
   draft.expectFiles?.(found.added.length - moves.moved.size - findings.returned.size);

@@ -164,7 +164,7 @@ function planText(
   const isReplaced = isReplacedWhole(recording, found.path, from);
   // Without a base, the edit is one of the current version.
   const opened = isReplaced && from !== null ? { ...from, base: null } : from;
-  const current = editedVersion(recording, found.path, node, opened, saved.text);
+  const current = editedVersion(recording, node, opened);
   const heads = wasWhole && !recording.literal ? headsBeforeArrivals(replica, from) : null;
   const version: EditedVersion =
     heads === null

@@ -1,6 +1,6 @@
 /**
- * Finds the files of a commit that were copied in with their old times, and so take back a change of
- * another device. The commit takes them as they are, since a rollback looks like an old backup.
+ * Finds the files that were copied in with their old times, and so take back a change of another device.
+ * A rollback looks like an old backup, so a typed commit takes them. An automatic commit holds them.
  */
 import { isDatedBefore } from '../../core/fileStat.js';
 import { hlcMs } from '../../core/model/hlc.js';
@@ -14,6 +14,7 @@ import type { Findings } from '../scan/moves.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { statIfReadable } from '../write/onDisk.js';
 import type { TrackedFolder } from '../write/plan.js';
+import { withReturned } from './findReturned.js';
 import type { ScanToDraftResult } from './record.js';
 
 export interface RevertedFile {
@@ -24,10 +25,21 @@ export interface RevertedFile {
 
 /** Call it before the findings are committed. */
 export function findRevertedPaths(
-  { replica, dir, state }: TrackedFolder,
+  places: TrackedFolder,
   findings: Findings,
-  { refused, late, revived, put }: ScanToDraftResult,
+  { refused, late, revived }: ScanToDraftResult,
 ): readonly string[] {
+  const spared = new Set([...refused.map(({ path }) => path), ...late]);
+  return findRevertingPaths(places, findings, revived.size > 0).filter((path) => !spared.has(path));
+}
+
+/** `mayRevive` is false if the caller knows that no deleted file is back. */
+export function findRevertingPaths(
+  places: TrackedFolder,
+  findings: Findings,
+  mayRevive = true,
+): readonly string[] {
+  const { replica, dir, state } = places;
   // A save from an editor is newer than the recorded file, so most commits never ask the history.
   const reverts = ({ node, stamp }: TreeEntry, stat: FileStat | null): boolean =>
     stat !== null &&
@@ -45,16 +57,15 @@ export function findRevertedPaths(
   const removed = deletedEntries(findings).filter(
     (entry) => entry.type === 'file' && reverts(entry, folderAbove(entry.path)),
   );
-  const returned = put.filter(
-    ({ node, type, path }) =>
-      revived.has(node) &&
-      type === 'file' &&
-      predatesOthersDelete(replica, node, statIfReadable(dir, path)),
+  const copiedIn = findings.found.added.filter(
+    ({ type, stat }) => mayRevive && type === 'file' && stat.mtimeMs < stat.ctimeMs,
   );
-  const spared = new Set([...refused.map(({ path }) => path), ...late]);
-  return [...replaced, ...removed, ...returned]
-    .flatMap(({ path }) => (spared.has(path) ? [] : path))
-    .sort();
+  const former = copiedIn.length > 0 ? withReturned(places, findings).returned : null;
+  const returned = copiedIn.filter(({ path, stat }) => {
+    const node = former?.get(path)?.node;
+    return node !== undefined && predatesOthersDelete(replica, node, stat);
+  });
+  return [...replaced, ...removed, ...returned].map(({ path }) => path).sort();
 }
 
 /** An update that moves an uncommitted edit keeps the file's time, and records the file as changed. */

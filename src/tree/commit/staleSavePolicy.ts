@@ -1,53 +1,170 @@
 /**
  * Decides what a commit does with a save that looks like an old buffer. The evidence is a guess: a
- * setting that was switched back with `sed` looks the same. So the commit holds the bytes on disk,
- * unless the user has said otherwise, or it is an automatic commit of a note.
+ * setting that was switched back with `sed` looks the same. So the file is held until the user answers.
+ * Only an automatic commit of a note decides by itself, since `wn up` would otherwise stop all day.
  */
-import { unlessDamaged } from '../../core/errors.js';
-import { isNote, listFormatOf } from '../../crdt/merge/cautious/fileKinds.js';
-import { looksLikeNote } from '../../crdt/merge/cautious/programFiles.js';
+import { orNull, unlessDamaged } from '../../core/errors.js';
+import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import type { NodeId } from '../../core/model/ids.js';
+import { say } from '../../core/phrase.js';
+import { decodeText, encodeText } from '../../core/text/textForm.js';
+import { mergeByUnits } from '../../crdt/merge/mergeByUnits.js';
+import { matchesPathFilter, skippedPath, type SkippedPath } from '../paths/names.js';
+import { nodesWithRaceNotes } from '../race/raceNotes.js';
+import { withoutChanges } from '../scan/leftOut.js';
+import type { Findings } from '../scan/moves.js';
+import type { UncommittedChange } from '../scan/uncommitted.js';
+import type { BaseVersion } from '../snapshot/entry.js';
+import { textOfBase, textOfEntry } from '../text/editedBase.js';
+import { readForDecoding, textOnDisk } from '../text/fileBytes.js';
+import { findOldBuffer, heldSaveOf, type OldBufferSave } from '../text/oldBuffer.js';
+import { isNoteForPeople } from '../text/programContent.js';
+import {
+  holdSaves,
+  readHeldSaves,
+  readReplacedVersions,
+  replacedBasesOfAnyAge,
+} from '../text/staleSave.js';
+import type { TrackedFolder, WritePlanInput } from '../write/plan.js';
+import { changesNeedingStrong, type Files } from './boundFiles.js';
 import type { CommitOptions } from './commitTypes.js';
-import type { Schema } from '../fields/schema.js';
-import { matchesPathFilter } from '../paths/names.js';
-import type { TrackedFolder } from '../write/plan.js';
-import { readReplacedVersions, replacedBasesOfAnyAge } from '../text/staleSave.js';
-import { findOldBuffer, type OldBufferSave } from '../text/oldBuffer.js';
+import type { WorkCopy } from './workCopy.js';
 
-/** Endings that notes share with settings, tables and the names of sites. */
-const VAGUE_ENDING = /\.(?:txt|text|org|wiki)$/i;
-/** Cells that a tab, a comma or a semicolon separates. Prose has a space after its commas. */
-const TABLE_ROW = /\S\t|\S[,;]\S/;
+export const LACKS_CHANGES =
+  'lacks changes of another device, so your editor may have shown an old version';
 
-/** Returns a test for whether this commit may put received changes back into a saved text. */
-export function putBackTest(
-  { save, staleSaveAnswers }: CommitOptions,
-  schema: Schema,
-): (path: string, saved: string) => boolean {
-  return (path, saved) =>
-    staleSaveAnswers?.get(path) ??
-    (save === 'automatic' && !schema.mergesByLines(path) && isNoteForPeople(path, saved));
+/** They show the held files that were renamed since. */
+type Changes = readonly UncommittedChange[];
+
+export interface FindingsWithOpened extends Findings {
+  /** The files that count as edits of these older versions, so that what they lack comes back. */
+  readonly opened: ReadonlyMap<NodeId, BaseVersion>;
 }
 
-/** False for code, settings and tables, where a line that comes back changes what a program does. */
-function isNoteForPeople(path: string, text: string): boolean {
-  if (!isNote(path)) return false;
-  if (!VAGUE_ENDING.test(path)) return true;
-  const lines = text.split('\n').filter((line) => line.trim() !== '');
-  const isTable = 2 * lines.filter((line) => TABLE_ROW.test(line)).length > lines.length;
-  const isList = listFormatOf(path, { base: text, earlier: text, later: text }) !== undefined;
-  return !isTable && !isList && looksLikeNote(text);
+/** For an ordinary commit that doesn't take files literally. Needs the lock. */
+export async function besideStaleSaves(
+  work: Files,
+  input: WritePlanInput,
+  findings: Findings,
+  { under, save: kind, staleSaveAnswers }: CommitOptions,
+): Promise<FindingsWithOpened> {
+  const { replica, dir, state, schema } = input;
+  const { storage } = replica.ports;
+  const { found, moves } = findings;
+  const opened = new Map<NodeId, BaseVersion>();
+  const earlier = readHeldSaves(storage);
+  if (found.modified.length + earlier.length === 0) return { ...findings, opened };
+  const replaced = readReplacedVersions(storage, input.nowMs(), input.commitsEachSave);
+  const raced = await nodesWithRaceNotes(storage);
+  const stale: OldBufferSave[] = [];
+  const renamed = found.added.filter(({ path }) => earlier.length > 0 && moves.moved.has(path));
+  for (const { path, type, bytes } of [...found.modified, ...renamed]) {
+    const entry = moves.moved.get(path) ?? state.entries.get(path);
+    if (type !== 'file' || entry?.base == null || raced.has(entry.node)) continue;
+    // An editor saves under the name that it has opened.
+    const isSuspect = entry.path === path && replaced.get(entry.node) !== undefined;
+    if (!isSuspect && replaced.held(entry) === undefined) continue;
+    const saved = decodeText(bytes ?? orNull(() => readForDecoding(dir, path)) ?? new Uint8Array());
+    if (!saved.ok) continue;
+    const save = unlessDamaged(() =>
+      findOldBuffer(input, { ...entry, path }, replaced, false, saved.text),
+    );
+    if (save == null) continue;
+    const decidesItself =
+      kind === 'automatic' && !schema.mergesByLines(path) && isNoteForPeople(path, saved.text);
+    const putsBack = staleSaveAnswers?.get(path) ?? (decidesItself ? !save.addsMuch : undefined);
+    if (putsBack === true) opened.set(entry.node, save.base);
+    else if (putsBack === undefined) stale.push(save);
+  }
+  // The hint for a strong file leads to the same question.
+  const changes = stale.map(({ path }) => ({ path, change: 'modified' as const }));
+  const strong = new Set(changesNeedingStrong(work, state, changes).map(({ path }) => path));
+  const held = stale.filter(({ path }) => !strong.has(path));
+
+  // A hold ends with the commit of its file, or here if its lines are back.
+  await holdSaves(storage, held.map(heldSaveOf), ({ node, over, isPutBack }) => {
+    const entry = state.entryOf(node);
+    if (entry?.hash !== over) return false;
+    if (isPutBack) return true;
+    if (!matchesPathFilter(entry.path, under) || orNull(() => dir.stat(entry.path)) === null)
+      return true;
+    return unlessDamaged(() => findOldBuffer(input, entry, replaced, false)) != null;
+  });
+  return { ...withoutChanges(findings, held.map(leftOutAsStale)), opened };
+}
+
+/** Writes what a save lacks into its file. False if the user has changed the same place. */
+export function putChangesBack(work: WorkCopy, save: OldBufferSave): Promise<boolean> {
+  const { replica, dir } = work;
+  const { node, path } = save;
+  return work.transact(async (state) => {
+    const [entry, over, saved] = [state.entryOf(node), dir.stat(path), textOnDisk(dir, path)];
+    const received = entry?.hash === save.over ? textOfEntry(replica, entry) : null;
+    if (saved === null || received === null) return false;
+    const base = textOfBase(replica, entry!, save.base);
+    const { text, clashes } = mergeByUnits(path, { base, earlier: saved.text, later: received });
+    if (clashes.length > 0) return false;
+    const content = () => [encodeText(text, saved)];
+    const { made, failure } = await dir.writeAll([{ path, content, over }]);
+    if (failure) throw failure;
+    return made[0] != null && typeof made[0] !== 'string';
+  });
+}
+
+/** Call it after the commit of those files. The editor may save its old text once more. */
+export function watchForSameSaves(work: WorkCopy, saves: readonly OldBufferSave[]): Promise<void> {
+  return work.transact((state) => {
+    const watched = saves.flatMap((save) => {
+      const over = state.entryOf(save.node)?.hash ?? save.over;
+      return over === save.over ? [] : { ...heldSaveOf(save), over, isPutBack: true as const };
+    });
+    return holdSaves(work.replica.ports.storage, watched);
+  });
+}
+
+export function leftOutAsStale({ path }: Pick<OldBufferSave, 'path'>): SkippedPath {
+  const file = [workspacePath(path)] as const;
+  const repair = say`to see them: ${wn('conflicts', file)}; to put them back: ${wn('conflicts', file, { 'stale-save': 'restore' })}; if you mean it: ${wn('commit', file, { force: true })}`;
+  return { ...skippedPath(path, { message: LACKS_CHANGES, repair }), guard: 'stale' };
 }
 
 /** The uncommitted saves at or below `under` that look like old buffers. Takes no lock. */
 export function findOldBufferSaves(
   places: TrackedFolder,
   under?: readonly string[],
-  isStrong = false,
+  { isStrong = false, changes = [] }: { isStrong?: boolean; changes?: Changes } = {},
 ): OldBufferSave[] {
+  const { storage } = places.replica.ports;
+  const held = readHeldSaves(storage).map(({ node }) => node);
+  const nodes = new Set([...replacedBasesOfAnyAge(storage).keys(), ...held]);
+  return oldBuffersAmong(places, [...nodes], under, isStrong, changes);
+}
+
+/** Those of them that a commit has held. */
+export function findHeldSaves(
+  places: TrackedFolder,
+  under: readonly string[] | undefined,
+  changes: Changes,
+): OldBufferSave[] {
+  const nodes = readHeldSaves(places.replica.ports.storage).map(({ node }) => node);
+  return oldBuffersAmong(places, nodes, under, false, changes);
+}
+
+function oldBuffersAmong(
+  places: TrackedFolder,
+  nodes: readonly NodeId[],
+  under: readonly string[] | undefined,
+  isStrong: boolean,
+  changes: Changes,
+): OldBufferSave[] {
+  if (nodes.length === 0) return [];
   const { storage, clock } = places.replica.ports;
   const replaced = readReplacedVersions(storage, clock.wallMs());
-  return [...replacedBasesOfAnyAge(storage).keys()].flatMap((node) => {
-    const entry = places.state.entryOf(node);
+  const movedTo = new Map(changes.flatMap(({ from, path }) => (from ? [[from, path]] : [])));
+  return nodes.flatMap((node) => {
+    const known = places.state.entryOf(node);
+    const newPath = known && replaced.held(known) && movedTo.get(known.path);
+    const entry = newPath ? { ...known, path: newPath } : known;
     if (!entry || !matchesPathFilter(entry.path, under)) return [];
     return unlessDamaged(() => findOldBuffer(places, entry, replaced, isStrong)) ?? [];
   });

@@ -371,7 +371,7 @@ export class WorkCopy {
       put: changes.put,
       late,
       isJustSaved: this.commitsEachSave,
-      isLiteral: Boolean(options.force || options.restored),
+      isAutomatic: options.save === 'automatic',
       answers: options.staleSaveAnswers,
     };
     const staleSaves = last ? await noteStaleSaves(this.replica, state, last.id, saves) : [];

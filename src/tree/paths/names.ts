@@ -219,7 +219,7 @@ export function overlapsPathFilter(path: string, under: readonly string[] | unde
   return matchesPathFilter(path, under) || under!.some((each) => matchesPathFilter(each, [path]));
 }
 
-export type NewFileGuard = 'secret' | 'size';
+export type NewFileGuard = 'secret' | 'size' | 'stale';
 
 export function skippedPath(path: string, reason: Advice | UserText): SkippedPath {
   if (typeof reason === 'string' || !('message' in reason)) return { path, why: reason };
@@ -233,6 +233,8 @@ export interface SkippedPath {
   readonly repair?: UserText;
   /** Present if the path is in a pending commit: the one line about all its files. */
   readonly pending?: UserText;
+  /** Present if an automatic commit holds the path only because it leaves this file out. */
+  readonly waitsFor?: string;
   /** Present if Git has put back an old version of the file, which `wn restore` may replace. */
   readonly outdated?: true;
   /** Present if the user can let the change in. */

@@ -100,6 +100,48 @@ export function withoutDeletes(
   return { found: rest, moves: { ...moves, moved } };
 }
 
+/** Moves changes of any kind to `refused`. The rename of a folder waits for each file in it. */
+export function withoutChanges(findings: Findings, skipped: readonly SkippedPath[]): Findings {
+  if (skipped.length === 0) return findings;
+  const { found, moves } = findings;
+  const held = new Set(skipped.map(({ path }) => path));
+  const pathAfterMoves = pathsAfter(moves);
+  const folders = new Map<string, string>();
+  for (const path of held) {
+    const isMoved = moves.moved.has(path);
+    const top = isMoved ? outermostMovedFolder(moves, path) : undefined;
+    if (top !== undefined) folders.set(top, path);
+  }
+  const tops = new Set(folders.keys());
+  const isHeld = (path: string): boolean => held.has(path) || isAtOrBelow(path, tops);
+  const staying = [
+    ...deletedEntries(findings).filter(
+      ({ path }) => held.has(path) || isAtOrBelow(pathAfterMoves(path), tops),
+    ),
+    ...[...moves.moved].flatMap(([path, entry]) => (isHeld(path) ? entry : [])),
+  ];
+  const waitingFolders = [...folders].map(([folder, file]) =>
+    skippedPath(folder, `its rename waits for ${file}`),
+  );
+  const rest = {
+    found: {
+      ...found,
+      listed: [],
+      added: found.added.filter(({ path }) => !isHeld(path)),
+      modified: found.modified.filter(({ path }) => !isHeld(path)),
+      refused: [...found.refused, ...skipped, ...waitingFolders],
+    },
+    moves: { ...moves, moved: new Map([...moves.moved].filter(([path]) => !isHeld(path))) },
+  };
+  return withoutDeletes(rest, deletedEntries(rest), staying);
+}
+
+export function outermostMovedFolder({ moved }: DetectedMoves, path: string): string | undefined {
+  let top: string | undefined;
+  for (let at = parentPath(path); at !== ''; at = parentPath(at)) if (moved.has(at)) top = at;
+  return top;
+}
+
 /** Keeps the moves, and the new folders that they lead into. A moved file may still have edits. */
 export function onlyMoves(findings: Findings): Findings {
   const gone = deletedEntries(findings);
@@ -257,7 +299,7 @@ function sampleFiles(gone: readonly TreeEntry[]): ReadonlyMap<TreeEntry, TreeEnt
 }
 
 /** Inodes are reused, so a time must match, too. */
-function isSameFile({ stamp }: TreeEntry, stat: FileStat | null): boolean {
+export function isSameFile({ stamp }: TreeEntry, stat: FileStat | null): boolean {
   if (stamp === null || stamp.ino !== stat?.ino) return false;
   const time = stat.birthtimeMs > 0 ? 'birthtimeMs' : 'mtimeMs';
   return stat[time] > 0 && stat[time] === stamp[time];

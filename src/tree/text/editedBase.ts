@@ -10,13 +10,9 @@ import { headsAfterRestamp } from '../../repo/restamp.js';
 import { unpackBase, withHeads, type BaseVersion, type TreeEntry } from '../snapshot/entry.js';
 import { bodyText } from './readFile.js';
 import { withCorrectedBase } from './recordedBase.js';
-import type { ReplacedVersion, ReplacedVersionsByNode } from './staleSave.js';
-import {
-  isOldBuffer,
-  nearestCandidate,
-  versionsInQuestion,
-  type StaleSaveCandidate,
-} from './staleSaveEvidence.js';
+import { isNoteForPeople } from './programContent.js';
+import type { ReplacedVersion } from './staleSave.js';
+import { versionsInQuestion, type StaleSaveCandidate } from './staleSaveEvidence.js';
 import {
   currentBase,
   EMPTY_BASE,
@@ -78,16 +74,11 @@ export function textOfBase(
   return renderDocumentAtPath(textAt(replica, node, heads), path, fields).text;
 }
 
-/**
- * The version that was on disk when the file was opened. That is the last one, unless the `saved`
- * text looks like an old buffer and `mayPutBack` agrees.
- */
+/** The version that was on disk when the file was opened: the last one, unless `opened` names an older one. */
 export function editedVersion(
-  { replica, replaced, mayPutBack }: Opened,
-  path: string,
+  { replica, opened }: Opened,
   node: NodeId,
   from: TreeEntry | null,
-  saved: string,
 ): EditedVersion {
   const versionAt = (base: BaseVersion): EditedVersion => ({
     base,
@@ -96,15 +87,10 @@ export function editedVersion(
   if (from === null) return versionAt(EMPTY_BASE);
   const current = baseOfEntry(replica, from);
   if (current === null) return versionAt(currentBase(replica, node));
-  // An editor saves under the name that it has opened.
-  const earlier = from.path === path ? (replaced.get(node) ?? []) : [];
-  const opened =
-    earlier.length > 0 && mayPutBack(path, saved)
-      ? earlierEditedBase(replica, earlier, { path, node }, current, saved)
-      : null;
-  if (opened === null)
+  const older = opened.get(node);
+  if (older === undefined)
     return { ...versionAt(current), ...olderMergeOnDisk(replica, from, current) };
-  return { ...versionAt(opened), isLate: true };
+  return { ...versionAt(older), isLate: true };
 }
 
 export interface EditedVersion {
@@ -117,26 +103,20 @@ export interface EditedVersion {
   readonly isLate?: true;
 }
 
-/** The replaced version of which `saved` is an edit. Null if it is an edit of `current`. */
-function earlierEditedBase(
-  replica: Replica,
-  replaced: readonly ReplacedVersion[],
-  file: Pick<TreeEntry, 'path' | 'node'>,
-  current: BaseVersion,
-  saved: string,
-): BaseVersion | null {
-  const nearest = nearestCandidate(possibleOpenings(replica, replaced, file, current, saved));
-  return nearest !== undefined && isOldBuffer(nearest) ? nearest.base : null;
-}
-
-/** The replaced versions that an editor may have shown, oldest first. */
+/**
+ * The replaced versions that an editor may have shown, oldest first. People strike each other's lines in
+ * notes all the time, so there only the last day counts. In a setting, one digit can matter.
+ */
 export function possibleOpenings(
   replica: Replica,
-  replaced: readonly ReplacedVersion[],
+  versions: readonly ReplacedVersion[],
   { path, node }: Pick<TreeEntry, 'path' | 'node'>,
   current: BaseVersion,
   saved: string,
 ): readonly (StaleSaveCandidate & { readonly base: BaseVersion })[] {
+  if (versions.length === 0) return [];
+  const isNote = isNoteForPeople(path, saved);
+  const replaced = isNote ? versions.filter(({ isOld }) => !isOld) : versions;
   if (replaced.length === 0) return [];
   const textOf = (base: BaseVersion): string => textOfBase(replica, { path, node }, base);
   const now = textOf(current);
@@ -150,14 +130,14 @@ export function possibleOpenings(
   return earlier.map(({ base, isRecent, isUnread }) => {
     const opened = textOf(base);
     const whole = { opened, current: now, saved };
-    return { base, whole, body: { ...bodies, opened: body(opened) }, isRecent, isUnread };
+    const facts = { isRecent, isUnread, countsAnySize: !isNote };
+    return { base, whole, body: { ...bodies, opened: body(opened) }, ...facts };
   });
 }
 
 interface Opened {
   readonly replica: Replica;
-  readonly replaced: ReplacedVersionsByNode;
-  readonly mayPutBack: (path: string, saved: string) => boolean;
+  readonly opened: ReadonlyMap<NodeId, BaseVersion>;
 }
 
 /** After a commit, bases each changed text on the author's own last op. */

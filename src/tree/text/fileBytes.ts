@@ -36,9 +36,16 @@ export function readFileBytes(dir: WorkDir, path: string, size: number): FileByt
   return { size, hash, bytes: null, pieces: () => piecesWithHash(dir, path, hash) };
 }
 
-/** Null if there is no regular file. */
-export function hashOfFile(dir: WorkDir, path: string): string | null {
-  return orNull(() => hashOfPieces('wn/file/1', dir.readPieces(path)), 'not_found');
+/** Of the first `bytesMax` bytes. Null if there is no regular file. */
+export function hashOfFile(dir: WorkDir, path: string, bytesMax = Infinity): string | null {
+  const pieces = function* (): Generator<Uint8Array> {
+    let left = bytesMax;
+    for (const piece of dir.readPieces(path)) {
+      yield piece.length > left ? piece.subarray(0, left) : piece;
+      if ((left -= piece.length) <= 0) return;
+    }
+  };
+  return orNull(() => hashOfPieces('wn/file/1', pieces()), 'not_found');
 }
 
 /**

@@ -1,13 +1,21 @@
 /** Tells code and settings, on which programs may act, from notes, tables, logs and pictures. */
 import { bufferOf } from '../../core/bytes.js';
 import { isNote, listFormatOf } from '../../crdt/merge/cautious/fileKinds.js';
-import { conflictUnitOf, isKnownAsCode } from '../../crdt/merge/cautious/programFiles.js';
+import {
+  conflictUnitOf,
+  isKnownAsCode,
+  looksLikeNote,
+} from '../../crdt/merge/cautious/programFiles.js';
 import type { Schema } from '../fields/schema.js';
 
 /** Plain lists that record what has happened. Others, such as `authorized_keys`, are settings. */
 const RECORDS = /\.(?:log|jsonl|ndjson)$|_history$/i;
 /** Pictures and documents that may begin like a text. */
 const DOCUMENT = /\.(?:pdf|e?ps|rtf)$/i;
+/** Endings that notes share with settings, tables and the names of sites. */
+const VAGUE_ENDING = /\.(?:txt|text|org|wiki)$/i;
+/** Cells that a tab, a comma or a semicolon separates. Prose has a space after its commas. */
+const TABLE_ROW = /\S\t|\S[,;]\S/;
 export const PROGRAM_HEAD_BYTES = 8_192;
 
 interface FileFacts {
@@ -33,10 +41,24 @@ export function isProgramContent(
   return conflictUnitOf(path, texts, () => isAppended || schema.isLog(path)) === 'file';
 }
 
+/** False for code, settings and tables, where a line that comes back changes what a program does. */
+export function isNoteForPeople(path: string, text: string): boolean {
+  if (!isNote(path)) return false;
+  if (!VAGUE_ENDING.test(path)) return true;
+  const lines = text.split('\n').filter((line) => line.trim() !== '');
+  const isTable = 2 * lines.filter((line) => TABLE_ROW.test(line)).length > lines.length;
+  const isList = listFormatOf(path, asAllVersions(text)) !== undefined;
+  return !isTable && !isList && looksLikeNote(text);
+}
+
+export function isTextHead(path: string, bytes: Uint8Array): boolean {
+  return !DOCUMENT.test(path) && !bytes.subarray(0, PROGRAM_HEAD_BYTES).includes(0);
+}
+
 /** Null for a binary file. */
 function headAsText(path: string, bytes: Uint8Array | null): string | null {
-  const head = DOCUMENT.test(path) ? undefined : bytes?.subarray(0, PROGRAM_HEAD_BYTES);
-  return head === undefined || head.includes(0) ? null : bufferOf(head).toString('latin1');
+  if (bytes === null || !isTextHead(path, bytes)) return null;
+  return bufferOf(bytes).toString('latin1', 0, PROGRAM_HEAD_BYTES);
 }
 
 function asAllVersions(text: string) {

@@ -1,10 +1,11 @@
 /**
- * Remembers for a day the versions of text files that pulls replaced, because an editor may still
+ * Remembers the versions of text files that pulls replaced, because an editor may still
  * show one. Its save then lacks the changes that arrived since, though nobody meant to delete them.
  * `staleSaveEvidence.ts` decides whether a save is of that kind.
  */
 import { equalBytes, fromHex, toHex } from '../../core/bytes.js';
 import { getOrInsert, pushTo } from '../../core/collections.js';
+import { readJsonList, writeJsonList } from '../../core/encoding/jsonList.js';
 import type { NodeId } from '../../core/model/ids.js';
 import { REPLACED_VERSIONS_MAX } from '../../core/limits.js';
 import type { Storage } from '../../core/ports.js';
@@ -17,11 +18,9 @@ import {
   type ReplacedRecord,
   type ReplacedText,
 } from './replacedFile.js';
+import type { LackedChanges } from './staleSaveEvidence.js';
 
-/**
- * Replaced versions of text files are kept after a pull, because an editor may still show one and
- * save it.
- */
+/** After this time, a replaced version is old. Only a limited number of old ones stay. */
 const REPLACED_KEPT_MS = 24 * 3_600_000;
 /** For this long, an editor is likely to show the replaced version. */
 const REPLACED_RECENT_MS = 5 * 60_000;
@@ -33,9 +32,10 @@ const REPLACED_UNREAD_MS = 5_000;
  * theirs: under `wn up`, somebody who types replaces a file every two seconds.
  */
 const WHOLE_RECORDS_MAX = 500;
-/** This many versions of strong files stay for longer than a day. */
-const OLD_STRONG_VERSIONS_MAX = 500;
+/** This many old versions of strong files stay, and as many of other files. */
+const OLD_VERSIONS_MAX = 500;
 
+const HELD = 'tree/held-saves.json';
 const REPLACED = 'tree/replaced';
 const REPLACED_BYTES_MAX = REPLACED_VERSIONS_MAX * 32 * 1024;
 /** Each commit searches the whole file, so it is compacted whenever it has grown by this much. */
@@ -49,11 +49,40 @@ export interface ReplacedVersion {
   readonly isRecent: boolean;
   /** Replaced so shortly before a save that the user can't have rewritten what arrived. */
   readonly isUnread: boolean;
+  readonly isOld: boolean;
+}
+
+/** A save that a commit has left out. The suspicion then lasts, whatever else the user types. */
+export interface HeldSave extends LackedChanges {
+  readonly kind: 'held';
+  readonly node: NodeId;
+  /** The hash of the version that the save has overwritten. */
+  readonly over: string;
+  /** The packed `BaseVersion` that the editor seems to have shown, in hex. */
+  readonly opened: string;
+  /** Set once the lines are back, and until the next save, since the editor may still lack them. */
+  readonly isPutBack?: true;
 }
 
 export interface ReplacedVersionsByNode {
   /** The newest last. */
   get(node: NodeId): readonly ReplacedVersion[] | undefined;
+  held(entry: TreeEntry): HeldSave | undefined;
+}
+
+export function readHeldSaves(storage: Storage): readonly HeldSave[] {
+  return readJsonList(storage, HELD);
+}
+
+/** Also ends the other holds, unless they `last`. The caller holds the repository's lock. */
+export function holdSaves(
+  storage: Storage,
+  saves: readonly HeldSave[],
+  lasts: (save: HeldSave) => boolean = () => true,
+): Promise<void> {
+  const nodes = new Set(saves.map(({ node }) => node));
+  const others = readHeldSaves(storage).filter((save) => !nodes.has(save.node) && lasts(save));
+  return writeJsonList(storage, HELD, [...others, ...saves]);
 }
 
 /**
@@ -84,13 +113,13 @@ export async function noteReplacedVersions(
   return [{ path: REPLACED, bytes }];
 }
 
-/** Leaves out the versions that are too old, and those that newer ones have pushed out. */
+/** Leaves out the versions that newer ones have pushed out. */
 function recordsInUse(
   records: readonly ReplacedRecord[],
   nowMs: number,
   isStrong?: (node: NodeId) => boolean,
 ): ReplacedRecord[] {
-  let oldCount = 0;
+  const oldCounts = { strong: 0, other: 0 };
   const newer = new Map<NodeId, { readonly count: number; readonly base: Uint8Array }>();
   const isOld = (ms: number): boolean => nowMs - ms > REPLACED_KEPT_MS;
   const isUsed = ([id, base]: ReplacedText, age: number, ms: number): boolean => {
@@ -99,7 +128,12 @@ function recordsInUse(
     // A version that couldn't be replaced is noted at each attempt.
     if (next !== undefined && equalBytes(next, base)) return false;
     if (count >= REPLACED_VERSIONS_MAX && age >= WHOLE_RECORDS_MAX) return false;
-    if (isOld(ms) && !(isStrong?.(node) && oldCount++ < OLD_STRONG_VERSIONS_MAX)) return false;
+    if (isOld(ms)) {
+      const kind = isStrong?.(node) ? 'strong' : 'other';
+      // Otherwise one hour of typing in a note would push all other files out.
+      if (kind === 'other' && count >= REPLACED_VERSIONS_MAX) return false;
+      if (oldCounts[kind]++ >= OLD_VERSIONS_MAX) return false;
+    }
     newer.set(node, { count: count + 1, base });
     return true;
   };
@@ -119,6 +153,7 @@ export async function forgetReplacedVersions(
   const bytes = storage.readSync(REPLACED);
   const kept = bytes && new ReplacedFile(bytes).without(nodes);
   if (kept !== null) await storage.replace(REPLACED, kept);
+  await holdSaves(storage, [], ({ node }) => !nodes.has(node));
 }
 
 /**
@@ -130,18 +165,21 @@ export function readReplacedVersions(
   nowMs: number,
   isJustSaved = false,
 ): ReplacedVersionsByNode {
+  const saves = new Map(readHeldSaves(storage).map((save) => [save.node, save]));
+  const held = ({ node, hash }: TreeEntry): HeldSave | undefined =>
+    saves.get(node)?.over === hash ? saves.get(node) : undefined;
   const bytes = storage.readSync(REPLACED);
-  if (bytes === null) return new Map();
+  if (bytes === null) return { get: () => undefined, held };
   const file = new ReplacedFile(bytes);
   const searched = new Map<NodeId, readonly ReplacedVersion[] | undefined>();
-  let all: ReplacedVersionsByNode | undefined;
+  let all: ReadonlyMap<NodeId, readonly ReplacedVersion[]> | undefined;
   const get = (node: NodeId): readonly ReplacedVersion[] | undefined => {
     if (searched.size >= SEARCHED_NODES_MAX)
       return (all ??= versionsIn(file.records(), nowMs, isJustSaved)).get(node);
     const search = () => versionsIn(file.recordsOf(node), nowMs, isJustSaved).get(node);
     return getOrInsert(searched, node, search);
   };
-  return { get };
+  return { get, held };
 }
 
 /** The packed versions of each worknode, oldest first. Decodes the whole file. */
@@ -158,12 +196,13 @@ function versionsIn(
   records: readonly ReplacedRecord[],
   nowMs: number,
   isJustSaved: boolean,
-): ReplacedVersionsByNode {
+): ReadonlyMap<NodeId, readonly ReplacedVersion[]> {
   const replaced = new Map<NodeId, ReplacedVersion[]>();
   for (const [ms, texts] of recordsInUse(records, nowMs)) {
     const isRecent = nowMs - ms < REPLACED_RECENT_MS;
     const isUnread = isJustSaved && nowMs - ms < REPLACED_UNREAD_MS;
-    for (const [id, base] of texts) pushTo(replaced, toHex(id), { base, isRecent, isUnread });
+    const facts = { isRecent, isUnread, isOld: nowMs - ms > REPLACED_KEPT_MS };
+    for (const [id, base] of texts) pushTo(replaced, toHex(id), { base, ...facts });
   }
   return replaced;
 }

@@ -13,8 +13,8 @@ import type { ReplacedVersion } from './staleSave.js';
 /** A small edit changes or deletes at most this share of the sentences, and of the characters. */
 const REMOVED_SHARE_MAX = 1 / 3;
 /**
- * A save that reverts fewer characters of an incoming change than this counts as deliberate, unless
- * the change has only just arrived.
+ * A save of a note that reverts fewer characters of an incoming change than this counts as
+ * deliberate, unless the change has only just arrived.
  */
 const TAKEN_BACK_MIN = 16;
 /** Two unrelated sentences share runs of fewer characters than this by chance. */
@@ -30,7 +30,9 @@ interface ThreeTexts {
   readonly saved: string;
 }
 
-export interface StaleSaveCandidate extends Omit<ReplacedVersion, 'base'> {
+export interface StaleSaveCandidate extends Pick<ReplacedVersion, 'isRecent' | 'isUnread'> {
+  /** True if it counts however little the save takes back. */
+  readonly countsAnySize?: boolean;
   readonly whole: ThreeTexts;
   /** Without the front matter. */
   readonly body: ThreeTexts;
@@ -74,11 +76,12 @@ export function nearestCandidate<T extends StaleSaveCandidate>(
   const compared = candidates.map(comparedPart);
   if (compared.some(({ opened, saved }) => opened === saved)) return undefined;
   let [best, least] = [-1, Infinity];
-  for (const [index, { isRecent, isUnread }] of candidates.entries()) {
+  for (const [index, { isRecent, isUnread, countsAnySize }] of candidates.entries()) {
     const { opened, current, saved } = compared[index]!;
     if (!lacksChange(opened, current, saved)) continue;
     const [ofOpened, ofCurrent] = [editSize(opened, saved), editSize(current, saved)];
-    const isShorter = ofCurrent.length - ofOpened.length >= (isRecent ? 1 : TAKEN_BACK_MIN);
+    const takenBackMin = isRecent || countsAnySize ? 1 : TAKEN_BACK_MIN;
+    const isShorter = ofCurrent.length - ofOpened.length >= takenBackMin;
     // "Buy bread" in the place of "Buy milk" would pass for a small edit of what arrived.
     const deletesUnread = isUnread && ofCurrent.deleted > ofOpened.deleted;
     if (!(isShorter || deletesUnread) || ofOpened.length > least) continue;
@@ -111,7 +114,7 @@ export function isOldBuffer(candidate: StaleSaveCandidate): boolean {
 
 /**
  * Whether a save drops received sentences although it keeps the whole opened version. If it adds
- * much, that is an old buffer or a template that was filled in again. It stands, but is listed.
+ * much, that is an old buffer or a template that was filled in again. So wn never puts them back unasked.
  */
 export function dropsInDoubt({ whole }: StaleSaveCandidate): boolean {
   const { opened, current, saved } = whole;
@@ -129,7 +132,7 @@ export interface LackedChanges {
   readonly revived: readonly string[];
 }
 
-export function lackedChanges({ whole }: StaleSaveCandidate): LackedChanges {
+export function lackedChanges({ whole }: Pick<StaleSaveCandidate, 'whole'>): LackedChanges {
   const { opened, current, saved } = whole;
   const inBoth = (one: readonly string[], other: ReadonlySet<string>): readonly string[] =>
     one.filter((each) => other.has(each));

@@ -1,6 +1,6 @@
 /**
- * Remembers the saves that looked like those of a stale editor (`./staleSaveEvidence.ts`). Their
- * commit has either put the received changes back, or dropped them (`commit/staleSavePolicy.ts`). Both
+ * Remembers the saves of notes that looked like those of a stale editor (`./staleSaveEvidence.ts`). An
+ * automatic commit has either put the received changes back, or dropped them (`commit/staleSavePolicy.ts`). Both
  * may be wrong, so the user gets to see the note, and can make the other choice.
  */
 import { fromHex, toHex } from '../../core/bytes.js';
@@ -152,8 +152,8 @@ interface CommittedSaves {
   readonly late: readonly string[];
   /** True if an editor saved the files a moment ago. */
   readonly isJustSaved: boolean;
-  /** True if the user has said that all files are meant as they are. */
-  readonly isLiteral: boolean;
+  /** True for an automatic commit. Other commits take a suspect save only if the user means it. */
+  readonly isAutomatic: boolean;
   /** Has the paths about which the user was asked. */
   readonly answers: ReadonlyMap<string, boolean> | undefined;
 }
@@ -166,12 +166,12 @@ export async function noteStaleSaves(
   replica: Replica,
   state: TreeState,
   commit: CommitId,
-  { put, late, isJustSaved, isLiteral, answers }: CommittedSaves,
+  { put, late, isJustSaved, isAutomatic, answers }: CommittedSaves,
 ): Promise<readonly StaleSave[]> {
   const { storage, clock } = replica.ports;
-  const replaced: ReplacedVersionsByNode = isLiteral
-    ? new Map()
-    : readReplacedVersions(storage, clock.wallMs(), isJustSaved);
+  const replaced: Pick<ReplacedVersionsByNode, 'get'> = isAutomatic
+    ? readReplacedVersions(storage, clock.wallMs(), isJustSaved)
+    : new Map();
   const stored = readStaleSaveNotes(storage).filter((note) => isStored(replica, note));
   const wasReplaced = ({ node }: TreeEntry): boolean => replaced.get(node) !== undefined;
   if (stored.length + late.length === 0 && !put.some(wasReplaced)) return [];
