@@ -33,7 +33,7 @@ export const EXIT_CODES: readonly (readonly [code: number, meaning: string])[] =
   [2, 'usage: wrong flag, argument or command'],
   [
     3,
-    'partial success: some remotes or paths failed, commits or a secret were refused, or the copy isn’t whole',
+    'partial success: some remotes or paths failed, wn held something back, or the copy isn’t whole',
   ],
   [4, 'condition not met: nothing is ready, a wait timed out, or a requested check failed'],
   [10, 'no workspace here'],

@@ -34,7 +34,7 @@ export default class Commit extends WnCommand<typeof Commit, CommitResult> {
     'changed, wn exits with 0, and commit is null in --json.\n\n' +
     'At a terminal, wn asks before it commits the deletion of most files, a folder of installed packages, a change that looks like a secret, ' +
     'or a save that lacks received changes. Without a message, it opens the editor that WN_EDITOR, GIT_EDITOR, Git’s core.editor, VISUAL or EDITOR names, or vi.\n\n' +
-    'wn leaves out new files that are too large, and files that gain what looks like a key or a token. It lists them, and exits with 3. ' +
+    'wn leaves out new files that are too large, files that gain what looks like a key or a token, and saves that lack received changes. It lists them, and exits with 3. ' +
     'Name one with --force to commit it. The limit is 100 MB, unless wn config commit.newFileBytesMax shows another. ' +
     'wn also leaves out changes that this device has no right to make. A link that leads outside, a socket, ' +
     'or a folder with a .git of its own never syncs, and fails only the first commit.\n\n' +

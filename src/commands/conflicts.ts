@@ -56,7 +56,7 @@ export default class Conflicts extends WnCommand<typeof Conflicts, ConflictsResu
     'nothing or leaves conflict markers, the file stays as it is.\n\n' +
     'If you typed on at the place while wn commits by itself, you may not have seen the other ' +
     'version. This command then lists it as typed over, until you dismiss it in WN-CONFLICTS.md, or with --resolve kept.\n\n' +
-    'If you have committed an old version that your editor may have saved over received changes, this command lists the ' +
+    'If your editor may have saved an old version over received changes, this command lists the ' +
     'stale save until you answer with --stale-save. restore brings those changes back, undo keeps ' +
     'the file as you saved it, and dismiss leaves it as it is now. For one file, --resolve theirs, mine and kept do the same.\n\n' +
     'If your strong commit has lost a race, the disputed places are listed, too, but only in this copy. ' +

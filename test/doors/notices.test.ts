@@ -16,6 +16,8 @@ import { workspaceOfOne } from '../commands/machine.js';
 import { needs } from '../support/needs.js';
 import { inWorld } from '../world/load.js';
 import type { SimMachine, SimWorld } from '../world/world.js';
+import { printText } from '../../src/core/phrase.js';
+import type { SkippedPath } from '../../src/tree/paths/names.js';
 
 const NOTE = 'First.\n\nSecond.\n\nThird.\n';
 const KEY = '-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1rZXktdjEAAAAABG5vbmU\n';
@@ -29,11 +31,10 @@ const CONFS = [
   'revoked',
   'conflict',
   'purged',
-  'reverted',
 ];
 const FILES = {
   ...Object.fromEntries(CONFS.map((name) => [`${name}.conf`, `${name} = 80\n`])),
-  ...{ 'late.md': NOTE, 'stale.md': NOTE, 'invalid.md': TASK, 'claimed.md': TASK },
+  ...{ 'late.md': NOTE, 'stale.md': NOTE, 'reverted.md': NOTE, 'invalid.md': TASK, 'claimed.md': TASK },
   'report.odt': 'one',
   'photo.bin': createHash('shake256', { outputLength: 400_000 }).digest(),
   '.gitignore': 'draft.txt\nkept.txt\n',
@@ -53,6 +54,8 @@ interface Trigger {
   readonly says: RegExp;
   /** Its line in `wn status`, if that has other words. */
   readonly listed?: RegExp;
+  /** What the ways say that hold the file instead. */
+  readonly held?: RegExp;
 }
 
 function editOnBoth(path: string): Step {
@@ -65,20 +68,23 @@ const TRIGGERS: Record<Exclude<NoticeField, 'fromPending' | 'secrets'>, Trigger>
     earlier: (ann) => ann.write('late.md', PARAGRAPH),
     now: (_, ben) => ben.write('late.md', NOTE.replace('First.', 'First, edited.')),
     says: /late\.md was saved without changes/,
+    held: /left out late\.md: lacks changes/,
   },
   staleSaves: {
     earlier: (ann) => ann.write('stale.md', PARAGRAPH),
     now: (_, ben) =>
       ben.write('stale.md', `${NOTE}\nOne more. And another. A third. And the last of four.\n`),
     says: /stale\.md was saved without changes of another device/,
+    held: /left out stale\.md: lacks changes/,
   },
   reverted: {
-    earlier: (ann) => ann.write('reverted.conf', 'port = 81\n'),
+    earlier: (ann) => ann.write('reverted.md', PARAGRAPH),
     now(_, ben) {
-      ben.write('reverted.conf', 'reverted = 80\n');
-      fs.utimesSync(join(ben.folder, 'reverted.conf'), new Date(2020, 0), new Date(2020, 0));
+      ben.write('reverted.md', NOTE);
+      fs.utimesSync(join(ben.folder, 'reverted.md'), new Date(2020, 0), new Date(2020, 0));
     },
-    says: /takes back changes of another device: reverted\.conf/,
+    says: /takes back changes of another device: reverted\.md/,
+    held: /left out reverted\.md: is from an older copy/,
   },
   mismatched: {
     async now(_, ben) {
@@ -272,7 +278,13 @@ async function provoke(world: SimWorld, way: Way, triggers: readonly Trigger[]) 
 }
 
 /** These get a world of their own, so that the other notices come with exit code 0. */
-const APART = ['refused', 'unwritten', 'purged', 'healed'];
+const APART = ['late', 'staleSaves', 'reverted', 'refused', 'unwritten', 'purged', 'healed'];
+const TYPED = ['commit', 'sync -m', '--json', 'the library', '-q'];
+const HOLDING_WAYS: Record<string, readonly string[]> = {
+  late: TYPED,
+  staleSaves: TYPED,
+  reverted: ['a schedule', '--follow', 'wn up'],
+};
 const GROUPS = [false, true].map((isApart) =>
   Object.entries(TRIGGERS).filter(([field]) => APART.includes(field) === isApart),
 );
@@ -292,9 +304,11 @@ for (const [name, way] of Object.entries<Way>(WAYS))
         );
       });
 
-      for (const [field, { says, listed = says }] of group) {
+      for (const [field, { says, listed = says, held }] of group) {
         it(`${field} is given, or listed by the next wn status`, () => {
           const { text, results = [], status, next } = seen;
+          if (held !== undefined && HOLDING_WAYS[field]!.includes(name))
+            return assert.match(`${text}${results.flatMap(leftOutLines).join()}`, held);
           const { quiet, record } = NOTICES[field as NoticeField];
           const isGiven = says.test(text) || results.some((result) => hasNotice(result, field));
           assert.ok(isGiven || listed.test(status), `it said:\n${text}\nand status:\n${status}`);
@@ -364,6 +378,10 @@ describe('a notice', () => {
     }
   });
 });
+
+function leftOutLines({ refused = [] }: { refused?: readonly SkippedPath[] }): string[] {
+  return refused.map(({ path, why }) => `left out ${path}: ${printText(why)}`);
+}
 
 function hasNotice(result: object, field: string): boolean {
   return Object.entries(result).some(([name, value]) => name === field && value.length !== 0);

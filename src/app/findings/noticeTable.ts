@@ -185,7 +185,6 @@ export const NOTICES: { readonly [Field in NoticeField]-?: NoticeRow<Required<No
         };
       }),
     quiet: 'stderr',
-    isMailed: true,
     record: shared('reverted', () => () => true),
     untoldAs: 'reverted',
   },

@@ -1,7 +1,7 @@
 /**
  * Decides whether a save may have come from an editor that still showed a replaced version: it is
- * the same document, lacks all that arrived, and is a small edit of that very version. "A commit holds
- * the bytes on disk" in docs/design/decisions.md gives the reasons.
+ * the same document, lacks all that arrived, and is a small edit of that very version. "A doubtful save
+ * waits for an answer" in docs/design/decisions.md gives the reasons.
  */
 import { lowerBound } from '../../core/collections.js';
 import { Counts } from '../../core/counts.js';
