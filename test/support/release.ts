@@ -10,6 +10,7 @@ export const FIRST_RELEASE = '8c4cb6b';
 export const RELEASE_BEFORE_PURGE = '5343d63f';
 /** All releases, the newest first. Each name is a tag or a commit. `test/abi` has a repository of each. */
 export const RELEASES = [
+  '4e447ed38',
   '52e20957',
   'dcc1802e',
   'bc987617',
