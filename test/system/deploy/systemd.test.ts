@@ -138,9 +138,17 @@ describe('the lines of deploy/systemd', () => {
       plain.filter((line) => !sandbox.includes(line)).map((line) => line.split('=')[0]),
       [
         ...['ExecStart', 'ProtectHostname', 'ProtectKernelLogs', 'ProtectKernelTunables'],
-        ...['RestrictNamespaces', 'RestrictSUIDSGID', 'SystemCallFilter'],
+        ...['RestrictNamespaces', 'SystemCallFilter'],
       ],
     );
+  });
+
+  it('let wn change the mode of a setgid folder in a working directory', () => {
+    const writers = units().filter((name) => /^ReadWritePaths=%f$/m.test(read(name)));
+    assert.equal(writers.length, 3);
+    // DynamicUser implies RestrictSUIDSGID.
+    for (const name of writers)
+      assert.doesNotMatch(read(name), /^(RestrictSUIDSGID|DynamicUser)=/m, name);
   });
 
   it('are what wn takes, as a user that is made', async () => {
