@@ -3,11 +3,12 @@
  * does, so one that an admin has set by hand stays. Paths are closed before anything is written into
  * them, and opened only once they have their new content.
  */
-import { orNull } from '../../core/errors.js';
+import { orNull, WnError } from '../../core/errors.js';
 import type { NodeId } from '../../core/model/ids.js';
 import type { FileStat } from '../../core/ports.js';
 import type { UserText } from '../../core/phrase.js';
 import type { Replica } from '../../repo/replica.js';
+import { isBelowAnyFolder } from '../paths/names.js';
 import { readCopyUmask, storeCopyUmask } from '../snapshot/copyUmask.js';
 import type { TreeEntry } from '../snapshot/entry.js';
 import { hasOwnersRecord, noteOwners } from '../snapshot/owners.js';
@@ -21,6 +22,8 @@ export function isPrivacyUpToDate({ view }: Replica, { node, type, privacy }: Tr
   return type === 'symlink' || isPrivateNode(view, node) === (privacy?.isPrivate === true);
 }
 
+const IN_OPEN_FOLDER = 'it belongs in a private folder that can’t be closed to other accounts';
+
 /** The changes of modes for one batch of worknodes. */
 export class PrivacyUpdate {
   /** Paths whose mode can't be changed, and why. */
@@ -32,6 +35,9 @@ export class PrivacyUpdate {
 
   /** Open worknodes that come to or from the path of a private one, whose mode they would get. */
   private readonly besidePrivate = new Set<NodeId>();
+
+  /** Private paths that other accounts can still read, because the system has refused the `chmod`. */
+  private readonly leftOpen = new Set<string>();
 
   constructor(private readonly places: TrackedFolder) {}
 
@@ -49,15 +55,17 @@ export class PrivacyUpdate {
         continue;
       }
       privatePaths.add(entry.path);
-      // The folder that is there stays on disk, and gets this one's files.
-      if (takesPath && entry.type === 'folder') {
-        catchPathFault(this.faults, entry.path, () => {
-          if (statOf(dir, entry.path)?.isPrivate === false) dir.setPrivate(entry.path, true);
-        });
-      }
       const known = state.entryOf(node);
       const { path } = known ?? entry;
-      catchPathFault(this.faults, path, () => {
+      // The folder that is there stays on disk, and gets this one's files.
+      if (entry.type === 'folder' && (takesPath || path !== entry.path)) {
+        this.tryClosing(entry.path, () => {
+          const there = statOf(dir, entry.path);
+          if (there?.kind === 'folder' && there.isPrivate === false)
+            dir.setPrivate(entry.path, true);
+        });
+      }
+      this.tryClosing(path, () => {
         const stat = statOf(dir, path);
         const isApplied = known?.privacy?.isPrivate === true;
         // A private file that the user has opened by hand keeps that mode, and so does an admin's 640.
@@ -76,6 +84,12 @@ export class PrivacyUpdate {
         this.besidePrivate.add(leaving);
     }
     if (put.length > 0) await state.store(replica, put);
+  }
+
+  /** A file in a private folder has an ordinary mode, so only that folder keeps other accounts out. */
+  refuseIfExposed(path: string): void {
+    if (this.leftOpen.size > 0 && isBelowAnyFolder(path, this.leftOpen))
+      throw new WnError('failed', `${path}: ${IN_OPEN_FOLDER}`, { ofPath: IN_OPEN_FOLDER });
   }
 
   /** What to record after a step, whose file is `written`. A file takes its mode along. */
@@ -111,6 +125,10 @@ export class PrivacyUpdate {
     });
     if (put.length > 0) await state.store(replica, put);
     return done;
+  }
+
+  private tryClosing(path: string, close: () => void): void {
+    if (catchPathFault(this.faults, path, () => (close(), true)) === null) this.leftOpen.add(path);
   }
 
   private setPrivate(known: TreeEntry, isPrivate: boolean): TreeEntry {

@@ -24,6 +24,7 @@ export function putInPlace(placing: Placing, step: WriteStep): FileStat | 'file'
   const { dir, modes } = placing;
   const { entry, shown, from, over, isOpen } = step;
   const { path, type } = entry;
+  modes.refuseIfExposed(path);
   if (isOpen && from !== null) return renameFile(placing, step, from);
   const isOtherwise = from !== null && isSameNameOnDisk(dir, from.path, path);
   // `writeAll` checks itself that nothing has come into the place of a new file.

@@ -1,7 +1,10 @@
 /** Modes that only one copy has. `test/scenarios/files/private-files.txt` has the private bit itself. */
 import assert from 'node:assert/strict';
-import * as fs from 'node:fs';
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
+import { mock } from 'node:test';
+import { FILES_PER_BATCH } from '../../../src/tree/write/batches.js';
 import { workspaceOfTwo, type Json, type Machine } from '../../commands/machine.js';
 import { needs } from '../../support/needs.js';
 
@@ -114,6 +117,56 @@ describe('the private bit', function () {
     assert.equal(modes(lap, 'two', 'old-site', 'b.conf'), '700 700 600');
     assert.deepEqual(await changes(lap), []);
   });
+
+  /** As for a folder of another account, or for a setgid folder under systemd's `RestrictSUIDSGID`. */
+  async function whileFoldersStayOpen(work: () => Promise<void>): Promise<void> {
+    const { fchmodSync } = fs;
+    mock.method(fs, 'fchmodSync', (fd: number, mode: number) => {
+      if (fs.fstatSync(fd).isDirectory() && (mode & 0o077) === 0)
+        throw Object.assign(new Error('refused'), { code: 'EPERM', errno: -1, syscall: 'fchmod' });
+      fchmodSync(fd, mode);
+    });
+    syncBuiltinESMExports();
+    await work().finally(() => (mock.restoreAll(), syncBuiltinESMExports()));
+  }
+
+  for (const [how, folder, others] of [
+    ['in its place', 'hr', 0],
+    ['in its place, with several batches', 'hr', FILES_PER_BATCH],
+    ['at the path that it moves to', 'staff', 0],
+  ] as const) {
+    it(`keeps changes out of a folder that can’t be closed ${how}`, async () => {
+      for (const name of ['old.md', 'sub/deep.md']) desk.write(`hr/${name}`, `${name}\n`);
+      await desk.ok('commit');
+      await lap.ok('sync');
+      fs.mkdirSync(join(lap.folder, folder), { recursive: true });
+      if (folder !== 'hr') await desk.ok('mv', 'hr', folder);
+      await desk.ok('mv', 'b.bin', `${folder}/b.bin`);
+      chmod(desk, folder, 0o700);
+      const secrets = ['new.md', 'new/deep.md', 'old.md', 'sub/deep.md'].map(
+        (name) => `${folder}/${name}`,
+      );
+      for (const path of secrets) desk.write(path, 'salaries\n');
+      for (let n = 0; n < others; n++) desk.write(`all/${n}.md`, `${n}\n`);
+      desk.write('a.conf', 'b\n');
+      await desk.ok('commit');
+      const arrived = (): string[] =>
+        secrets.filter((path) => lap.has(path) && lap.read(path) === 'salaries\n');
+
+      await whileFoldersStayOpen(async () => {
+        for (const run of ['first', 'second']) {
+          const { exit, text } = await lap.run('sync');
+          assert.deepEqual([exit, arrived(), lap.read('a.conf')], [3, [], 'b\n'], run);
+          assert.match(text, /private folder that can’t be closed/);
+          assert.ok(!lap.has(`${folder}/b.bin`));
+          assert.deepEqual(await changes(lap), []);
+        }
+      });
+      await lap.ok('sync');
+      assert.deepEqual([modes(lap, folder), arrived(), await changes(lap)], ['700', secrets, []]);
+      assert.equal(lap.read(`${folder}/b.bin`), '\0');
+    });
+  }
 
   it('is reported if a save by renaming takes it away', async () => {
     chmod(desk, 'a.conf', 0o600);
