@@ -23,11 +23,19 @@ describe('deploy/cron', function () {
       writeFileSync(join(bin, 'make'), '#!/bin/sh\necho "$@" >> ../made\n', { mode: 0o755 });
       // Otherwise midnight may pass between the two submissions.
       writeFileSync(join(bin, 'date'), '#!/bin/sh\nexec /bin/date -d @0 "$@"\n', { mode: 0o755 });
-      const env = { PATH: `${bin}:${dirname(process.execPath)}:/usr/bin:/bin`, WN_HOME: desk.home };
+      const settings = TEXT.replaceAll('/var/lib/wn-worker', desk.home).matchAll(/^(\w+)=(.*)$/gm);
+      const env = {
+        HOME: join(desk.root, 'missing'),
+        ...Object.fromEntries([...settings].map(([, name, value]) => [name, value])),
+        PATH: `${bin}:${dirname(process.execPath)}:/usr/bin:/bin`,
+      };
       const run = (command: string, folder = desk.folder): string => {
         assert.doesNotMatch(command, /[^\\]%/, 'cron ends the command there');
         const line = command.replaceAll('\\%', '%').replaceAll('/srv/notes', folder);
-        const { stdout, stderr } = spawnSync('/bin/sh', ['-c', line], { env, encoding: 'utf8' });
+        // cronie gives up if it can't change to HOME.
+        const options = { env, cwd: env.HOME, encoding: 'utf8' } as const;
+        const { stdout, stderr, error } = spawnSync('/bin/sh', ['-c', line], options);
+        assert.ifError(error);
         return stdout + stderr;
       };
       const [submit = '', work = ''] = COMMANDS;
