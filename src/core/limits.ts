@@ -366,7 +366,7 @@ export const MAILBOX_REQUEST_MS = 30_000;
 export const SCHEDULE_RUN_OVERDUE_MS = 3_600_000;
 export const SCHEDULE_EVERY_MS_MIN = 60_000;
 export const SCHEDULE_EVERY_MS_MAX = 7 * 24 * 3_600_000;
-/** Vixie's cron and cronie truncate commands at 1,000 bytes (MAX_COMMAND). */
+/** Vixie's cron, and so Debian's, takes no command beyond 1,000 bytes (MAX_COMMAND). */
 export const CRON_LINE_BYTES_MAX = 990;
 
 // The relay over WebSocket and HTTP proxies (docs/design/relay.md)

@@ -23,15 +23,6 @@ const SCHEDULE: readonly Row[] = [
   ['schedule --every 1s', /from 1m to 7d/, 'schedule --every 1m'],
   ['schedule --every 15m --jitter 20m', /without --jitter/, 'schedule --every 15m'],
   ['schedule --every 7m', /a part of an hour or a day/, 'schedule --every 15m'],
-  ['clone . ../100%'],
-  [
-    '-C ../100% schedule',
-    /rename the folder/,
-    ({ root }) => {
-      fs.renameSync(join(root, '100%'), join(root, 'all'));
-      return '-C ../all schedule';
-    },
-  ],
   ({ root }) =>
     fs.writeFileSync(join(root, 'bin/crontab'), '#!/bin/sh\necho "not allowed" >&2\nexit 1\n'),
   ['schedule', /ask who looks after this machine/, crontab],

@@ -19,9 +19,17 @@ const MARK = /# ?wn-schedule:([0-9a-f]{16})(?: every=(\d+[smhd]) jitter=(\d+[smh
 const VARIABLES_FILE = /--variables[ =].*?\/schedules\/([0-9a-f]{16})\.json/;
 const TIMES = /^([ \t#]*)(@\w+|[\d*~]\S*(?:[ \t]+\S+){4})[ \t]+/;
 
+/**
+ * Cron reads a line before the shell does, and knows no quotes. BusyBox ends the line at `#`, most
+ * other crons end it at `%`, and Debian's makes one backslash of two. No escape works in all of them,
+ * so the line has the character's octal code, and the shell prints the character.
+ */
+const SPECIAL_TO_CRON = /[#%]|\\(?=\\)/g;
+const PRINTED = `"\\$\\(printf '\\\\([0-7]{3})'\\)"`;
+
 const BLANK = '[ \\t]+';
 const PLAIN = `[^ \\t'"\`\\\\;&|<>()#%]`;
-const WORD = `(?:${PLAIN}+(?!${PLAIN})|'[^']*'(?:\\\\''[^']*')*|"[^"]*")`;
+const WORD = `(?:${PLAIN}+(?!${PLAIN})|'[^']*'(?:(?:\\\\'|${PRINTED})'[^']*')*|"[^"]*")`;
 const START_VARIABLE = `(?:WN_(?:HOME|DIR|UNPACK_DIR)|NODE_(?:EXTRA_CA_CERTS|USE_SYSTEM_CA))=${WORD}`;
 const NODE = `(?=(?:${PLAIN}*/|'.*?/)?node[\\w.-]*'?[ \\t])${WORD}`;
 const COMMAND = new RegExp(
@@ -74,7 +82,7 @@ export function parseCronLine(text: string): CronLine | null {
   const [start = '', , times = ''] = TIMES.exec(text) ?? [];
   const parts = times === '' ? null : partsOf(text.slice(start.length));
   // A line with an unclosed quote runs nothing, so it counts as having no words.
-  const words = orNull(() => splitWords(parts?.command ?? text)) ?? [];
+  const words = orNull(() => splitWords(withoutCodes(parts?.command ?? text))) ?? [];
   const markedMs = orNull(() => parseDuration(mark?.[2] ?? '')) ?? SCHEDULE_EVERY_MS_MAX;
   const isAsMarked = times === timesOrNull(id, markedMs);
   const everyMs = (isAsMarked ? null : cronIntervalMs(times)) ?? markedMs;
@@ -100,7 +108,7 @@ function partsOf(script: string): CronLineParts | null {
   const { variables = '', node = '', nodeFlags = '', rest = '', flags = '' } = found.groups ?? {};
   return {
     before: script.slice(0, found.index),
-    variables,
+    variables: withoutCodes(variables),
     nodeFlags,
     command: `${node} ${rest}`,
     after: flags.replace(OWN_FLAG, '') + script.slice(found.index + found[0].length),
@@ -135,12 +143,7 @@ function commandOf(plan: SchedulePlan, kept?: CronLineParts): string {
   const [node = '', ...words] = jobOfPlan(plan).words.map(quoted);
   // `env` would take a path with `=` for a variable.
   const env = variables.length === 0 || node.includes('=') ? [] : [ENV];
-  const command = [...env, ...variables, node + (kept?.nodeFlags ?? ''), ...words].join(' ');
-  if (!command.includes('%')) return command;
-  throw new WnError('usage', 'cron takes % for the end of the line, and one is in a path', {
-    safe: 'nothing was scheduled',
-    hint: 'rename the folder, or take a timer: --using systemd',
-  });
+  return [...env, ...variables, node + (kept?.nodeFlags ?? ''), ...words].join(' ');
 }
 
 function markOf({ id, everyMs, jitterMs }: SchedulePlan): string {
@@ -184,5 +187,19 @@ function timesOrNull(id: string, everyMs: number): string | null {
   return everyMs === DAY_MS ? `${minute} ${offset % 24} * * *` : null;
 }
 
-const quoted = (word: string): string =>
-  /^[\w./:=@+-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+function quoted(word: string): string {
+  if (/^[\w./:=@+-]+$/.test(word)) return word;
+  const withCodes = (text: string): string =>
+    text.replace(SPECIAL_TO_CRON, (char) => {
+      const code = char.charCodeAt(0).toString(8).padStart(3, '0');
+      return `'"$(printf '\\${code}')"'`;
+    });
+  return `'${word.split("'").map(withCodes).join(`'\\''`)}'`;
+}
+
+/** Puts the characters back that `quoted` has written as codes. */
+function withoutCodes(text: string): string {
+  return text.replace(new RegExp(`'${PRINTED}'`, 'g'), (_, code: string) =>
+    String.fromCharCode(parseInt(code, 8)),
+  );
+}

@@ -7,8 +7,10 @@ import { join } from 'node:path';
 import { WnError, orNull } from '../../core/errors.js';
 import { shell } from '../../core/hints/commandLine.js';
 import { say, type UserText } from '../../core/phrase.js';
+import { shellQuoteIfNeeded } from '../../core/text/shellQuote.js';
 import { splitWords } from '../../core/text/shellWords.js';
 import { userHomeFolder } from '../../node/home.js';
+import { userAccount } from '../../node/userAccount.js';
 import { cronLine, parseCronLine, rewriteCronLine, type CronLine } from './cronLine.js';
 import { cronStartsMs, DAY_MS } from './cronTimes.js';
 import {
@@ -39,7 +41,7 @@ export const CRON_SCHEDULER: SchedulerProgram = {
   install: installCron,
   remove: removeCron,
   launch: cronLaunch,
-  obstacle: stoppedDaemon,
+  obstacle: (env) => stoppedDaemon(env) ?? missingHome(env),
 };
 
 function hasCrontab(env: Env): boolean {
@@ -115,6 +117,21 @@ function stoppedDaemon(env: Env): ScheduleObstacle | null {
   };
 }
 
+/**
+ * cronie starts no command if it can't change to the user's home folder, and sends no mail about that.
+ * Debian's cron and BusyBox go on. A system account often has no home folder.
+ */
+function missingHome(env: Env): ScheduleObstacle | null {
+  const account = userAccount();
+  if (account === null || existsSync(account.homedir)) return null;
+  if (readCrontabLines(env).some((line) => /^\s*HOME\s*=/.test(line))) return null;
+  if (!crontab(env, ['-V'], '').stdout.startsWith('cronie')) return null;
+  return {
+    message: `cron starts nothing for you, because your home folder ${account.homedir} is missing`,
+    repair: shell`sudo install -d -m 700 -o ${account.uid} ${shellQuoteIfNeeded(account.homedir)}`,
+  };
+}
+
 function cronIds(env: Env, folder: string | null): readonly string[] {
   const lines = parseTable(env, readCrontabLines(env));
   const there = lines.filter(({ words }) => folder === null || wordAfter('-C', words) === folder);
@@ -123,7 +140,7 @@ function cronIds(env: Env, folder: string | null): readonly string[] {
 
 /**
  * A new line takes the place of the old one, since settings such as MAILTO apply to the lines below
- * them. Throws `usage` if cron can't express the interval or accept a path.
+ * them. Throws `usage` if cron can't express the interval, or the line is too long.
  */
 function installCron(env: Env, plan: SchedulePlan): readonly UserText[] {
   const table = readTable(env).split('\n');

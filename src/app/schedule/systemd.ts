@@ -35,6 +35,10 @@ import { say, type UserText } from '../../core/phrase.js';
 
 const SPAN = /^# wn-schedule every=(\S+) jitter=(\S+)$/m;
 
+/** systemd refuses a program whose path has a quote or a backslash, and doesn't unescape a `$` there. */
+const NEEDS_ENV = /["'\\$]/;
+const ENV = '/usr/bin/env';
+
 export const SYSTEMD_SCHEDULER: SchedulerProgram = {
   isHere: (env) => findProgram('systemctl', env) !== null,
   entry: timerEntry,
@@ -79,7 +83,8 @@ function timerLaunch(env: Env, id: string): ScheduledLaunch | null {
       line.replace(/=\$'(.*)'$/, (_, text: string) => `=${text.replace(/\\(['\\])/g, '$1')}`),
     );
   const variables = variablesIn([...inherited, ...setting('Environment')]);
-  return launchOf(setting('ExecStart'), { ...userVariables(env), ...variables });
+  const words = setting('ExecStart');
+  return launchOf(words.slice(words[0] === ENV ? 1 : 0), { ...userVariables(env), ...variables });
 }
 
 /** Writes the units. Starts the timer if systemd is running. */
@@ -173,6 +178,7 @@ function unitText(
   service: readonly string[],
 ): string {
   const environment = Object.entries(env).map(([name, value]) => quoted(`${name}=${value}`));
+  const command = NEEDS_ENV.test(words[0] ?? '') ? [ENV, ...words] : words;
   return [
     '[Unit]',
     `Description=${escaped(description)}`,
@@ -180,7 +186,7 @@ function unitText(
     '',
     '[Service]',
     `Environment=${environment.join(' ')}`,
-    `ExecStart=${words.map(started).join(' ')}`,
+    `ExecStart=${command.map(started).join(' ')}`,
     ...service,
     '',
   ].join('\n');

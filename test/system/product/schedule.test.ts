@@ -118,8 +118,7 @@ describe('a line for cron', () => {
     }
   });
 
-  it('is refused with a % in it, and beyond the length that cron takes', () => {
-    assert.throws(() => cronLine({ ...PLAN, words: ['/a%b'] }), /cron takes % for the end/);
+  it('is refused beyond the length that cron takes', () => {
     const room = CRON_LINE_BYTES_MAX - cronLine({ ...PLAN, words: ['/'] }).length;
     assert.equal(
       cronLine({ ...PLAN, words: [`/${'x'.repeat(room)}`] }).length,
@@ -137,7 +136,9 @@ describe('the units of a timer', () => {
     }
     const folder = tempFolder();
     try {
-      const words = [process.execPath, '/o p/"wn"\\ 100% $HOME.js', '-C', "/it's"];
+      const node = join(folder, "o'b\\$node");
+      fs.symlinkSync(process.execPath, node);
+      const words = [node, '/o p/"wn"\\ 100% $HOME.js', '-C', "/it's"];
       const plan = { ...PLAN, words, folder: '/100% "n\\otes"' };
       fs.writeFileSync(join(folder, 'wn-sync-x.service'), serviceUnit(plan));
       fs.writeFileSync(join(folder, 'wn-sync-x.timer'), timerUnit(plan));
