@@ -1,7 +1,7 @@
 // Writes a page about the state of the tasks each night. Let cron submit it, on any number of machines:
 // the key makes sure that there is one report a day.
 //
-//   0 3 * * *  wn -C ~/work job submit nightly-report.js --key report-$(date +\%F)
+//   0 3 * * * PATH=$HOME/.local/bin:/usr/local/bin:$PATH wn -C ~/work job submit nightly-report.js --key report-$(date +\%F)
 
 export default async function (job, { folder = 'tasks/' }) {
   const tasks = await job.list(folder);
