@@ -39,8 +39,11 @@ export async function stayInSync(
   const { remotes } = await chooseRemotes(repository, options);
   if (remotes.length === 0) throw new WnError('usage', 'nothing to follow', { hint: NO_REMOTE });
   await pullLostCommits(context, repository, { remotes, lan: null });
-  const { waits, heldBack, damage } = await commitBeforeExchange({ context, repository, options });
   const commitsSaves = options.commit !== null && repository.replica.author.tokens.length === 0;
+  // After a restart of its service, the first commit must not take what the later ones have held.
+  const isScheduled = commitsSaves && !context.interactive;
+  const first = { context, repository, options: { ...options, isScheduled } };
+  const { waits, heldBack, damage } = await commitBeforeExchange(first);
   if (heldBack !== null && !commitsSaves) throw heldBack;
   if (damage !== null && !commitsSaves) await explainDamage(repository, damage);
   if (waits !== null) await context.stderr.write(`${waits}\n`);
