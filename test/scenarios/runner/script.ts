@@ -97,7 +97,10 @@ export class Placeholders {
       .replaceAll(this.root, '[ROOT]')
       .replaceAll(`wn ${VERSION}`, 'wn [VERSION]')
       .replaceAll(`"version":"${VERSION}"`, '"version":"[VERSION]"')
-      .replace(/\b\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)/g, '[TIME]')
+      .replace(
+        /\b\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d| [+-]\d{4})/g,
+        '[TIME]',
+      )
       .replace(/(?<=\baside\/)\d{4}-\d\d-\d\dT\d{6}Z/g, '[TIME]')
       .replace(/\b\d+(\.\d+)? (ms|kB|MB|KiB|MiB)\b/g, '[N] $2')
       .replace(/(?<=^ended: )\w{8}(?=,)|(?<=^ended: ticket )\w+(?=,)/gm, '[NAME]')
