@@ -1,5 +1,6 @@
 /** Makes a workspace of a Git repository's files and their history. */
 import { checkIsFolder } from '../../app/copies/folderArgument.js';
+import { skippedPathsMessage } from '../../app/results/committed.js';
 import { countWithNoun } from '../../app/results/counted.js';
 import { WHOLE_REPOSITORY } from '../../app/git/gitLeftBehind.js';
 import { importGit, type GitImportResult } from '../../app/git/importGit.js';
@@ -18,7 +19,7 @@ export default class ImportGit extends WnCommand<typeof ImportGit, GitImportResu
     'date are added to the message, because wn log shows the time of the import. Commits of merged ' +
     'branches come in with their merge.\n\n' +
     'If you name a folder inside a checkout, only that folder and the commits that changed it come ' +
-    'in. wn lists what it left out, such as submodules, uncommitted changes and other branches. A partial clone that lacks objects is ' +
+    'in. If the workspace lacks a file of the last commit, such as a submodule, wn names it and exits with 3. It also warns of uncommitted changes and other branches. A partial clone that lacks objects is ' +
     'refused: clone without --filter.\n\n' +
     'wn leaves out each version of a file that looks like a secret, and the plain text of files that Git encrypts. It then exits with 3. At a terminal, it asks.\n\n' +
     'The attributes eol, ident and working-tree-encoding apply, but the settings core.autocrlf and ' +
@@ -61,7 +62,7 @@ export default class ImportGit extends WnCommand<typeof ImportGit, GitImportResu
       secret: [...(secrets ?? []), ...left],
     });
     const message = say`left out what looks like a secret in ${firstFew(left)}; the rest is imported; to have that in the history, too, import into another folder: ${again}`;
-    return partlyIf(result, left.length === 0 ? null : message);
+    return partlyIf(result, left.length > 0 ? message : skippedPathsMessage(result.refused, []));
   }
 
   protected render(result: GitImportResult, out: TextOutput): void {
