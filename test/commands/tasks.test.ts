@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { splitWords } from '../../src/core/text/shellWords.js';
+import { needs } from '../support/needs.js';
 import { NO_REFERENCE_DATA, skip } from '../support/skip.js';
 import { Machine, workspaceOfOne, workspaceOfTwo, type Json } from './machine.js';
 
@@ -283,6 +284,36 @@ describe('tasks', function () {
       assert.deepEqual(fields, { id: 'a', title: 'New', status: 'closed', size: 3 });
       assert.match(body, /^\nNew\.\n\n<!-- imported \w+ -->\n\nMy note\.\n$/);
       assert.equal((await desk.ok('status')).clean, true);
+    });
+
+    for (const into of ['beads', '.']) {
+      it(`commit no edits of files that the import into ${into} doesn’t change`, async () => {
+        const [a, b, draft] = ['a.md', 'b.md', 'draft.md'].map((name) => posix.join(into, name));
+        await run('beads', lines({ id: 'a' }, { id: 'b' }), '--into', into);
+        for (const path of [a, b, 'wn.yaml']) desk.write(path, `${desk.read(path)}# Mine.\n`);
+        desk.write(draft, 'Not ready.\n');
+        const changed = lines({ id: 'a', title: 'New' }, { id: 'b' }, { id: 'c' });
+        const { exit, result } = await run('beads', changed, '--into', into);
+        assert.deepEqual([exit, result.added, result.updated], [0, 1, 1]);
+        const { changes } = await desk.ok('status');
+        assert.deepEqual(changes.map(({ path }) => path).sort(), [b, draft, 'wn.yaml']);
+        assert.match((await desk.ok('show', a, '--at', 'HEAD~1')).body, /# Mine/);
+      });
+    }
+
+    it('are committed by the next import if a check has refused them', async function () {
+      needs(this, 'a POSIX shell');
+      await run('beads', lines({ id: 'a' }, { id: 'b' }));
+      const changed = lines(
+        { id: 'a', title: 'New' },
+        { id: 'b', status: 'tombstone' },
+        { id: 'c' },
+      );
+      await desk.ok('config', 'hooks.check', 'exit 1');
+      assert.equal((await run('beads', changed)).failure.code, 'check_failed');
+      await desk.ok('config', 'hooks.check', '--unset');
+      assert.equal((await run('beads', changed)).exit, 0);
+      assert.deepEqual((await desk.ok('status')).changes, []);
     });
 
     it('leave a file alone that didn’t come from an import', async () => {

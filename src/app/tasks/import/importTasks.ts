@@ -10,16 +10,21 @@ import { decodeSettingsFile } from '../../../core/text/encodings.js';
 import { decodeText, encodeText } from '../../../core/text/textForm.js';
 import { say, type UserText } from '../../../core/phrase.js';
 import { declareTypes, folderPattern } from '../../../tree/fields/declareTypes.js';
-import { SCHEMA_PATH } from '../../../tree/fields/committedSchema.js';
+import { committedSchema, SCHEMA_PATH } from '../../../tree/fields/committedSchema.js';
 import { FormerPaths } from '../../../tree/paths/formerPath.js';
-import { joinPath, matchesPathFilter, whyUnsafePath } from '../../../tree/paths/names.js';
+import {
+  joinPath,
+  matchesPathFilter,
+  parentPath,
+  whyUnsafePath,
+} from '../../../tree/paths/names.js';
 import { isIgnored } from '../../../tree/scan/ruleFiles.js';
 import { committerOf } from '../../strong/commitLevel.js';
 import type { Context } from '../../workspace/context.js';
 import { readStdin } from '../../workspace/input.js';
 import type { Repository } from '../../workspace/repository.js';
 import { recordsIn, textOf, type ImportedTask, type TaskSource } from './exported.js';
-import { fileStemOf, importedFile, isImportedFile } from './importedFile.js';
+import { fileStemOf, importedFile, importMarkOf } from './importedFile.js';
 import { resolveTyped } from '../../../node/disk/nativePaths.js';
 import { readAtMost } from '../../../node/disk/readFile.js';
 
@@ -52,6 +57,8 @@ interface FileChange {
   /** The new content, and the file that it replaces. */
   readonly write?: FileWrite;
   readonly replaced: readonly string[];
+  /** That of `importMarkOf`, after the change. */
+  readonly mark: string | null;
 }
 
 /** `file` may be `-`. `folder` is a path in the workspace. */
@@ -85,9 +92,16 @@ export async function importTasks(
     .filter((path) => !matchesPathFilter(path, [folder]));
   const under = folder === '' ? {} : { under: [folder, SCHEMA_PATH, ...moved] };
   const committer = committerOf(context, repository, { token: undefined });
-  // The history must have what the import replaces.
-  if (located.some(({ path }) => work.dir.stat(path) !== null)) {
-    await committer.commit({ message: 'save changes before an import', ...under });
+  // The history must have what the import replaces. That commit may also update the files.
+  const existing = located.flatMap(({ task, path }) =>
+    work.dir.stat(path) === null
+      ? []
+      : orRefuse(path, [], () => planChange(repository, task, path)),
+  );
+  const replaced = existing.flatMap(({ path, kind }) => (kind === 'unchanged' ? [] : path));
+  if (replaced.length > 0) {
+    const message = 'save changes before an import';
+    await committer.commit({ message, ...under, only: withFolders(replaced) });
   }
   const changes = located.flatMap(({ task, path }) =>
     orRefuse(task.where, refused, () => planChange(repository, task, path)),
@@ -97,10 +111,14 @@ export async function importTasks(
   const name = folder === source.name ? folder : `${source.name} in ${folder || '.'}`;
   declareTypes(work.dir, { [name]: { match, ...source.declaration(statuses) } });
   const unwritten = await writeChanges(repository, changes);
-  const { commit, refused: uncommitted } = await committer.commit({
-    message: `import from ${source.name}`,
-    ...under,
-  });
+  // The history says what to commit, so this also takes the files that a failed import has written.
+  const isDeclared = committedSchema(replica).types.some((type) => type.name === name);
+  const only = withFolders([
+    ...(isDeclared ? [] : [SCHEMA_PATH]),
+    ...changes.flatMap(({ path, mark }) => (mark === committedMark(repository, path) ? [] : path)),
+  ]);
+  const message = `import from ${source.name}`;
+  const { commit, refused: uncommitted } = await committer.commit({ message, ...under, only });
   const count = (kind: FileChange['kind']): number =>
     changes.filter((each) => each.kind === kind).length;
   const warnings = located.flatMap(({ task: { warning }, path }) =>
@@ -116,13 +134,26 @@ export async function importTasks(
     refused: [
       ...refused,
       ...unwritten,
-      ...uncommitted.map(({ path, why }) => ({ where: path, why })),
+      ...uncommitted.flatMap(({ path, why }) => (only.has(path) ? { where: path, why } : [])),
     ],
     replaced: changes.flatMap(({ path, replaced: parts }) =>
       parts.length > 0 ? { path, parts } : [],
     ),
     ...(warnings.length > 0 && { warnings }),
   };
+}
+
+/** A commit of a new file needs the file's new folders, too. */
+function withFolders(paths: readonly string[]): ReadonlySet<string> {
+  const all = new Set<string>();
+  for (const path of paths) for (let at = path; at !== ''; at = parentPath(at)) all.add(at);
+  return all;
+}
+
+function committedMark({ replica: { view } }: Repository, path: string): string | null {
+  const entry = view.entry(path);
+  const isText = entry?.type === 'file' && view.content(entry.node).kind === 'text';
+  return isText ? importMarkOf(view.text(entry.node)) : null;
 }
 
 function refuseFolder({ work }: Repository, folder: string): void {
@@ -202,13 +233,14 @@ function planChange({ work }: Repository, { content }: ImportedTask, path: strin
   const before = bytes === null ? null : decodeText(bytes);
   if (before?.ok === false) throw new WnError('invalid', `${path} exists, and isn’t text in UTF-8`);
   if (content === null) {
-    const kind = before !== null && isImportedFile(before.text) ? 'deleted' : 'unchanged';
-    return { path, kind, replaced: [] };
+    const kind = before !== null && importMarkOf(before.text) !== null ? 'deleted' : 'unchanged';
+    return { path, kind, replaced: [], mark: null };
   }
   const { text, replaced } = importedFile(content, before?.text ?? null);
-  if (text === before?.text) return { path, kind: 'unchanged', replaced };
+  const mark = importMarkOf(text);
+  if (text === before?.text) return { path, kind: 'unchanged', replaced, mark };
   const write = { path, over, content: () => [before ? encodeText(text, before) : utf8(text)] };
-  return { path, kind: before === null ? 'added' : 'updated', write, replaced };
+  return { path, kind: before === null ? 'added' : 'updated', write, replaced, mark };
 }
 
 /** Returns the files that couldn't be written. */

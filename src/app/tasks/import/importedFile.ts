@@ -90,8 +90,9 @@ function partsOf({ fields, text }: NonNullable<ImportedTask['content']>): Parts 
 
 const NO_FILE = { parts: new Map() as Parts, hashes: new Set<string>(), notes: '\n' };
 
-export function isImportedFile(text: string): boolean {
-  return MARK.test(text);
+/** Changes with each import that changes the file, and with no other edit. Null if no import made it. */
+export function importMarkOf(text: string): string | null {
+  return MARK.exec(text)?.[1] ?? null;
 }
 
 function readImportedFile(saved: string): typeof NO_FILE {
