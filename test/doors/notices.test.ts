@@ -122,7 +122,10 @@ const TRIGGERS: Record<Exclude<NoticeField, 'fromPending' | 'secrets'>, Trigger>
     says: /\.zshrc\.CentOS: has a name that programs use/,
   },
   packages: {
-    now: (_, ben) => ben.write('app/node_modules/pad/index.js', 'pad();\n'),
+    earlier(_, ben) {
+      ben.write('app/node_modules/pad/index.js', 'pad();\n');
+      return ben.ok('commit', '-q', 'app/node_modules');
+    },
     says: /committed app\/node_modules, which holds installed packages/,
   },
   windowsNames: {

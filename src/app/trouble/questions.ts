@@ -85,6 +85,7 @@ function aboutFile({ work }: Repository, subject: FileHold): readonly OpenQuesti
   const { replica, dir } = work;
   const [entry, stat] = [replica.view.entry(path), unlessPathFault(() => statOf(dir, path))];
   if (stat === null || (entry !== null && guard === 'size')) return [];
+  if (guard === 'packages') return [aboutPackages(subject)];
   // The answer lets the file in, so the question must name a secret that the size limit has held first.
   const secret =
     orNull(() => uncommittedSecret(work, versionOnDisk(dir, path, stat)))?.looksLike ?? null;
@@ -103,6 +104,13 @@ function aboutFile({ work }: Repository, subject: FileHold): readonly OpenQuesti
     other: secret === null ? 'Sync it' : 'Share this secret with every member',
   };
   return [{ key: keyOf([subject, secret]), subject, title: path, parts: [{ text }], choices }];
+}
+
+function aboutPackages(subject: FileHold): OpenQuestion {
+  const text =
+    'It holds installed packages or caches, which each device can make again. If it syncs, the history keeps every version.';
+  const choices = { keep: 'Leave it on this device, and add it to .wnignore', other: 'Sync it' };
+  return { key: keyOf(subject), subject, title: subject.path, parts: [{ text }], choices };
 }
 
 /** A rule in `.wnignore` would end the file's syncing on all devices, so the question doesn't offer one. */

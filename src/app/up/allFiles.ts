@@ -41,7 +41,7 @@ export function previewFolder(context: Context): readonly UserText[] {
   const [folder, consent] = [{ dir, replica: { config: { settings: {} } } }, { allFiles: true }];
   const secrets = new ScanSecrets(folder, { found, moves }, consent);
   const { added, refused } = withoutLargeOrSecret(
-    { ...folder, secrets },
+    { ...folder, state, secrets },
     { found, moves },
     consent,
   ).found;

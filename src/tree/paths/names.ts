@@ -219,7 +219,7 @@ export function overlapsPathFilter(path: string, under: readonly string[] | unde
   return matchesPathFilter(path, under) || under!.some((each) => matchesPathFilter(each, [path]));
 }
 
-export type NewFileGuard = 'secret' | 'size' | 'stale';
+export type NewFileGuard = 'secret' | 'size' | 'packages' | 'stale';
 
 export function skippedPath(path: string, reason: Advice | UserText): SkippedPath {
   if (typeof reason === 'string' || !('message' in reason)) return { path, why: reason };

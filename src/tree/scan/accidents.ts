@@ -1,16 +1,21 @@
-/** Keeps likely accidents out of commits: new files that are large, and changes that add a secret. */
+/** Keeps likely accidents out of commits: installed packages, large new files, and changes that add a secret. */
 import type { WorkDir } from '../../core/ports.js';
-import { type SkippedPath, skippedPath } from '../paths/names.js';
+import { isAtOrBelow, matchesPathFilter, type SkippedPath, skippedPath } from '../paths/names.js';
+import type { TreeState } from '../snapshot/state.js';
 import type { CopySettings } from './allowedSecrets.js';
 import type { ScanSecrets, SecretConsent } from './scanSecrets.js';
 import { whyTooLarge } from './largeFiles.js';
+import type { Supervision } from './massChange.js';
 import type { Findings } from './moves.js';
+import { newMarkersAbove, packageFoldersAmong, whyPackagesStay } from './packageFolders.js';
 import { isIgnored } from './ruleFiles.js';
 import type { ScannedItem } from './scan.js';
+import type { ChangeSelection } from './selection.js';
 
 interface GuardInput {
   readonly replica: CopySettings;
   readonly dir: WorkDir;
+  readonly state: Pick<TreeState, 'entries'>;
   readonly secrets: ScanSecrets;
   /** Whether a deleted file is back. It adds nothing to the history, so no guard stops it. */
   readonly isReturned?: (path: string) => boolean;
@@ -24,15 +29,44 @@ export interface NewFileConsent extends SecretConsent {
   readonly allowed?: ReadonlySet<string>;
 }
 
+/** Leaves out new folders of installed packages, where a terminal would have asked about them. */
+function withoutPackages(
+  { dir, state }: GuardInput,
+  { found, moves }: Findings,
+  { unattended, automatic, force, allowed, under = [], named }: ChangeSelection & Supervision,
+): Findings {
+  if (!(unattended || automatic) || force || found.added.length === 0) return { found, moves };
+  const isMeant = (folder: string): boolean =>
+    allowed?.has(folder) === true ||
+    (named === true && under.some((path) => matchesPathFilter(path, [folder])));
+  const candidates = [...found.added, ...newMarkersAbove(dir, state.entries, under)];
+  const folders = packageFoldersAmong(candidates, moves).filter(({ path }) => !isMeant(path));
+  if (folders.length === 0) return { found, moves };
+  const held = new Set(folders.map(({ path }) => path));
+  const isOutside = ({ path }: { readonly path: string }): boolean => !isAtOrBelow(path, held);
+  const refused = [
+    ...found.refused.filter(isOutside),
+    ...folders.map((each): SkippedPath => ({
+      ...skippedPath(each.path, whyPackagesStay(each)),
+      guard: 'packages',
+    })),
+  ];
+  const moved = new Map([...moves.moved].filter(([path]) => isOutside({ path })));
+  const added = found.added.filter(isOutside);
+  // The next scan must list the folders again, to find the same.
+  return { found: { ...found, added, refused, listed: [] }, moves: { ...moves, moved } };
+}
+
 /**
  * Moves such added files to `refused`. A file that has moved and gained a secret stays at its old path for
  * the other devices. Otherwise `.env` would be committed as soon as the example from which it was made is gone.
  */
 export function withoutLargeOrSecret(
   input: GuardInput,
-  { found, moves }: Findings,
-  consent: NewFileConsent,
+  findings: Findings,
+  consent: ChangeSelection & Supervision,
 ): Findings {
+  const { found, moves } = withoutPackages(input, findings, consent);
   if (found.added.length === 0) return { found, moves };
   const [refused, moved] = [[...found.refused], new Map(moves.moved)];
   const added = found.added.filter((item) => {

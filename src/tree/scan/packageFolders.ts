@@ -1,5 +1,10 @@
 /** Finds new folders that a program has installed or generated. Each machine can make them again. */
-import { baseName, isBelowAnyFolder, parentPath } from '../paths/names.js';
+import { orNull, type Advice } from '../../core/errors.js';
+import { shell, wn, workspacePath } from '../../core/hints/commandLine.js';
+import { say } from '../../core/phrase.js';
+import type { WorkDir } from '../../core/ports.js';
+import { baseName, isBelowAnyFolder, joinPath, parentPath } from '../paths/names.js';
+import type { TreeEntries } from '../snapshot/entries.js';
 import { patternOfPath } from './ignore.js';
 import type { DetectedMoves } from './moves.js';
 import type { ScannedItem } from './scan.js';
@@ -16,7 +21,7 @@ const MARKER_FILES: readonly string[] = ['pyvenv.cfg', 'CACHEDIR.TAG'];
 
 /** Only the outermost of nested folders. A folder that was moved is in the history already. */
 export function packageFoldersAmong(
-  added: readonly ScannedItem[],
+  added: readonly Pick<ScannedItem, 'path' | 'type'>[],
   { moved }: DetectedMoves,
 ): readonly PackageFolder[] {
   const found = new Set<string>();
@@ -31,6 +36,28 @@ export function packageFoldersAmong(
     .filter((path) => path !== '' && !isInPackages(path))
     .sort()
     .map((path) => ({ path, line: ignoreLineOf(path) }));
+}
+
+/** The uncommitted markers in the folders above `paths`. A scan of only these paths doesn't see them. */
+export function newMarkersAbove(
+  dir: WorkDir,
+  known: TreeEntries,
+  paths: readonly string[],
+): readonly Pick<ScannedItem, 'path' | 'type'>[] {
+  const folders = new Set<string>();
+  for (const path of paths)
+    for (let at = parentPath(path); at !== ''; at = parentPath(at)) folders.add(at);
+  return [...folders]
+    .flatMap((folder) => MARKER_FILES.map((name) => joinPath(folder, name)))
+    .filter((path) => !known.has(path) && orNull(() => dir.stat(path)) !== null)
+    .map((path) => ({ path, type: 'file' }));
+}
+
+export function whyPackagesStay({ path, line }: PackageFolder): Advice {
+  return {
+    message: 'holds installed packages or caches',
+    repair: say`${wn('commit', [workspacePath(path)])} takes it; to leave it out, add the line ${shell`${line}`} to ${workspacePath('.wnignore')}`,
+  };
 }
 
 /** A known name gets a line that also covers the next folder of that name. */
