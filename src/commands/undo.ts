@@ -64,7 +64,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
     'commit, even one of another device. wn makes a new commit for this, so the history stays. ' +
     'Your uncommitted edits stay, too.\n\n' +
     'If HEAD or HEAD~N is somebody else’s commit, wn asks at a terminal, and offers your own last ' +
-    'commit. Elsewhere it takes the commit back, and names the author on standard error.\n\n' +
+    'commit. Elsewhere it changes nothing and exits with 3, unless you add --yes.\n\n' +
     'With --keep, your files stay as they are, and the undone changes count as uncommitted again. ' +
     'Other devices get the undo as usual. At a terminal, wn asks before it deletes most files.\n\n' +
     'In a text, wn keeps what others have typed since, and merges as a sync does. Fields, files and moves change back only ' +
@@ -225,7 +225,7 @@ export default class Undo extends WnCommand<typeof Undo, UndoResult> {
         hint: CHANGE_RIGHTS_BACK,
       });
     }
-    if (context.interactive && !flags.yes) {
+    if (!flags.yes) {
       const own = await confirmUndoOfOthers(context, replica, word, revision, flags.keep);
       if (own !== null) return own;
     } else this.#warning = warningAfterUndo(replica, word, revision, flags.keep);

@@ -5,7 +5,7 @@
 import { orNull, WnError } from '../../core/errors.js';
 import { commandName } from '../../core/hints/commandName.js';
 import { stampTime } from '../../core/model/hlc.js';
-import { wn, workspacePath } from '../../core/hints/commandLine.js';
+import { corrected, wn, workspacePath } from '../../core/hints/commandLine.js';
 import { printText, say, type UserText } from '../../core/phrase.js';
 import { invocationOf } from '../workspace/invocation.js';
 import { commitKey, frontierNow, type CommitRef } from '../../repo/history/api.js';
@@ -128,7 +128,7 @@ function othersCommitAt(replica: Replica, revision: Revision): TimelineCommit | 
   return commit !== null && isByOther(replica, commit) ? commit : null;
 }
 
-/** What to print after an undo for which nobody was asked. Call this before, while the own commit is last. */
+/** What to print after an undo with `--yes`. Call this before, while the own commit is last. */
 export function warningAfterUndo(
   replica: Replica,
   word: string,
@@ -142,8 +142,9 @@ export function warningAfterUndo(
 }
 
 /**
- * At a terminal, call this before undoing the commit that `word` names. Returns the user's own last commit if the user
- * chooses that instead, and otherwise null. Throws `conflict` if the user wants neither.
+ * Call this before undoing the commit that `word` names. Returns the user's own last commit if the user
+ * chooses that instead, and otherwise null. Throws `conflict` if the user wants neither, and `partly`
+ * if nobody can be asked.
  */
 export async function confirmUndoOfOthers(
   context: Context,
@@ -156,7 +157,16 @@ export async function confirmUndoOfOthers(
   if (commit === null) return null;
   const label = commitLabel(replica, commit);
 
-  await tell(context, `${word} isn’t your commit, but ${labelText(label)}`);
+  const doubt = `${word} isn’t your commit, but ${labelText(label)}`;
+  if (!context.interactive) {
+    // The caller refuses a strong commit anyway, and says how to take it back.
+    if ('at' in commit) return null;
+    throw new WnError('partly', doubt, {
+      safe: 'nothing was changed',
+      hint: say`to take it back all the same: ${wn('undo', { keep }, [label.id])}${undoOwnHint(replica, keep)}`,
+    });
+  }
+  await tell(context, doubt);
   // This offer comes first, so that a yes without reading harms nobody else's work.
   const own = await offerOwnCommit(context, replica);
   if (own !== null || 'at' in commit) return own;
@@ -202,6 +212,8 @@ interface RestoredPaths {
 /**
  * Call this before files go back to a revision. Says so if they lose commits that a Git user wouldn't
  * expect to go, or lines that have merged beside a conflict. Throws `conflict` if the user then says no.
+ * Throws `partly` if nobody can be asked about a revision such as `HEAD~1`: unlike an id or a tag, that
+ * means other files after each sync.
  */
 export async function confirmRestoreOverOthers(
   context: Context,
@@ -213,6 +225,11 @@ export async function confirmRestoreOverOthers(
   const { replica } = repository;
   const warn = revision.isByPosition === true ? othersWorkWarning : concurrentWorkWarning;
   const warning = await warn(replica, revision, restored);
+  if (warning !== null && revision.isByPosition === true && !yes && !context.interactive)
+    throw new WnError('partly', warning, {
+      safe: 'nothing was changed',
+      hint: say`if you mean that: ${corrected('restore', { flags: { yes: true } })}`,
+    });
   const conflicted = await beyondConflictsAt(replica, restored.paths, revision);
   await confirmWarnings(context, repository, warning, conflicted, yes);
 }

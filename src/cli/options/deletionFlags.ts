@@ -9,5 +9,5 @@ export const yesFlag = Flags.boolean({
 /** For commands that can also take back the work of others by a revision such as `HEAD~1`. */
 export const yesToUndoFlag = Flags.boolean({
   char: 'y',
-  description: 'At a terminal, don’t ask before deleting most files, or undoing others’ work.',
+  description: 'Don’t ask before deleting most files, or undoing others’ work.',
 });
