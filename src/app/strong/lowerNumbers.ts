@@ -1,6 +1,6 @@
 /**
- * Asks before a request turns a counter back, and warns afterwards if nobody could be asked. All
- * commands that write through the group come here: set, commit, restore and the others.
+ * Asks before a request turns a counter back. If nobody can be asked, only a typed value may do that.
+ * All commands that write through the group come here: set, commit, restore and the others.
  */
 import type { Ledger } from '../../consensus/ledger/ledger.js';
 import { fieldAddressKey, isLowering, numberWritesIn } from '../../consensus/strong/draws.js';
@@ -74,7 +74,16 @@ export async function refuseTakenSave(
   }
 }
 
-/** Returns the warnings to give once the group has accepted the actions. Throws `interrupted`. */
+function unmeantLowering({ file, field, from, to }: LoweredNumber): WnError {
+  const lower = wn('set', [workspacePath(file), `${field}=${to}`], { strong: true });
+  const message = `this would turn ${field} in ${file} back from ${from} to ${to}, and numbers would go out twice`;
+  return new WnError('partly', message, {
+    safe: 'nothing was committed',
+    hint: say`write ${field}: ${from} into the file, and commit again; if you mean to turn it back, first run: ${lower}`,
+  });
+}
+
+/** Returns the warnings to give once the group has accepted the actions. Throws `interrupted` or `partly`. */
 export async function confirmLowering(
   { context, repository, route, mayAskUser }: ConsensusClient,
   actions: readonly Action[],
@@ -91,7 +100,7 @@ export async function confirmLowering(
       throw new WnError('interrupted', 'the counter stays as it is', {
         hint: 'the group has changed nothing; any edits are still in your files',
       });
-  }
+  } else if (counters[0] !== undefined && warnsOfAnyNumber) throw unmeantLowering(counters[0]);
   return (warnsOfAnyNumber ? lowered : counters).map(({ file, field, from, to }) => {
     const undo = wn('set', [workspacePath(file), `${field}+=${from - to}`], { strong: true });
     return say`${field} in ${file} goes back from ${from} to ${to}; if jobs draw from it, numbers go out twice, unless you run: ${undo}`;
